@@ -50,7 +50,7 @@ public sealed class Condition
     public static Condition CreatedAt(Bytes key, long revision) =>
         Of(key, Compare.Types.CompareTarget.Create, Compare.Types.CompareResult.Equal, compare => compare.CreateRevision = revision);
 
-    /// <summary>It was last written at a revision: nobody has changed it since it was read.</summary>
+    /// <summary>It was last written at a revision: it has not changed since it was read.</summary>
     public static Condition ModifiedAt(Bytes key, long revision) =>
         Of(key, Compare.Types.CompareTarget.Mod, Compare.Types.CompareResult.Equal, compare => compare.ModRevision = revision);
 

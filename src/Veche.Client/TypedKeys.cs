@@ -60,13 +60,13 @@ public sealed class TypedKeys<T>
         string name, T value, VecheLease? lease = null, CallSettings? settings = null, CancellationToken cancellationToken = default) =>
             _client.PutAsync(_prefix + name, _codec.Encode(value), lease, wantsPrevious: false, settings, cancellationToken);
 
-    /// <summary>Writes one if nobody has changed it since a revision.</summary>
+    /// <summary>Writes one if it has not changed since a revision.</summary>
     /// <param name="name">Which.</param>
     /// <param name="value">The new value.</param>
     /// <param name="revision">When it was last written, as read; 0 when it was not there.</param>
     /// <param name="settings">What the call asks for beside that.</param>
     /// <param name="cancellationToken">Ends the wait, not the write.</param>
-    /// <returns>False when somebody has; nothing was changed then.</returns>
+    /// <returns>False when it has changed; nothing is written then.</returns>
     public async Task<bool> TryReplaceAsync(
         string name, T value, long revision, CallSettings? settings = null, CancellationToken cancellationToken = default) =>
             (await _client.CommitAsync(

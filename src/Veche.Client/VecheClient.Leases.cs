@@ -58,7 +58,7 @@ public sealed partial class VecheClient
     }
 
     /// <summary>Who leads an election: its value and, as the create revision, its fencing token.</summary>
-    /// <returns>Null when nobody does.</returns>
+    /// <returns>Null when the election has no leader.</returns>
     public async Task<Item?> GetElectedAsync(string name, CallSettings? settings = null, CancellationToken cancellationToken = default)
     {
         KeyRange range = KeyRange.Prefix(name + "/");

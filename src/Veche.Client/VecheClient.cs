@@ -58,7 +58,7 @@ public sealed partial class VecheClient : IVecheClient, IAsyncDisposable, IDispo
     internal TimeProvider Time => Options.TimeProvider;
 
     /// <summary>Asks all members who leads.</summary>
-    /// <returns>Where it is reached, as in <see cref="VecheClientOptions.Endpoints"/>; null when nobody says that it leads.</returns>
+    /// <returns>Where it is reached, as in <see cref="VecheClientOptions.Endpoints"/>; null when no member says that it leads.</returns>
     public Task<string?> FindLeaderAsync(CancellationToken cancellationToken = default) => _cluster.FindLeaderAsync(cancellationToken);
 
     /// <inheritdoc/>

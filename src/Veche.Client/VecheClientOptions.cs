@@ -55,7 +55,7 @@ public sealed record VecheClientOptions
     /// <summary>Ask members who leads, and write there first: a hop less. Default true.</summary>
     public bool PreferLeader { get; init; } = true;
 
-    /// <summary>Who asks; null for nobody.</summary>
+    /// <summary>The user name for authentication; null for none.</summary>
     public string? User { get; init; }
 
     /// <summary>The password of <see cref="User"/>.</summary>
@@ -80,8 +80,8 @@ public sealed record VecheClientOptions
     public Func<string, HttpMessageHandler>? CreateHandler { get; init; }
 
     /// <summary>
-    /// Makes the channel to a member, which is given as in <see cref="Endpoints"/>; whoever made it ends it. Goes before <see cref="CreateHandler"/>.
-    /// Default null: the client has its own.
+    /// Makes the channel to a member, which is given as in <see cref="Endpoints"/>. The client does not dispose it.
+    /// Goes before <see cref="CreateHandler"/>. Default null: the client has its own.
     /// </summary>
     public Func<string, GrpcChannel>? CreateChannel { get; init; }
 

@@ -1,7 +1,7 @@
 namespace Veche.Client;
 
 /// <summary>
-/// A lock that is held. Whoever holds it may be stopped for longer than its lease lives, and another one be let in, so what it protects must look at
+/// A lock that is held. Its holder may be stopped for longer than its lease lives, and another one be let in, so what it protects must look at
 /// the <see cref="FencingToken"/>: in this store by <see cref="IsHeld"/> as a condition of every write, elsewhere by refusing
 /// smaller tokens than the largest seen.
 /// </summary>
@@ -23,7 +23,7 @@ public sealed class VecheLock : IAsyncDisposable
     /// <summary>The key that stands for it.</summary>
     public Bytes Key { get; }
 
-    /// <summary>The key's create revision: larger than that of everybody who held the lock before.</summary>
+    /// <summary>The key's create revision: larger than that of every earlier holder of the lock.</summary>
     public long FencingToken { get; }
 
     /// <summary>Cancelled when its lease is lost.</summary>
@@ -55,7 +55,7 @@ public sealed class VecheLeadership : IAsyncDisposable
     /// <summary>The key that stands for it.</summary>
     public Bytes Key { get; }
 
-    /// <summary>The key's create revision: larger than that of everybody who led before.</summary>
+    /// <summary>The key's create revision: larger than that of every earlier leader.</summary>
     public long FencingToken { get; }
 
     /// <summary>Cancelled when its lease is lost.</summary>

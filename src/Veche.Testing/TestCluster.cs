@@ -82,7 +82,7 @@ public sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Returns when a majority has a leader.</summary>
-    /// <exception cref="TimeoutException">Nobody leads, although there was a minute for it.</exception>
+    /// <exception cref="TimeoutException">No member leads after a minute.</exception>
     public async Task<TestMember> WaitForLeaderAsync(CancellationToken cancellationToken = default)
     {
         using var limit = new CancellationTokenSource(Patience);
@@ -95,7 +95,7 @@ public sealed class TestCluster : IAsyncDisposable
 
             if (limit.IsCancellationRequested)
             {
-                throw new TimeoutException($"nobody leads: {string.Join(", ", Members)}. A majority has to run and to hear each other.");
+                throw new TimeoutException($"no member leads: {string.Join(", ", Members)}. A majority has to run and to hear each other.");
             }
 
             await Task.Delay(LookEvery, cancellationToken).ConfigureAwait(false);

@@ -265,5 +265,5 @@ internal sealed class Machine
 
     private bool IsDurable(long term, MemberId vote) => DurableState.Term > term || DurableState == new HardState(term, vote);
 
-    private static string Name(MemberId member) => member.IsNone ? "nobody" : member.ToString();
+    private static string Name(MemberId member) => member.IsNone ? "no member" : member.ToString();
 }

@@ -42,7 +42,7 @@ internal static class MemberRules
         Require(
             now.Term > old.Term || old.Vote.IsNone || now.Vote == old.Vote,
             "one vote a term (Raft §5.2)",
-            $"{what} of {id} in term {now.Term} goes from {old.Vote} to {(now.Vote.IsNone ? "nobody" : now.Vote)}");
+            $"{what} of {id} in term {now.Term} goes from {old.Vote} to {(now.Vote.IsNone ? "no member" : now.Vote)}");
     }
 
     private static void Require(bool holds, string rule, string detail)

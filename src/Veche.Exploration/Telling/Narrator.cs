@@ -19,7 +19,11 @@ internal static class Narrator
     public static List<string> Tell(Scenario scenario, Universe universe, IReadOnlyList<Move> moves)
     {
         GlobalState state = universe.First;
-        var lines = new List<string> { $"  0. {(scenario.BeginsLed ? "1 leads term 1, and everybody has its empty entry" : "nobody has voted, logs are empty")}; members {string.Join(", ", state.Members.Select(static member => member.Core.Id))}" };
+        var lines = new List<string>
+        {
+            $"  0. {(scenario.BeginsLed ? "1 leads term 1, and every member has its empty entry" : "no member has voted, logs are empty")}; "
+                + $"members {string.Join(", ", state.Members.Select(static member => member.Core.Id))}",
+        };
         for (int i = 0; i < moves.Count; i++)
         {
             Move move = moves[i];

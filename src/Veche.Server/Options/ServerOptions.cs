@@ -213,7 +213,7 @@ public sealed record ServerOptions
     public string PrefixProfiles { get; init; } = string.Empty;
 
     /// <summary>
-    /// What reads are that do not say it themselves (<c>--veche-read-concern</c>, and by prefix of their keys <c>--veche-read-rules</c>).
+    /// The default read concern (<c>--veche-read-concern</c>, and by key prefix <c>--veche-read-rules</c>).
     /// Default linearizable, as in etcd.
     /// </summary>
     public ReadRules ReadRules { get; init; } = ReadRules.None;

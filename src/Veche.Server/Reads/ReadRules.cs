@@ -3,7 +3,7 @@ using Veche.Api;
 
 namespace Veche.Server.Semantics;
 
-/// <summary>What reads are that do not say it themselves: by prefix of their keys, else the server's default.</summary>
+/// <summary>The default read concern: by key prefix, else the server's.</summary>
 public sealed class ReadRules
 {
     private readonly List<(byte[] Prefix, ReadConcern Concern)> _rules = [];

@@ -63,8 +63,7 @@ internal sealed class TlsBinder(SettingValues values)
         int names = files.AllowedCommonNames.Count + files.AllowedHostnames.Count;
         if (!files.RequireClientCertificate && (files.RevocationFile is not null || names > 0))
         {
-            throw new OptionException("who may connect can only be told by certificates: "
-                + $"a revocation list, allowed name or hostname needs --{prefix}trusted-ca-file");
+            throw new OptionException($"a revocation list, allowed name or hostname needs --{prefix}trusted-ca-file");
         }
 
         return files.AllowedCommonNames.Count == 0 || files.AllowedHostnames.Count == 0

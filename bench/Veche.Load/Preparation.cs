@@ -26,10 +26,12 @@ internal sealed class Preparation(Uri[] endpoints) : IDisposable
     {
         long[] revisions = new long[keys.Count];
         int size = Math.Clamp(TransactionBytes / (keys.ValueBytes + 100), 1, TransactionPuts);
-        var value = keys.Value();
         await Parallel.ForEachAsync(Enumerable.Range(0, keys.Count).Chunk(size), new ParallelOptions { MaxDegreeOfParallelism = AtATime }, async (numbers, cancel) =>
         {
-            var request = new TxnRequest { Success = { numbers.Select(number => new RequestOp { RequestPut = new PutRequest { Key = keys.Key(number), Value = value } }) } };
+            var request = new TxnRequest
+            {
+                Success = { numbers.Select(number => new RequestOp { RequestPut = new PutRequest { Key = keys.Key(number), Value = keys.Value(number) } }) },
+            };
             TxnResponse response = await new KV.KVClient(_channels[numbers[0] / size % _channels.Length]).TxnAsync(request, cancellationToken: cancel);
             foreach (int number in numbers)
             {

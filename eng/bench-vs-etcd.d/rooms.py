@@ -4,7 +4,7 @@ import re
 # What is found anywhere in a stack, and tells more than the innermost function.
 ANYWHERE = [
     ("garbage collection", r"gc_heap|GCHeap|GarbageCollect|RhpGcPoll|RhpWaitForGC|RhpSuspend"),
-    ("RocksDB: batch, memtable, reads", r"librocksdb"),
+    ("RocksDB: writes and reads", r"librocksdb"),
 ]
 # The innermost function that is somebody's says whose the time is. What is nobody's (collections, copies, the C library) belongs to whoever called it.
 INNERMOST = [
@@ -35,7 +35,7 @@ INNERMOST = [(room, re.compile(pattern)) for room, pattern in INNERMOST]
 def room_of(thread, functions):
     """For the name of a thread, and its functions from the innermost on."""
     if thread.startswith("rocksdb"):
-        return "RocksDB: flush and compaction"
+        return "RocksDB: background threads"
     for room, pattern in ANYWHERE:
         if any(map(pattern.search, functions)):
             return room

@@ -16,7 +16,7 @@ def row(clients, workload, request, name=None, **options):
 
 # In this order on one cluster: what leaves much behind comes last.
 ROWS = [
-    Row("idle:0", "nothing: what a cluster takes that nobody has used yet"),
+    Row("idle:0", "no load: a cluster that no client has used yet"),
     row(1, "put", "a put of 256 B"),
     row(256, "put", "a put of 256 B"),
     row(1, "range", "a linearizable read of one key"),

@@ -13,15 +13,15 @@ internal sealed record KeySpace(string Prefix, int Count, int ValueBytes)
     /// <summary>The end of a range over all of them.</summary>
     public ByteString End => ByteString.CopyFromUtf8(Prefix[..^1] + (char)(Prefix[^1] + 1));
 
-    /// <summary>The same for every client and run.</summary>
-    public ByteString Value()
+    /// <summary>The value that a key is filled with, the same in every run.</summary>
+    public ByteString Value(int number = 0)
     {
         byte[] value = new byte[ValueBytes];
-        new Random(1).NextBytes(value);
+        new Random(number).NextBytes(value);
         return ByteString.CopyFrom(value);
     }
 
-    /// <summary>A message with a key in it, once or more, of which only the digits change from request to request.</summary>
+    /// <summary>A message with a key in it, once or more, of which only the digits and the value change from request to request.</summary>
     public Template TemplateOf(IMessage message)
     {
         byte[] bytes = message.ToByteArray();
@@ -32,10 +32,12 @@ internal sealed record KeySpace(string Prefix, int Count, int ValueBytes)
             places.Add(from + place + Prefix.Length);
         }
 
-        return new Template(bytes, [.. places]);
+        // A value of a few bytes could be taken for another part of the message.
+        int start = ValueBytes >= Digits ? bytes.AsSpan().IndexOf(Value().Span) : -1;
+        return new Template(bytes, [.. places], start < 0 ? default : start..(start + ValueBytes));
     }
 
-    internal sealed class Template(byte[] message, int[] places)
+    internal sealed class Template(byte[] message, int[] places, Range value)
     {
         public Span<byte> With(int number)
         {
@@ -49,6 +51,8 @@ internal sealed record KeySpace(string Prefix, int Count, int ValueBytes)
                 }
             }
 
+            // Equal values would compress to nothing, and favour a store that compresses.
+            Random.Shared.NextBytes(message.AsSpan(value));
             return message;
         }
     }

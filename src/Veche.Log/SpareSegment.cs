@@ -7,11 +7,13 @@ internal sealed class SpareSegment(IDisk disk, long segmentBytes) : IDisposable
     private const long ReserveBytes = 16 << 20;
 
     private readonly Lock _lock = new();
-    private IDiskFile? _ready;
+    private volatile IDiskFile? _ready;
     private volatile bool _hasRoom = true;
     private bool _disposed;
 
     public bool HasRoom => _hasRoom;
+
+    public bool IsReady => _ready is not null;
 
     /// <summary>Makes one ready, if there is none and the disk has room.</summary>
     public void Prepare()

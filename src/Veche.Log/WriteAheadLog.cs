@@ -89,6 +89,9 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <summary>False when the disk has no room for the next segment: time to stop taking commands. Term and vote can still be written.</summary>
     public bool HasRoom => _spare.HasRoom;
 
+    /// <summary><see cref="PrepareNextSegment"/> has nothing to do.</summary>
+    internal bool HasNextSegment => _spare.IsReady;
+
     /// <summary>The position at an index, or null when the log does not have it.</summary>
     public LogPosition? PositionAt(long index)
     {

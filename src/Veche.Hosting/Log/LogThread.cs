@@ -1,3 +1,4 @@
+using Veche.Hosting.Threads;
 using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
@@ -6,7 +7,7 @@ namespace Veche.Hosting;
 
 /// <summary>
 /// The thread of the log (<c>veche-log</c>): everything that has gathered goes out in one write and one sync. The loop gives it work. The next segment is
-/// prepared, and entries are read back, on threads of the pool.
+/// prepared, and entries are read back, on other threads.
 /// </summary>
 internal sealed class LogThread : IDisposable
 {
@@ -122,9 +123,9 @@ internal sealed class LogThread : IDisposable
             }
         }
 
-        if (_wal.HasRoom && Interlocked.Exchange(ref _isPreparing, 1) == 0)
+        if (_wal.HasRoom && !_wal.HasNextSegment && Interlocked.Exchange(ref _isPreparing, 1) == 0)
         {
-            ThreadPool.UnsafeQueueUserWorkItem(static thread => thread.PrepareNextSegment(), this, preferLocal: false);
+            _ = LongWork.RunAsync(PrepareNextSegment);
         }
     }
 
@@ -177,7 +178,9 @@ internal sealed class LogThread : IDisposable
         {
             _wal.PrepareNextSegment();
         }
-        catch (IOException exception)
+#pragma warning disable CA1031 // A log that cannot go on ends the member.
+        catch (Exception exception)
+#pragma warning restore CA1031
         {
             _life.Fail(exception);
         }

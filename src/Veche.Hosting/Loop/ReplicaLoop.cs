@@ -13,6 +13,14 @@ internal sealed class ReplicaLoop
     /// <summary>Turns one thread runs for others before it hands over; it usually has something of its own to do.</summary>
     private const int MaxTurnsInARow = 32;
 
+    /// <summary>This thread is between <see cref="Gather"/> and the end of what that returned.</summary>
+    [ThreadStatic]
+    private static bool _isGathering;
+
+    /// <summary>The loop that this thread runs when it has gathered; null for none.</summary>
+    [ThreadStatic]
+    private static ReplicaLoop? _owed;
+
     private readonly Lock _lock = new();
     private readonly Func<List<ReplicaInput>, List<Submission>, bool> _turn;
     private readonly Action _handOver;
@@ -30,6 +38,16 @@ internal sealed class ReplicaLoop
     {
         _turn = turn;
         _handOver = handOver;
+    }
+
+    /// <summary>
+    /// Until the result is disposed, this thread leaves its commands and reads for one turn, so that they reach the leader in one message. It must not wait for
+    /// their answers meanwhile. Other threads run the loop as always.
+    /// </summary>
+    public static Gathering Gather()
+    {
+        _isGathering = true;
+        return default;
     }
 
     public void Post(ReplicaInput input)
@@ -65,7 +83,7 @@ internal sealed class ReplicaLoop
         lock (_lock)
         {
             _submissions.Add(submission);
-            if (!MayRun())
+            if (IsPutOff() || !MayRun())
             {
                 return;
             }
@@ -80,7 +98,7 @@ internal sealed class ReplicaLoop
         lock (_lock)
         {
             _wanted = true;
-            if (!MayRun())
+            if (IsPutOff() || !MayRun())
             {
                 return;
             }
@@ -97,6 +115,8 @@ internal sealed class ReplicaLoop
             _stopped = true;
         }
     }
+
+    private bool IsPutOff() => _isGathering && (_owed ??= this) == this;
 
     /// <summary>Makes the caller, who holds the lock, the one that runs the replica, unless somebody does or nobody may.</summary>
     private bool MayRun()
@@ -164,6 +184,18 @@ internal sealed class ReplicaLoop
             // Whoever comes first goes on.
             _running = false;
             return _stopped || (_inputs.Count == 0 && _submissions.Count == 0 && !_wanted);
+        }
+    }
+
+    /// <summary>Runs the turn that was put off. It cannot outlive an await, and so ends on the thread where it began.</summary>
+    internal readonly ref struct Gathering : IDisposable
+    {
+        public void Dispose()
+        {
+            ReplicaLoop? owed = _owed;
+            _isGathering = false;
+            _owed = null;
+            owed?.Wake();
         }
     }
 }

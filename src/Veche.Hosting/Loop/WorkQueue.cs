@@ -5,7 +5,8 @@ namespace Veche.Hosting;
 /// <summary>A dedicated thread that takes all work that has gathered at once, so that it can be done as one.</summary>
 internal sealed class WorkQueue<T> : IDisposable
 {
-    private readonly object _lock = new();
+    private readonly Lock _lock = new();
+    private readonly WakeSignal _signal = new();
     private readonly Thread _thread;
     private readonly Action<List<T>> _work;
     private readonly Action<Exception> _failed;
@@ -33,12 +34,15 @@ internal sealed class WorkQueue<T> : IDisposable
         lock (_lock)
         {
             _items.Add(item);
-            if (_waiting)
+            if (!_waiting)
             {
-                _waiting = false;
-                Monitor.Pulse(_lock);
+                return;
             }
+
+            _waiting = false;
         }
+
+        _signal.Set();
     }
 
     /// <summary>Lets the thread finish what it has begun, drops the rest, and waits for it.</summary>
@@ -47,12 +51,37 @@ internal sealed class WorkQueue<T> : IDisposable
         lock (_lock)
         {
             _stopping = true;
-            Monitor.PulseAll(_lock);
         }
 
+        _signal.Set();
         if (Environment.CurrentManagedThreadId != _thread.ManagedThreadId)
         {
             _thread.Join();
+        }
+    }
+
+    /// <summary>Waits for work, and takes all of it; null when the thread is to end.</summary>
+    private List<T>? Take()
+    {
+        while (true)
+        {
+            lock (_lock)
+            {
+                if (_stopping)
+                {
+                    return null;
+                }
+
+                if (_items is { Count: > 0 } taken)
+                {
+                    _items = _spare;
+                    return taken;
+                }
+
+                _waiting = true;
+            }
+
+            _signal.Wait();
         }
     }
 
@@ -60,26 +89,8 @@ internal sealed class WorkQueue<T> : IDisposable
     {
         try
         {
-            while (true)
+            while (Take() is { } taken)
             {
-                List<T> taken;
-                lock (_lock)
-                {
-                    while (_items.Count == 0 && !_stopping)
-                    {
-                        _waiting = true;
-                        Monitor.Wait(_lock);
-                    }
-
-                    if (_stopping)
-                    {
-                        return;
-                    }
-
-                    taken = _items;
-                    _items = _spare;
-                }
-
                 _work(taken);
                 taken.Clear();
                 _spare = taken;

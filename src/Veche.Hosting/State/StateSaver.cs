@@ -1,9 +1,10 @@
+using Veche.Hosting.Threads;
 using Veche.Log;
 using Veche.Replica;
 
 namespace Veche.Hosting;
 
-/// <summary>Saves the state, so that the log before it can go. The replica asks for it, one save at a time, and a thread of the pool does it.</summary>
+/// <summary>Saves the state, so that the log before it can go. The replica asks for it, one save at a time, and a thread of its own does it.</summary>
 internal sealed class StateSaver(
     IStateMachine stateMachine, StateThread state, SnapshotStore snapshots, WriteAheadLog wal, ReplicaLoop loop, HostLog log, Lifetime life)
 {
@@ -17,7 +18,7 @@ internal sealed class StateSaver(
         {
             if (stateMachine.IsDurable)
             {
-                stateMachine.Flush();
+                await LongWork.RunAsync(stateMachine.Flush).ConfigureAwait(false);
                 durable = stateMachine.DurableIndex;
 
                 // Those that came from other members: no log goes on from a state that is older than its beginning.
@@ -26,11 +27,12 @@ internal sealed class StateSaver(
             else
             {
                 using CapturedState captured = await state.CaptureAsync().ConfigureAwait(false);
-                using (SnapshotWriter writer = snapshots.Begin(captured.Point))
+                await LongWork.RunAsync(() =>
                 {
+                    using SnapshotWriter writer = snapshots.Begin(captured.Point);
                     captured.Image.WriteTo(writer.Content);
                     writer.Commit();
-                }
+                }).ConfigureAwait(false);
 
                 snapshots.DeleteOlderThan(captured.Point.Position);
                 durable = captured.Point.Position.Index;

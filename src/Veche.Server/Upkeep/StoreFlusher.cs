@@ -1,4 +1,5 @@
 using Veche.Hosting;
+using Veche.Hosting.Threads;
 using Veche.Store;
 
 namespace Veche.Server.Upkeep;
@@ -51,7 +52,7 @@ internal sealed class StoreFlusher(KeyValueStore store, ServerLog log, ReplicaHo
             while (true)
             {
                 await _isDue.WaitAsync(Interval, _stop.Token).ConfigureAwait(false);
-                FlushIfMuch();
+                await FlushIfMuchAsync().ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
@@ -60,7 +61,7 @@ internal sealed class StoreFlusher(KeyValueStore store, ServerLog log, ReplicaHo
         }
     }
 
-    private void FlushIfMuch()
+    private async Task FlushIfMuchAsync()
     {
         if (_givenUp is { } reason)
         {
@@ -82,7 +83,7 @@ internal sealed class StoreFlusher(KeyValueStore store, ServerLog log, ReplicaHo
 
             if (store.UnflushedBytes >= MuchBytes)
             {
-                store.Flush();
+                await LongWork.RunAsync(store.Flush).ConfigureAwait(false);
             }
         }
         catch (IOException exception)

@@ -31,4 +31,28 @@ public sealed class ReplicaLoopTests
         loop.Wake();
         Assert.Equal((100, 3), (turns, handedOver));
     }
+
+    [Fact]
+    public void Gathered_commands_share_one_turn_and_no_other_loop_waits_for_it()
+    {
+        List<string> turns = [];
+        ReplicaLoop Loop(string name) => new(
+            (_, commands) =>
+            {
+                turns.Add($"{name} {commands.Count}");
+                return true;
+            },
+            static () => Assert.Fail("handed over"));
+        ReplicaLoop first = Loop("first");
+        using (ReplicaLoop.Gather())
+        {
+            first.Submit(default);
+            first.Wake();
+            Loop("second").Submit(default);
+            first.Submit(default);
+        }
+
+        first.Submit(default);
+        Assert.Equal(["second 1", "first 2", "first 1"], turns);
+    }
 }

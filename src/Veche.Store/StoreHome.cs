@@ -140,6 +140,20 @@ internal sealed class StoreHome(string? directory) : IStoreHome
         return aside;
     }
 
+    /// <summary>Removes the name of a file, if it is there.</summary>
+    /// <exception cref="IOException">It cannot be removed.</exception>
+    public static void Unlink(string path)
+    {
+        try
+        {
+            File.Delete(path);
+        }
+        catch (UnauthorizedAccessException exception)
+        {
+            throw new IOException(exception.Message, exception);
+        }
+    }
+
     private static string NameAfter(string name) =>
         Prefix + (int.Parse(name.AsSpan(Prefix.Length), System.Globalization.CultureInfo.InvariantCulture) + 1)
             .ToString(System.Globalization.CultureInfo.InvariantCulture);

@@ -17,10 +17,10 @@ internal interface IKeyValueEngine : IDisposable
     /// <summary>A batch to fill. Reused: only one at a time.</summary>
     EngineBatch Batch { get; }
 
-    /// <summary>Told, from any thread, when what is kept turns out to be damaged. Default nobody.</summary>
+    /// <summary>Told, from any thread, when what is kept turns out to be damaged. Default: none.</summary>
     Action<string>? Damaged { get; set; }
 
-    /// <summary>Told, by the one who writes, when so much waits to be flushed that it should not wait any longer. Default nobody.</summary>
+    /// <summary>Told, by the one who writes, when so much waits to be flushed that it should not wait any longer. Default: none.</summary>
     Action? FlushIsDue
     {
         get => null;

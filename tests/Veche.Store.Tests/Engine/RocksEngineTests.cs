@@ -1,5 +1,6 @@
 using Veche.Store.Engine;
 using Veche.Store.Engine.Rocks;
+using Veche.Store.Mvcc;
 
 namespace Veche.Store.Tests.Engine;
 
@@ -120,6 +121,84 @@ public sealed class RocksEngineTests : IDisposable
 
             Assert.Equal(was, Read(old));
         }
+    }
+
+    /// <summary>A crash in the middle of a flush can leave the temporary name of a file that is part of the database already.</summary>
+    [Fact]
+    public void A_flush_does_not_write_through_a_name_that_a_crash_left()
+    {
+        var now = new SortedDictionary<string, int>(StringComparer.Ordinal);
+        Flush("before");
+        File.CreateSymbolicLink(Path.Combine(_directory, "gathered-0"), Directory.GetFiles(_directory, "*.sst").Single());
+        Flush("after");
+
+        using var again = new RocksEngine(_directory);
+        using IEngineView all = again.OpenView();
+        Assert.Equal([.. now], Read(all));
+
+        void Flush(string key)
+        {
+            using var engine = new RocksEngine(_directory);
+            Put(engine, now, key, 100);
+            engine.Commit();
+            engine.Flush();
+        }
+    }
+
+    /// <summary>Enough for history to get files of its own, for flushes that the writer has to do itself, and for memory to be used again under an open view.</summary>
+    [Fact]
+    public void Every_byte_is_found_again_of_more_than_memory_holds()
+    {
+        var random = new Random(1);
+        Dictionary<string, byte[]> now = [];
+        using (var engine = new RocksEngine(_directory))
+        {
+            Write(engine, 0, 500);
+            using IEngineView old = engine.OpenView();
+            Dictionary<string, byte[]> was = new(now);
+            Write(engine, 500, 7_000);
+            Check(old, was);
+            engine.Flush();
+        }
+
+        using var again = new RocksEngine(_directory);
+        using IEngineView all = again.OpenView();
+        Check(all, now);
+
+        void Write(RocksEngine engine, int first, int end)
+        {
+            for (int revision = first; revision < end; revision++)
+            {
+                byte[] value = new byte[8_000];
+                random.NextBytes(value);
+                foreach (string key in (string[])[$"{(char)KeyLayout.Current}{random.Next(900)}", $"{(char)KeyLayout.History}{revision:D9}"])
+                {
+                    engine.Batch.Put(Bytes(key), now[key] = value);
+                }
+
+                if (random.Next(50) == 0 || revision == end - 1)
+                {
+                    engine.Commit();
+                    Assert.InRange(engine.UnflushedBytes, 0, RocksSizes.MostUnflushedBytes);
+                }
+            }
+        }
+
+        static void Check(IEngineView view, Dictionary<string, byte[]> expected)
+        {
+            Assert.Equal(expected.Count, Read(view).Count);
+            Assert.All(expected, pair => Assert.True(pair.Value.AsSpan().SequenceEqual(view.Get(Bytes(pair.Key)))));
+        }
+    }
+
+    [Fact]
+    public void A_value_that_is_written_under_two_keys_takes_memory_once()
+    {
+        using var engine = new RocksEngine(_directory);
+        engine.Batch.Put("c"u8, new byte[1000]);
+        engine.Batch.Put("h"u8, new byte[1000]);
+        engine.Commit();
+        Assert.Equal(1002, engine.UnflushedBytes);
     }
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);

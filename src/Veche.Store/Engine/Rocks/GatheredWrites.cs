@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Hashing;
+using System.Numerics;
 
 namespace Veche.Store.Engine.Rocks;
 
@@ -39,7 +40,7 @@ internal sealed class GatheredWrites
             if (KeyOf(write - 1).SequenceEqual(key))
             {
                 Write found = _writes[write - 1];
-                value = found.ValueLength == Write.Deleted ? null : _bytes.AsSpan(found.Start + found.KeyLength, found.ValueLength).ToArray();
+                value = found.ValueLength == Write.Deleted ? null : _bytes.AsSpan(found.ValueStart, found.ValueLength).ToArray();
                 return true;
             }
         }
@@ -55,7 +56,7 @@ internal sealed class GatheredWrites
         Reserve(ref other._writes, other._count, _count);
         for (int i = 0; i < _count; i++)
         {
-            other._writes[other._count++] = _writes[i] with { Start = before + _writes[i].Start };
+            other._writes[other._count++] = _writes[i] with { Start = before + _writes[i].Start, ValueStart = before + _writes[i].ValueStart };
         }
 
         Clear();
@@ -91,7 +92,7 @@ internal sealed class GatheredWrites
     {
         if (array.Length - used < more)
         {
-            Array.Resize(ref array, Math.Max(checked(used + more), Math.Min(2 * array.Length, Array.MaxLength)));
+            Array.Resize(ref array, (int)Math.Min(BitOperations.RoundUpToPowerOf2((uint)checked(used + more)), (uint)Array.MaxLength));
         }
     }
 
@@ -134,7 +135,15 @@ internal sealed class GatheredWrites
     private void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, int valueLength)
     {
         Reserve(ref _writes, _count, 1);
-        _writes[_count++] = new Write(Bytes, key.Length, valueLength);
+        int valueStart = Bytes + key.Length;
+        if (_count > 0 && _writes[_count - 1] is var last && last.ValueLength == value.Length && value.SequenceEqual(_bytes.AsSpan(last.ValueStart, value.Length)))
+        {
+            // A put writes its value as the current one, and at once as history. One copy serves both.
+            valueStart = last.ValueStart;
+            value = default;
+        }
+
+        _writes[_count++] = new Write(Bytes, key.Length, valueStart, valueLength);
         Span<byte> room = Room(key.Length + value.Length);
         key.CopyTo(room);
         value.CopyTo(room[key.Length..]);
@@ -217,8 +226,8 @@ internal sealed class GatheredWrites
     }
 }
 
-/// <summary>A write: its key stands at a place in some bytes, its value behind it.</summary>
-internal readonly record struct Write(int Start, int KeyLength, int ValueLength)
+/// <summary>A write: where its key and its value stand in some bytes.</summary>
+internal readonly record struct Write(int Start, int KeyLength, int ValueStart, int ValueLength)
 {
     /// <summary>As a value's length: the key is deleted.</summary>
     public const int Deleted = -1;

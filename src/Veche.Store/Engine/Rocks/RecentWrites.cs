@@ -94,7 +94,7 @@ internal sealed class RecentWrites(SpareRooms rooms)
         _runs.Add(run);
         _sortedBytes += run.Bytes;
         int first = _runs.Count - 1;
-        for (long bytes = run.Bytes; first > _leaving && _runs[first - 1].Bytes <= Math.Min(2 * bytes, RocksSizes.GatheredBytes / 2);)
+        for (long bytes = run.Bytes; first > _leaving && _runs[first - 1].Bytes <= Math.Min(2 * bytes, RocksSizes.GatheredBytes / 4);)
         {
             bytes += _runs[--first].Bytes;
         }
@@ -104,7 +104,8 @@ internal sealed class RecentWrites(SpareRooms rooms)
             return;
         }
 
-        var merged = new GatheredWrites();
+        // The last writes have just become a run, so their room is free.
+        GatheredWrites merged = _last;
         SortedWrites[] shorter = [.. _runs[first..]];
         foreach (SortedWrites one in shorter)
         {

@@ -46,6 +46,22 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Library, EntryPoint = "rocksdb_options_set_target_file_size_base")]
     public static partial void SetTargetFileBytes(nint options, ulong bytes);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_level0_file_num_compaction_trigger")]
+    public static partial void SetFilesBeforeMerging(nint options, int count);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_max_bytes_for_level_base")]
+    public static partial void SetBaseLevelBytes(nint options, ulong bytes);
+
+    /// <summary>Has a merge begin a new file where the first bytes of the keys change.</summary>
+    [LibraryImport(Library, EntryPoint = "rocksdb_sst_partitioner_fixed_prefix_factory_create")]
+    public static partial nint CreatePartitioner(nuint prefixBytes);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_sst_partitioner_factory_destroy")]
+    public static partial void DestroyPartitioner(nint partitioner);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_sst_partitioner_factory")]
+    public static partial void SetPartitioner(nint options, nint partitioner);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_options_set_compression")]
     public static partial void SetCompression(nint options, int kind);
 
@@ -60,6 +76,9 @@ internal static unsafe partial class RocksNative
 
     [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_block_cache")]
     public static partial void SetBlockCache(nint table, nint cache);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_block_size")]
+    public static partial void SetBlockBytes(nint table, nuint bytes);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_block_based_options_set_filter_policy")]
     public static partial void SetFilter(nint table, nint filter);

@@ -9,9 +9,13 @@ internal sealed class RocksOptions : IDisposable
     private readonly nint _table = RocksNative.CreateTable();
     private readonly nint _cache = RocksNative.CreateCache(RocksSizes.BlockCacheBytes);
 
+    /// <summary>By the kind of key. A file that reached from history into the index would overlap all history to come, and have it merged again and again.</summary>
+    private readonly nint _partitioner = RocksNative.CreatePartitioner(1);
+
     public RocksOptions()
     {
         RocksNative.SetBlockCache(_table, _cache);
+        RocksNative.SetBlockBytes(_table, RocksSizes.BlockBytes);
         RocksNative.SetFilter(_table, RocksNative.CreateBloomFilter(RocksSizes.BloomBitsPerKey));
         RocksNative.SetCacheIndexAndFilter(_table, 1);
         RocksNative.SetPinNewestIndexAndFilter(_table, 1);
@@ -27,6 +31,9 @@ internal sealed class RocksOptions : IDisposable
         RocksNative.SetBytesPerSync(Handle, RocksSizes.BytesPerSync);
         RocksNative.SetTargetFileBytes(Handle, RocksSizes.TargetFileBytes);
         RocksNative.SetCompression(Handle, Lz4);
+        RocksNative.SetPartitioner(Handle, _partitioner);
+        RocksNative.SetFilesBeforeMerging(Handle, RocksSizes.FilesBeforeMerging);
+        RocksNative.SetBaseLevelBytes(Handle, RocksSizes.BaseLevelBytes);
     }
 
     public nint Handle { get; } = RocksNative.CreateOptions();
@@ -36,5 +43,6 @@ internal sealed class RocksOptions : IDisposable
         RocksNative.DestroyOptions(Handle);
         RocksNative.DestroyTable(_table);
         RocksNative.DestroyCache(_cache);
+        RocksNative.DestroyPartitioner(_partitioner);
     }
 }

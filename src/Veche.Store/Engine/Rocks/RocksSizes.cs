@@ -8,14 +8,17 @@ internal static class RocksSizes
     /// <summary>Blocks of the files, uncompressed, with their indexes and filters. What is not here is still in the system's page cache, compressed.</summary>
     public const uint BlockCacheBytes = 8 << 20;
 
+    /// <summary>A block of a file. With the default of 4 KiB, a list spends most of its time on going from block to block.</summary>
+    public const uint BlockBytes = 16 << 10;
+
     /// <summary>
     /// With so much in no file yet, whoever owns the store is asked to flush it (<see cref="KeyValueStore.FlushIsDue"/>). Under load many small files cost more,
     /// in files merged and in syncs of them, which those of the log wait for.
     /// </summary>
-    public const long DueBytes = 16 << 20;
+    public const long DueBytes = 8 << 20;
 
     /// <summary>With so much, the one who writes has to do it: so much memory is taken at most, and nobody writes faster than the disk takes it.</summary>
-    public const long MostUnflushedBytes = 32 << 20;
+    public const long MostUnflushedBytes = 24 << 20;
 
     /// <summary>So many bytes of committed writes are put into the order of their keys together, unless a reader comes before: a few thousand puts.</summary>
     public const int GatheredBytes = 1 << 20;
@@ -31,6 +34,12 @@ internal static class RocksSizes
 
     /// <summary>Files of a level. The default of 64 MiB would follow from large write buffers.</summary>
     public const uint TargetFileBytes = 8 << 20;
+
+    /// <summary>New files that wait to be merged. A flush brings two, and RocksDB's default of four is meant for files twenty times as large.</summary>
+    public const int FilesBeforeMerging = 12;
+
+    /// <summary>The level that new files are merged into. Most of it is written anew each time.</summary>
+    public const uint BaseLevelBytes = 32 << 20;
 
     /// <summary>One to write tables out and one to merge files.</summary>
     public const int BackgroundJobs = 2;

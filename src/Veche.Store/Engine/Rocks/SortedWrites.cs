@@ -36,7 +36,7 @@ internal sealed class SortedWrites(byte[] bytes, Write[] writes, int count, int 
     public ReadOnlySpan<byte> Value(int place)
     {
         Write write = writes[place];
-        return write.ValueLength == Write.Deleted ? default : bytes.AsSpan(write.Start + write.KeyLength, write.ValueLength);
+        return write.ValueLength == Write.Deleted ? default : bytes.AsSpan(write.ValueStart, write.ValueLength);
     }
 
     public bool IsDeleted(int place) => writes[place].ValueLength == Write.Deleted;

@@ -7,7 +7,7 @@ namespace Veche.Store.Engine.Rocks;
 internal sealed unsafe class TableFiles(RocksDatabase database, string directory, RocksHealth health) : IDisposable
 {
     /// <summary>Less history than this goes into one file with everything else: many small files would be no better than merging them.</summary>
-    private const long LeastHistoryBytes = 2 << 20;
+    private const long LeastHistoryBytes = 256 << 10;
 
     private readonly RocksOptions _options = new();
     private readonly nint _fileOptions = CreateFileOptions();
@@ -28,6 +28,9 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
         while (writes.IsValid)
         {
             files.Add(Path.Combine(directory, $"gathered-{files.Count}"));
+
+            // RocksDB takes a file over by a hard link, and removes this name last. After a crash between the two, writing here would overwrite live data.
+            StoreHome.Unlink(files[^1]);
             WriteFile(files[^1], writes, isApart);
         }
 

@@ -12,8 +12,13 @@ namespace Veche.Store;
 /// <summary>Reads. Each sees one committed state, whatever is applied meanwhile.</summary>
 public sealed partial class KeyValueStore
 {
+    /// <summary>One large answer at a time may keep so many bytes, and so read them only once. All others keep what they do by default.</summary>
+    private const int LongBeginningBytes = 16 << 20;
+
     private readonly LeaseTable _leases = new();
     private readonly PageCounts _pages = new();
+    private bool _isLongBeginningTaken;
+
     /// <summary>Answers a range request; of the header only the revision is set.</summary>
     /// <param name="request">What is asked.</param>
     /// <param name="caller">The caller. While authentication is on, a call without a caller is refused. Default: none.</param>
@@ -60,7 +65,14 @@ public sealed partial class KeyValueStore
             IEngineView view = state.View.ForLongWalk();
             var source = new CommittedKeyValues(view, state.Revision, state.CompactRevision);
             Refuse(RangeQuery.Check(request, source));
-            return new RangeMessage(request, source, view, _pages);
+            var message = new RangeMessage(request, source, view, _pages);
+            if (!Interlocked.Exchange(ref _isLongBeginningTaken, true))
+            {
+                message.MaxBeginningBytes = LongBeginningBytes;
+                message.Ended = () => Volatile.Write(ref _isLongBeginningTaken, false);
+            }
+
+            return message;
         }
         catch
         {

@@ -51,6 +51,9 @@ public sealed class RangeMessage : IAnswerMessage
     /// <summary>What is kept of the beginning while it is measured, in bytes: a page of a usual size is then read only once. Default 4 MiB.</summary>
     internal int MaxBeginningBytes { get; set; } = 4 << 20;
 
+    /// <summary>Called once, when the message is disposed. Default: none.</summary>
+    internal Action? Ended { get; set; }
+
     /// <inheritdoc/>
     public long Measure()
     {
@@ -132,6 +135,8 @@ public sealed class RangeMessage : IAnswerMessage
     public void Dispose()
     {
         _beginning.Dispose();
+        Ended?.Invoke();
+        Ended = null;
         if (_ownsView)
         {
             _view.Dispose();
@@ -224,10 +229,17 @@ public sealed class RangeMessage : IAnswerMessage
     /// <summary>The beginning of the message, in buffers that others use before and after.</summary>
     private sealed class Beginning : IBufferWriter<byte>, IDisposable
     {
-        private const int BufferBytes = 64 << 10;
+        private const int PieceBytes = 64 << 10;
+
+        /// <summary>For a long message: the pool keeps only a few dozen buffers of each size.</summary>
+        private const int LargeBufferBytes = 512 << 10;
+
         private readonly Queue<(byte[] Buffer, int Length)> _full = new();
         private byte[] _buffer = [];
         private int _used;
+
+        /// <summary>So much of the first full buffer has been written.</summary>
+        private int _written;
 
         public long Length { get; private set; }
 
@@ -242,7 +254,7 @@ public sealed class RangeMessage : IAnswerMessage
             if (_buffer.Length - _used < Math.Max(1, sizeHint))
             {
                 Complete();
-                _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(BufferBytes, sizeHint));
+                _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(Length < LargeBufferBytes ? PieceBytes : LargeBufferBytes, sizeHint));
             }
 
             return _buffer.AsMemory(_used);
@@ -261,16 +273,24 @@ public sealed class RangeMessage : IAnswerMessage
             }
         }
 
-        /// <summary>Writes a buffer of it; false when there is none.</summary>
+        /// <summary>Writes a piece of it; false when there is none.</summary>
         public bool WriteNext(IBufferWriter<byte> into)
         {
-            if (!_full.TryDequeue(out (byte[] Buffer, int Length) next))
+            if (!_full.TryPeek(out (byte[] Buffer, int Length) next))
             {
                 return false;
             }
 
-            into.Write(next.Buffer.AsSpan(0, next.Length));
-            ArrayPool<byte>.Shared.Return(next.Buffer);
+            int length = Math.Min(PieceBytes, next.Length - _written);
+            next.Buffer.AsSpan(_written, length).CopyTo(into.GetSpan(length));
+            into.Advance(length);
+            _written += length;
+            if (_written == next.Length)
+            {
+                _written = 0;
+                ArrayPool<byte>.Shared.Return(_full.Dequeue().Buffer);
+            }
+
             return true;
         }
 

@@ -82,6 +82,16 @@ public sealed class RangeScanTests : IDisposable
     }
 
     [Fact]
+    public void One_message_at_a_time_may_keep_a_long_beginning()
+    {
+        RangeMessage first = _store.Store.OpenRangeMessage(All());
+        using RangeMessage second = _store.Store.OpenRangeMessage(All());
+        first.Dispose();
+        using RangeMessage third = _store.Store.OpenRangeMessage(All());
+        Assert.Equal((16 << 20, 4 << 20, 16 << 20), (first.MaxBeginningBytes, second.MaxBeginningBytes, third.MaxBeginningBytes));
+    }
+
+    [Fact]
     public void What_happens_meanwhile_does_not_show_in_a_message_either()
     {
         Fill(50);

@@ -40,7 +40,7 @@ public sealed partial class KeyValueStore
     {
         if (_isHalfDone)
         {
-            throw new StateDamagedException("a change of the state was not done to its end");
+            throw new StateDamagedException("the last change of the state failed halfway");
         }
 
         _isHalfDone = true;
@@ -77,7 +77,7 @@ public sealed partial class KeyValueStore
         Command command;
         try
         {
-            command = Command.Parser.ParseFrom(entry.Data.Span);
+            command = UsualMessages.ParseCommand(entry.Data.Span);
         }
         catch (InvalidProtocolBufferException)
         {

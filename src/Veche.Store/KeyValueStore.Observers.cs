@@ -31,7 +31,7 @@ public sealed partial class KeyValueStore
 
     /// <summary>
     /// Told when so much waits to be flushed that <see cref="Flush"/> should be called soon, from another thread. When nobody does, applying has to wait for it in
-    /// the end. Called on the thread that applies. Default nobody.
+    /// the end. Called on the thread that applies. Default: none.
     /// </summary>
     public Action? FlushIsDue { get; set; }
 

@@ -93,8 +93,9 @@ public static class RequestValidator
             }
         }
 
-        foreach (RequestOp operation in request.Success.Concat(request.Failure))
+        for (int i = 0; i < request.Success.Count + request.Failure.Count; i++)
         {
+            RequestOp operation = i < request.Success.Count ? request.Success[i] : request.Failure[i - request.Success.Count];
             StoreError? error = operation.RequestCase switch
             {
                 RequestOp.RequestOneofCase.RequestRange => Check(operation.RequestRange),
@@ -117,7 +118,8 @@ public static class RequestValidator
     /// on, and then every member stops.
     /// </summary>
     private static bool IsChangedTwice(RepeatedField<RequestOp> branch) =>
-        ChangedKeys.AreChangedTwice(branch, KeepsSomething(branch) ? Overlooked.LaterDeletions : Overlooked.LaterAndOpenDeletions);
+        branch is not ([] or [{ RequestTxn: null }])
+        && ChangedKeys.AreChangedTwice(branch, KeepsSomething(branch) ? Overlooked.LaterDeletions : Overlooked.LaterAndOpenDeletions);
 
     private static bool KeepsSomething(RepeatedField<RequestOp> branch) =>
         branch.Any(static operation => operation.RequestPut is { IgnoreValue: true } or { IgnoreLease: true }

@@ -18,7 +18,7 @@ internal static class MvccReader
             ArrayPool<byte>.Shared.Return(rented);
         }
 
-        return value is null ? null : KeyValue.Parser.ParseFrom(value);
+        return value is null ? null : UsualMessages.ParseKeyValue(value);
     }
 
     /// <summary>The key-value as it was at a revision, or null.</summary>
@@ -30,7 +30,7 @@ internal static class MvccReader
 
     /// <summary>Calls for each current key-value of a range, in order, until it answers false.</summary>
     public static void ForEachCurrent(IEngineView view, KeyRange range, Func<KeyValue, bool> visit) =>
-        ForEachEncoded(view, range, keyValue => visit(KeyValue.Parser.ParseFrom(keyValue)));
+        ForEachEncoded(view, range, keyValue => visit(UsualMessages.ParseKeyValue(keyValue)));
 
     /// <summary>Gets a key-value in etcd's encoding, whose bytes are only valid during the call, and answers whether it wants the next.</summary>
     public delegate bool EncodedVisitor(ReadOnlySpan<byte> keyValue);

@@ -7,17 +7,30 @@ namespace Veche.Store.Mvcc;
 /// <summary>The state in the middle of a batch: what is committed, and over it what the batch has changed.</summary>
 internal sealed partial class MvccWriter
 {
+    /// <summary>The committed key-value that this batch read last: a transaction compares a key, and then puts it.</summary>
+    private (ByteString? Key, KeyValue? Found) _lastRead;
+
     private IEngineView View => _view ??= engine.OpenWriterView();
 
     public KeyValue? Current(ByteString key)
     {
-        if (_changed.TryGetValue(key, out KeyValue? found) || recent.TryGet(key.Span, out found))
+        if (_changed.TryGetValue(key, out KeyValue? found))
         {
             return found;
         }
 
-        byte[]? stored = engine.Get(KeyLayout.WriteCurrent(KeyRoom(KeyLayout.CurrentLength(key.Length)), key.Span));
-        return stored is null ? null : KeyValue.Parser.ParseFrom(stored);
+        if (ReferenceEquals(key, _lastRead.Key))
+        {
+            return _lastRead.Found;
+        }
+
+        if (!recent.TryGet(key.Span, out found) && engine.Get(KeyLayout.WriteCurrent(KeyRoom(KeyLayout.CurrentLength(key.Length)), key.Span)) is { } stored)
+        {
+            found = UsualMessages.ParseKeyValue(stored);
+        }
+
+        _lastRead = (key, found);
+        return found;
     }
 
     public void ForEachCurrent(KeyRange range, Func<KeyValue, bool> visit)

@@ -71,6 +71,7 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
     /// <summary>Everybody has been told of the batch.</summary>
     public void End()
     {
+        _lastRead = default;
         _changed.Clear();
         if (_changed.EnsureCapacity(0) > MostKeysKept)
         {

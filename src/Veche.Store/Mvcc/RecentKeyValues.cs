@@ -47,7 +47,7 @@ internal sealed class RecentKeyValues
 
         if (ValueLength(entry) != Deleted)
         {
-            found = KeyValue.Parser.ParseFrom(entry.Slice(HeaderLength + key.Length, ValueLength(entry)));
+            found = UsualMessages.ParseKeyValue(entry.Slice(HeaderLength + key.Length, ValueLength(entry)));
         }
 
         return true;

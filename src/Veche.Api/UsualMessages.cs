@@ -1,0 +1,136 @@
+using Google.Protobuf;
+using Google.Protobuf.Collections;
+using Veche.Api.Commands;
+
+namespace Veche.Api;
+
+/// <summary>
+/// Parses the messages that every member reads for every write. The usual forms are read here: compiled ahead of time, the generated parsers spend most of their
+/// time on calls through interfaces. They get every other form, so results and exceptions are always theirs.
+/// </summary>
+internal static class UsualMessages
+{
+    public static PutRequest ParsePut(ReadOnlySpan<byte> message) => Put(message, ByteString.Empty) ?? PutRequest.Parser.ParseFrom(message);
+
+    public static RangeRequest ParseRange(ReadOnlySpan<byte> message) => Range(message, ByteString.Empty) ?? RangeRequest.Parser.ParseFrom(message);
+
+    public static TxnRequest ParseTxn(ReadOnlySpan<byte> message) => Txn(message) ?? TxnRequest.Parser.ParseFrom(message);
+
+    public static Command ParseCommand(ReadOnlySpan<byte> message)
+    {
+        var fields = new FieldReader(message);
+        if (fields.TryBytes(Command.PutFieldNumber, out ReadOnlySpan<byte> body))
+        {
+            if (fields.IsAtEnd && Put(body, ByteString.Empty) is { } put)
+            {
+                return new Command { Put = put };
+            }
+        }
+        else if (fields.TryBytes(Command.TxnFieldNumber, out body) && fields.IsAtEnd && Txn(body) is { } txn)
+        {
+            return new Command { Txn = txn };
+        }
+
+        return Command.Parser.ParseFrom(message);
+    }
+
+    public static KeyValue ParseKeyValue(ReadOnlySpan<byte> message)
+    {
+        var fields = new FieldReader(message);
+        var keyValue = new KeyValue
+        {
+            Key = ByteString.CopyFrom(fields.Bytes(KeyValue.KeyFieldNumber)),
+            CreateRevision = fields.Number(KeyValue.CreateRevisionFieldNumber),
+            ModRevision = fields.Number(KeyValue.ModRevisionFieldNumber),
+            Version = fields.Number(KeyValue.VersionFieldNumber),
+            Value = ByteString.CopyFrom(fields.Bytes(KeyValue.ValueFieldNumber)),
+            Lease = fields.Number(KeyValue.LeaseFieldNumber),
+        };
+        return fields.IsAtEnd ? keyValue : KeyValue.Parser.ParseFrom(message);
+    }
+
+    /// <summary>A transaction mostly names one key three times; one copy is enough.</summary>
+    private static ByteString Key(ReadOnlySpan<byte> key, ByteString known) => key.SequenceEqual(known.Span) ? known : ByteString.CopyFrom(key);
+
+    private static PutRequest? Put(ReadOnlySpan<byte> message, ByteString knownKey)
+    {
+        var fields = new FieldReader(message);
+        var put = new PutRequest
+        {
+            Key = Key(fields.Bytes(PutRequest.KeyFieldNumber), knownKey),
+            Value = ByteString.CopyFrom(fields.Bytes(PutRequest.ValueFieldNumber)),
+            Lease = fields.Number(PutRequest.LeaseFieldNumber),
+            PrevKv = fields.Number(PutRequest.PrevKvFieldNumber) != 0,
+        };
+        return fields.IsAtEnd ? put : null;
+    }
+
+    private static RangeRequest? Range(ReadOnlySpan<byte> message, ByteString knownKey)
+    {
+        var fields = new FieldReader(message);
+        ReadOnlySpan<byte> key = fields.Bytes(RangeRequest.KeyFieldNumber);
+        bool isSerializable = fields.Number(RangeRequest.SerializableFieldNumber) != 0;
+        return fields.IsAtEnd ? new RangeRequest { Key = Key(key, knownKey), Serializable = isSerializable } : null;
+    }
+
+    private static TxnRequest? Txn(ReadOnlySpan<byte> message)
+    {
+        var fields = new FieldReader(message);
+        var txn = new TxnRequest();
+        ByteString key = ByteString.Empty;
+        while (fields.TryBytes(TxnRequest.CompareFieldNumber, out ReadOnlySpan<byte> body))
+        {
+            if (ModRevisionEquals(body) is not { } compare)
+            {
+                return null;
+            }
+
+            key = compare.Key;
+            txn.Compare.Add(compare);
+        }
+
+        return TryOperations(ref fields, TxnRequest.SuccessFieldNumber, key, txn.Success)
+            && TryOperations(ref fields, TxnRequest.FailureFieldNumber, key, txn.Failure)
+            && fields.IsAtEnd
+            ? txn
+            : null;
+    }
+
+    private static Compare? ModRevisionEquals(ReadOnlySpan<byte> message)
+    {
+        var fields = new FieldReader(message);
+        long target = fields.Number(Compare.TargetFieldNumber);
+        ReadOnlySpan<byte> key = fields.Bytes(Compare.KeyFieldNumber);
+        return target == (long)Compare.Types.CompareTarget.Mod && fields.TryNumber(Compare.ModRevisionFieldNumber, out long revision) && fields.IsAtEnd
+            ? new Compare { Target = Compare.Types.CompareTarget.Mod, Key = ByteString.CopyFrom(key), ModRevision = revision }
+            : null;
+    }
+
+    private static bool TryOperations(ref FieldReader fields, int field, ByteString knownKey, RepeatedField<RequestOp> into)
+    {
+        while (fields.TryBytes(field, out ReadOnlySpan<byte> body))
+        {
+            if (Operation(body, knownKey) is not { } operation)
+            {
+                return false;
+            }
+
+            into.Add(operation);
+        }
+
+        return true;
+    }
+
+    private static RequestOp? Operation(ReadOnlySpan<byte> message, ByteString knownKey)
+    {
+        var fields = new FieldReader(message);
+        if (fields.TryBytes(RequestOp.RequestPutFieldNumber, out ReadOnlySpan<byte> body))
+        {
+            return fields.IsAtEnd && Put(body, knownKey) is { } put ? new RequestOp { RequestPut = put } : null;
+        }
+
+        return fields.TryBytes(RequestOp.RequestRangeFieldNumber, out body) && fields.IsAtEnd && Range(body, knownKey) is { } range
+            ? new RequestOp { RequestRange = range }
+            : null;
+    }
+}

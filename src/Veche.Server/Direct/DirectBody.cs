@@ -8,7 +8,9 @@ namespace Veche.Server.Direct;
 internal sealed class DirectBody(ClientStreams streams, ClientStream stream) : PipeWriter
 {
     private readonly ArrayBufferWriter<byte> _made = new();
-    private bool _hasBegun;
+
+    /// <summary>The headers before the message have been sent.</summary>
+    public bool HasBegun { get; private set; }
 
     public override void Advance(int bytes) => _made.Advance(bytes);
 
@@ -19,9 +21,9 @@ internal sealed class DirectBody(ClientStreams streams, ClientStream stream) : P
     /// <exception cref="OperationCanceledException">The client is gone, or the token says so.</exception>
     public override async ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {
-        if (!_hasBegun)
+        if (!HasBegun)
         {
-            _hasBegun = true;
+            HasBegun = true;
             streams.SendHeaders(stream, DirectAnswer.First, isLast: false);
         }
 

@@ -30,7 +30,6 @@ internal sealed class DirectCall : ServerCallContext
     private readonly ClientStream _stream;
     private readonly UnderWay _underWay;
     private readonly Timer? _timer;
-    private readonly bool _isRefused;
     private ArrayBufferWriter<byte>? _body;
     private Metadata? _trailers;
     private Dictionary<object, object>? _state;
@@ -46,7 +45,7 @@ internal sealed class DirectCall : ServerCallContext
         _stream = stream;
         _underWay = underWay;
         Head = head;
-        _isRefused = calls.RefusesAtOnce(head.Method!, Client);
+        IsRefused = calls.RefusesAtOnce(head.Method!, Client);
         HasToWait = calls.HaveCallers;
         DeadlineCore = DateTime.MaxValue;
         if (head.Timeout != Timeout.InfiniteTimeSpan)
@@ -61,8 +60,8 @@ internal sealed class DirectCall : ServerCallContext
     /// <summary>What has come of the body, where it did not come in one piece, or has to be read by somebody else.</summary>
     public ReadOnlySpan<byte> Body => _body is null ? default : _body.WrittenSpan;
 
-    /// <summary>How much has come of the body.</summary>
-    public int BodyBytes { get; private set; }
+    /// <summary>The member has no room for it. Its body is dropped as it comes.</summary>
+    public bool IsRefused { get; }
 
     /// <summary>The connection's share of the member; null where nobody counts.</summary>
     public ClientShare? Client => _connection.Features.Get<ClientShare>();
@@ -115,8 +114,7 @@ internal sealed class DirectCall : ServerCallContext
     /// <summary>Takes a piece of the body, and has the call answered when it was the last. False when it is not a usual one; then nothing has happened.</summary>
     public bool Take(ReadOnlySpan<byte> data, bool isLast)
     {
-        BodyBytes += data.Length;
-        if (_isRefused)
+        if (IsRefused)
         {
             if (isLast)
             {
@@ -196,15 +194,26 @@ internal sealed class DirectCall : ServerCallContext
 
     private ReadOnlySpan<byte> Keep(ReadOnlySpan<byte> data)
     {
+        // Memory follows what has come: five bytes can announce half a mebibyte.
         _body ??= new ArrayBufferWriter<byte>(
-            Math.Max(1, data.Length >= PrefixBytes && IsPlain(data) ? PrefixBytes + (int)LengthOf(data) : data.Length));
+            Math.Max(1, data.Length >= PrefixBytes && IsPlain(data) ? Math.Min(PrefixBytes + (int)LengthOf(data), 4 * data.Length) : data.Length));
         _body.Write(data);
         return _body.WrittenSpan;
     }
 
     private void Refuse(RpcException refusal)
     {
-        if (TryEnd())
+        if (!TryEnd())
+        {
+            return;
+        }
+
+        if (_answer is { HasBegun: true })
+        {
+            // The first headers have left, and must not come again.
+            DirectAnswer.Send(_streams, _stream, message: null, refusal.Status, [.. _trailers ?? [], .. refusal.Trailers]);
+        }
+        else
         {
             DirectAnswer.Refuse(_streams, _stream, refusal, _trailers);
         }

@@ -14,13 +14,16 @@ internal sealed class DirectCalls(
     MemberContext member, CallGuards guards, KeyValueService keys, EarlyRefusal refusal, ActivitySource activities, DiagnosticListener listener)
 {
     private readonly DirectMethod _put = new DirectMethod<PutRequest, PutResponse>(
-        EarlyRefusal.Put, guards.Before<PutRequest, PutResponse>(keys.Put), PutRequest.Parser, static _ => true);
+        EarlyRefusal.Put, guards.Before<PutRequest, PutResponse>(keys.Put), UsualMessages.ParsePut, static _ => true);
     private readonly DirectMethod _deleteRange = new DirectMethod<DeleteRangeRequest, DeleteRangeResponse>(
-        EarlyRefusal.DeleteRange, guards.Before<DeleteRangeRequest, DeleteRangeResponse>(keys.DeleteRange), DeleteRangeRequest.Parser, static _ => true);
+        EarlyRefusal.DeleteRange,
+        guards.Before<DeleteRangeRequest, DeleteRangeResponse>(keys.DeleteRange),
+        DeleteRangeRequest.Parser.ParseFrom,
+        static _ => true);
     private readonly DirectMethod _range = new DirectMethod<RangeRequest, RangeResponse>(
-        "/etcdserverpb.KV/Range", guards.Before<RangeRequest, RangeResponse>(keys.Range), RangeRequest.Parser, static range => range.RangeEnd.IsEmpty);
+        "/etcdserverpb.KV/Range", guards.Before<RangeRequest, RangeResponse>(keys.Range), UsualMessages.ParseRange, static range => range.RangeEnd.IsEmpty);
     private readonly DirectMethod _txn = new DirectMethod<TxnRequest, TxnResponse>(
-        "/etcdserverpb.KV/Txn", guards.Before<TxnRequest, TxnResponse>(keys.Txn), TxnRequest.Parser, static txn => !RequestValidator.IsReadOnly(txn));
+        "/etcdserverpb.KV/Txn", guards.Before<TxnRequest, TxnResponse>(keys.Txn), UsualMessages.ParseTxn, static txn => !RequestValidator.IsReadOnly(txn));
 
     /// <summary>Somebody follows calls through the program (OpenTelemetry does): gRPC says there what became of each.</summary>
     public bool AreFollowed => activities.HasListeners() || listener.IsEnabled();

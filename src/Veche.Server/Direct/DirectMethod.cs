@@ -14,10 +14,10 @@ internal abstract class DirectMethod(string path)
 
 /// <param name="path">Its name.</param>
 /// <param name="method">The method, behind its guards.</param>
-/// <param name="parser">Of its requests.</param>
+/// <param name="parse">Reads a request.</param>
 /// <param name="isShort">Whether a request is so soon looked after that others on its connection may wait for it.</param>
 internal sealed class DirectMethod<TRequest, TResponse>(
-    string path, UnaryServerMethod<TRequest, TResponse> method, MessageParser<TRequest> parser, Func<TRequest, bool> isShort) : DirectMethod(path)
+    string path, UnaryServerMethod<TRequest, TResponse> method, Func<ReadOnlySpan<byte>, TRequest> parse, Func<TRequest, bool> isShort) : DirectMethod(path)
     where TRequest : class, IMessage<TRequest>
     where TResponse : class, IMessage<TResponse>
 {
@@ -29,13 +29,15 @@ internal sealed class DirectMethod<TRequest, TResponse>(
         TRequest request;
         try
         {
-            request = parser.ParseFrom(message);
+            request = parse(message);
         }
         catch (InvalidProtocolBufferException)
         {
             return false;
         }
 
+        // Counted before it waits for a thread: the connection must not end without it.
+        call.Begin();
         if (!isShort(request) || call.HasToWait)
         {
             ThreadPool.UnsafeQueueUserWorkItem(
@@ -59,11 +61,7 @@ internal sealed class DirectMethod<TRequest, TResponse>(
         return true;
     }
 
-    private Task<TResponse> Begin(TRequest request, DirectCall call)
-    {
-        call.Begin();
-        return method(request, call);
-    }
+    private Task<TResponse> Begin(TRequest request, DirectCall call) => method(request, call);
 
     private static async Task FinishAsync(Task<TResponse> answer, DirectCall call)
     {

@@ -13,6 +13,9 @@ internal sealed class RequestHead
     /// <summary>More than clients usually have.</summary>
     private const int MostFields = 32;
 
+    /// <summary>Kestrel judges longer headers, by its own limit.</summary>
+    private const int MostBytes = 8 << 10;
+
     /// <summary>Longer ones are gRPC's: a timer does not reach much further.</summary>
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromDays(30);
 
@@ -21,7 +24,7 @@ internal sealed class RequestHead
     public RequestHead(HeaderField[] fields, DirectCalls calls)
     {
         Fields = fields;
-        Method = fields.Length <= MostFields && IsUsual(out string? path) ? calls.Find(path!) : null;
+        Method = fields.Length <= MostFields && fields.Sum(static field => field.Size) <= MostBytes && IsUsual(out string? path) ? calls.Find(path!) : null;
     }
 
     public HeaderField[] Fields { get; }

@@ -32,7 +32,8 @@ internal sealed class RequestHeads(DirectCalls calls)
         var read = new RequestHead([.. fields], calls);
         if (decoder.Version == before)
         {
-            _kept[_next++ % Kept] = (block.ToArray(), before, read);
+            _kept[_next] = (block.ToArray(), before, read);
+            _next = (_next + 1) % Kept;
         }
 
         return read;

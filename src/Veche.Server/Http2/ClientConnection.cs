@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
+using Veche.Hosting;
 using Veche.Server.Direct;
 
 namespace Veche.Server.Http2;
@@ -107,11 +108,7 @@ internal sealed class ClientConnection(ConnectionContext connection, ConnectionD
 
             if (hasBegun)
             {
-                while (Frame.TryTake(ref buffer, ref _scratch, out Frame frame, out ReadOnlySpan<byte> payload))
-                {
-                    Take(frame, payload);
-                }
-
+                TakeFrames(ref buffer);
                 _streams.Flush();
             }
 
@@ -136,6 +133,16 @@ internal sealed class ClientConnection(ConnectionContext connection, ConnectionD
         buffer = preface.SequenceEqual(Frame.Preface)
             ? buffer.Slice(preface.Length)
             : throw new Http2Exception(Http2Error.Protocol, "a connection that does not begin as HTTP/2");
+    }
+
+    private void TakeFrames(ref ReadOnlySequence<byte> buffer)
+    {
+        // Requests that came together go to the leader together.
+        using ReplicaLoop.Gathering gathering = ReplicaLoop.Gather();
+        while (_broken == Http2Error.None && Frame.TryTake(ref buffer, ref _scratch, out Frame frame, out ReadOnlySpan<byte> payload))
+        {
+            Take(frame, payload);
+        }
     }
 
     private void Take(Frame frame, ReadOnlySpan<byte> payload)
@@ -379,6 +386,11 @@ internal sealed class ClientConnection(ConnectionContext connection, ConnectionD
         {
             _streams.EndReceiving(stream);
         }
+        else if ((call.IsRefused ? payload.Length : padding) is var dropped and > 0)
+        {
+            // A refused request may be longer than its stream has room for, and is answered at its end.
+            _streams.Write(FrameType.WindowUpdate, stream.Id, dropped);
+        }
 
         if (!call.Take(data, frame.EndsStream) && HandOver(stream) && frame.EndsStream)
         {
@@ -405,10 +417,10 @@ internal sealed class ClientConnection(ConnectionContext connection, ConnectionD
 
         stream.Call = null;
         Ordinary().Open(stream, call.Head.Fields, isLast: false);
-        if (call.BodyBytes > 0)
+        if (!call.Body.IsEmpty)
         {
             // Kestrel will say that there is room for this again, and the client has been told so.
-            Widen(-call.BodyBytes);
+            Widen(-call.Body.Length);
             _ordinary!.SendData(stream, call.Body, isLast: false);
         }
 
@@ -456,7 +468,8 @@ internal sealed class ClientConnection(ConnectionContext connection, ConnectionD
 
     private void Break(Http2Error error)
     {
-        _broken = error;
+        // The first reason is the true one.
+        Interlocked.CompareExchange(ref _broken, error, Http2Error.None);
         WakeReader();
     }
 

@@ -94,7 +94,9 @@ internal sealed class FrameSender(PipeWriter transport, Lock shared)
             {
                 if (!IsClosed)
                 {
-                    transport.Write(frames.AsSpan(0, length));
+                    // In one buffer: the transport would cut it into blocks of 4 KiB, and pay for each.
+                    frames.AsSpan(0, length).CopyTo(transport.GetSpan(length));
+                    transport.Advance(length);
                     if ((await transport.FlushAsync().ConfigureAwait(false)).IsCompleted)
                     {
                         Close();

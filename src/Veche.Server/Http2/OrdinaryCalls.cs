@@ -14,6 +14,9 @@ internal sealed class OrdinaryCalls : IAsyncDisposable
     /// <summary>Data that may be on its way out, or wait until the client has room.</summary>
     private const int MostBytesSent = 1 << 20;
 
+    /// <summary>What Kestrel may not have read yet. Flow control bounds only data, and a few bytes of a client can stand for kilobytes of headers.</summary>
+    public const int MostBytesUnread = 32 << 20;
+
     private readonly Lock _lock = new();
     private readonly ClientStreams _client;
     private readonly InnerConnection _connection;
@@ -27,6 +30,7 @@ internal sealed class OrdinaryCalls : IAsyncDisposable
     private int _lastId = -1;
     private int _sentBytes;
     private bool _hasBegun;
+    private bool _isOver;
 
     /// <param name="client">What is sent to the client.</param>
     /// <param name="outer">The client's connection.</param>
@@ -39,7 +43,7 @@ internal sealed class OrdinaryCalls : IAsyncDisposable
         _widened = widened;
         _broken = broken;
         _client = client;
-        var requests = new Pipe(new PipeOptions(pauseWriterThreshold: 0, useSynchronizationContext: false));
+        var requests = new Pipe(new PipeOptions(pauseWriterThreshold: MostBytesUnread, useSynchronizationContext: false));
         var answers = new Pipe(new PipeOptions(useSynchronizationContext: false));
         _output = requests.Writer;
         _input = answers.Reader;
@@ -169,6 +173,12 @@ internal sealed class OrdinaryCalls : IAsyncDisposable
     /// <summary>The client is gone. Returns when nothing is done for it any more.</summary>
     public async ValueTask DisposeAsync()
     {
+        lock (_lock)
+        {
+            // Kestrel's last frames still come, and the answers to them have no reader.
+            _isOver = true;
+        }
+
         _connection.End();
         await _output.CompleteAsync(new ConnectionResetException("The client has disconnected.")).ConfigureAwait(false);
         await _relayed.ConfigureAwait(false);
@@ -176,13 +186,22 @@ internal sealed class OrdinaryCalls : IAsyncDisposable
         _connection.Dispose();
     }
 
-    /// <summary>Under the lock. There is no more on its way than flow control allows, so nobody has to wait.</summary>
+    /// <summary>Under the lock. It never waits: a client that is too far ahead of Kestrel loses its connection.</summary>
     private void Add(FrameType type, byte flags, int streamId, ReadOnlySpan<byte> payload)
     {
+        if (_isOver)
+        {
+            return;
+        }
+
         new Frame(payload.Length, type, flags, streamId).Write(_output.GetSpan(Frame.HeadBytes));
         _output.Advance(Frame.HeadBytes);
         _output.Write(payload);
-        _ = _output.FlushAsync();
+        ValueTask<FlushResult> flushed = _output.FlushAsync();
+        if (!flushed.IsCompleted)
+        {
+            _broken(Http2Error.EnhanceYourCalm);
+        }
     }
 
     private void AddNumber(FrameType type, int streamId, int number)

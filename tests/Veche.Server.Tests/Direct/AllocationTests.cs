@@ -12,10 +12,10 @@ namespace Veche.Server.Tests.Direct;
 [CollectionDefinition(nameof(AllocationTests), DisableParallelization = true)]
 public sealed class AllocationTests
 {
-    /// <summary>A tenth more than they make.</summary>
-    private const int MostForPut = 5300;
+    /// <summary>15 % more than they make.</summary>
+    private const int MostForPut = 4500;
 
-    private const int MostForRead = 1850;
+    private const int MostForRead = 1560;
     private const int WarmUp = 500;
     private const int Rounds = 500;
 

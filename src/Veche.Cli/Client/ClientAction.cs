@@ -45,21 +45,24 @@ internal static class ClientAction
         }
         catch (CommandFailedException exception)
         {
-            await error.WriteLineAsync($"veche: {exception.Message}").ConfigureAwait(false);
+            await error.WriteLineAsync(Named(exception.Message)).ConfigureAwait(false);
             return exception.Code;
         }
         catch (VecheException exception)
         {
             CommandFailedException explained = Clients.Explain(exception, settings!);
-            await error.WriteLineAsync($"veche: {explained.Message}").ConfigureAwait(false);
+            await error.WriteLineAsync(Named(explained.Message)).ConfigureAwait(false);
             return explained.Code;
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            await error.WriteLineAsync("veche: interrupted; nothing was written").ConfigureAwait(false);
+            await error.WriteLineAsync("veche: interrupted").ConfigureAwait(false);
             return ExitCode.Refused;
         }
     }
+
+    /// <summary>The program's name stands before a message once. A member's own refusals begin with it already.</summary>
+    private static string Named(string message) => message.StartsWith("veche: ", StringComparison.Ordinal) ? message : $"veche: {message}";
 
     /// <summary>Asks on the error stream, so that the answers can go to a file.</summary>
     public static string? AskPassword(string user)

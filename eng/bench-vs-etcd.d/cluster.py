@@ -68,6 +68,17 @@ class Cluster:
     def pids(self):
         return ",".join(str(process.pid) for process in self.processes)
 
+    def perf(self, *arguments):
+        """Starts perf on the members, and returns when it looks on. communicate() ends it, and gives what it said."""
+        # perf gives up when a thread ends between being listed and being attached to, and members start threads for single jobs.
+        for _ in range(5):
+            perf = subprocess.Popen(["perf", *arguments, "-p", self.pids, "--", "sh", "-c", "echo attached; cat"],
+                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+            if perf.stdout.readline():
+                return perf
+            said = perf.communicate()[1]
+        raise SystemExit(f"perf cannot look into the members here; it needs root and the kernel's tracing: {said.strip()}")
+
     def resident_mib(self):
         total = 0
         for process in self.processes:

@@ -7,6 +7,7 @@ public sealed class WorldTests
     [InlineData(4)] // a repeated refusal freed forwarded commands twice
     [InlineData(8)] // a forward from before a restart was proposed again
     [InlineData(35)]
+    [InlineData(668927054830007885)] // judge: a request for votes left nine terms late, when its write was durable
     [InlineData(57)] // a member campaigned while it had promised the leader its lease
     [InlineData(141)] // what a killed process had not synced was taken for durable
     [InlineData(191)] // an answer to a read-index question from before a restart counted for a new one

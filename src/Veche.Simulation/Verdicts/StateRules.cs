@@ -123,7 +123,9 @@ internal sealed class StateRules(World world)
     {
         const int TimeoutsToWait = 10;
 
+        // A request leaves when its vote is durable. Behind a stalled disk that may be terms later, and the present silence says nothing about its campaign.
         if (message.Body is VoteRequest request
+            && request.Term >= core.Term
             && request.Term > campaignsThrough
             && quietNs < TimeoutsToWait * world.Plan.Member.ElectionTimeoutMs * 1_000_000L)
         {

@@ -8,16 +8,19 @@ internal static class OpenLoop
     /// <param name="perSecond">How many a second.</param>
     /// <param name="until">Ends it.</param>
     /// <param name="start">Gets the number and the time at which it was due, as a timestamp.</param>
-    public static async Task RunAsync(int perSecond, CancellationToken until, Func<int, long, Task> start)
+    public static Task RunAsync(int perSecond, CancellationToken until, Func<int, long, Task> start) =>
+        Task.Factory.StartNew(() => StartAll(perSecond, until, start), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
+
+    /// <summary>On a thread of its own. The framework's timers follow a coarse clock, and the milliseconds that they are late would count against the server.</summary>
+    private static Task StartAll(int perSecond, CancellationToken until, Func<int, long, Task> start)
     {
-        using var tick = new PeriodicTimer(TimeSpan.FromMilliseconds(1));
         List<Task> open = [];
         int tidyAt = 10_000;
         long begun = Stopwatch.GetTimestamp();
         int number = 0;
         while (!until.IsCancellationRequested)
         {
-            await tick.WaitForNextTickAsync(CancellationToken.None);
+            Thread.Sleep(1);
             for (int due = (int)(Stopwatch.GetElapsedTime(begun).TotalSeconds * perSecond); number < due; number++)
             {
                 open.Add(start(number, begun + (long)((number + 1) * (double)Stopwatch.Frequency / perSecond)));
@@ -31,6 +34,6 @@ internal static class OpenLoop
             }
         }
 
-        await Task.WhenAll(open);
+        return Task.WhenAll(open);
     }
 }

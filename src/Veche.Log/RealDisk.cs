@@ -150,6 +150,9 @@ public sealed class RealDisk : IDisk, IDisposable
     {
         private const int ZeroChunkBytes = 1 << 20;
 
+        /// <summary>Linux caches a file in units as large as the writes that made it, and each later sync walks over a whole unit.</summary>
+        private const int ZeroWriteBytes = 32 << 10;
+
         public long Length => RandomAccess.GetLength(handle);
 
         public int Read(long offset, Span<byte> buffer)
@@ -227,11 +230,15 @@ public sealed class RealDisk : IDisk, IDisposable
         {
             // Written zeros, not a reservation: blocks that are only reserved cost a metadata write at the first sync after each use.
             long position = Length;
-            byte[] zeros = new byte[(int)Math.Min(ZeroChunkBytes, Math.Max(0, length - position))];
+            byte[] zeros = new byte[ZeroWriteBytes];
             while (position < length)
             {
-                int count = (int)Math.Min(zeros.Length, length - position);
-                Write(position, zeros.AsSpan(0, count));
+                int count = (int)Math.Min(ZeroChunkBytes, length - position);
+                for (int written = 0; written < count; written += zeros.Length)
+                {
+                    Write(position + written, zeros.AsSpan(0, Math.Min(zeros.Length, count - written)));
+                }
+
                 WaitUntilWritten(position, count);
                 position += count;
             }

@@ -54,19 +54,19 @@ public sealed partial class ReplicaHost
 
     private void CarryOut()
     {
-        // Disk and network work side by side: the log's thread starts first, then this thread sends.
+        // Disk, state and network work side by side: the other threads start first, then this thread sends.
         _logThread.Write(_output.Writes, _output.Rollbacks);
+        if (_output.Apply is { } apply)
+        {
+            _state.Apply(apply, _replica.Core.CopiedIndex);
+        }
+
         foreach (PeerMessage message in _output.Sends)
         {
             _links.Send(message);
         }
 
         _links.Flush();
-        if (_output.Apply is { } apply)
-        {
-            _state.Apply(apply, _replica.Core.CopiedIndex);
-        }
-
         if (_output.Install is { } install)
         {
             _state.Install(install);

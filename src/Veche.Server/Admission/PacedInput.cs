@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
 
 namespace Veche.Server.Admission;
 
@@ -15,9 +16,8 @@ internal sealed class PacedInput(PipeReader inner, Func<long> pendingWork) : Pip
 
     public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
-        // Who has to wait for a client is not behind; that is most reads, and they cost nothing more.
         ValueTask<ReadResult> reading = inner.ReadAsync(cancellationToken);
-        return !reading.IsCompletedSuccessfully || pendingWork() <= MostPendingWork ? reading : InTurnAsync(reading.Result);
+        return !reading.IsCompletedSuccessfully ? WhenComeAsync(reading) : pendingWork() <= MostPendingWork ? reading : InTurnAsync(reading.Result);
     }
 
     public override bool TryRead(out ReadResult result) => inner.TryRead(out result);
@@ -31,6 +31,19 @@ internal sealed class PacedInput(PipeReader inner, Func<long> pendingWork) : Pip
     public override void Complete(Exception? exception = null) => inner.Complete(exception);
 
     public override ValueTask CompleteAsync(Exception? exception = null) => inner.CompleteAsync(exception);
+
+    /// <summary>The thread that has read from the socket goes on only if no work waits. Otherwise a client that never pauses would keep it for ever.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<ReadResult> WhenComeAsync(ValueTask<ReadResult> reading)
+    {
+        ReadResult result = await reading.ConfigureAwait(false);
+        if (pendingWork() > 0)
+        {
+            await Task.Yield();
+        }
+
+        return result;
+    }
 
     private static async ValueTask<ReadResult> InTurnAsync(ReadResult result)
     {

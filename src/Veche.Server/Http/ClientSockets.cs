@@ -23,7 +23,13 @@ internal static class ClientSockets
 
     public static void AddClientSockets(this IServiceCollection services, ServerOptions options) =>
         services.Configure<SocketTransportOptions>(sockets =>
-            sockets.CreateBoundListenSocket = endpoint => HostSockets.Bind(endpoint, options.SocketReusePort));
+        {
+            sockets.CreateBoundListenSocket = endpoint => HostSockets.Bind(endpoint, options.SocketReusePort);
+
+            // Kestrel would wake another thread for each read and each send. PacedInput and FrameSender do so only while other work waits.
+            // All of it runs on the pool, never on the thread that watches the sockets.
+            sockets.UnsafePreferInlineScheduling = true;
+        });
 
     /// <summary>Has the system watch over connections.</summary>
     public static void UseKeepAlive(this ListenOptions listen) => listen.Use(static next => connection =>

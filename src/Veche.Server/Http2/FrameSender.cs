@@ -7,10 +7,13 @@ namespace Veche.Server.Http2;
 /// Gathers frames for a connection and sends all that there are in one piece. Whoever has written some has them sent; while somebody is at it already, theirs go
 /// along. Frames are written under a lock that the sender shares with the one who writes them.
 /// </summary>
-internal sealed class FrameSender(PipeWriter transport, Lock shared)
+internal sealed class FrameSender(PipeWriter transport, Lock shared) : IThreadPoolWorkItem
 {
     /// <summary>With more than this not sent yet, nothing should be made that could wait.</summary>
     private const int MostBytes = 256 << 10;
+
+    /// <summary>So much is worth a send of its own.</summary>
+    private const int EnoughBytes = 32 << 10;
 
     private const int FirstBytes = 4 << 10;
 
@@ -53,8 +56,18 @@ internal sealed class FrameSender(PipeWriter transport, Lock shared)
             _isSending = true;
         }
 
-        _ = SendAsync();
+        // Work that waits may bring more frames, and one send for all costs far less than one for each.
+        if (_length < EnoughBytes && ThreadPool.PendingWorkItemCount > 0)
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        }
+        else
+        {
+            _ = SendAsync();
+        }
     }
+
+    void IThreadPoolWorkItem.Execute() => _ = SendAsync();
 
     /// <summary>Returns when all that was written has left, or nothing can leave any more.</summary>
     public Task SentAsync()
@@ -111,6 +124,12 @@ internal sealed class FrameSender(PipeWriter transport, Lock shared)
             }
 
             GiveBack(frames);
+            if (_length > 0)
+            {
+                // Others have written meanwhile. This thread may be the connection's reader, which must not send for them without end.
+                ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+                return;
+            }
         }
     }
 

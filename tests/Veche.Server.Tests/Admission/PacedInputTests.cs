@@ -47,6 +47,17 @@ public sealed class PacedInputTests
         Assert.True((await input.ReadAsync(TestContext.Current.CancellationToken)).IsCompleted);
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public async Task The_thread_that_brings_something_works_on_it_only_if_nothing_waits(long pendingWork, bool isAtOnce)
+    {
+        var socket = new Pipe(new PipeOptions(readerScheduler: PipeScheduler.Inline, useSynchronizationContext: false));
+        ValueTask<ReadResult> reading = new PacedInput(socket.Reader, () => pendingWork).ReadAsync(CancellationToken.None);
+        await Queued.Run(_others, () => socket.Writer.WriteAsync(Sent, CancellationToken.None).AsTask());
+        Assert.Equal(isAtOnce, reading.IsCompleted);
+    }
+
     private async Task<PipeReader> SendAsync()
     {
         await _pipe.Writer.WriteAsync(Sent, TestContext.Current.CancellationToken);

@@ -29,19 +29,25 @@ internal static class DirectAnswer
         message is null ? default : First,
         message is null ? 0 : DirectCall.PrefixBytes + message.CalculateSize(),
         message!,
-        static (message, into) =>
-        {
-            into[0] = 0;
-            BinaryPrimitives.WriteInt32BigEndian(into[1..], into.Length - DirectCall.PrefixBytes);
-            message.WriteTo(into[DirectCall.PrefixBytes..]);
-        },
+        Write,
         status.StatusCode == StatusCode.OK && string.IsNullOrEmpty(status.Detail) && trailers is null ? AllWell : HeaderWriter.Block(Last(status, trailers)));
+
+    /// <summary>Sends one message of many. False when the next has to wait.</summary>
+    public static bool SendOne(ClientStreams streams, ClientStream stream, IMessage message) =>
+        streams.SendMessage(stream, DirectCall.PrefixBytes + message.CalculateSize(), message, Write);
 
     /// <summary>Says why there is no message.</summary>
     public static void Refuse(ClientStreams streams, ClientStream stream, RpcException refusal, Metadata? trailers) => streams.SendHeaders(
         stream,
         HeaderWriter.Block([(":status", "200"), ("content-type", ContentType), .. Last(refusal.Status, [.. trailers ?? [], .. refusal.Trailers])]),
         isLast: true);
+
+    private static void Write(IMessage message, Span<byte> into)
+    {
+        into[0] = 0;
+        BinaryPrimitives.WriteInt32BigEndian(into[1..], into.Length - DirectCall.PrefixBytes);
+        message.WriteTo(into[DirectCall.PrefixBytes..]);
+    }
 
     private static IEnumerable<(string Name, string Value)> Last(Status status, IEnumerable<Metadata.Entry>? trailers)
     {

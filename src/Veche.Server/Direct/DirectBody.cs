@@ -27,7 +27,8 @@ internal sealed class DirectBody(ClientStreams streams, ClientStream stream) : P
             streams.SendHeaders(stream, DirectAnswer.First, isLast: false);
         }
 
-        await streams.SendDataAsync(stream, _made.WrittenMemory, cancellationToken).ConfigureAwait(false);
+        streams.SendData(stream, _made.WrittenSpan, isLast: false);
+        await streams.DrainAsync(stream, cancellationToken).ConfigureAwait(false);
         _made.ResetWrittenCount();
         return default;
     }

@@ -10,7 +10,7 @@ using Veche.Server.Services;
 namespace Veche.Server.Gateway;
 
 /// <summary>The methods of the services as handlers of HTTP requests, behind the same guards as over gRPC.</summary>
-internal sealed class GatewayMethods(CallGuards guards, GatewayLimits limits) : ServiceBinderBase
+internal sealed class GatewayMethods(CallGuards guards, GatewayLimits limits) : GuardedBinder(guards)
 {
     /// <summary>Who posts one request to watch goes on listening: the end of the body is not the end of the watch.</summary>
     private const string WatchMethod = "/etcdserverpb.Watch/Watch";
@@ -33,15 +33,13 @@ internal sealed class GatewayMethods(CallGuards guards, GatewayLimits limits) : 
         return Task.CompletedTask;
     };
 
-    public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler)
+    protected override void Add(Method<object, object> method, UnaryServerMethod<object, object> guarded)
     {
-        UnaryServerMethod<TRequest, TResponse> guarded = guards.Before(handler!);
-        MessageDescriptor descriptor = DescriptorOf(method.RequestMarshaller);
         _calls[method.FullName] = wire => RunAsync(wire, isStream: false, async () =>
         {
-            TRequest request = await OnlyRequestAsync<TRequest>(wire, descriptor).ConfigureAwait(false);
+            object request = await OnlyRequestAsync(wire, DescriptorOf(method)).ConfigureAwait(false);
             var context = new GatewayCallContext(wire.Http, method.FullName, wire.Aborted);
-            TResponse response;
+            object response;
             try
             {
                 response = await guarded(request, context).ConfigureAwait(false);
@@ -55,24 +53,20 @@ internal sealed class GatewayMethods(CallGuards guards, GatewayLimits limits) : 
         });
     }
 
-    public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler)
+    protected override void Add(Method<object, object> method, ServerStreamingServerMethod<object, object> guarded)
     {
-        ServerStreamingServerMethod<TRequest, TResponse> guarded = guards.Before(handler!);
-        MessageDescriptor descriptor = DescriptorOf(method.RequestMarshaller);
         _calls[method.FullName] = wire => RunAsync(wire, isStream: true, async () =>
         {
-            TRequest request = await OnlyRequestAsync<TRequest>(wire, descriptor).ConfigureAwait(false);
-            await guarded(request, new Responses<TResponse>(wire), new GatewayCallContext(wire.Http, method.FullName, wire.Aborted)).ConfigureAwait(false);
+            object request = await OnlyRequestAsync(wire, DescriptorOf(method)).ConfigureAwait(false);
+            await guarded(request, new Responses(wire), new GatewayCallContext(wire.Http, method.FullName, wire.Aborted)).ConfigureAwait(false);
         });
     }
 
-    public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler)
+    protected override void Add(Method<object, object> method, DuplexStreamingServerMethod<object, object> guarded)
     {
-        DuplexStreamingServerMethod<TRequest, TResponse> guarded = guards.Before(handler!);
-        MessageDescriptor descriptor = DescriptorOf(method.RequestMarshaller);
         _calls[method.FullName] = wire => RunAsync(wire, isStream: true, () => guarded(
-            new Requests<TRequest>(wire.Requests, descriptor, staysOpen: method.FullName == WatchMethod),
-            new Responses<TResponse>(wire),
+            new Requests(wire.Requests, DescriptorOf(method), staysOpen: method.FullName == WatchMethod),
+            new Responses(wire),
             new GatewayCallContext(wire.Http, method.FullName, wire.Aborted)));
     }
 
@@ -113,12 +107,12 @@ internal sealed class GatewayMethods(CallGuards guards, GatewayLimits limits) : 
         }
     }
 
-    private static async Task<TRequest> OnlyRequestAsync<TRequest>(GatewayWire wire, MessageDescriptor descriptor) =>
-        (TRequest)(await wire.Requests.NextAsync(descriptor, wire.Aborted).ConfigureAwait(false) ?? descriptor.Parser.ParseFrom(ByteString.Empty));
+    private static async Task<object> OnlyRequestAsync(GatewayWire wire, MessageDescriptor descriptor) =>
+        await wire.Requests.NextAsync(descriptor, wire.Aborted).ConfigureAwait(false) ?? descriptor.Parser.ParseFrom(ByteString.Empty);
 
-    /// <summary>What an empty message says of its kind.</summary>
-    private static MessageDescriptor DescriptorOf<TRequest>(Marshaller<TRequest> marshaller) =>
-        ((IMessage)marshaller.ContextualDeserializer(new NoPayload())!).Descriptor;
+    /// <summary>What an empty request says of its kind. Not asked at the start: descriptors take megabytes, and only JSON needs them.</summary>
+    private static MessageDescriptor DescriptorOf(Method<object, object> method) =>
+        ((IMessage)method.RequestMarshaller.ContextualDeserializer(new NoPayload())).Descriptor;
 
     /// <summary>The bytes of an empty message: none.</summary>
     private sealed class NoPayload : DeserializationContext
@@ -130,16 +124,15 @@ internal sealed class GatewayMethods(CallGuards guards, GatewayLimits limits) : 
         public override ReadOnlySequence<byte> PayloadAsReadOnlySequence() => ReadOnlySequence<byte>.Empty;
     }
 
-    private sealed class Requests<TRequest>(JsonMessages messages, MessageDescriptor descriptor, bool staysOpen) : IAsyncStreamReader<TRequest>
-        where TRequest : class
+    private sealed class Requests(JsonMessages messages, MessageDescriptor descriptor, bool staysOpen) : IAsyncStreamReader<object>
     {
-        public TRequest Current { get; private set; } = null!;
+        public object Current { get; private set; } = null!;
 
         public async Task<bool> MoveNext(CancellationToken cancellationToken)
         {
             if (await messages.NextAsync(descriptor, cancellationToken).ConfigureAwait(false) is { } next)
             {
-                Current = (TRequest)next;
+                Current = next;
                 return true;
             }
 
@@ -152,12 +145,12 @@ internal sealed class GatewayMethods(CallGuards guards, GatewayLimits limits) : 
         }
     }
 
-    private sealed class Responses<TResponse>(GatewayWire wire) : IServerStreamWriter<TResponse>
+    private sealed class Responses(GatewayWire wire) : IServerStreamWriter<object>
     {
         public WriteOptions? WriteOptions { get; set; }
 
-        public Task WriteAsync(TResponse message) => WriteAsync(message, wire.Aborted);
+        public Task WriteAsync(object message) => WriteAsync(message, wire.Aborted);
 
-        public Task WriteAsync(TResponse message, CancellationToken cancellationToken) => wire.SendAsync((IMessage)message!, cancellationToken);
+        public Task WriteAsync(object message, CancellationToken cancellationToken) => wire.SendAsync((IMessage)message, cancellationToken);
     }
 }

@@ -38,13 +38,6 @@ internal sealed class CallCounter(CallMetrics metrics) : Interceptor
         }
     }
 
-    public override Task<TResponse> ClientStreamingServerHandler<TRequest, TResponse>(
-        IAsyncStreamReader<TRequest> requestStream, ServerCallContext context, ClientStreamingServerMethod<TRequest, TResponse> continuation)
-    {
-        CallMetrics.Method method = Begin(MethodType.ClientStreaming, context);
-        return CountedAsync(method, context, () => continuation(new Reader<TRequest>(requestStream, method), context));
-    }
-
     public override Task ServerStreamingServerHandler<TRequest, TResponse>(
         TRequest request,
         IServerStreamWriter<TResponse> responseStream,
@@ -53,7 +46,7 @@ internal sealed class CallCounter(CallMetrics metrics) : Interceptor
     {
         CallMetrics.Method method = Begin(MethodType.ServerStreaming, context);
         method.Received(request);
-        return CountedAsync(method, context, () => Ended(continuation(request, new Writer<TResponse>(responseStream, method), context)));
+        return CountedAsync(method, context, () => continuation(request, new Writer<TResponse>(responseStream, method), context));
     }
 
     public override Task DuplexStreamingServerHandler<TRequest, TResponse>(
@@ -64,7 +57,7 @@ internal sealed class CallCounter(CallMetrics metrics) : Interceptor
     {
         CallMetrics.Method method = Begin(MethodType.DuplexStreaming, context);
         return CountedAsync(method, context, () =>
-            Ended(continuation(new Reader<TRequest>(requestStream, method), new Writer<TResponse>(responseStream, method), context)));
+            continuation(new Reader<TRequest>(requestStream, method), new Writer<TResponse>(responseStream, method), context));
     }
 
     private CallMetrics.Method Begin(MethodType type, ServerCallContext context)
@@ -73,13 +66,7 @@ internal sealed class CallCounter(CallMetrics metrics) : Interceptor
         return metrics.Begin(context.Method, type);
     }
 
-    private static async Task<bool> Ended(Task call)
-    {
-        await call.ConfigureAwait(false);
-        return true;
-    }
-
-    private static async Task<T> CountedAsync<T>(CallMetrics.Method method, ServerCallContext context, Func<Task<T>> call)
+    private static async Task CountedAsync(CallMetrics.Method method, ServerCallContext context, Func<Task> call)
     {
         StatusCode code = StatusCode.Unknown;
         var end = new End(method);
@@ -88,9 +75,8 @@ internal sealed class CallCounter(CallMetrics metrics) : Interceptor
         using CancellationTokenRegistration gone = context.CancellationToken.UnsafeRegister(static state => ((End)state!).With(StatusCode.Cancelled), end);
         try
         {
-            T result = await call().ConfigureAwait(false);
+            await call().ConfigureAwait(false);
             code = context.Status.StatusCode;
-            return result;
         }
         catch (RpcException exception)
         {

@@ -248,14 +248,15 @@ internal sealed class ClientConnection(ConnectionContext connection, ConnectionD
         }
         else if (_streams.Find(streamId) is { } stream)
         {
-            if (stream.OrdinaryId != 0)
+            if (bytes == 0 || !_streams.Widen(stream, bytes))
+            {
+                Http2Error error = bytes == 0 ? Http2Error.Protocol : Http2Error.FlowControl;
+                _streams.Reset(stream, error);
+                Abandon(stream, (int)error);
+            }
+            else if (stream.IsRelayed)
             {
                 _ordinary!.Widen(stream, bytes);
-            }
-            else if (bytes == 0 || !_streams.Widen(stream, bytes))
-            {
-                _streams.Reset(stream, bytes == 0 ? Http2Error.Protocol : Http2Error.FlowControl);
-                stream.Call!.Abandon();
             }
         }
     }
@@ -264,14 +265,20 @@ internal sealed class ClientConnection(ConnectionContext connection, ConnectionD
     {
         if (_streams.Find(streamId) is { } stream)
         {
-            if (stream.OrdinaryId != 0)
-            {
-                _ordinary!.Reset(stream, error);
-            }
-
             _streams.Close(stream);
-            stream.Call?.Abandon();
+            Abandon(stream, error);
         }
+    }
+
+    /// <summary>Tells whoever answers on a stream that it was reset.</summary>
+    private void Abandon(ClientStream stream, int error)
+    {
+        if (stream.OrdinaryId != 0)
+        {
+            _ordinary!.Reset(stream, error);
+        }
+
+        stream.Call?.Abandon();
     }
 
     private void TakeBlock(Frame frame, ReadOnlySpan<byte> block)

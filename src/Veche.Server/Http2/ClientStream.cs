@@ -13,6 +13,18 @@ internal sealed class ClientStream(int id)
     /// <summary>What the stream is called on the connection to Kestrel; 0 when it is not there.</summary>
     public int OrdinaryId { get; set; }
 
+    /// <summary>Done when Kestrel's first headers have been written; null unless the stream's data was taken back from Kestrel.</summary>
+    public TaskCompletionSource? Begun { get; set; }
+
+    /// <summary>Its data comes from Kestrel, which needs to know what the client has room for.</summary>
+    public bool IsRelayed => OrdinaryId != 0 && Begun is null;
+
+    /// <summary>The last headers have been sent, or wait.</summary>
+    public bool HasLastHeaders { get; set; }
+
+    /// <summary>No data may be added.</summary>
+    public bool TakesNoMore => IsClosed || HasLastHeaders;
+
     /// <summary>Nothing more comes from the client.</summary>
     public bool HasReceivedAll { get; set; }
 
@@ -22,7 +34,7 @@ internal sealed class ClientStream(int id)
     /// <summary>It has ended, one way or another, and is forgotten.</summary>
     public bool IsClosed { get; set; }
 
-    /// <summary>Bytes of data that the client has room for. Kestrel counts for its streams itself.</summary>
+    /// <summary>Bytes of data that the client has room for.</summary>
     public long Room { get; set; }
 
     /// <summary>What the client has no room for yet, in order; null when there was never any.</summary>

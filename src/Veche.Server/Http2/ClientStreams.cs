@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 
@@ -97,16 +98,25 @@ internal sealed class ClientStreams
         }
     }
 
-    /// <summary>Kestrel has a stream from now on, and counts what the client has room for there.</summary>
+    /// <summary>Kestrel has a stream from now on.</summary>
     /// <returns>What the client has given it beyond what every stream has.</returns>
     public int HandOver(ClientStream stream, int ordinaryId)
     {
         lock (_lock)
         {
             int more = (int)Math.Max(0, stream.Room - RoomOfStream);
-            stream.Room = long.MaxValue / 2;
             stream.OrdinaryId = ordinaryId;
             return more;
+        }
+    }
+
+    /// <summary>Kestrel will send only headers on a stream of its own. Ends when the first of them have been written, or the stream has ended.</summary>
+    public Task TakeBackData(ClientStream stream)
+    {
+        lock (_lock)
+        {
+            stream.Begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            return stream.TakesNoMore ? Task.CompletedTask : stream.Begun.Task;
         }
     }
 
@@ -169,19 +179,27 @@ internal sealed class ClientStreams
                 SendHeaders(stream, first, isLast: false);
             }
 
-            if (length > 0 && stream.Waiting is not { Count: > 0 } && length <= Math.Min(Frame.MostBytes, Math.Min(_room, stream.Room)))
+            if (length > 0)
             {
-                write(state, AddHead(FrameType.Data, 0, stream.Id, length));
-                Sent(stream, length);
-            }
-            else if (length > 0)
-            {
-                byte[] message = new byte[length];
-                write(state, message);
-                SendData(stream, message, isLast: false);
+                AddMessage(stream, length, state, write);
             }
 
             SendHeaders(stream, last, isLast: true);
+        }
+    }
+
+    /// <summary>Sends a message that writes itself. False when the sender should call <see cref="DrainAsync"/> before it makes more.</summary>
+    public bool SendMessage<T>(ClientStream stream, int length, T state, Action<T, Span<byte>> write)
+    {
+        lock (_lock)
+        {
+            if (stream.TakesNoMore)
+            {
+                return false;
+            }
+
+            AddMessage(stream, length, state, write);
+            return stream.Waiting is not { Count: > 0 } && !_sender.IsBehind;
         }
     }
 
@@ -195,6 +213,8 @@ internal sealed class ClientStreams
                 return;
             }
 
+            stream.HasLastHeaders = isLast;
+            stream.Begun?.TrySetResult();
             if (stream.Waiting is { Count: > 0 } waiting)
             {
                 waiting.Enqueue(new ClientStream.Outgoing(block.ToArray(), isData: false, isLast));
@@ -212,7 +232,7 @@ internal sealed class ClientStreams
         {
             if (stream.IsClosed)
             {
-                Ordinary?.HasSent(data.Length);
+                Credit(stream, data.Length);
                 return;
             }
 
@@ -233,11 +253,10 @@ internal sealed class ClientStreams
         }
     }
 
-    /// <summary>Sends data, and returns when it has left so far that more may be made.</summary>
+    /// <summary>Returns when the data of a stream has left so far that more may be made.</summary>
     /// <exception cref="OperationCanceledException">The stream has ended.</exception>
-    public async Task SendDataAsync(ClientStream stream, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
+    public async Task DrainAsync(ClientStream stream, CancellationToken cancellationToken)
     {
-        SendData(stream, data.Span, isLast: false);
         Task? emptied = null;
         lock (_lock)
         {
@@ -259,7 +278,7 @@ internal sealed class ClientStreams
         }
 
         cancellationToken.ThrowIfCancellationRequested();
-        if (stream.IsClosed)
+        if (stream.TakesNoMore)
         {
             throw new OperationCanceledException("the client is gone");
         }
@@ -304,12 +323,27 @@ internal sealed class ClientStreams
         {
             int more = bytes - RoomOfStream;
             RoomOfStream = bytes;
-            foreach (ClientStream stream in _open.Values.Where(static stream => stream.OrdinaryId == 0).ToList())
+            foreach (ClientStream stream in _open.Values.ToList())
             {
                 stream.Room += more;
                 SendWaiting(stream);
             }
         }
+    }
+
+    private void AddMessage<T>(ClientStream stream, int length, T state, Action<T, Span<byte>> write)
+    {
+        if (stream.Waiting is not { Count: > 0 } && length <= Math.Min(Frame.MostBytes, Math.Min(_room, stream.Room)))
+        {
+            write(state, AddHead(FrameType.Data, 0, stream.Id, length));
+            Sent(stream, length);
+            return;
+        }
+
+        byte[] message = ArrayPool<byte>.Shared.Rent(length);
+        write(state, message.AsSpan(0, length));
+        SendData(stream, message.AsSpan(0, length), isLast: false);
+        ArrayPool<byte>.Shared.Return(message);
     }
 
     private void SendWaiting(ClientStream stream)
@@ -377,7 +411,13 @@ internal sealed class ClientStreams
     {
         _room -= bytes;
         stream.Room -= bytes;
-        if (stream.OrdinaryId != 0)
+        Credit(stream, bytes);
+    }
+
+    /// <summary>Kestrel may send as much again, if the data was its own.</summary>
+    private void Credit(ClientStream stream, int bytes)
+    {
+        if (stream.IsRelayed)
         {
             Ordinary!.HasSent(bytes);
         }
@@ -431,11 +471,12 @@ internal sealed class ClientStreams
         _open.Remove(stream.Id);
         if (stream.OrdinaryId != 0)
         {
-            Ordinary!.HasSent(stream.Waiting?.Where(static waiting => waiting.IsData).Sum(static waiting => waiting.Rest.Length) ?? 0);
-            Ordinary.Forget(stream);
+            Credit(stream, stream.Waiting?.Where(static waiting => waiting.IsData).Sum(static waiting => waiting.Rest.Length) ?? 0);
+            Ordinary!.Forget(stream);
         }
 
         stream.Waiting?.Clear();
+        stream.Begun?.TrySetResult();
         stream.Emptied?.TrySetResult();
         if (_open.Count == 0)
         {

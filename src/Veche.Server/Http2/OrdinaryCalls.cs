@@ -48,6 +48,7 @@ internal sealed class OrdinaryCalls : IAsyncDisposable
         _output = requests.Writer;
         _input = answers.Reader;
         _connection = new InnerConnection(outer, requests.Reader, answers.Writer, () => broken(Http2Error.Internal));
+        _connection.Features.Set(this);
         lock (_lock)
         {
             _output.Write(Frame.Preface);
@@ -58,6 +59,9 @@ internal sealed class OrdinaryCalls : IAsyncDisposable
         _served = Task.Run(() => serve(_connection));
         _relayed = Task.Run(RelayAsync);
     }
+
+    /// <summary>What is sent to the client.</summary>
+    public ClientStreams Client => _client;
 
     /// <summary>Passes on a request.</summary>
     /// <param name="stream">The client's.</param>
@@ -211,7 +215,8 @@ internal sealed class OrdinaryCalls : IAsyncDisposable
         Add(type, 0, streamId, payload);
     }
 
-    private ClientStream? Find(int id)
+    /// <summary>The client's stream, by the number that Kestrel knows; null when it has ended.</summary>
+    public ClientStream? Find(int id)
     {
         lock (_lock)
         {

@@ -26,13 +26,6 @@ internal sealed class QuarantineGate(StateGuard guard) : Interceptor
         return continuation(request, context);
     }
 
-    public override Task<TResponse> ClientStreamingServerHandler<TRequest, TResponse>(
-        IAsyncStreamReader<TRequest> requestStream, ServerCallContext context, ClientStreamingServerMethod<TRequest, TResponse> continuation)
-    {
-        ThrowUnlessOpen(context);
-        return continuation(requestStream, context);
-    }
-
     public override Task ServerStreamingServerHandler<TRequest, TResponse>(
         TRequest request,
         IServerStreamWriter<TResponse> responseStream,

@@ -19,11 +19,6 @@ internal sealed class CallGuards(CallCounter counter, QuarantineGate quarantine,
         where TResponse : class =>
         _lastToFirst.Aggregate(method, static (inner, guard) => (request, context) => guard.UnaryServerHandler(request, context, inner));
 
-    public ClientStreamingServerMethod<TRequest, TResponse> Before<TRequest, TResponse>(ClientStreamingServerMethod<TRequest, TResponse> method)
-        where TRequest : class
-        where TResponse : class =>
-        _lastToFirst.Aggregate(method, static (inner, guard) => (requests, context) => guard.ClientStreamingServerHandler(requests, context, inner));
-
     public ServerStreamingServerMethod<TRequest, TResponse> Before<TRequest, TResponse>(ServerStreamingServerMethod<TRequest, TResponse> method)
         where TRequest : class
         where TResponse : class =>

@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Veche.Api;
 using Veche.Api.Members;
 using Veche.Api.V1;
+using Veche.Server.Direct;
 using Veche.Server.Http;
 using Veche.Store;
 
@@ -68,42 +69,26 @@ internal static class ServiceMethods
 
     private sealed class Binder<[DynamicallyAccessedMembers(Kept)] TService>(
         ServiceMethodProviderContext<TService> context, CallMetrics calls, CallGuards guards)
-        : ServiceBinderBase
+        : GuardedBinder(guards)
         where TService : class
     {
-        public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler)
-        {
-            UnaryServerMethod<TRequest, TResponse> guarded = guards.Before(handler!);
+        protected override void Add(Method<object, object> method, UnaryServerMethod<object, object> guarded) =>
             context.AddUnaryMethod(Readable(method), [], (_, request, call) => guarded(request, call));
-        }
 
-        public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, ClientStreamingServerMethod<TRequest, TResponse>? handler)
-        {
-            ClientStreamingServerMethod<TRequest, TResponse> guarded = guards.Before(handler!);
-            context.AddClientStreamingMethod(Readable(method), [], (_, requests, call) => guarded(requests, call));
-        }
-
-        public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler)
-        {
-            ServerStreamingServerMethod<TRequest, TResponse> guarded = guards.Before(handler!);
+        protected override void Add(Method<object, object> method, ServerStreamingServerMethod<object, object> guarded) =>
             context.AddServerStreamingMethod(Readable(method), [], (_, request, responses, call) => guarded(request, responses, call));
-        }
 
-        public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler)
-        {
-            DuplexStreamingServerMethod<TRequest, TResponse> guarded = guards.Before(handler!);
-            context.AddDuplexStreamingMethod(Readable(method), [], (_, requests, responses, call) => guarded(requests, responses, call));
-        }
+        protected override void Add(Method<object, object> method, DuplexStreamingServerMethod<object, object> guarded) =>
+            context.AddDuplexStreamingMethod(
+                Readable(method), [], (_, requests, responses, call) => guarded(requests, DirectResponses.For(call) ?? responses, call));
 
-        private Method<TRequest, TResponse> Readable<TRequest, TResponse>(Method<TRequest, TResponse> method)
-            where TRequest : class
-            where TResponse : class
+        private Method<object, object> Readable(Method<object, object> method)
         {
             calls.Serve(method.FullName, method.Type);
             return new(method.Type, method.ServiceName, method.Name, Readable(method.RequestMarshaller), method.ResponseMarshaller);
         }
 
-        private static Marshaller<T> Readable<T>(Marshaller<T> marshaller) => Marshallers.Create(marshaller.ContextualSerializer, received =>
+        private static Marshaller<object> Readable(Marshaller<object> marshaller) => Marshallers.Create(marshaller.ContextualSerializer, received =>
         {
             try
             {

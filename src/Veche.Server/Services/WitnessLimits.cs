@@ -19,13 +19,6 @@ internal sealed class WitnessLimits(MemberContext member) : Interceptor
         return continuation(request, context);
     }
 
-    public override Task<TResponse> ClientStreamingServerHandler<TRequest, TResponse>(
-        IAsyncStreamReader<TRequest> requestStream, ServerCallContext context, ClientStreamingServerMethod<TRequest, TResponse> continuation)
-    {
-        Refuse(isOpen: false, context);
-        return continuation(requestStream, context);
-    }
-
     public override Task ServerStreamingServerHandler<TRequest, TResponse>(
         TRequest request,
         IServerStreamWriter<TResponse> responseStream,

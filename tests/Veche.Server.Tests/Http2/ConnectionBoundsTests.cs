@@ -74,6 +74,34 @@ public sealed class ConnectionBoundsTests : IDisposable
         Assert.Equal(["grpc-status 14", "grpc-message stopped"], Fields(Sent()[^1].Payload).Select(static field => $"{field.NameText} {field.ValueText}"));
     }
 
+    /// <summary>Otherwise a watcher that does not read would have all its events kept in memory.</summary>
+    [Fact]
+    public async Task A_sender_of_messages_waits_until_the_client_has_room()
+    {
+        var streams = new ClientStreams(_answers.Writer);
+        streams.SetRoomOfStreams(150);
+        ClientStream stream = streams.Open(1);
+        Assert.Equal((true, false), (SendHundredBytes(streams, stream), SendHundredBytes(streams, stream)));
+        Task drained = streams.DrainAsync(stream, CancellationToken.None);
+        Assert.False(drained.IsCompleted);
+
+        streams.Widen(stream, 50);
+        await drained;
+    }
+
+    /// <summary>gRPC ends a call at its deadline, while the method may still write.</summary>
+    [Fact]
+    public async Task No_message_follows_the_last_headers()
+    {
+        var streams = new ClientStreams(_answers.Writer);
+        ClientStream stream = streams.Open(1);
+        streams.SendHeaders(stream, DirectAnswer.First, isLast: true);
+        Assert.False(SendHundredBytes(streams, stream));
+        await Assert.ThrowsAsync<OperationCanceledException>(() => streams.DrainAsync(stream, CancellationToken.None));
+        await streams.SentAsync();
+        Assert.Equal(FrameType.Headers, Assert.Single(Sent()).Frame.Type);
+    }
+
     /// <summary>Without that, the client of a put that is longer than a stream's window waits for ever, and never hears of the overload.</summary>
     [Fact]
     public async Task A_refused_request_gets_room_to_come_to_its_end()
@@ -115,6 +143,8 @@ public sealed class ConnectionBoundsTests : IDisposable
 
         Assert.Equal((Http2Error.EnhanceYourCalm, OrdinaryCalls.MostBytesUnread / (64 << 10)), (broken, opened));
     }
+
+    private static bool SendHundredBytes(ClientStreams streams, ClientStream stream) => streams.SendMessage(stream, 100, 0, static (_, into) => into.Clear());
 
     private static async Task NeverReadAsync(ConnectionContext inner)
     {

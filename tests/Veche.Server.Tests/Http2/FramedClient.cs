@@ -151,6 +151,7 @@ internal sealed class FramedClient : IDisposable
         Assert.False(answer.IsOver && answer.Reset is null, "more on a stream that has ended");
         if (frame.Type == FrameType.Data)
         {
+            Assert.True(answer.Headers.ContainsKey(":status"), "data before headers");
             _room -= frame.Length;
             answer.Room -= frame.Length;
             Assert.True(_room >= 0 && answer.Room >= 0, "more than there was room for");

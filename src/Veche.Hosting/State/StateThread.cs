@@ -10,9 +10,6 @@ namespace Veche.Hosting;
 /// </summary>
 internal sealed class StateThread : IAsyncDisposable
 {
-    /// <summary>While commands arrive, pause this many times as long as the last reclaim slice took.</summary>
-    private const int TidyRests = 3;
-
     private readonly MemberId _self;
     private readonly IStateMachine _stateMachine;
     private readonly SnapshotStore _snapshots;
@@ -28,9 +25,11 @@ internal sealed class StateThread : IAsyncDisposable
     private readonly List<long> _sequences = [];
     private readonly Func<long, bool> _isAwaited;
     private readonly Timer _tidyTimer;
+    private readonly TidyPace _pace = new();
     private bool _tidyPosted;
-    private bool _appliedSinceTidied;
-    private TimeSpan _tidyRest;
+
+    /// <summary>The state machine has said so, and is promised that the next call restores it.</summary>
+    private bool _isDamaged;
 
     /// <summary>The configuration at the state machine's position.</summary>
     private Configuration _configuration;
@@ -81,6 +80,8 @@ internal sealed class StateThread : IAsyncDisposable
         bool Tidy = false,
         long CopiedIndex = 0);
 
+    private bool NeedsTidying => !_isDamaged && _stateMachine.NeedsTidying;
+
     /// <summary>Has entries applied, and callers answered who wait for them. The loop hears of it with <see cref="ReplicaInput.Applied"/>.</summary>
     public void Apply(List<Entry> entries, long copiedIndex) => _queue.Post(new Work(Entries: entries, CopiedIndex: copiedIndex));
 
@@ -121,15 +122,30 @@ internal sealed class StateThread : IAsyncDisposable
             else if (item.Tidy)
             {
                 _tidyPosted = false;
-                Tidy();
             }
         }
 
-        // Behind everything that has come meanwhile; and at rest for a while after each piece, or entries that come one by one would wait for a piece each.
-        if (!_tidyPosted && _stateMachine.NeedsTidying)
+        TidyIfDue();
+    }
+
+    /// <summary>Behind all work that has come. The timer is for when none comes: it follows a clock that may be coarser than a rest.</summary>
+    private void TidyIfDue()
+    {
+        if (!NeedsTidying)
+        {
+            _pace.Done();
+            return;
+        }
+
+        for (bool isDue = _pace.IsDue(MonotonicClock.Read()); isDue && NeedsTidying; isDue = _pace.IsOwed)
+        {
+            Tidy();
+        }
+
+        if (!_tidyPosted)
         {
             _tidyPosted = true;
-            _tidyTimer.Change(_tidyRest, Timeout.InfiniteTimeSpan);
+            _tidyTimer.Change(_pace.Rest(MonotonicClock.Read()), Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -161,18 +177,17 @@ internal sealed class StateThread : IAsyncDisposable
         }
         catch (StateDamagedException exception)
         {
+            _isDamaged = true;
             _distrust(exception.Message);
         }
 
-        // While commands come, most of the time is theirs; what is left is enough that clearing away never lags behind them for ever.
-        _tidyRest = _appliedSinceTidied ? TimeSpan.FromMilliseconds(Math.Ceiling((MonotonicClock.Read() - startedNs) * TidyRests / 1e6)) : TimeSpan.Zero;
-        _appliedSinceTidied = false;
+        long nowNs = MonotonicClock.Read();
+        _pace.Tidied(nowNs - startedNs, nowNs);
     }
 
     private void ApplyNow(List<Entry> entries, long copiedIndex)
     {
         long startedNs = MonotonicClock.Read();
-        _appliedSinceTidied = true;
         _sequences.Clear();
         foreach (Entry entry in entries)
         {
@@ -191,11 +206,14 @@ internal sealed class StateThread : IAsyncDisposable
         {
             // What was to be applied is in the log, and is applied to the state that takes this one's place.
             _batch.Clear();
+            _isDamaged = true;
             _distrust(exception.Message);
             return;
         }
 
-        _metrics.Applied(MonotonicClock.Read() - startedNs);
+        long tookNs = MonotonicClock.Read() - startedNs;
+        _metrics.Applied(tookNs);
+        _pace.Applied(tookNs);
 
         // The loop hears of it first: a read that waited for this index need not wait for everybody else's answers.
         _loop.Post(new ReplicaInput.Applied(_batch.Last));
@@ -223,6 +241,7 @@ internal sealed class StateThread : IAsyncDisposable
             _metrics.InstallEnds();
         }
 
+        _isDamaged = false;
         _configuration = point.Configuration;
         _snapshots.DeleteOlderThan(point.Position);
         _log.SnapshotInstalled(point.Position.Index);

@@ -20,6 +20,9 @@ internal static partial class RoomyCollector
         // A list of some thousands of things is an object like any other, up to 960 KiB: large ones are few MiB until the
         // collector looks at everything there is.
         "DOTNET_GCLOHThreshold=F0000",
+
+        // No collections only to keep the heap small.
+        "DOTNET_GCConserveMemory=0",
     ];
 
     /// <summary>

@@ -75,17 +75,30 @@ internal sealed class GatheredWrites
         }
 
         Array.Sort(beginnings, order, 0, _count);
-
-        // Few writes do not keep a whole room.
-        bool isRoomFull = Bytes >= SpareRooms.RoomBytes / 2;
-        (byte[] Bytes, Write[] Writes) room = isRoomFull ? rooms.Take(_count) : (_bytes, new Write[_count]);
-        int kept = Choose(beginnings, order.AsSpan(0, _count), room.Writes);
+        (byte[] next, Write[] sorted) = TakeRoom(rooms);
+        int kept = Choose(beginnings, order.AsSpan(0, _count), sorted);
         ArrayPool<ulong>.Shared.Return(beginnings);
         ArrayPool<int>.Shared.Return(order);
-        var sorted = new SortedWrites(isRoomFull ? _bytes : _bytes.AsSpan(0, Bytes).ToArray(), room.Writes, kept, Bytes, rooms);
-        _bytes = room.Bytes;
+        return HandOver(sorted, kept, next, rooms);
+    }
+
+    /// <summary>The same for writes that came in the order of their keys, each key once.</summary>
+    public SortedWrites TakeSorted(SpareRooms rooms)
+    {
+        (byte[] next, Write[] sorted) = TakeRoom(rooms);
+        _writes.AsSpan(0, _count).CopyTo(sorted);
+        return HandOver(sorted, _count, next, rooms);
+    }
+
+    /// <summary>Room for the bytes that come next, and for the sorted writes. Few writes do not keep a whole room: they are copied out of this one.</summary>
+    private (byte[] Next, Write[] Sorted) TakeRoom(SpareRooms rooms) => Bytes >= SpareRooms.RoomBytes / 2 ? rooms.Take(_count) : (_bytes, new Write[_count]);
+
+    private SortedWrites HandOver(Write[] sorted, int count, byte[] next, SpareRooms rooms)
+    {
+        var run = new SortedWrites(next == _bytes ? _bytes.AsSpan(0, Bytes).ToArray() : _bytes, sorted, count, Bytes, rooms);
+        _bytes = next;
         Clear();
-        return sorted;
+        return run;
     }
 
     private static void Reserve<T>(ref T[] array, int used, int more)

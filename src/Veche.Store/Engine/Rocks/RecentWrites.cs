@@ -107,26 +107,27 @@ internal sealed class RecentWrites(SpareRooms rooms)
         // The last writes have just become a run, so their room is free.
         GatheredWrites merged = _last;
         SortedWrites[] shorter = [.. _runs[first..]];
+        var writes = new WritesCursor(shorter);
+        for (writes.Seek([]); writes.IsValid; writes.Next())
+        {
+            if (writes.IsDeleted)
+            {
+                merged.Delete(writes.Key);
+            }
+            else
+            {
+                merged.Put(writes.Key, writes.Value);
+            }
+        }
+
         foreach (SortedWrites one in shorter)
         {
             _sortedBytes -= one.Bytes;
-            for (int i = 0; i < one.Count; i++)
-            {
-                if (one.IsDeleted(i))
-                {
-                    merged.Delete(one.Key(i));
-                }
-                else
-                {
-                    merged.Put(one.Key(i), one.Value(i));
-                }
-            }
-
             one.Release();
         }
 
         _runs.RemoveRange(first, shorter.Length);
-        SortedWrites together = merged.Sort(rooms);
+        SortedWrites together = merged.TakeSorted(rooms);
         _runs.Add(together);
         _sortedBytes += together.Bytes;
     }

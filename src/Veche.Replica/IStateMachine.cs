@@ -43,7 +43,7 @@ public interface IStateMachine
 
     /// <summary>
     /// Clears away a little, about a millisecond's worth: entries may come meanwhile and wait for it. Called between applies, never beside one, again and again
-    /// while <see cref="NeedsTidying"/>, for at most half of the time while entries come. What can be read must not depend on it. Does nothing by default.
+    /// while <see cref="NeedsTidying"/>, in turns with the entries that come. What can be read must not depend on it. Does nothing by default.
     /// </summary>
     /// <exception cref="StateDamagedException">The state is damaged; the next call is <see cref="Restore"/>.</exception>
     void Tidy()

@@ -5,7 +5,6 @@ public sealed class TidyPaceTests
     private const long SliceNs = 500_000;
 
     private readonly TidyPace _pace = new();
-    private long _nowNs;
 
     /// <summary>With one slice for each tick of a timer, history could grow faster than it was reclaimed.</summary>
     [Theory]
@@ -18,10 +17,8 @@ public sealed class TidyPaceTests
     public void A_lone_command_is_followed_by_one_slice_and_a_rest()
     {
         Assert.Equal(1, SlicesBehind(10_000));
-        Assert.Equal(TimeSpan.FromMilliseconds(2), _pace.Rest(_nowNs));
+        Assert.Equal(TimeSpan.FromMilliseconds(2), _pace.Rest);
         Assert.Equal(0, SlicesBehind(10_000));
-        _nowNs += 3 * SliceNs;
-        Assert.Equal(1, SlicesBehind(10_000));
     }
 
     [Fact]
@@ -31,18 +28,17 @@ public sealed class TidyPaceTests
     public void Without_commands_there_is_no_rest()
     {
         SlicesBehind(10_000);
-        _pace.Tidied(SliceNs, _nowNs += 4 * SliceNs);
-        Assert.Equal(TimeSpan.Zero, _pace.Rest(_nowNs));
+        _pace.Tidied(SliceNs);
+        Assert.Equal(TimeSpan.Zero, _pace.Rest);
     }
 
     private int SlicesBehind(long batchNs)
     {
-        _nowNs += batchNs;
         _pace.Applied(batchNs);
         int slices = 0;
-        for (bool isDue = _pace.IsDue(_nowNs); isDue; isDue = _pace.IsOwed, slices++)
+        for (; _pace.IsOwed; slices++)
         {
-            _pace.Tidied(SliceNs, _nowNs += SliceNs);
+            _pace.Tidied(SliceNs);
         }
 
         return slices;

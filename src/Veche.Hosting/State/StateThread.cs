@@ -105,6 +105,7 @@ internal sealed class StateThread : IAsyncDisposable
 
     private void Do(List<Work> work)
     {
+        bool hasRested = false;
         foreach (Work item in work)
         {
             if (item.Entries is { } entries)
@@ -122,14 +123,15 @@ internal sealed class StateThread : IAsyncDisposable
             else if (item.Tidy)
             {
                 _tidyPosted = false;
+                hasRested = true;
             }
         }
 
-        TidyIfDue();
+        TidyIfDue(hasRested);
     }
 
-    /// <summary>Behind all work that has come. The timer is for when none comes: it follows a clock that may be coarser than a rest.</summary>
-    private void TidyIfDue()
+    /// <summary>Behind all work that has come. One slice after a rest, and as many as tidying is owed.</summary>
+    private void TidyIfDue(bool hasRested)
     {
         if (!NeedsTidying)
         {
@@ -137,7 +139,7 @@ internal sealed class StateThread : IAsyncDisposable
             return;
         }
 
-        for (bool isDue = _pace.IsDue(MonotonicClock.Read()); isDue && NeedsTidying; isDue = _pace.IsOwed)
+        for (bool isDue = hasRested || _pace.IsOwed; isDue && NeedsTidying; isDue = _pace.IsOwed)
         {
             Tidy();
         }
@@ -145,7 +147,7 @@ internal sealed class StateThread : IAsyncDisposable
         if (!_tidyPosted)
         {
             _tidyPosted = true;
-            _tidyTimer.Change(_pace.Rest(MonotonicClock.Read()), Timeout.InfiniteTimeSpan);
+            _tidyTimer.Change(_pace.Rest, Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -181,8 +183,7 @@ internal sealed class StateThread : IAsyncDisposable
             _distrust(exception.Message);
         }
 
-        long nowNs = MonotonicClock.Read();
-        _pace.Tidied(nowNs - startedNs, nowNs);
+        _pace.Tidied(MonotonicClock.Read() - startedNs);
     }
 
     private void ApplyNow(List<Entry> entries, long copiedIndex)

@@ -1,7 +1,7 @@
 namespace Veche.Hosting;
 
 /// <summary>
-/// Shares the state machine's thread between applying and tidying. Beside few commands, tidying takes a quarter of the time, one slice at once. Beside many, it
+/// Shares the state machine's thread between applying and tidying. Beside few commands, tidying rests after each slice. Beside many, it
 /// takes as long as they do: at a fixed pace, a busy cluster would make history faster than it is reclaimed.
 /// </summary>
 internal sealed class TidyPace
@@ -13,16 +13,13 @@ internal sealed class TidyPace
     private const long MostOwedNs = 10_000_000;
 
     private long _owedNs;
-    private long _restsUntilNs;
     private bool _hasApplied;
 
     /// <summary>Applying has had more time than tidying.</summary>
     public bool IsOwed => _owedNs > 0;
 
-    /// <summary>How long until the next slice, if no command comes.</summary>
-    public TimeSpan Rest(long nowNs) => TimeSpan.FromMilliseconds(Math.Ceiling(Math.Max(0, _restsUntilNs - nowNs) / 1e6));
-
-    public bool IsDue(long nowNs) => IsOwed || nowNs >= _restsUntilNs;
+    /// <summary>How long until the next slice that is not owed.</summary>
+    public TimeSpan Rest { get; private set; }
 
     public void Applied(long tookNs)
     {
@@ -30,10 +27,10 @@ internal sealed class TidyPace
         _hasApplied = true;
     }
 
-    public void Tidied(long tookNs, long nowNs)
+    public void Tidied(long tookNs)
     {
         _owedNs = Math.Max(0, _owedNs) - tookNs;
-        _restsUntilNs = _hasApplied ? nowNs + (Rests * tookNs) : nowNs;
+        Rest = _hasApplied ? TimeSpan.FromMilliseconds(Math.Ceiling(Rests * tookNs / 1e6)) : TimeSpan.Zero;
         _hasApplied &= IsOwed;
     }
 

@@ -124,6 +124,12 @@ internal static unsafe partial class RocksNative
     public static partial void SetFileBytesPerSync(nint options, ulong bytes);
 
     /// <summary>Writes a file of the kind that the database itself writes; it needs both kinds of options for as long as it is there.</summary>
+    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_writable_file_max_buffer_size")]
+    public static partial void SetBufferBytes(nint options, ulong bytes);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_envoptions_set_writable_file_max_buffer_size")]
+    public static partial void SetFileBufferBytes(nint options, nuint bytes);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_sstfilewriter_create")]
     public static partial nint CreateTableWriter(nint fileOptions, nint options);
 

@@ -29,6 +29,7 @@ internal sealed class RocksOptions : IDisposable
         RocksNative.SetMaxBackgroundJobs(Handle, RocksSizes.BackgroundJobs);
         RocksNative.SetTable(Handle, _table);
         RocksNative.SetBytesPerSync(Handle, RocksSizes.BytesPerSync);
+        RocksNative.SetBufferBytes(Handle, RocksSizes.BytesPerSync);
         RocksNative.SetTargetFileBytes(Handle, RocksSizes.TargetFileBytes);
         RocksNative.SetCompression(Handle, Lz4);
         RocksNative.SetPartitioner(Handle, _partitioner);

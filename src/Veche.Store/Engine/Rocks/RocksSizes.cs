@@ -23,8 +23,8 @@ internal static class RocksSizes
     /// <summary>So many bytes of committed writes are put into the order of their keys together, unless a reader comes before: a few thousand puts.</summary>
     public const int GatheredBytes = 1 << 20;
 
-    /// <summary>So much of a file is written before it is sent on its way to the disk, so that its sync at the end has little left to do.</summary>
-    public const ulong BytesPerSync = 512 << 10;
+    /// <summary>So much of a file is written before it is sent on its way to the disk. A sync of the log may have to wait behind one such piece.</summary>
+    public const ulong BytesPerSync = 128 << 10;
 
     /// <summary>
     /// What a walk over much of the store reads at once. Block by block, reading takes as long as all the rest of a list of 10,000 objects; four times as

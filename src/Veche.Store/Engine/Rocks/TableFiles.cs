@@ -48,6 +48,7 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
     {
         nint options = RocksNative.CreateFileOptions();
         RocksNative.SetFileBytesPerSync(options, RocksSizes.BytesPerSync);
+        RocksNative.SetFileBufferBytes(options, (nuint)RocksSizes.BytesPerSync);
         return options;
     }
 

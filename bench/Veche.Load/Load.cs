@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using HdrHistogram;
 using Veche.Load.Wire;
 using Veche.Load.Workloads;
@@ -141,6 +142,7 @@ internal static class Load
         {
             workload = options.Workload,
             clients = options.Clients,
+            beginMonotonicSeconds = measurements[0].Period.Begin / (double)Stopwatch.Frequency,
             requestsPerSecond = Math.Round(requests / (double)options.Seconds, 1),
             requests,
             p50Us = total.GetValueAtPercentile(50) / 1000.0,

@@ -11,7 +11,7 @@ internal static class OpenLoop
     public static Task RunAsync(int perSecond, CancellationToken until, Func<int, long, Task> start) =>
         Task.Factory.StartNew(() => StartAll(perSecond, until, start), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
 
-    /// <summary>On a thread of its own. The framework's timers follow a coarse clock, and the milliseconds that they are late would count against the server.</summary>
+    /// <summary>On a thread of its own. The framework's timers follow a coarse clock, and their delay would count against the server.</summary>
     private static Task StartAll(int perSecond, CancellationToken until, Func<int, long, Task> start)
     {
         List<Task> open = [];

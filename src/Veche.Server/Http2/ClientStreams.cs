@@ -384,10 +384,12 @@ internal sealed class ClientStreams
     /// <summary>Writes data as far as there is room; returns how much.</summary>
     private int AddData(ClientStream stream, ReadOnlySpan<byte> data, bool isLast)
     {
+        int fits = (int)Math.Clamp(Math.Min(_room, stream.Room), 0, data.Length);
+        _sender.Expect(fits + ((fits + Frame.MostBytes - 1) / Frame.MostBytes * Frame.HeadBytes));
         int sent = 0;
         do
         {
-            int length = (int)Math.Min(Math.Min(data.Length - sent, Frame.MostBytes), Math.Max(0, Math.Min(_room, stream.Room)));
+            int length = Math.Min(fits - sent, Frame.MostBytes);
             if (length == 0 && data.Length > 0)
             {
                 break;

@@ -27,8 +27,8 @@ internal sealed class FrameSender(PipeWriter transport, Lock shared) : IThreadPo
 
     public bool IsBehind => _length > MostBytes;
 
-    /// <summary>Room for bytes behind those that are there. Under the lock.</summary>
-    public Span<byte> Add(int bytes)
+    /// <summary>Makes room at once for several frames, so that the first are not copied for the later ones. Under the lock.</summary>
+    public void Expect(int bytes)
     {
         if (_frames.Length - _length < bytes)
         {
@@ -37,7 +37,12 @@ internal sealed class FrameSender(PipeWriter transport, Lock shared) : IThreadPo
             GiveBack(_frames);
             _frames = larger;
         }
+    }
 
+    /// <summary>Room for bytes behind those that are there. Under the lock.</summary>
+    public Span<byte> Add(int bytes)
+    {
+        Expect(bytes);
         Span<byte> room = _frames.AsSpan(_length, bytes);
         _length += bytes;
         return room;

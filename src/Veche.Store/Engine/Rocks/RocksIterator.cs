@@ -5,32 +5,25 @@ internal sealed unsafe class RocksIterator(nint handle, RocksHealth health) : IE
 {
     private bool _closed;
 
+    /// <summary>Where the walk stands; null when it has ended. A merge of walks asks for it several times at each step.</summary>
+    private byte* _key;
+    private int _keyBytes;
+
     /// <exception cref="IOException">The walk ended because reading failed, not because there are no more keys.</exception>
     public bool IsValid
     {
         get
         {
-            if (RocksNative.IsValid(handle) != 0)
+            if (_key is null)
             {
-                return true;
+                ThrowIfFailed();
             }
 
-            byte* error = null;
-            RocksNative.GetIteratorError(handle, &error);
-            health.ThrowIfAny("reading the store", error);
-            return false;
+            return _key is not null;
         }
     }
 
-    public ReadOnlySpan<byte> Key
-    {
-        get
-        {
-            nuint bytes;
-            byte* start = RocksNative.Key(handle, &bytes);
-            return new ReadOnlySpan<byte>(start, checked((int)bytes));
-        }
-    }
+    public ReadOnlySpan<byte> Key => new(_key, _keyBytes);
 
     public ReadOnlySpan<byte> Value
     {
@@ -48,6 +41,8 @@ internal sealed unsafe class RocksIterator(nint handle, RocksHealth health) : IE
         {
             RocksNative.Seek(handle, keyStart, (nuint)key.Length);
         }
+
+        Moved();
     }
 
     public void SeekForPrevious(ReadOnlySpan<byte> key) => SeekForPrevious(key, isIncluded: true);
@@ -60,13 +55,19 @@ internal sealed unsafe class RocksIterator(nint handle, RocksHealth health) : IE
             RocksNative.SeekForPrevious(handle, keyStart, (nuint)key.Length);
         }
 
+        Moved();
         if (!isIncluded && IsValid && Key.SequenceEqual(key))
         {
             RocksNative.Previous(handle);
+            Moved();
         }
     }
 
-    public void Next() => RocksNative.Next(handle);
+    public void Next()
+    {
+        RocksNative.Next(handle);
+        Moved();
+    }
 
     public void Dispose()
     {
@@ -75,5 +76,19 @@ internal sealed unsafe class RocksIterator(nint handle, RocksHealth health) : IE
             _closed = true;
             RocksNative.DestroyIterator(handle);
         }
+    }
+
+    private void Moved()
+    {
+        nuint bytes = 0;
+        _key = RocksNative.IsValid(handle) != 0 ? RocksNative.Key(handle, &bytes) : null;
+        _keyBytes = checked((int)bytes);
+    }
+
+    private void ThrowIfFailed()
+    {
+        byte* error = null;
+        RocksNative.GetIteratorError(handle, &error);
+        health.ThrowIfAny("reading the store", error);
     }
 }

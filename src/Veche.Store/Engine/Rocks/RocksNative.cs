@@ -46,6 +46,12 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Library, EntryPoint = "rocksdb_options_set_target_file_size_base")]
     public static partial void SetTargetFileBytes(nint options, ulong bytes);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_level0_slowdown_writes_trigger")]
+    public static partial void SetFilesBeforeSlowing(nint options, int count);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_level0_stop_writes_trigger")]
+    public static partial void SetFilesBeforeStopping(nint options, int count);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_options_set_level0_file_num_compaction_trigger")]
     public static partial void SetFilesBeforeMerging(nint options, int count);
 

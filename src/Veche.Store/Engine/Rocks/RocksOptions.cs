@@ -34,6 +34,8 @@ internal sealed class RocksOptions : IDisposable
         RocksNative.SetCompression(Handle, Lz4);
         RocksNative.SetPartitioner(Handle, _partitioner);
         RocksNative.SetFilesBeforeMerging(Handle, RocksSizes.FilesBeforeMerging);
+        RocksNative.SetFilesBeforeSlowing(Handle, RocksSizes.FilesBeforeWaiting);
+        RocksNative.SetFilesBeforeStopping(Handle, RocksSizes.FilesBeforeWaiting);
         RocksNative.SetBaseLevelBytes(Handle, RocksSizes.BaseLevelBytes);
     }
 

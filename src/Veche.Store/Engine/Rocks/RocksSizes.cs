@@ -38,6 +38,9 @@ internal static class RocksSizes
     /// <summary>New files that wait to be merged. A flush brings two, and RocksDB's default of four is meant for files twenty times as large.</summary>
     public const int FilesBeforeMerging = 12;
 
+    /// <summary>With so many, a flush waits for a merge. Files count until their merge has ended, so this leaves room for those that come meanwhile.</summary>
+    public const int FilesBeforeWaiting = 4 * FilesBeforeMerging;
+
     /// <summary>The level that new files are merged into. Most of it is written anew each time.</summary>
     public const uint BaseLevelBytes = 32 << 20;
 

@@ -4,10 +4,13 @@ using System.Diagnostics;
 using System.IO.Pipelines;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
 using Prometheus;
+using Veche.Api;
 using Veche.Server.Admission;
 using Veche.Server.Dashboard;
 using Veche.Server.Direct;
+using Veche.Server.Gateway;
 using Veche.Server.Http;
 using Veche.Server.Http2;
 using Veche.Server.Services;
@@ -81,12 +84,47 @@ public sealed class ConnectionBoundsTests : IDisposable
         var streams = new ClientStreams(_answers.Writer);
         streams.SetRoomOfStreams(150);
         ClientStream stream = streams.Open(1);
-        Assert.Equal((true, false), (SendHundredBytes(streams, stream), SendHundredBytes(streams, stream)));
-        Task drained = streams.DrainAsync(stream, CancellationToken.None);
-        Assert.False(drained.IsCompleted);
+        var responses = new DirectResponses(new GatewayCallContext(new DefaultHttpContext(), "watch", CancellationToken.None), streams, stream);
+        var message = new WatchResponse { CancelReason = new string('a', 93) };
+        Task first = responses.WriteAsync(message, CancellationToken.None);
+        streams.SendHeaders(stream, DirectAnswer.First, isLast: false);
+        await first;
+        Task second = responses.WriteAsync(message, CancellationToken.None);
+        Assert.False(second.IsCompleted);
 
         streams.Widen(stream, 50);
-        await drained;
+        await second;
+    }
+
+    /// <summary>Otherwise Kestrel's window would grow with each event, and it would end the connection after 2 GiB of them.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Kestrel_gets_room_back_only_for_its_own_data(bool isItsOwn)
+    {
+        var streams = new ClientStreams(_answers.Writer);
+        streams.SetRoomOfStreams(1 << 20);
+        streams.Widen(1 << 20);
+        var begun = new TaskCompletionSource<PipeReader>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var ordinary = new OrdinaryCalls(streams, _connection, ServeAsync, static _ => Assert.Fail("read"), static _ => { });
+        streams.Ordinary = ordinary;
+        ClientStream stream = streams.Open(1);
+        ordinary.Open(stream, Fields(_put), isLast: false);
+        PipeReader kestrel = await begun.Task;
+        kestrel.AdvanceTo((await kestrel.ReadAsync()).Buffer.End);
+        if (!isItsOwn)
+        {
+            _ = streams.TakeBackData(stream);
+        }
+
+        streams.SendData(stream, new byte[1 << 20], isLast: false);
+        Assert.Equal(isItsOwn, kestrel.TryRead(out _));
+
+        Task ServeAsync(ConnectionContext inner)
+        {
+            begun.SetResult(inner.Transport.Input);
+            return NeverReadAsync(inner);
+        }
     }
 
     /// <summary>gRPC ends a call at its deadline, while the method may still write.</summary>
@@ -96,7 +134,7 @@ public sealed class ConnectionBoundsTests : IDisposable
         var streams = new ClientStreams(_answers.Writer);
         ClientStream stream = streams.Open(1);
         streams.SendHeaders(stream, DirectAnswer.First, isLast: true);
-        Assert.False(SendHundredBytes(streams, stream));
+        Assert.False(streams.SendMessage(stream, 100, 0, static (_, into) => into.Clear()));
         await Assert.ThrowsAsync<OperationCanceledException>(() => streams.DrainAsync(stream, CancellationToken.None));
         await streams.SentAsync();
         Assert.Equal(FrameType.Headers, Assert.Single(Sent()).Frame.Type);
@@ -143,8 +181,6 @@ public sealed class ConnectionBoundsTests : IDisposable
 
         Assert.Equal((Http2Error.EnhanceYourCalm, OrdinaryCalls.MostBytesUnread / (64 << 10)), (broken, opened));
     }
-
-    private static bool SendHundredBytes(ClientStreams streams, ClientStream stream) => streams.SendMessage(stream, 100, 0, static (_, into) => into.Clear());
 
     private static async Task NeverReadAsync(ConnectionContext inner)
     {

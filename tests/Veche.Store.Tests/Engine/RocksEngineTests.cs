@@ -1,3 +1,4 @@
+using Veche.Replica;
 using Veche.Store.Engine;
 using Veche.Store.Engine.Rocks;
 using Veche.Store.Mvcc;
@@ -143,6 +144,59 @@ public sealed class RocksEngineTests : IDisposable
             engine.Commit();
             engine.Flush();
         }
+    }
+
+    /// <summary>RocksDB ends a walk at damage as it does at the last key. A list would then lack keys, and look whole.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_walk_that_meets_damage_fails(bool hasRecentWrites)
+    {
+        using (var engine = new RocksEngine(_directory))
+        {
+            byte[] value = new byte[1000];
+            for (int key = 0; key < 200; key++)
+            {
+                new Random(key).NextBytes(value);
+                engine.Batch.Put(Bytes($"c{key}"), value);
+            }
+
+            engine.Commit();
+            engine.Flush();
+        }
+
+        string file = Directory.GetFiles(_directory, "*.sst").Single();
+        byte[] bytes = File.ReadAllBytes(file);
+        bytes[bytes.Length / 2] ^= 1;
+        File.WriteAllBytes(file, bytes);
+
+        using var again = new RocksEngine(_directory);
+        if (hasRecentWrites)
+        {
+            again.Batch.Put("z"u8, []);
+            again.Commit();
+        }
+
+        using IEngineView view = again.OpenView();
+        Assert.Throws<StateDamagedException>(() => Read(view));
+    }
+
+    [Theory]
+    [InlineData("a", null)]
+    [InlineData("c", "bbb")]
+    public void A_step_back_passes_over_a_key_that_is_deleted_but_still_in_a_file(string deleted, string? before)
+    {
+        using var engine = new RocksEngine(_directory);
+        Array.ForEach(["a", "bbb", "c"], key => engine.Batch.Put(Bytes(key), []));
+        engine.Commit();
+        engine.Flush();
+        engine.Batch.Delete(Bytes(deleted));
+        engine.Commit();
+
+        using IEngineView view = engine.OpenView();
+        using IEngineIterator iterator = view.OpenIterator();
+        iterator.SeekForPrevious(Bytes(deleted));
+        Assert.Equal(before, iterator.IsValid ? System.Text.Encoding.UTF8.GetString(iterator.Key) : null);
     }
 
     /// <summary>Enough for history to get files of its own, for flushes that the writer has to do itself, and for memory to be used again under an open view.</summary>

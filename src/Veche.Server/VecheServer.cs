@@ -33,6 +33,7 @@ public sealed class VecheServer : IAsyncDisposable
     public bool IsPublished => Published.IsCompletedSuccessfully;
 
     /// <summary>Ends once the cluster knows this member's name, addresses and zone.</summary>
+    /// <exception cref="ServerStartException">The member has stopped itself before that; see <see cref="Failure"/>.</exception>
     public Task Published => _member.Publication.Done;
 
     /// <summary>See <see cref="ReplicaHost.TakeTurnAsync"/>.</summary>

@@ -271,6 +271,11 @@ public sealed class MembershipTests : SocketClusterTests
         // Those that were left out are told when they come back, and stop.
         VecheServer other = await StartAsync("m2", cluster);
         Assert.Equal(PeerVerdict.Removed, Assert.IsType<MemberExpelledException>(await other.Failure.WaitAsync(Patience)).Verdict);
+
+        // Whoever waits for such a member to be ready hears why it will not be.
+        ServerStartException never = await Assert.ThrowsAsync<ServerStartException>(() => other.Published.WaitAsync(Patience));
+        Assert.Same(await other.Failure, never.InnerException);
+        Assert.False(other.IsPublished);
     }
 
     [Fact]

@@ -58,9 +58,9 @@ internal sealed class ServiceManager : IDisposable
                 Tell("WATCHDOG=1");
             }
         }
-        catch (OperationCanceledException)
+        catch (Exception exception) when (exception is OperationCanceledException or ServerStartException)
         {
-            // The member stops.
+            // The member stops. If it has stopped itself, the command says why.
         }
     }
 

@@ -10,12 +10,13 @@ namespace Veche.Server.Start;
 /// <summary>Tells the cluster this member's name and addresses, and the log that it is ready.</summary>
 internal sealed class Publication(MemberContext member, ReplicaHost host, ServerLog log, CancellationToken stopping, ClusterVersion versions) : IAsyncDisposable
 {
-    /// <summary>Ends once the cluster knows them, or the member stops.</summary>
+    /// <summary>Ends once the cluster knows them, or the member is stopped. Fails when it has stopped itself before.</summary>
     public Task Done { get; private set; } = Task.CompletedTask;
 
     public void Start() => Done = Task.Run(RunAsync, CancellationToken.None);
 
-    public async ValueTask DisposeAsync() => await Done.ConfigureAwait(false);
+    public async ValueTask DisposeAsync() =>
+        await Done.ConfigureAwait(host.Failure is null ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.SuppressThrowing);
 
     private async Task RunAsync()
     {
@@ -24,6 +25,12 @@ internal sealed class Publication(MemberContext member, ReplicaHost host, Server
         attributes.ClientUrls.AddRange(options.AdvertiseClientUrls.Select(Urls.Plain));
         while (!stopping.IsCancellationRequested)
         {
+            if (host.Failure is { } failure)
+            {
+                // The host refuses at once from now on, so asking again would spin.
+                throw new ServerStartException($"the member has stopped itself before it was ready: {failure.Message}", failure);
+            }
+
             try
             {
                 // First: then the log has something in it, and one that is empty later was lost. The host looks at its token only before it begins, and then
@@ -49,7 +56,7 @@ internal sealed class Publication(MemberContext member, ReplicaHost host, Server
                     if (result is StoreError refused)
                     {
                         host.Expel(refused == StoreErrors.MemberNotFound ? PeerVerdict.Removed : PeerVerdict.LostItsDisk);
-                        return;
+                        continue;
                     }
                 }
 

@@ -33,8 +33,10 @@ public sealed class CopiedDirectoryTests : SocketClusterTests
             StartAsync("m0", cluster, options => options with { DataDirectory = In("copy"), ListenPeerUrls = [elsewhere] }));
         Assert.Contains("runs already: it answers at 127.0.0.1:", refused.Message, StringComparison.Ordinal);
 
+        // A new copy: the original may have acknowledged entries since the first, and a member that lacks those stops itself.
         await StopAsync("m0");
-        await (await StartAsync("m0", cluster, options => options with { DataDirectory = In("copy") })).Published;
+        Copy("m0", "last");
+        await (await StartAsync("m0", cluster, options => options with { DataDirectory = In("last") })).Published.WaitAsync(Patience);
     }
 
     private async Task<(string Name, Uri Url)[]> FoundAsync()

@@ -9,9 +9,6 @@ internal sealed class SendBuffer : IBufferWriter<byte>
     private const int KeepBytes = 1 << 20;
     private byte[] _bytes = new byte[4096];
 
-    /// <summary>The memory of the last burst, until the collector takes it. Under a load of large values, one burst follows the other.</summary>
-    private readonly WeakReference<byte[]?> _large = new(null);
-
     public int Length { get; private set; }
 
     public ReadOnlyMemory<byte> Written => _bytes.AsMemory(0, Length);
@@ -49,7 +46,6 @@ internal sealed class SendBuffer : IBufferWriter<byte>
         Length = 0;
         if (_bytes.Length > KeepBytes)
         {
-            _large.SetTarget(_bytes);
             _bytes = new byte[4096];
         }
     }
@@ -58,10 +54,7 @@ internal sealed class SendBuffer : IBufferWriter<byte>
     {
         if (_bytes.Length - Length < more)
         {
-            int needed = checked(Math.Max(_bytes.Length * 2, Length + more));
-            byte[] larger = _large.TryGetTarget(out byte[]? large) && large.Length >= needed ? large : new byte[needed];
-            Written.CopyTo(larger);
-            _bytes = larger;
+            Array.Resize(ref _bytes, checked(Math.Max(_bytes.Length * 2, Length + more)));
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -34,7 +35,8 @@ internal sealed class ClusterHealthCheck(VecheResource cluster) : IHealthCheck
             using HttpResponseMessage answer = await Http.GetAsync(new Uri($"{url}/health"), cancellationToken).ConfigureAwait(false);
             return answer.IsSuccessStatusCode ? null : $"answers {(int)answer.StatusCode}";
         }
-        catch (Exception exception) when (exception is HttpRequestException or TaskCanceledException && !cancellationToken.IsCancellationRequested)
+        catch (Exception exception) when (exception is HttpRequestException or SocketException or TaskCanceledException
+            && !cancellationToken.IsCancellationRequested)
         {
             return "does not answer";
         }

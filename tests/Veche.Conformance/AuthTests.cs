@@ -6,8 +6,6 @@ namespace Veche.Conformance;
 /// <summary>The same commands for users, roles and permissions to etcd and to Veche: what etcdctl prints must be the same, word for word.</summary>
 public sealed class AuthTests : IAsyncLifetime
 {
-    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
-
     /// <summary>
     /// One command of etcdctl a line; what follows a bar goes to its standard input, with \n for the ends of lines. Left out is what Debian's
     /// etcd 3.4 allowed without root and later versions do not: compacting, moving the leader, and leases, status and members without a user.
@@ -183,23 +181,11 @@ public sealed class AuthTests : IAsyncLifetime
             "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "m=" + peer, "--bcrypt-cost", "4",
         ];
         _processes.Add(isEtcd ? Processes.Start("etcd", flags, out StringWriterPair said) : Processes.Start("dotnet", [Processes.Veche, "serve", .. flags], out said));
-        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
-        using var limit = new CancellationTokenSource(StartLimit);
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (true)
+        await UntilAsync(() =>
         {
-            try
-            {
-                if ((await http.GetStringAsync(client + "/health", limit.Token)).Contains("\"true\"", StringComparison.Ordinal))
-                {
-                    return client;
-                }
-            }
-            catch (Exception exception) when (exception is HttpRequestException or TaskCanceledException && !limit.IsCancellationRequested)
-            {
-                Assert.False(_processes[^1].HasExited, said.Text + said.Errors);
-                await timer.WaitForNextTickAsync(limit.Token);
-            }
-        }
+            Assert.False(_processes[^1].HasExited, said.Text + said.Errors);
+            return Health.IsGoodAsync(client);
+        });
+        return client;
     }
 }

@@ -38,25 +38,12 @@ internal sealed class SingleMember : IAsyncDisposable
     public static async Task<SingleMember> StartAsync(bool isEtcd, string? dataDirectory = null, params string[] more)
     {
         var member = new SingleMember(isEtcd, dataDirectory, more);
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        while (true)
+        await UntilAsync(() =>
         {
             Assert.False(member._process.HasExited, member._output.Errors);
-            try
-            {
-                if ((await http.GetStringAsync(member.ClientUrl + "/health", limit.Token)).Contains("\"true\"", StringComparison.Ordinal))
-                {
-                    return member;
-                }
-            }
-            catch (Exception exception) when (exception is HttpRequestException or TaskCanceledException && !limit.IsCancellationRequested)
-            {
-                // Not yet; the limit above ends the waiting.
-                await timer.WaitForNextTickAsync(limit.Token);
-            }
-        }
+            return Health.IsGoodAsync(member.ClientUrl);
+        });
+        return member;
     }
 
     public async ValueTask DisposeAsync()

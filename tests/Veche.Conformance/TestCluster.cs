@@ -107,26 +107,9 @@ public sealed class TestCluster : IAsyncLifetime
 
     public async Task WaitUntilHealthyAsync()
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        for (int i = 0; i < 3; i++)
+        foreach (string url in Enumerable.Range(0, 3).Select(ClientUrl))
         {
-            while (true)
-            {
-                try
-                {
-                    if ((await http.GetStringAsync(ClientUrl(i) + "/health", limit.Token)).Contains("\"true\"", StringComparison.Ordinal))
-                    {
-                        break;
-                    }
-                }
-                catch (Exception exception) when (exception is HttpRequestException or TaskCanceledException && !limit.IsCancellationRequested)
-                {
-                    // Not yet; the limit above ends the waiting.
-                    await timer.WaitForNextTickAsync(limit.Token);
-                }
-            }
+            await UntilAsync(() => Health.IsGoodAsync(url));
         }
     }
 

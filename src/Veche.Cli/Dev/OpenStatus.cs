@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.Sockets;
 using Grpc.Core;
 using Veche.Api;
 using Veche.Cli.Client;
@@ -31,7 +32,7 @@ internal sealed class OpenStatus(IEnumerable<string> endpoints) : IDisposable
         {
             metrics = await _http.GetStringAsync(new Uri($"{refused.Endpoint}/metrics"), limit.Token).ConfigureAwait(false);
         }
-        catch (Exception exception) when (exception is HttpRequestException
+        catch (Exception exception) when (exception is HttpRequestException or SocketException
             || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             return refused;

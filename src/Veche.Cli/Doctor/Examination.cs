@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Grpc.Core;
 using Veche.Api;
 using Veche.Cli.Client;
@@ -69,7 +70,8 @@ internal sealed class Examination(ConnectionSettings settings) : IDisposable
                 response.IsSuccessStatusCode ? Metrics.Parse(await response.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false)) : null,
                 ahead);
         }
-        catch (Exception exception) when (exception is HttpRequestException or TaskCanceledException && !cancellationToken.IsCancellationRequested)
+        catch (Exception exception) when (exception is HttpRequestException or SocketException or TaskCanceledException
+            && !cancellationToken.IsCancellationRequested)
         {
             return new MemberExam(status, null, null);
         }

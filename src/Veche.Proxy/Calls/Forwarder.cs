@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Net.Sockets;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Veche.Proxy.Members;
@@ -56,7 +57,7 @@ internal sealed class Forwarder(MemberPool members, Translations translations, G
             Reply.Refuse(context, exception.Status);
         }
         catch (Exception exception) when (context.RequestAborted.IsCancellationRequested
-            && exception is OperationCanceledException or IOException or HttpRequestException)
+            && exception is OperationCanceledException or IOException or HttpRequestException or SocketException)
         {
             // The client has given up, and the member has been told.
         }
@@ -79,13 +80,16 @@ internal sealed class Forwarder(MemberPool members, Translations translations, G
                 return (member, response);
             }
             catch (Exception exception) when (!context.RequestAborted.IsCancellationRequested
-                && exception is HttpRequestException or OperationCanceledException)
+                && exception is HttpRequestException or SocketException or OperationCanceledException)
             {
                 members.MoveOn(member, exception.Message);
-                bool wasNeverSent = exception is OperationCanceledException or HttpRequestException
-                {
-                    HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError,
-                };
+
+                // .NET does not wrap the failure of a connection that is reset the moment it is made.
+                bool wasNeverSent = exception is OperationCanceledException or SocketException { SocketErrorCode: SocketError.NotConnected }
+                    or HttpRequestException
+                    {
+                        HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError,
+                    };
                 if (left > 1 && (wasNeverSent || Harmless.Contains(path)))
                 {
                     continue;

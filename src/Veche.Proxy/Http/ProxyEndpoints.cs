@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
@@ -104,7 +105,7 @@ internal sealed class ProxyEndpoints(MemberPool members, WatchHub watches, Proxy
             context.Response.ContentType = "text/plain; version=0.0.4";
             await response.Content.CopyToAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
         }
-        catch (HttpRequestException exception)
+        catch (Exception exception) when (exception is HttpRequestException or SocketException)
         {
             context.Response.StatusCode = StatusCodes.Status500InternalServerError;
             await context.Response.WriteAsync($"{member.Address.Text} does not answer: {exception.Message}\n").ConfigureAwait(false);

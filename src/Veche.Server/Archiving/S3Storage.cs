@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
@@ -114,6 +115,7 @@ internal sealed class S3Storage : IArchiveStorage
         catch (Exception exception) when (exception is AmazonServiceException
             or AmazonClientException
             or HttpRequestException
+            or SocketException
             or TimeoutException
             or OperationCanceledException { InnerException: TimeoutException })
         {

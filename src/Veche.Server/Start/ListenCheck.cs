@@ -15,17 +15,9 @@ internal static class ListenCheck
     /// <exception cref="OptionException">A name is unknown.</exception>
     public static void Run(ServerOptions options)
     {
-        // All at once: two settings may name the same port.
-        List<Socket> held = [];
-        try
-        {
-            Hold(held, options.ListenPeerUrls.SelectMany(Urls.ToEndpoints), options.SocketReusePort, reason => NotForPeers(options, reason));
-            Hold(held, ForClients(options).SelectMany(Urls.ToEndpoints).Distinct(), options.SocketReusePort, reason => NotForClients(options, reason));
-        }
-        finally
-        {
-            held.ForEach(static socket => socket.Dispose());
-        }
+        List<EndPoint> taken = [];
+        Check(taken, options.ListenPeerUrls.SelectMany(Urls.ToEndpoints), options.SocketReusePort, reason => NotForPeers(options, reason));
+        Check(taken, ForClients(options).SelectMany(Urls.ToEndpoints).Distinct(), options.SocketReusePort, reason => NotForClients(options, reason));
     }
 
     public static string NotForClients(ServerOptions options, string reason) =>
@@ -40,15 +32,21 @@ internal static class ListenCheck
 
     private static string Plain(IEnumerable<Uri> urls) => string.Join(", ", urls.Select(Urls.Plain));
 
-    private static void Hold(List<Socket> held, IEnumerable<EndPoint> endpoints, bool reusePort, Func<string, string> explain)
+    /// <summary>Binds, and never listens: a client that came at that moment would be connected, and then reset.</summary>
+    private static void Check(List<EndPoint> taken, IEnumerable<EndPoint> endpoints, bool reusePort, Func<string, string> explain)
     {
         foreach (EndPoint endpoint in endpoints)
         {
             try
             {
-                Socket socket = HostSockets.Bind(endpoint, reusePort);
-                held.Add(socket);
-                socket.Listen(1);
+                // The system tells of two sockets at one place only when one of them listens.
+                if (taken.Exists(other => Collide(endpoint, other, reusePort)))
+                {
+                    throw new SocketException((int)SocketError.AddressAlreadyInUse);
+                }
+
+                HostSockets.Bind(endpoint, reusePort).Dispose();
+                taken.Add(endpoint);
             }
             catch (SocketException exception)
             {
@@ -56,4 +54,11 @@ internal static class ListenCheck
             }
         }
     }
+
+    private static bool Collide(EndPoint one, EndPoint other, bool reusePort) => (one, other) is (IPEndPoint left, IPEndPoint right)
+        ? !reusePort && left.Port != 0 && left.Port == right.Port && (Covers(left.Address, right.Address) || Covers(right.Address, left.Address))
+        : one.ToString() == other.ToString();
+
+    private static bool Covers(IPAddress wide, IPAddress address) =>
+        wide.Equals(address) || wide.Equals(IPAddress.IPv6Any) || (wide.Equals(IPAddress.Any) && address.AddressFamily == AddressFamily.InterNetwork);
 }

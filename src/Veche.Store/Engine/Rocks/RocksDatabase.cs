@@ -27,6 +27,17 @@ internal sealed class RocksDatabase(nint handle)
         return RocksNative.GetProperty(handle, name, &value) == 0 ? (long)value : 0;
     }
 
+    /// <summary>Returns when no merge of files is under way or due.</summary>
+    /// <exception cref="IOException">One has failed.</exception>
+    public unsafe void WaitForMerges(RocksHealth health)
+    {
+        byte* error = null;
+        nint options = RocksNative.CreateWaitOptions();
+        RocksNative.WaitForCompactions(handle, options, &error);
+        RocksNative.DestroyWaitOptions(options);
+        health.ThrowIfAny("merging the store's files", error);
+    }
+
     public void Share() => Interlocked.Increment(ref _users);
 
     public void Release()

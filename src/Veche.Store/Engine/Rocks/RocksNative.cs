@@ -55,6 +55,9 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Library, EntryPoint = "rocksdb_options_set_level0_file_num_compaction_trigger")]
     public static partial void SetFilesBeforeMerging(nint options, int count);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_compaction_pri")]
+    public static partial void SetMergeOrder(nint options, int order);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_options_set_max_bytes_for_level_base")]
     public static partial void SetBaseLevelBytes(nint options, ulong bytes);
 

@@ -6,6 +6,12 @@ internal sealed class RocksOptions : IDisposable
     private const int LogWarnings = 2;
     private const int Lz4 = 4;
 
+    /// <summary>
+    /// A flush brings a file of current values and one of the index, and a merge takes new files of one kind. RocksDB's own choice can be the same kind each time.
+    /// The other kind then piles up and keeps a merge due, so that each single flush has a whole level written anew.
+    /// </summary>
+    private const int OldestFileFirst = 2;
+
     private readonly nint _table = RocksNative.CreateTable();
     private readonly nint _cache = RocksNative.CreateCache(RocksSizes.BlockCacheBytes);
 
@@ -36,6 +42,7 @@ internal sealed class RocksOptions : IDisposable
         RocksNative.SetFilesBeforeMerging(Handle, RocksSizes.FilesBeforeMerging);
         RocksNative.SetFilesBeforeSlowing(Handle, RocksSizes.FilesBeforeWaiting);
         RocksNative.SetFilesBeforeStopping(Handle, RocksSizes.FilesBeforeWaiting);
+        RocksNative.SetMergeOrder(Handle, OldestFileFirst);
         RocksNative.SetBaseLevelBytes(Handle, RocksSizes.BaseLevelBytes);
     }
 

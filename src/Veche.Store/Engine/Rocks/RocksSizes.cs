@@ -41,8 +41,8 @@ internal static class RocksSizes
     /// <summary>With so many, a flush waits for a merge. Files count until their merge has ended, so this leaves room for those that come meanwhile.</summary>
     public const int FilesBeforeWaiting = 4 * FilesBeforeMerging;
 
-    /// <summary>The level that new files are merged into. Most of it is written anew each time.</summary>
-    public const uint BaseLevelBytes = 32 << 20;
+    /// <summary>The level that new files are merged into. Most of it is written anew each time. New files of this size together are merged, however few.</summary>
+    public const uint BaseLevelBytes = 128 << 20;
 
     /// <summary>One to write tables out and one to merge files.</summary>
     public const int BackgroundJobs = 2;

@@ -115,11 +115,7 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
     {
         if (database.Property("rocksdb.actual-delayed-write-rate") > 0 || database.Property("rocksdb.is-write-stopped") > 0)
         {
-            byte* error = null;
-            nint options = RocksNative.CreateWaitOptions();
-            RocksNative.WaitForCompactions(database.Handle, options, &error);
-            RocksNative.DestroyWaitOptions(options);
-            health.ThrowIfAny("merging the store's files", error);
+            database.WaitForMerges(health);
         }
     }
 

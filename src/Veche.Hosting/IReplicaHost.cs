@@ -26,6 +26,11 @@ public interface IReplicaHost
     /// <exception cref="RefusedException">It was not and will not be proposed.</exception>
     ValueTask<object?> ProposeAsync(CommandBuffer command, CancellationToken cancellationToken = default);
 
+    /// <summary>
+    /// The same for a caller that only sends the answer afterwards, and waits for nothing. The thread that applies may run it, when the command came alone.
+    /// </summary>
+    internal ValueTask<object?> ProposeBriefAsync(CommandBuffer command, CancellationToken cancellationToken) => ProposeAsync(command, cancellationToken);
+
     /// <summary>The same on other terms: answered when these are met, be that before the command is committed or later than it is applied here.</summary>
     /// <exception cref="OutcomeUnknownException">As above.</exception>
     /// <exception cref="RuleNotReachedException">The deadline passed after the command was applied here, before the rest was reached.</exception>

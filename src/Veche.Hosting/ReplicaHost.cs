@@ -185,7 +185,10 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
     /// <inheritdoc/>
     public ValueTask<object?> ProposeAsync(CommandBuffer command, CancellationToken cancellationToken = default) =>
-        Propose(command, _options.RequestTimeoutMs, null, cancellationToken);
+        Propose(command, _options.RequestTimeoutMs, null, isBrief: false, cancellationToken);
+
+    ValueTask<object?> IReplicaHost.ProposeBriefAsync(CommandBuffer command, CancellationToken cancellationToken) =>
+        Propose(command, _options.RequestTimeoutMs, null, isBrief: true, cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask<ProposalOutcome> ProposeAsync(CommandBuffer command, ProposalTerms terms, CancellationToken cancellationToken = default)
@@ -196,7 +199,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         }
 
         var progress = new RuleProgress(terms);
-        ValueTask<object?> answer = Propose(command, terms.TimeoutMs ?? _options.RequestTimeoutMs, progress, cancellationToken);
+        ValueTask<object?> answer = Propose(command, terms.TimeoutMs ?? _options.RequestTimeoutMs, progress, isBrief: false, cancellationToken);
         if (progress.IsUnattended)
         {
             return ProposalOutcome.Queued;
@@ -205,7 +208,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         return (ProposalOutcome)(await answer.ConfigureAwait(false))!;
     }
 
-    private ValueTask<object?> Propose(CommandBuffer command, int timeoutMs, RuleProgress? progress, CancellationToken cancellationToken)
+    private ValueTask<object?> Propose(CommandBuffer command, int timeoutMs, RuleProgress? progress, bool isBrief, CancellationToken cancellationToken)
     {
         if (command.Length > _options.MaxCommandBytes)
         {
@@ -222,7 +225,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         long sequence = _commands.NextSequence();
         long deadlineNs = MonotonicClock.Read() + (timeoutMs * 1_000_000L);
         ReadOnlyMemory<byte> data = command.Seal(Id, sequence);
-        CommandWaiter waiter = CommandWaiter.Rent(data, deadlineNs, _status.Current.CommitIndex, progress, _metrics);
+        CommandWaiter waiter = CommandWaiter.Rent(data, deadlineNs, _status.Current.CommitIndex, progress, isBrief, _metrics);
         ValueTask<object?> task = waiter.Task;
         _commands.Add(sequence, waiter);
         _sweeps.Soon();

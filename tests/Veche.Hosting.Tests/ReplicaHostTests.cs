@@ -36,6 +36,38 @@ public sealed class ReplicaHostTests : IAsyncLifetime
         Assert.True(await host.ReadBarrierAsync() > 0);
     }
 
+    /// <summary>Any other caller may block, or wait for the next command, and would stop the state machine for good.</summary>
+    [Fact]
+    public async Task The_thread_that_applies_runs_brief_callers_and_no_others()
+    {
+        var counter = new Counter();
+        ReplicaHost host = ReplicaHost.Start(
+            Options(1, new Dictionary<MemberId, DnsEndPoint> { [new MemberId(1)] = new("127.0.0.1", TestPorts.Free()) }), counter);
+        _hosts.Add(host);
+        await host.ProposeAsync(Add(1));
+
+        // In turn: a waiter is used again, and must not keep what its last caller allowed.
+        foreach (bool isBrief in (bool[])[false, true, false, true, false])
+        {
+            Task<string?> thread;
+            lock (counter.Applying)
+            {
+                thread = ThreadAfterAsync(isBrief ? ((IReplicaHost)host).ProposeBriefAsync(Add(1), default) : host.ProposeAsync(Add(1)));
+            }
+
+            Assert.Equal(isBrief, await thread == "veche-apply");
+
+            // The test itself must not stay on that thread.
+            await Task.Yield();
+        }
+
+        static async Task<string?> ThreadAfterAsync(ValueTask<object?> answer)
+        {
+            await answer.ConfigureAwait(false);
+            return Thread.CurrentThread.Name;
+        }
+    }
+
     [Fact]
     public async Task Every_member_takes_commands_and_a_new_leader_takes_over()
     {
@@ -236,7 +268,16 @@ public sealed class ReplicaHostTests : IAsyncLifetime
     {
         private long _total;
 
-        protected override object? Apply(ReadOnlySpan<byte> command) => _total += BinaryPrimitives.ReadInt64LittleEndian(command);
+        /// <summary>Who holds it keeps commands from being applied.</summary>
+        public Lock Applying { get; } = new();
+
+        protected override object? Apply(ReadOnlySpan<byte> command)
+        {
+            lock (Applying)
+            {
+                return _total += BinaryPrimitives.ReadInt64LittleEndian(command);
+            }
+        }
 
         protected override void Save(Stream destination) => destination.Write(BitConverter.GetBytes(_total));
 

@@ -15,10 +15,11 @@ internal sealed class CommandWaiter : IValueTaskSource<object?>
     private ManualResetValueTaskSourceCore<object?> _core;
     private ReplicaMetrics? _metrics;
 
+    /// <summary>What its caller does next is short and waits for nothing.</summary>
+    private bool _isBrief;
+
     private CommandWaiter()
     {
-        // The thread that applies must not run the rest of somebody's request.
-        _core.RunContinuationsAsynchronously = true;
     }
 
     /// <summary>Payload of the entry, kept so that a command that was provably not proposed can be submitted again.</summary>
@@ -38,18 +39,29 @@ internal sealed class CommandWaiter : IValueTaskSource<object?>
 
     public ValueTask<object?> Task => new(this, _core.Version);
 
-    public static CommandWaiter Rent(ReadOnlyMemory<byte> data, long deadlineNs, long afterIndex, RuleProgress? progress, ReplicaMetrics metrics)
+    public static CommandWaiter Rent(ReadOnlyMemory<byte> data, long deadlineNs, long afterIndex, RuleProgress? progress, bool isBrief, ReplicaMetrics metrics)
     {
         CommandWaiter waiter = Pool.Rent();
         waiter.Data = data;
         waiter.DeadlineNs = deadlineNs;
         waiter.AfterIndex = afterIndex;
         waiter.Progress = progress;
+        waiter._isBrief = isBrief;
         waiter._metrics = metrics;
+
+        // The threads of the host must not run the rest of somebody's request.
+        waiter._core.RunContinuationsAsynchronously = true;
         return waiter;
     }
 
     public void Complete(object? result) => _core.SetResult(Progress is { } progress ? progress.Outcome : result);
+
+    /// <summary>The same from a thread that has nothing else to do. It runs the rest of a brief caller's request, which costs less than waking the pool.</summary>
+    public void CompleteAtLeisure(object? result)
+    {
+        _core.RunContinuationsAsynchronously = !_isBrief;
+        Complete(result);
+    }
 
     public void Fail(Exception exception)
     {

@@ -110,7 +110,7 @@ internal sealed class StateThread : IAsyncDisposable
         {
             if (item.Entries is { } entries)
             {
-                ApplyNow(entries, item.CopiedIndex);
+                ApplyNow(entries, item.CopiedIndex, isAlone: work.Count == 1 && entries.Count == 1);
             }
             else if (item.Install is { } install)
             {
@@ -186,7 +186,7 @@ internal sealed class StateThread : IAsyncDisposable
         _pace.Tidied(MonotonicClock.Read() - startedNs);
     }
 
-    private void ApplyNow(List<Entry> entries, long copiedIndex)
+    private void ApplyNow(List<Entry> entries, long copiedIndex, bool isAlone)
     {
         long startedNs = MonotonicClock.Read();
         _sequences.Clear();
@@ -220,9 +220,16 @@ internal sealed class StateThread : IAsyncDisposable
         _loop.Post(new ReplicaInput.Applied(_batch.Last));
         for (int i = 0; i < _sequences.Count; i++)
         {
-            if (_sequences[i] != 0)
+            CommandWaiter? waiter = _sequences[i] == 0
+                ? null
+                : _commands.TakeApplied(_sequences[i], _batch.ResultOf(i), _batch.Entries[i].Position.Index, copiedIndex);
+            if (isAlone)
             {
-                _commands.TakeApplied(_sequences[i], _batch.ResultOf(i), _batch.Entries[i].Position.Index, copiedIndex)?.Complete(_batch.ResultOf(i));
+                waiter?.CompleteAtLeisure(_batch.ResultOf(i));
+            }
+            else
+            {
+                waiter?.Complete(_batch.ResultOf(i));
             }
         }
 

@@ -4,8 +4,10 @@ using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Hosting;
+using Veche.Replica;
 using Veche.Server.Admission;
 using Veche.Server.Auth;
+using Veche.Server.Direct;
 using Veche.Server.ExactlyOnce;
 using Veche.Server.Locks;
 using Veche.Server.Semantics;
@@ -41,7 +43,7 @@ internal sealed class Proposals
     /// <exception cref="RpcException">It was refused, or nobody knows whether it will happen.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<TResponse> ProposeAsync<TResponse>(
-        Command command, CancellationToken cancellationToken, Write? write = null, AdmissionTicket ticket = default)
+        Command command, CancellationToken cancellationToken, Write? write = null, AdmissionTicket ticket = default, bool isBrief = false)
         where TResponse : class
     {
         bool isCompleted = false;
@@ -64,7 +66,9 @@ internal sealed class Proposals
                 long started = Stopwatch.GetTimestamp();
                 try
                 {
-                    result = await _host.ProposeAsync(command.ToBuffer(), cancellationToken).ConfigureAwait(false);
+                    CommandBuffer buffer = command.ToBuffer();
+                    result = await (isBrief ? _host.ProposeBriefAsync(buffer, cancellationToken) : _host.ProposeAsync(buffer, cancellationToken))
+                        .ConfigureAwait(false);
                 }
                 catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException)
                 {
@@ -94,9 +98,12 @@ internal sealed class Proposals
         command.Caller = context.Caller();
         Write? write = _writes.Begin(command, context);
         AdmissionTicket ticket = Admit(command, context);
+
+        // All that follows a direct call is a send that does not wait. gRPC's calls go on in Kestrel, and locks with further requests.
+        bool isBrief = context is DirectCall;
         return command.SessionId == 0
-            ? ProposeAsync<TResponse>(command, context.CancellationToken, write, ticket)
-            : ProposeInSessionAsync<TResponse>(command, write, ticket, context.CancellationToken);
+            ? ProposeAsync<TResponse>(command, context.CancellationToken, write, ticket, isBrief)
+            : ProposeInSessionAsync<TResponse>(command, write, ticket, isBrief, context.CancellationToken);
     }
 
     /// <summary>
@@ -117,12 +124,12 @@ internal sealed class Proposals
     }
 
     private async ValueTask<TResponse> ProposeInSessionAsync<TResponse>(
-        Command command, Write? write, AdmissionTicket ticket, CancellationToken cancellationToken)
+        Command command, Write? write, AdmissionTicket ticket, bool isBrief, CancellationToken cancellationToken)
         where TResponse : class
     {
         try
         {
-            return await ProposeAsync<TResponse>(command, cancellationToken, write, ticket).ConfigureAwait(false);
+            return await ProposeAsync<TResponse>(command, cancellationToken, write, ticket, isBrief).ConfigureAwait(false);
         }
         catch (RpcException exception) when (exception.Trailers.GetValue(MetadataNames.Outcome) is not null)
         {

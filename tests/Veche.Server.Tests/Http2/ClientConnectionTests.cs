@@ -1,5 +1,6 @@
 using System.Net;
 using Google.Protobuf;
+using Grpc.Net.Client;
 using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Server.Http2;
@@ -161,6 +162,30 @@ public sealed class ClientConnectionTests : IAsyncLifetime
             await response.Content.ReadAsByteArrayAsync();
             Assert.Equal("0", response.TrailingHeaders.GetValues("grpc-status").Single());
         }));
+    }
+
+    /// <summary>The thread that applies sends the answer to a lone write itself. This answer is far more than a socket takes.</summary>
+    [Fact]
+    public async Task A_client_that_does_not_read_its_answer_holds_up_no_other_write()
+    {
+        using GrpcChannel channel = GrpcChannel.ForAddress(_server.ClientAddresses[0]);
+        var other = new KV.KVClient(channel);
+        for (int key = 0; key < 16; key++)
+        {
+            await other.PutAsync(new PutRequest { Key = B($"large/{key}"), Value = ByteString.CopyFrom(new byte[1 << 20]) });
+        }
+
+        using var client = new FramedClient(_server.ClientAddresses[0]);
+        client.SetRoomOfStreams(1 << 30);
+        client.Widen(0, 1 << 30);
+        FramedClient.Answer answer = client.Open(1, new HeaderBlock(new Random(1)).OfCall("/etcdserverpb.KV/DeleteRange", Direct));
+        client.Write(FrameType.Data, Frame.EndStream, 1, TwoWays.Framed(new DeleteRangeRequest { Key = B("large/"), RangeEnd = B("large0"), PrevKv = true }));
+        while (answer.Body.Count == 0)
+        {
+            Assert.NotNull(client.Read());
+        }
+
+        Assert.NotNull(await other.PutAsync(new PutRequest { Key = B("after") }));
     }
 
     private static ByteString KeyOf(int length) => ByteString.CopyFromUtf8($"length/{length}");

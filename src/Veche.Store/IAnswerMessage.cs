@@ -14,6 +14,6 @@ public interface IAnswerMessage : IDisposable
 
     /// <summary>Writes the next piece; false when it was the last.</summary>
     /// <param name="into">Where.</param>
-    /// <param name="maxBytes">About so many bytes, but at least one key.</param>
+    /// <param name="maxBytes">About so many bytes, and never none.</param>
     bool WriteNext(IBufferWriter<byte> into, int maxBytes);
 }

@@ -108,7 +108,7 @@ public sealed class RangeMessage : IAnswerMessage
             throw new InvalidOperationException("The message has not been measured.");
         }
 
-        if (_beginning.WriteNext(into))
+        if (_beginning.WriteNext(into, Math.Max(1, maxBytes)))
         {
             return true;
         }
@@ -229,7 +229,7 @@ public sealed class RangeMessage : IAnswerMessage
     /// <summary>The beginning of the message, in buffers that others use before and after.</summary>
     private sealed class Beginning : IBufferWriter<byte>, IDisposable
     {
-        private const int PieceBytes = 64 << 10;
+        private const int SmallBufferBytes = 64 << 10;
 
         /// <summary>For a long message: the pool keeps only a few dozen buffers of each size.</summary>
         private const int LargeBufferBytes = 512 << 10;
@@ -254,7 +254,7 @@ public sealed class RangeMessage : IAnswerMessage
             if (_buffer.Length - _used < Math.Max(1, sizeHint))
             {
                 Complete();
-                _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(Length < LargeBufferBytes ? PieceBytes : LargeBufferBytes, sizeHint));
+                _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(Length < LargeBufferBytes ? SmallBufferBytes : LargeBufferBytes, sizeHint));
             }
 
             return _buffer.AsMemory(_used);
@@ -273,25 +273,25 @@ public sealed class RangeMessage : IAnswerMessage
             }
         }
 
-        /// <summary>Writes a piece of it; false when there is none.</summary>
-        public bool WriteNext(IBufferWriter<byte> into)
+        /// <summary>Writes up to so many bytes of it; false when there are none.</summary>
+        public bool WriteNext(IBufferWriter<byte> into, int maxBytes)
         {
-            if (!_full.TryPeek(out (byte[] Buffer, int Length) next))
+            int left = maxBytes;
+            while (left > 0 && _full.TryPeek(out (byte[] Buffer, int Length) next))
             {
-                return false;
+                int length = Math.Min(left, next.Length - _written);
+                next.Buffer.AsSpan(_written, length).CopyTo(into.GetSpan(length));
+                into.Advance(length);
+                left -= length;
+                _written += length;
+                if (_written == next.Length)
+                {
+                    _written = 0;
+                    ArrayPool<byte>.Shared.Return(_full.Dequeue().Buffer);
+                }
             }
 
-            int length = Math.Min(PieceBytes, next.Length - _written);
-            next.Buffer.AsSpan(_written, length).CopyTo(into.GetSpan(length));
-            into.Advance(length);
-            _written += length;
-            if (_written == next.Length)
-            {
-                _written = 0;
-                ArrayPool<byte>.Shared.Return(_full.Dequeue().Buffer);
-            }
-
-            return true;
+            return left < maxBytes;
         }
 
         public void Dispose()

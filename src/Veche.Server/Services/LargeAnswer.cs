@@ -14,7 +14,9 @@ namespace Veche.Server.Services;
 /// </summary>
 internal static class LargeAnswer
 {
-    private const int PieceBytes = 64 << 10;
+    /// <summary>With the heads of its frames it stays below 64 KiB: the most that Linux sends as one packet, and a size of the pool's buffers.</summary>
+    private const int PieceBytes = 63 << 10;
+
     private const int PrefixBytes = 5;
     private static readonly object SentKey = new();
 

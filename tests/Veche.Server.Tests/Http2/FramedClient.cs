@@ -99,6 +99,32 @@ internal sealed class FramedClient : IDisposable
     /// <summary>Reads a frame and counts it; null when the member has closed the connection.</summary>
     public (Frame Frame, byte[] Payload)? Read()
     {
+        (Frame Frame, byte[] Payload)? read = ReadFrame();
+        if (read is var (frame, payload))
+        {
+            Take(frame, payload);
+        }
+
+        return read;
+    }
+
+    /// <summary>The reason that the member gives for closing the connection. It may first answer on streams that were opened by raw bytes.</summary>
+    public Http2Error ReadFarewell()
+    {
+        while (ReadFrame() is var (frame, payload))
+        {
+            if (frame.Type == FrameType.GoAway)
+            {
+                return (Http2Error)BinaryPrimitives.ReadInt32BigEndian(payload.AsSpan(4));
+            }
+        }
+
+        throw new InvalidOperationException("The connection was closed without a word.");
+    }
+
+    /// <summary>Reads a frame; null when the member has closed the connection.</summary>
+    private (Frame Frame, byte[] Payload)? ReadFrame()
+    {
         byte[] head = new byte[Frame.HeadBytes];
         try
         {
@@ -117,22 +143,7 @@ internal sealed class FramedClient : IDisposable
         Assert.InRange(frame.Length, 0, Frame.MostBytes);
         byte[] payload = new byte[frame.Length];
         _stream.ReadExactly(payload);
-        Take(frame, payload);
         return (frame, payload);
-    }
-
-    /// <summary>The reason that the member gives for closing the connection.</summary>
-    public Http2Error ReadFarewell()
-    {
-        while (Read() is var (frame, payload))
-        {
-            if (frame.Type == FrameType.GoAway)
-            {
-                return (Http2Error)BinaryPrimitives.ReadInt32BigEndian(payload.AsSpan(4));
-            }
-        }
-
-        throw new InvalidOperationException("The connection was closed without a word.");
     }
 
     private void Take(Frame frame, byte[] payload)

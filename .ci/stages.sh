@@ -1,0 +1,207 @@
+# shellcheck shell=bash
+# The stages of .ci/run, in the order in which they run, and their groups. .ci/run defines stage, group, the check functions and $results.
+
+: "${results:?.ci/run sources this file}"
+declare -a stages
+veche=src/Veche.Cli/bin/Release/net10.0/veche
+native=artifacts/native/veche
+# Only the stages with "fresh" in their name use it. Their output shows the seeds, and VECHE_FIRST_SEED repeats them.
+first_fresh_seed=${VECHE_FIRST_SEED:-$(((RANDOM << 15 | RANDOM) * 1000000 + 1000000))}
+
+stage lint any "" "flake8, mypy, ShellCheck, ESLint and actionlint"
+stage_lint() { check_sum "linters" eng/lint; }
+
+stage scripts any "" "the unit tests of the scripts; every mutation patch applies"
+stage_scripts() {
+    local folder
+    for folder in $(git ls-files --cached --others --exclude-standard 'eng/test_*.py' 'eng/*/test_*.py' | xargs -rn1 dirname | sort -u); do
+        check_unittest "unit tests in $folder" python3 -B -m unittest discover -s "$folder"
+    done
+    check "every mutation patch applies" eng/mutation-board --fits
+}
+
+stage build any "" "the solution builds without a warning"
+stage_build() { check "build" dotnet build -c Release Veche.slnx -v quiet -nologo; }
+
+stage core-tests any "build" "a part of 'tests': the deterministic core, and the docs"
+stage_core_tests() {
+    local project
+    for project in Raft Log Replica Store Archive; do
+        check_dotnet "Veche.$project.Tests" dotnet test -c Release --no-build --project "tests/Veche.$project.Tests"
+    done
+    check_dotnet "DocsTests" dotnet test -c Release --no-build --project tests/Veche.Cli.Tests --filter-class '*.DocsTests'
+}
+
+stage tests any "build" "the README's test command"
+stage_tests() { check_dotnet "tests" eng/test; }
+
+stage smoke any "build" "'veche dev', the dotnet tool and the counter sample"
+stage_smoke() {
+    check "one command starts a cluster, and Ctrl-C stops it" dev_starts_and_stops
+    check "the command packs as a dotnet tool" packs_as_a_tool
+    check "the sample counts" counter_counts
+}
+
+dev_starts_and_stops() {
+    local out=$results/dev.log pid program children
+    # A background job of a script ignores SIGINT unless told otherwise.
+    env --default-signal=INT dotnet run -c Release --no-build --project src/Veche.Cli -- dev --memory --base-port 2479 >"$out" 2>&1 &
+    pid=$!
+    for _ in $(seq 1800); do
+        grep -qs 'cluster ready: 3 of 3' "$out" && break
+        kill -0 $pid 2>/dev/null || break
+        sleep 0.1
+    done
+    # Ctrl-C goes to the program itself; 'dotnet run' waits for it.
+    program=$(pgrep -P $pid -x veche)
+    children=$(pgrep -P "${program:-$pid}")
+    kill -INT "${program:-$pid}"
+    wait $pid
+    cat "$out"
+    grep -q 'cluster ready: 3 of 3' "$out" && grep -q '^stopped' "$out" && [ "$(wc -w <<<"$children")" = 3 ] &&
+        ! ps -o pid=,args= -p "$(paste -sd, <<<"$children")"
+}
+
+packs_as_a_tool() {
+    local version
+    dotnet pack -c Release --no-build src/Veche.Cli -o "$results/packages" -v quiet -nologo || return 1
+    version=$(printf '%s\n' "$results"/packages/* | sed -n 's|.*/Veche\.Cli\.\([0-9].*\)\.nupkg$|\1|p')
+    dotnet tool install Veche.Cli --tool-path "$results/tool" --add-source "$results/packages" --version "$version" >/dev/null && "$results/tool/veche" version
+}
+
+counter_counts() {
+    dotnet run -c Release --no-build --project samples/Veche.Samples.Counter | tee "$results/counter.log" && grep -q ': 55$' "$results/counter.log"
+}
+
+stage seeds any "build" "the simulator on fixed seeds, each in two processes"
+stage_seeds() { check "seeds 1 to 2000 show no violation" simulate_twice 1 2000; }
+
+# simulate_twice FIRST COUNT [OPTION...] runs each seed in two processes, so that nothing that differs between processes can affect a simulation:
+# hash seeds, addresses, timing.
+simulate_twice() {
+    local one=$results/worlds1 other=$results/worlds2 pid status=0
+    local command=("$veche" sim --seeds "$1..$(($1 + $2 - 1))" "${@:3}" --jobs $((($(nproc) + 1) / 2)) --hashes)
+    echo "${command[*]}"
+    "${command[@]}" >"$one" 2>/dev/null &
+    pid=$!
+    "${command[@]}" >"$other" || status=1
+    wait $pid || status=1
+    grep -v ' event hash ' "$one"
+    [ $status = 0 ] || { grep VIOLATED "$other"; return 1; }
+    same_hashes "$2" "$one" "$other"
+}
+
+# same_hashes COUNT FILE FILE
+same_hashes() {
+    local line='^seed .* event hash ' found
+    found=$(grep -c "$line" "$2")
+    [ "$found" = "$1" ] || { echo "$found event hashes for $1 seeds"; return 1; }
+    diff <(grep "$line" "$2") <(grep "$line" "$3") && echo "$1 seeds left the same event hash in two processes"
+}
+
+stage regression-seeds any "build" "the seeds that once showed a bug, each in two processes"
+stage_regression_seeds() { check "regression seeds show no violation" regression_seeds_twice; }
+
+regression_seeds_twice() {
+    local tests=tests/Veche.Simulation.Tests/WorldTests.cs pid status=0
+    sed -nE 's/^ *\[InlineData\(([0-9]+)(, "([a-z-]+)")?\)\]( \/\/.*)?$/\1 \3/p' "$tests" >"$results/regression-seeds"
+    simulate_each <"$results/regression-seeds" >"$results/hashes1" &
+    pid=$!
+    simulate_each <"$results/regression-seeds" >"$results/hashes2" || status=1
+    wait $pid || status=1
+    [ $status = 0 ] || { grep VIOLATED "$results/hashes2"; return 1; }
+    same_hashes "$(grep -c 'InlineData(' "$tests")" "$results/hashes1" "$results/hashes2"
+}
+
+simulate_each() {
+    local seed scenario
+    while read -r seed scenario; do "$veche" sim --seed "$seed" ${scenario:+--scenario "$scenario"} --hashes </dev/null || return 1; done
+}
+
+stage fresh-seeds any "build" "the simulator on random seeds, each in two processes"
+stage_fresh_seeds() {
+    local count=${VECHE_FRESH_SEEDS:-10000}
+    check "$count seeds from $first_fresh_seed show no violation" simulate_twice "$first_fresh_seed" "$count"
+    check "archives restore every revision in 300 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 300 --scenario archives
+}
+
+stage explore any "build" "every state of the protocol core within bounds"
+stage_explore() { check "no state breaks a rule" "$veche" explore; }
+
+stage mutations any "" "every bug of the mutation board is caught"
+stage_mutations() { check "every mutation is caught" eng/mutation-board; }
+
+stage formal root "" "the formal model, with and without each rule"
+stage_formal() { check "the model holds, and fails without each rule" eng/formal; }
+
+stage etcd-tools root "" "installs Debian's etcd and etcdctl"
+stage_etcd_tools() { check "etcd and etcdctl are installed" eng/setup-conformance; }
+
+stage conformance root "build etcd-tools" "etcdctl and dotnet-etcd against real processes"
+stage_conformance() {
+    check "the conformance tests build" dotnet build -c Release tests/Veche.Conformance -v quiet -nologo
+    check_dotnet "conformance tests" dotnet test -c Release --no-build --project tests/Veche.Conformance
+}
+
+stage conformance-etcd root "conformance" "the same tests against etcd, to test the tests"
+stage_conformance_etcd() {
+    check_dotnet "conformance tests against etcd" env VECHE_CONFORMANCE_TARGET=etcd dotnet test -c Release --no-build --project tests/Veche.Conformance
+}
+
+stage native-build any "build" "the native program compiles without a warning"
+stage_native_build() { check "native build" eng/publish-native "$(dirname "$native")"; }
+
+stage native root "native-build etcd-tools" "the native program, used as an operator does"
+stage_native() { check_sum "the native program" eng/check-native --binary "$native"; }
+
+# Each test of etcd's suites starts servers and has 15 seconds on any machine, which is enough only for the native program.
+stage etcd-3.4 root "native-build etcd-tools" "etcd 3.4's end-to-end suite"
+stage_etcd_3_4() { check "etcd 3.4's suite" eng/conformance/etcd-e2e --binary "$native" --out "$results/etcd-e2e.md"; }
+
+stage etcd-3.5 root "native-build etcd-tools" "etcd 3.5's end-to-end suite"
+stage_etcd_3_5() { check "etcd 3.5's suite" eng/conformance/etcd-e2e --version 3.5 --binary "$native" --out "$results/etcd-e2e-3.5.md"; }
+
+stage kubernetes root "native-build etcd-tools" "a Kubernetes API server on Veche and on etcd"
+stage_kubernetes() { check_sum "Kubernetes" eng/conformance/kubernetes --binary "$native"; }
+
+stage clients root "build etcd-tools" "etcdctl and the etcd clients of Python, Node.js and .NET"
+stage_clients() { check_sum "etcd clients" eng/conformance/clients; }
+
+stage patroni root "build etcd-tools" "PostgreSQL under Patroni"
+stage_patroni() { check_sum "Patroni" eng/conformance/patroni --out "$results/patroni.md"; }
+
+stage chaos-faults root "build etcd-tools" "each process, network and disk fault once, under load"
+stage_chaos_faults() { check_sum "faults" eng/chaos --short --out "$results/chaos.md"; }
+
+stage upgrade root "build" "a rolling upgrade from an older build, and back"
+stage_upgrade() { check_sum "upgrade" eng/check-upgrade; }
+
+stage archive root "native-build etcd-tools" "point-in-time restore from a disk and from S3"
+stage_archive() { check_sum "archives" eng/check-archive --binary "$native"; }
+
+stage deb root "native-build etcd-tools" "the Debian package on three machines"
+stage_deb() { check_sum "Debian package" eng/check-deb --native "$(dirname "$native")"; }
+
+stage image root "native-build etcd-tools" "the container image, as Kubernetes runs it"
+stage_image() { check_sum "container image" eng/check-image --native "$(dirname "$native")"; }
+
+stage alerts root "native-build etcd-tools" "alerts and dashboard queries in a real Prometheus"
+stage_alerts() { check_sum "alerts" eng/check-alerts --binary "$native"; }
+
+stage packages root "build" "the NuGet packages, used outside the checkout"
+stage_packages() { check_sum "NuGet packages" eng/check-packages --no-build; }
+
+stage browser root "build" "the dashboard and the report pages in Chromium"
+stage_browser() { check_sum "pages" eng/check-report; }
+
+stage counts root "native-build" "context switches and system calls per put"
+stage_counts() { check "a put stays within its counts" eng/check-counts --binary "$native"; }
+
+stage bench root "build" "the comparison with etcd runs without a failed request"
+stage_bench() { check "the comparison with etcd" eng/bench-vs-etcd --quick --jit; }
+
+group quick lint scripts build core-tests smoke
+group gate lint scripts build tests smoke seeds conformance native
+# Every stage but core-tests, which is a part of tests.
+read -ra every_stage <<<"${stages[*]/#core-tests/}"
+group all "${every_stage[@]}"

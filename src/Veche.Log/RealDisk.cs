@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-// The one place of the deterministic core that touches a file system.
+// Here the deterministic core ends and the file system begins.
 #pragma warning disable RS0030
 
 namespace Veche.Log;
@@ -21,14 +21,7 @@ public sealed class RealDisk : IDisk, IDisposable
         _directory = Path.GetFullPath(directory);
         try
         {
-            if (OperatingSystem.IsWindows())
-            {
-                Directory.CreateDirectory(_directory);
-            }
-            else
-            {
-                Directory.CreateDirectory(_directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-            }
+            DurablePath.CreateDirectory(_directory);
         }
         catch (UnauthorizedAccessException exception)
         {
@@ -73,8 +66,8 @@ public sealed class RealDisk : IDisk, IDisposable
     public bool Exists(string name) => File.Exists(PathOf(name));
 
     /// <inheritdoc/>
-    public IDiskFile Open(string name) =>
-        new RealFile(Do(() => File.OpenHandle(PathOf(name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete)));
+    public IDiskFile Open(string name) => new RealFile(
+        PathOf(name), Do(() => File.OpenHandle(PathOf(name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete)));
 
     /// <inheritdoc/>
     public void Rename(string from, string to) => Do(() => File.Move(PathOf(from), PathOf(to), overwrite: true));
@@ -87,32 +80,7 @@ public sealed class RealDisk : IDisk, IDisposable
 
     /// <summary>Makes the names in any directory survive a power loss, as <see cref="SyncDirectory()"/> does in one that is held.</summary>
     /// <exception cref="IOException">It failed.</exception>
-    public static void SyncDirectory(string directory)
-    {
-        if (OperatingSystem.IsWindows())
-        {
-            // NTFS journals names by itself.
-            return;
-        }
-
-        int descriptor = NativeMethods.Open(directory, 0);
-        if (descriptor < 0)
-        {
-            throw Failed("open");
-        }
-
-        try
-        {
-            if (NativeMethods.FSync(descriptor) != 0)
-            {
-                throw Failed("fsync");
-            }
-        }
-        finally
-        {
-            _ = NativeMethods.Close(descriptor);
-        }
-    }
+    public static void SyncDirectory(string directory) => DiskSync.SyncDirectory(directory);
 
     /// <inheritdoc/>
     public void Dispose() => _lock.Dispose();
@@ -146,7 +114,7 @@ public sealed class RealDisk : IDisk, IDisposable
 
     private static IOException Failed(string call) => new($"{call} failed: {Marshal.GetLastPInvokeErrorMessage()}", Marshal.GetLastPInvokeError());
 
-    private sealed class RealFile(SafeFileHandle handle) : IDiskFile
+    private sealed class RealFile(string path, SafeFileHandle handle) : IDiskFile
     {
         private const int ZeroChunkBytes = 1 << 20;
 
@@ -200,17 +168,7 @@ public sealed class RealDisk : IDisk, IDisposable
 
         public void Truncate(long length) => Do(() => RandomAccess.SetLength(handle, length));
 
-        public void Sync()
-        {
-            if (!OperatingSystem.IsLinux())
-            {
-                RandomAccess.FlushToDisk(handle);
-            }
-            else if (NativeMethods.FDataSync(handle) != 0)
-            {
-                throw Failed("fdatasync");
-            }
-        }
+        public void Sync() => DiskSync.SyncData(handle, path);
 
         public void Dispose() => handle.Dispose();
 
@@ -263,9 +221,6 @@ public sealed class RealDisk : IDisk, IDisposable
 
     private static class NativeMethods
     {
-        [DllImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
-        public static extern int FDataSync(SafeFileHandle file);
-
         /// <summary>Wait for what is being written, write the rest, wait for it.</summary>
         public const uint WriteAndWait = 1 | 2 | 4;
 
@@ -276,14 +231,5 @@ public sealed class RealDisk : IDisk, IDisposable
 
         [DllImport("libc", EntryPoint = "sync_file_range", SetLastError = true)]
         public static extern int SyncFileRange(SafeFileHandle file, long offset, long count, uint flags);
-
-        [DllImport("libc", EntryPoint = "open", SetLastError = true)]
-        public static extern int Open([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags);
-
-        [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
-        public static extern int FSync(int descriptor);
-
-        [DllImport("libc", EntryPoint = "close", SetLastError = true)]
-        public static extern int Close(int descriptor);
     }
 }

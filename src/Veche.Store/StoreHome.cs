@@ -1,3 +1,4 @@
+using Veche.Log;
 using Veche.Replica;
 using Veche.Store.Engine;
 using Veche.Store.Engine.Rocks;
@@ -75,6 +76,8 @@ internal sealed class StoreHome(string? directory) : IStoreHome
             throw new StateDamagedException($"the store in {Path.Combine(directory, name)} was found to be damaged before the restart");
         }
 
+        // This also syncs the name of the current store, which a killed process may have left unsynced, before any other store is deleted.
+        PrivateDirectory.Create(Path.Combine(directory, name));
         foreach (string path in Directory.EnumerateDirectories(directory, Prefix + "*"))
         {
             if (Path.GetFileName(path) == damaged)
@@ -106,6 +109,7 @@ internal sealed class StoreHome(string? directory) : IStoreHome
             Directory.Delete(path, recursive: true);
         }
 
+        PrivateDirectory.Create(path);
         return (new RocksEngine(path), () => WriteName(CurrentFile, name));
     }
 
@@ -166,7 +170,7 @@ internal sealed class StoreHome(string? directory) : IStoreHome
         }
 
         string aside = Path.Combine(directory!, AsidePrefix + name);
-        Directory.Move(Path.Combine(directory!, name), aside);
+        DurablePath.Move(Path.Combine(directory!, name), aside);
         return aside;
     }
 
@@ -186,15 +190,5 @@ internal sealed class StoreHome(string? directory) : IStoreHome
             : throw new IOException($"{path} is damaged: it should name a directory such as {Prefix}1. Put the name of the newest one there.");
     }
 
-    private void WriteName(string file, string name)
-    {
-        string path = Path.Combine(directory!, file);
-        using (var stream = new FileStream(path + ".tmp", FileMode.Create, FileAccess.Write))
-        {
-            stream.Write(System.Text.Encoding.ASCII.GetBytes(name));
-            stream.Flush(flushToDisk: true);
-        }
-
-        File.Move(path + ".tmp", path, overwrite: true);
-    }
+    private void WriteName(string file, string name) => AtomicFile.Write(Path.Combine(directory!, file), System.Text.Encoding.ASCII.GetBytes(name));
 }

@@ -5,6 +5,7 @@ using Grpc.Core;
 using Spectre.Console;
 using Veche.Api;
 using Veche.Cli.Client;
+using Veche.Log;
 using Veche.Server.Options;
 using Veche.Server.Snapshots;
 using Veche.Store.Backups;
@@ -125,28 +126,18 @@ internal static class SnapshotCommand
 
     private static async Task SaveAsync(Connection connection, string path, CancellationToken cancellationToken)
     {
-        // It gets its name when it is whole, and known to be.
-        string part = path + ".part";
         (CallInvoker member, CallOptions options) = await connection.StreamAsync(cancellationToken).ConfigureAwait(false);
         using AsyncServerStreamingCall<SnapshotResponse> call = new Maintenance.MaintenanceClient(member).Snapshot(new SnapshotRequest(), options);
-        await using (var file = new FileStream(part, FileMode.Create, FileAccess.ReadWrite))
+
+        // Every key and value is in it, and the hashes of passwords.
+        using var file = new AtomicFile(path, path + ".part", ownerOnly: true);
+        while (await call.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false))
         {
-            if (!OperatingSystem.IsWindows())
-            {
-                // Every key and value is in it, and the hashes of passwords.
-                File.SetUnixFileMode(file.SafeFileHandle, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-            }
-
-            while (await call.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false))
-            {
-                await file.WriteAsync(call.ResponseStream.Current.Blob.Memory, cancellationToken).ConfigureAwait(false);
-            }
-
-            file.Flush(flushToDisk: true);
-            BackupFile.Open(file, checkHash: true);
+            await file.Stream.WriteAsync(call.ResponseStream.Current.Blob.Memory, cancellationToken).ConfigureAwait(false);
         }
 
-        File.Move(part, path, overwrite: true);
+        BackupFile.Open(file.Stream, checkHash: true);
+        file.Commit();
     }
 
     private static Command CreateStatus()

@@ -41,28 +41,30 @@ internal sealed class DirectoryStorage(string directory) : IArchiveStorage
     {
         string path = Path.Combine(_directory, name);
         string folder = Path.GetDirectoryName(path)!;
-        bool isNew = !Directory.Exists(folder);
         PrivateDirectory.Create(folder);
+
+        // It is there when only the rest of this failed the last time: names say who wrote what, so it is the same.
         if (!File.Exists(path))
         {
-            // It is there when only the rest of this failed the last time: names say who wrote what, so it is the same.
             string part = Path.Combine(folder, Unfinished + Path.GetFileName(path));
-            using (var file = new FileStream(part, FileMode.Create, FileAccess.Write, FileShare.None))
+            try
             {
-                file.Write(content.Span);
-                file.Flush(flushToDisk: true);
+                using (var file = new FileStream(part, FileMode.Create, FileAccess.Write, FileShare.None))
+                {
+                    file.Write(content.Span);
+                    DiskSync.SyncFile(file);
+                }
+
+                File.Move(part, path, overwrite: false);
             }
-
-            File.Move(part, path, overwrite: false);
+            finally
+            {
+                File.Delete(part);
+            }
         }
 
-        RealDisk.SyncDirectory(folder);
-        if (isNew)
-        {
-            RealDisk.SyncDirectory(Path.GetDirectoryName(folder)!);
-            RealDisk.SyncDirectory(_directory);
-        }
-
+        // Unlike AtomicFile, this keeps the name when the sync fails. Another member may have seen it and gone on after it, so taking it back would leave a hole.
+        DiskSync.SyncDirectory(folder);
         return true;
     }, cancellationToken);
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Veche.Log;
 using Veche.Raft;
 using Veche.Server.Start;
 using Veche.Store;
@@ -43,14 +44,7 @@ internal static class MemberIdentityFile
             identity.ClusterId,
             identity.Self.Value,
             [.. identity.Members.Select(static known => new Known(known.Id.Value, known.Name, [.. known.PeerUrls.Select(Urls.Plain)], known.IsWitness))]);
-        string path = DataDirectory.IdentityIn(directory);
-        using (var file = new FileStream(path + ".new", FileMode.Create, FileAccess.Write))
-        {
-            JsonSerializer.Serialize(file, content, MemberIdentityJson.Default.Content);
-            file.Flush(flushToDisk: true);
-        }
-
-        File.Move(path + ".new", path, overwrite: true);
+        AtomicFile.Write(DataDirectory.IdentityIn(directory), JsonSerializer.SerializeToUtf8Bytes(content, MemberIdentityJson.Default.Content));
     }
 
     internal sealed record Content(ulong Cluster, ulong Member, IReadOnlyList<Known> Members);

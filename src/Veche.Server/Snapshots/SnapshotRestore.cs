@@ -59,7 +59,7 @@ public static class SnapshotRestore
             Directory.Delete(directory);
         }
 
-        Directory.Move(unfinished, directory);
+        DurablePath.Move(unfinished, directory);
         return revision;
     }
 

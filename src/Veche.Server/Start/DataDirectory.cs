@@ -93,7 +93,10 @@ internal static class DataDirectory
         {
             using var file = new FileStream(probe, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0);
             file.Write(new byte[bytes]);
-            file.Flush(flushToDisk: bytes > 1);
+            if (bytes > 1)
+            {
+                DiskSync.SyncFile(file);
+            }
         }
         finally
         {

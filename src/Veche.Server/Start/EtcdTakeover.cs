@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Veche.Log;
 using Veche.Server.Options;
 using Veche.Server.Snapshots;
 using Veche.Store.Backups;
@@ -39,9 +40,9 @@ internal static class EtcdTakeover
         DataDirectory.Prepare(directory);
         DataDirectory.Prepare(unfinished);
         long revision = SnapshotRestore.Fill(unfinished, database, checkHash: false, bumpRevision: 0, identity);
-        Directory.Move(DataDirectory.StoreIn(unfinished), DataDirectory.StoreIn(directory));
-        Directory.Move(DataDirectory.LogIn(unfinished), DataDirectory.LogIn(directory));
-        File.Move(DataDirectory.IdentityIn(unfinished), DataDirectory.IdentityIn(directory));
+        DurablePath.Move(DataDirectory.StoreIn(unfinished), DataDirectory.StoreIn(directory));
+        DurablePath.Move(DataDirectory.LogIn(unfinished), DataDirectory.LogIn(directory));
+        DurablePath.Move(DataDirectory.IdentityIn(unfinished), DataDirectory.IdentityIn(directory));
         Directory.Delete(unfinished);
         log.TookOverEtcd(revision, etcd);
     }
@@ -52,7 +53,7 @@ internal static class EtcdTakeover
         {
             foreach (string part in new[] { DataDirectory.StoreIn(directory), DataDirectory.LogIn(directory) }.Where(Directory.Exists))
             {
-                Directory.Delete(part, recursive: true);
+                DurablePath.Delete(part);
             }
         }
 

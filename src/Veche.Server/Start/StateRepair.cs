@@ -56,7 +56,12 @@ internal static class StateRepair
                 Directory.Delete(aside, recursive: true);
             }
 
-            Directory.Move(store, aside);
+            DurablePath.Move(store, aside);
+        }
+        else
+        {
+            // A killed process may have moved it without the sync. The log, perhaps on another volume, must not say "empty" before that is durable.
+            DiskSync.SyncDirectory(options.DataDirectory);
         }
 
         DamagedLogRepair.StateIsEmpty(host);

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Veche.Log;
 using Veche.Server.Options;
 using Veche.Store;
 
@@ -83,20 +85,10 @@ internal static class SelfSigned
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")], critical: false));
         DateTimeOffset now = DateTimeOffset.UtcNow;
         using X509Certificate2 certificate = request.CreateSelfSigned(now.AddMinutes(-5), now.AddYears(validYears));
-        File.WriteAllText(certificatePath, certificate.ExportCertificatePem());
-        if (!OperatingSystem.IsWindows() && !File.Exists(keyPath))
-        {
-            // Readable for nobody else from its first byte on.
-            using FileStream made = new(
-                keyPath,
-                new FileStreamOptions
-                {
-                    Mode = FileMode.CreateNew,
-                    Access = FileAccess.Write,
-                    UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite
-                });
-        }
 
-        File.WriteAllText(keyPath, key.ExportPkcs8PrivateKeyPem());
+        // The certificate goes first and comes last, so a crash never leaves one beside a key that is not its own.
+        DurablePath.Delete(certificatePath);
+        AtomicFile.Write(keyPath, Encoding.ASCII.GetBytes(key.ExportPkcs8PrivateKeyPem()), ownerOnly: true);
+        AtomicFile.Write(certificatePath, Encoding.ASCII.GetBytes(certificate.ExportCertificatePem()));
     }
 }

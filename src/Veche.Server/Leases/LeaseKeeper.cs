@@ -182,50 +182,23 @@ internal sealed class LeaseKeeper(MemberContext member) : IAsyncDisposable
         }
     }
 
-    private async ValueTask<long> AskAsync(byte call, long id, Caller? caller, CancellationToken cancellationToken)
+    /// <summary>Neither renewing nor asking changes anything twice, so both are retried until a leader answers.</summary>
+    private ValueTask<long> AskAsync(byte call, long id, Caller? caller, CancellationToken cancellationToken) => LeaderRetry.RunAsync(
+        member.Host,
+        Math.Max(7000, 5000 + (2L * member.Options.ElectionTimeoutMs)),
+        (leader, token) => leader == member.Identity.Self ? AnswerAsync(call, id, caller, token) : ForwardAsync(leader, call, id, caller, token),
+        cancellationToken);
+
+    private async ValueTask<long?> ForwardAsync(MemberId leader, byte call, long id, Caller? caller, CancellationToken cancellationToken)
     {
         byte[] request = new byte[QuestionBytes + (caller?.CalculateSize() ?? 0)];
         request[0] = call;
         BinaryPrimitives.WriteInt64LittleEndian(request.AsSpan(1), id);
         caller?.WriteTo(request.AsSpan(QuestionBytes));
-        long deadlineNs = MonotonicClock.Read() + (7_000_000_000L);
-        while (true)
-        {
-            MemberId leader = member.Host.Status.Leader;
-            try
-            {
-                if (leader == member.Identity.Self)
-                {
-                    if (await AnswerAsync(call, id, caller, cancellationToken).ConfigureAwait(false) is { } own)
-                    {
-                        return own;
-                    }
-                }
-                else if (!leader.IsNone)
-                {
-                    ReadOnlyMemory<byte> answer = await member.Host.CallAsync(leader, request, cancellationToken).ConfigureAwait(false);
-                    return answer.Length == AnswerBytes
-                        ? BinaryPrimitives.ReadInt64LittleEndian(answer.Span)
-                        : throw new StoreException(new StoreError(
-                            (StoreErrorCode)answer.Span[AnswerBytes], Encoding.UTF8.GetString(answer.Span[(AnswerBytes + 1)..])));
-                }
-            }
-            catch (RefusedException exception)
-            {
-                if (exception.Reason == RefusalReason.Stopping)
-                {
-                    throw Errors.Stopped();
-                }
-            }
-
-            // Between two leaders: neither renewing nor asking changes anything twice, so it is tried until somebody answers.
-            if (MonotonicClock.Read() >= deadlineNs)
-            {
-                throw Errors.NoLeader();
-            }
-
-            await Task.Delay(50, cancellationToken).ConfigureAwait(false);
-        }
+        ReadOnlyMemory<byte> answer = await member.Host.CallAsync(leader, request, cancellationToken).ConfigureAwait(false);
+        return answer.Length == AnswerBytes
+            ? BinaryPrimitives.ReadInt64LittleEndian(answer.Span)
+            : throw new StoreException(new StoreError((StoreErrorCode)answer.Span[AnswerBytes], Encoding.UTF8.GetString(answer.Span[(AnswerBytes + 1)..])));
     }
 
     private async Task SweepAsync()

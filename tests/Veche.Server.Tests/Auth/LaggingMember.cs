@@ -101,6 +101,12 @@ internal sealed class LaggingMember : IReplicaHost, IDisposable
     /// <summary>While it is there, barriers wait for it. Default none.</summary>
     public TaskCompletionSource? HeldBarriers { get; set; }
 
+    /// <summary>Makes it a follower. Default none: it leads.</summary>
+    public Leadership? Following { get; set; }
+
+    /// <summary>Answers its calls to other members. Default none.</summary>
+    public Func<MemberId, CancellationToken, Task<ReadOnlyMemory<byte>>>? Others { get; set; }
+
     /// <summary>Barriers that were asked for.</summary>
     public int Barriers { get; private set; }
 
@@ -123,9 +129,9 @@ internal sealed class LaggingMember : IReplicaHost, IDisposable
 
     public MemberStatus Status => new()
     {
-        Role = Raft.Role.Leader,
-        Term = 1,
-        Leader = Id,
+        Role = Following is null ? Raft.Role.Leader : Raft.Role.Follower,
+        Term = Following?.Term ?? 1,
+        Leader = Following?.Leader ?? Id,
         LastIndex = _index + Unapplied,
         CommitIndex = _index + Unapplied,
         AppliedIndex = _index,
@@ -194,7 +200,7 @@ internal sealed class LaggingMember : IReplicaHost, IDisposable
     public Task ChangeConfigurationAsync(ConfigurationChange change, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     public ValueTask<ReadOnlyMemory<byte>> CallAsync(MemberId to, ReadOnlyMemory<byte> request, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException();
+        new(Others?.Invoke(to, cancellationToken) ?? throw new NotSupportedException());
 
     /// <summary>Calls a method the way clients do, past the gate.</summary>
     public Task<TResponse> CallAsync<TRequest, TResponse>(
@@ -283,6 +289,8 @@ internal sealed class LaggingMember : IReplicaHost, IDisposable
             return batch.ResultOf(0)!;
         }
     }
+
+    public sealed record Leadership(MemberId Leader, long Term);
 
     /// <summary>One direction of a stream.</summary>
     private sealed class Messages<T> : IAsyncStreamReader<T>, IServerStreamWriter<T>

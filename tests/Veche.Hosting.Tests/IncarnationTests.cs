@@ -19,6 +19,23 @@ public sealed class IncarnationTests
     }
 
     [Fact]
+    public void Its_number_and_that_it_has_taken_part_survive_a_power_loss()
+    {
+        var disk = new MemoryDisk(canCrash: true);
+        var blank = new RaftStart { Base = new SnapshotPoint(LogPosition.Zero, Start.Base.Configuration) };
+        Incarnation made = Incarnation.Open(disk, blank, 1);
+        Assert.Equal(made.Value, Incarnation.Open(disk.Crash(static () => false), blank, 1).Value);
+        made.MarkEstablished();
+        Assert.Throws<HostStartException>(() => Incarnation.Open(disk.Crash(static () => false), blank, 1));
+        made.Resume(77);
+        Assert.Equal(77ul, Incarnation.Open(disk.Crash(static () => false), Start, 1).Value);
+    }
+
+    [Fact]
+    public void An_empty_disk_gets_another_number() =>
+        Assert.NotEqual(Incarnation.Open(new MemoryDisk(), Start, 1).Value, Incarnation.Open(new MemoryDisk(), Start, 1).Value);
+
+    [Fact]
     public void Its_number_stays_the_same_whatever_else_is_written_beside_it()
     {
         var disk = new MemoryDisk();

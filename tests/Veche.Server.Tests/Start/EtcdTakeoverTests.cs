@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
+using Veche.Server.Start;
 
 namespace Veche.Server.Tests.Start;
 
@@ -56,6 +57,18 @@ public sealed class EtcdTakeoverTests : IDisposable
     }
 
     [Fact]
+    public async Task What_is_taken_over_survives_a_power_loss()
+    {
+        using var directory = new SyncedDirectory();
+        Extract("restored-3.5", directory.PathOf("data"));
+        EtcdTakeover.RunIfDue(QuickServer.Options with { Memory = false, DataDirectory = directory.PathOf("data") }, new ServerLog(NullLogger.Instance));
+        Assert.All(["identity.json", "log", "store/store-1"], name => Assert.True(directory.IsDurable($"data/{name}"), name));
+        await using VecheServer server = await VecheServer.StartAsync(
+            QuickServer.Options with { Memory = false, DataDirectory = directory.PathOf("data") }, NullLoggerFactory.Instance);
+        (await RangeAsync(server)).AssertIs(9, "v5");
+    }
+
+    [Fact]
     public async Task The_members_of_a_restored_cluster_are_those_that_it_was_restored_for()
     {
         Extract("one-of-three");
@@ -72,13 +85,13 @@ public sealed class EtcdTakeoverTests : IDisposable
         Assert.Equal(["member"], Directory.EnumerateFileSystemEntries(_directory).Select(Path.GetFileName));
     }
 
-    private void Extract(string name)
+    private void Extract(string name, string? directory = null)
     {
         using Stream resource = typeof(EtcdTakeoverTests).Assembly.GetManifestResourceStream("etcd-directories.zip")!;
         using var archive = new ZipArchive(resource);
         foreach (ZipArchiveEntry entry in archive.Entries.Where(entry => entry.FullName.StartsWith(name + "/", StringComparison.Ordinal)))
         {
-            string path = Path.Combine(_directory, entry.FullName[(name.Length + 1)..]);
+            string path = Path.Combine(directory ?? _directory, entry.FullName[(name.Length + 1)..]);
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             entry.ExtractToFile(path);
         }

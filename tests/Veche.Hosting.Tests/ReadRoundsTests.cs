@@ -1,0 +1,74 @@
+using Veche.Raft;
+using Veche.Replica;
+
+namespace Veche.Hosting.Tests;
+
+/// <summary>The reads of a follower on one thread, with the test as its leader.</summary>
+public sealed class ReadRoundsTests
+{
+    private const int NeverMs = 100_000_000;
+    private static readonly MemberId Leader = new(1);
+    private static readonly MemberId Self = new(2);
+
+    private readonly ReadRounds _rounds = new();
+    private readonly ReplicaOutput _output = new();
+    private readonly List<ReadIndexRequest> _sent = [];
+    private readonly Veche.Replica.Replica _replica = new(
+        new ReplicaOptions { Raft = new RaftOptions { Id = Self, Seed = 1, ElectionTimeoutMs = NeverMs }, ReadRetryMs = NeverMs },
+        new RaftStart { Base = new SnapshotPoint(LogPosition.Zero, Configuration.Of([Leader, Self])), HardState = new HardState(1, Leader) },
+        LogPosition.Zero,
+        forwardEpoch: 1,
+        MonotonicClock.Read());
+
+    /// <summary>Arrivals, turns and the leader's replies in random order.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_read_is_served_only_by_a_question_that_left_after_it_and_allows_no_more_than_it(int seed)
+    {
+        var random = new Random(seed);
+        List<(ValueTask<long> Read, int SentBefore, bool AllowLease)> waiting = [];
+        HashSet<ReadIndexRequest> replied = [];
+        Turn(new Heartbeat(Leader, Self, 1, 0, 1));
+        for (int step = 0; step < 500 || waiting.Count > 0; step++)
+        {
+            Assert.True(step < 1000, $"{waiting.Count} reads are never served");
+            ReadIndexRequest? reply = null;
+            if (step < 500 && random.Next(2) == 0)
+            {
+                var barrier = new ReadBarrier(AllowLease: random.Next(3) == 0, MaxEntriesBehind: random.Next(2));
+                var waiter = ReadWaiter.Rent(long.MaxValue);
+                waiting.Add((waiter.Task, _sent.Count, barrier.AllowLease));
+                _rounds.Add(waiter, barrier);
+            }
+            else
+            {
+                reply = _sent.Except(replied).OrderBy(_ => random.Next()).FirstOrDefault();
+                Turn(reply is not null && replied.Add(reply) ? new ReadIndexReply(Leader, Self, 1, reply.ReadId, 0, Refused: false) : null);
+            }
+
+            foreach ((_, int sentBefore, bool allowLease) in waiting.Where(static one => one.Read.IsCompleted))
+            {
+                Assert.NotNull(reply);
+                Assert.True(_sent.IndexOf(reply) >= sentBefore, $"step {step}: a read was served by a question that had left before it arrived");
+                Assert.True(allowLease || !reply.AllowLease, $"step {step}: a read was served by a lease that it did not allow");
+            }
+
+            waiting.RemoveAll(static one => one.Read.IsCompleted);
+        }
+    }
+
+    private void Turn(Message? received)
+    {
+        if (received is not null)
+        {
+            _replica.Step(new ReplicaInput.Received(PeerMessage.Of(received)), MonotonicClock.Read(), _output);
+        }
+
+        _rounds.Begin(_replica, _output);
+        _sent.AddRange(_output.Sends.Select(static message => message.Body).OfType<ReadIndexRequest>());
+        _rounds.Complete(_output.ReadyReads, _replica.Applied.Index);
+        _output.Clear();
+    }
+}

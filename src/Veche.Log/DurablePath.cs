@@ -61,7 +61,7 @@ public static class DurablePath
         DiskSync.SyncDirectory(ParentOf(path));
     }
 
-    /// <summary>One level after the other. So after a failure or a kill only the deepest directory can be unsynced, and the next call begins with that.</summary>
+    /// <summary>One level at a time: after a failure or a kill only the deepest directory can be unsynced, and the next call begins with it.</summary>
     private static void CreateDirectory(string path, bool ownerOnly)
     {
         string parent = ParentOf(path);

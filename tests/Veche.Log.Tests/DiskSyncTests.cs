@@ -135,7 +135,7 @@ public sealed class DiskSyncTests
     }
 
     [Fact]
-    public async Task A_directory_is_durable_with_all_its_parents_or_its_creation_fails() => Assert.Equal(3, await SyncedDirectory.FailEachSyncAsync(directory =>
+    public async Task A_directory_is_durable_with_its_parents_or_its_creation_fails() => Assert.Equal(3, await SyncedDirectory.FailEachSyncAsync(directory =>
     {
         // As a process leaves it that is killed before its sync.
         Directory.CreateDirectory(directory.PathOf("a"));

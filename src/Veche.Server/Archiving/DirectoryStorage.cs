@@ -63,7 +63,7 @@ internal sealed class DirectoryStorage(string directory) : IArchiveStorage
             }
         }
 
-        // Unlike AtomicFile, this keeps the name when the sync fails. Another member may have seen it and gone on after it, so taking it back would leave a hole.
+        // Unlike AtomicFile, this keeps the name when the sync fails. Another member may have gone on after it, so removing it would leave a hole.
         DiskSync.SyncDirectory(folder);
         return true;
     }, cancellationToken);

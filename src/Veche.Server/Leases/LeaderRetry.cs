@@ -79,6 +79,6 @@ internal static class LeaderRetry
         }
     }
 
-    /// <summary>The same member in a later term counts too: it may have restarted without the call. While no leader is known, the old one may still answer.</summary>
+    /// <summary>The same member in a later term counts: it may have restarted. While no leader is known, the old one may still answer.</summary>
     private static bool IsReplaced(MemberStatus asked, MemberStatus now) => !now.Leader.IsNone && (now.Leader != asked.Leader || now.Term != asked.Term);
 }

@@ -36,7 +36,7 @@ internal sealed class SyncedDirectory : IDisposable
         All[$"/{Path.GetFileName(_root)}/"] = this;
     }
 
-    /// <summary>Runs an operation once for each sync that it makes, each time in a new directory and with only that sync failing; last with none failing.</summary>
+    /// <summary>Runs an operation once for each sync that it makes, in a new directory and with only that sync failing; last with none failing.</summary>
     /// <param name="operation">Gets the directory. The count begins when it calls <see cref="Arm"/>.</param>
     /// <returns>The number of syncs.</returns>
     public static async Task<int> FailEachSyncAsync(Func<SyncedDirectory, Task> operation)

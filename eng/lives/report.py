@@ -1,0 +1,49 @@
+"""The section of the results page that tells of lives. Pure."""
+from collections import Counter
+from collections.abc import Sequence
+from statistics import median
+
+from .plan import FAULTS, FEATURES, OPERATIONS, parse
+from .result import Result
+
+HEADING = "## Lives"
+
+
+def section(results: dict[str, Result], circumstances: str) -> str:
+    lives = list(results.values())
+    plans = [parse(life.plan) for life in lives]
+    steps = [step for plan, life in zip(plans, lives) for step in plan.steps[:life.steps_begun]]
+    operations = Counter((step.operation, step.fault is not None) for step in steps)
+    faults = Counter((step.fault.kind, step.operation is not None) for step in steps if step.fault)
+    failed = {name: life for name, life in results.items() if life.violation}
+    totals = [
+        ("lives", len(lives)), ("failed", len(failed)), ("steps", len(steps)),
+        ("acknowledged writes", sum(life.acknowledged for life in lives)), ("lost", sum(life.lost for life in lives)),
+        ("given up: acknowledged after the point that a force or restore went back to", sum(life.given_up for life in lives)),
+        ("watch events", sum(life.events for life in lives)), ("writes under a lock", sum(life.locks for life in lives)),
+        ("lease grants and keep-alives", sum(life.renewals for life in lives)),
+        ("leases that expired because no keep-alive got through for their TTL", sum(life.expired for life in lives)),
+    ]
+    times = [
+        ("longest outage: time between two acknowledged writes, the fault included", [life.outage_seconds for life in lives]),
+        ("longest time from the end of a step until every member had taken a write", [life.recovery_seconds for life in lives]),
+        ("duration", [life.seconds for life in lives]), ("CPU time, clients included", [life.cpu_seconds for life in lives]),
+    ]
+    return "\n".join([
+        HEADING, f"Whole lives of clusters, as [chaos](../chaos.md) describes them. {circumstances}", "",
+        *_table(["", "count"], [(name, f"{count:,}") for name, count in totals]),
+        *_table(["of one life", "median, s", "maximum, s"], [(name, f"{median(values):.1f}", f"{max(values):.1f}") for name, values in times]),
+        *_table(["operation", "undisturbed", "with a fault"], [(name, operations[name, False], operations[name, True]) for name in OPERATIONS]),
+        *_table(["fault", "alone", "in an operation"], [(name, faults[name, False], faults[name, True]) for name in FAULTS]),
+        *_table(["feature", "lives"], [(name, sum(name in plan.features for plan in plans)) for name in FEATURES]),
+        *(f"- **{name} failed** at step {life.steps_begun} of `{life.plan}`: {life.message.splitlines()[0]}" for name, life in failed.items()),
+    ]).rstrip() + "\n"
+
+
+def merged(page: str, lives: str) -> str:
+    """The page with this section as its last, in place of an earlier one."""
+    return (page.partition(HEADING + "\n")[0].rstrip() or "# Chaos") + "\n\n" + lives
+
+
+def _table(head: Sequence[str], rows: Sequence[Sequence[object]]) -> list[str]:
+    return [f"| {' | '.join(head)} |", "|---" * len(head) + "|", *(f"| {' | '.join(map(str, row))} |" for row in rows), ""]

@@ -1,0 +1,32 @@
+"""What a life is given, and what comes of it. Both pass between processes as JSON."""
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class Settings:
+    program: str
+    old_program: str | None
+    deadline_seconds: float
+    break_syncs: bool
+
+
+@dataclass
+class Result:
+    plan: str
+    # The rule that was broken, and how; empty when the life passed.
+    violation: str = ""
+    message: str = ""
+    steps_begun: int = 0
+    acknowledged: int = 0
+    lost: int = 0
+    # Acknowledged after the point that a force or restore went back to.
+    given_up: int = 0
+    events: int = 0
+    locks: int = 0
+    renewals: int = 0
+    expired: int = 0
+    outage_seconds: float = 0
+    # From the end of a step and its fault until every member had taken a write.
+    recovery_seconds: float = 0
+    seconds: float = 0
+    cpu_seconds: float = 0

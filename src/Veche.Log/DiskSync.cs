@@ -48,7 +48,14 @@ public static class DiskSync
     }
 
     /// <summary>Syncs a file's content and length, but not its times: that saves the log a journal write with each batch.</summary>
-    internal static void SyncData(SafeFileHandle file, string path) => Check(Sync(file, dataOnly: true), "fdatasync", path);
+    internal static void SyncData(SafeFileHandle file, string directory)
+    {
+        if (Sync(file, dataOnly: true) is not 0 and int error)
+        {
+            // Not by its name: the log renames files that are open.
+            Check(error, "fdatasync", $"a file in {directory}");
+        }
+    }
 
     /// <summary>The system's error, or 0.</summary>
     private static int Sync(SafeFileHandle file, bool dataOnly)

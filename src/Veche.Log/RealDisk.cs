@@ -67,7 +67,7 @@ public sealed class RealDisk : IDisk, IDisposable
 
     /// <inheritdoc/>
     public IDiskFile Open(string name) => new RealFile(
-        PathOf(name), Do(() => File.OpenHandle(PathOf(name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete)));
+        _directory, Do(() => File.OpenHandle(PathOf(name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete)));
 
     /// <inheritdoc/>
     public void Rename(string from, string to) => Do(() => File.Move(PathOf(from), PathOf(to), overwrite: true));
@@ -114,7 +114,7 @@ public sealed class RealDisk : IDisk, IDisposable
 
     private static IOException Failed(string call) => new($"{call} failed: {Marshal.GetLastPInvokeErrorMessage()}", Marshal.GetLastPInvokeError());
 
-    private sealed class RealFile(string path, SafeFileHandle handle) : IDiskFile
+    private sealed class RealFile(string directory, SafeFileHandle handle) : IDiskFile
     {
         private const int ZeroChunkBytes = 1 << 20;
 
@@ -168,7 +168,7 @@ public sealed class RealDisk : IDisk, IDisposable
 
         public void Truncate(long length) => Do(() => RandomAccess.SetLength(handle, length));
 
-        public void Sync() => DiskSync.SyncData(handle, path);
+        public void Sync() => DiskSync.SyncData(handle, directory);
 
         public void Dispose() => handle.Dispose();
 

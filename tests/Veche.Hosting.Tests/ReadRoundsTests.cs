@@ -6,7 +6,7 @@ namespace Veche.Hosting.Tests;
 /// <summary>The reads of a follower on one thread, with the test as its leader.</summary>
 public sealed class ReadRoundsTests
 {
-    private const int NeverMs = 100_000_000;
+    private const int NeverMs = 600_000;
     private static readonly MemberId Leader = new(1);
     private static readonly MemberId Self = new(2);
 

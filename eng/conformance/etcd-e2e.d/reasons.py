@@ -1,33 +1,63 @@
-"""Why a test cannot pass here, for those where it is known: patterns of whole names, and what is in the way."""
+"""The tests that do not pass on Veche, by name: why not, and how each fails. Every expected error is copied from a real run."""
+from verdict import Known
 
 V2 = "etcd's v2 API, which etcd 3.4 switched off and 3.6 no longer has. Veche does not have it."
 FILES = ("the files that etcd keeps in a member's directory, read or changed by the test itself while the member is stopped."
          " Veche's directory has a log and a store of its own. Data goes both ways with `etcdctl snapshot save` and `veche restore`.")
+V2_BACKUP = ("writes through etcd's v2 keys API, has `etcdctl backup --with-v3` read the stopped server's data directory with etcd's own code, and starts"
+             " a server from the result. Veche has neither the v2 API nor etcd's files. Data goes both ways with `etcdctl snapshot save` and `veche restore`.")
 
-REASONS = {
-    "3.4": {
-        "TestCtlV2BackupV3":
-            "writes through etcd's v2 keys API (`etcdctl set` of before v3), has `etcdctl backup --with-v3` read the data directory of the"
-            " stopped server with etcd's own code, and starts a server from what that wrote. The honest way would be a v2 keys API of our own,"
-            " replicated; an etcd data directory written when the server stops (a write-ahead log of etcd's records with the v2 writes in it,"
-            " beside the bbolt file of v3); and a start from such a directory. None of it is there: etcd itself has removed the v2 API in 3.6,"
-            " and for taking data over there is `etcdctl snapshot save` and `veche restore`, both ways.",
-        "TestCtlV2BackupV3Snapshot":
-            "the same, with etcd's raft snapshot files in the directory as well.",
-        "TestCtlV3Alarm":
-            "wants `/health` to say `{\"health\":\"false\"}` and no more. Since 3.5 etcd says the reason there, too, and Veche speaks as 3.5.",
-        "TestV3MetricsSecure|TestV3MetricsInsecure|TestV3CurlCipherSuitesValid":
-            "want `/metrics` to name version 3.4.23. Veche says 3.5.30, whose interface it has.",
-        r"TestV3Curl(Proclaim|Resign)MissiongLeaderKeyNoTLS":
-            "want the fields of an error in the order of 3.4; 3.5 has another, and so has Veche.",
-        "TestCtlV3Migrate":
-            "fails against Debian's etcd too (`--peer`): Debian's etcd does not serve v2 unless it is told to, and the test does not tell it."
-            " It would also need `etcdctl migrate` to find etcd's own files in the data directory.",
-    },
-    "3.5": {
-        r"Test(Utl)?CtlV2\w+|TestV2Curl\w+|TestV2Deprecation\w*|TestConnectionMultiplexing": V2,
-        r"TestEtcdCorruptHash|TestPeriodicCheckDetectsCorruption|TestCompactHashCheckDetectCorruption"
-        r"|TestForceNewCluster_MemberCount|TestCtlV3DefragOffline\w*|TestCtlV3PromotingLearner|TestHTTPLivezReadyzHandler": FILES,
-        "TestAuthority": "what Go's HTTP/2 library prints when it is told to debug: the test reads there what the client called the server.",
-    },
+NO_V2_KEYS = r"client: response is invalid json\. The endpoint is probably not valid etcd cluster endpoint"
+NO_V2_AUTH = r"(role|user) add \S+\] it said instead: unexpected end of JSON input"
+NO_V2_CURL = r"/v2/keys/foo -X PUT -d value=bar0?\] it said instead: \(expected "
+NO_DATABASE = r"open \S+/member/snap/db: no such file or directory"
+NEVER_ENDS = r"^panic: test timed out after 2m30s$"
+
+KNOWN = {
+    "3.4": [
+        Known("TestCtlV2BackupV3 TestCtlV2BackupV3Snapshot", V2_BACKUP, [NO_V2_KEYS]),
+        Known("TestCtlV3Migrate",
+              "writes through the v2 API, and has `etcdctl migrate` read etcd's own files. It fails against Debian's etcd too, which serves v2 only on"
+              " request.", [NO_V2_KEYS]),
+        Known("TestCtlV3Alarm", 'wants `/health` to say `{"health":"false"}` and no more. Since 3.5 etcd gives the reason there too, and so does Veche.',
+              [r'got \["\{\\"health\\":\\"false\\",\\"reason\\":\\"ALARM NOSPACE\\"\}']),
+        Known("TestV3MetricsSecure TestV3MetricsInsecure TestV3CurlCipherSuitesValid",
+              "want `/metrics` to name version 3.4.23. Veche says 3.5.30, whose interface it has.",
+              [r'expected "etcd_server_version\{server_version=\\"3\.4\.23\\"\} 1", got .*"etcd_server_version\{server_version=\\"3\.5\.30\\"\} 1']),
+        Known("TestV3CurlProclaimMissiongLeaderKeyNoTLS TestV3CurlResignMissiongLeaderKeyNoTLS",
+              "want the fields of an error in the order of 3.4; 3.5 has another, and so has Veche.",
+              [r'got \["\{\\"error\\":\S+leader\S+ field must be provided\\",\\"code\\":2,\\"message\\":\S+leader\S+ field must be provided\\"\}"\]']),
+    ],
+    "3.5": [
+        Known("TestCtlV2Set TestCtlV2SetQuorum TestCtlV2SetClientTLS TestCtlV2SetPeerTLS TestCtlV2SetTLS TestCtlV2Mk TestCtlV2MkQuorum TestCtlV2MkTLS"
+              " TestCtlV2Rm TestCtlV2RmTLS TestCtlV2Ls TestCtlV2LsQuorum TestCtlV2LsTLS TestCtlV2Watch TestCtlV2WatchTLS", V2, [NO_V2_KEYS]),
+        Known("TestCtlV2GetRoleUser TestCtlV2UserListUsername TestCtlV2UserListRoot TestCtlV2RoleList TestCtlV2AuthWithCommonName"
+              " TestCtlV2CustomContentWithAuthData", V2, [NO_V2_AUTH]),
+        Known("TestV2CurlNoTLS TestV2CurlAutoTLS TestV2CurlAllTLS TestV2CurlPeerTLS TestV2CurlClientTLS TestV2CurlClientBoth TestV2CurlIssue5182"
+              " TestCtlV2CustomContentWithDedicatedWALDir", V2, [NO_V2_CURL]),
+        Known("TestCtlV2ClusterHealth", V2, [r"failed to list members Error: unexpected status code 404"]),
+        # Its first subtest leaves its server running when it fails.
+        Known("TestUtlCtlV2Backup", V2, [NO_V2_KEYS, r"cannot listen for peers on \S+ Address already in use"]),
+        # These two wait for a server to refuse v2 settings or data. Veche ignores the settings, and starts.
+        Known("TestV2Deprecation", V2, [NO_V2_CURL, NEVER_ENDS]),
+        Known("TestV2DeprecationWriteOnlyNoV2Api", V2, [NEVER_ENDS]),
+        Known("TestV2DeprecationCheckCustomContentOffline", V2, [NO_V2_CURL, r"open \S+/member/wal: no such file or directory"]),
+        Known("TestConnectionMultiplexing", "etcd's v2 API, and Go's `/debug/vars`. Veche has neither. The subtests that use gRPC pass.",
+              [NO_V2_KEYS, r"^Received unexpected error: unexpected end of JSON input$"], error_count=30, passed_subtests=12),
+        Known("TestEtcdCorruptHash TestForceNewCluster_MemberCount TestCtlV3PromotingLearner TestCtlV3DefragOfflineEtcdutl", FILES, [NO_DATABASE]),
+        Known("TestPeriodicCheckDetectsCorruption TestCompactHashCheckDetectCorruption", FILES,
+              [NO_DATABASE, r"actual : \[\]\*etcdserverpb\.AlarmMember\(nil\)"]),
+        Known("TestCtlV3DefragOffline", FILES, [r"panic: failed to open database"]),
+        Known("TestHTTPLivezReadyzHandler", FILES, [r"open TestHTTPLivezReadyzHandlercorrupt\S+/member/snap/db: no such file"], passed_subtests=3),
+        Known("TestAuthority", "what Go's HTTP/2 library prints when it is told to debug: the test reads there what the client called the server.",
+              [r"^test timed out after 5s$", r"^panic: Please grap logs before process is stopped$"]),
+        Known("TestV3CurlTxn", "fails against Debian's etcd too: the test sends a transaction in the JSON of Go's types, not in the gateway's.",
+              [r'it said instead: \{"error":"etcdserver: key not found","code":3,']),
+        Known("TestDowngradeUpgradeClusterOf1 TestDowngradeUpgradeClusterOf3 TestDowngradeUpgradeClusterOf1WithSnapshot"
+              " TestDowngradeUpgradeClusterOf3WithSnapshot TestReleaseUpgrade TestReleaseUpgradeWithRestart TestIssue20967_Upgrade TestIssue20967_Snapshot"
+              " TestVerifyHashKVAfterTwoCompactionsOnTombstone_MixVersions TestVerifyHashKVAfterCompactionOnLastTombstone_MixVersions",
+              "the previous release of etcd in the same cluster.", [r'"etcd-last-release" does not exist'], outcome="skipped"),
+        Known("TestReproduce17780 TestIssue20271 TestLeaseRevokeDuringRenew TestResumeCompactionOnTombstone",
+              "an etcd that is compiled with failpoints.", [r"please run 'make gofail-enable && make build'"], outcome="skipped"),
+    ],
 }

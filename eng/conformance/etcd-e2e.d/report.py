@@ -2,17 +2,8 @@
 import datetime, os, platform, re
 from itertools import groupby
 
-from reasons import REASONS
-
-
-def reason_of(suite, name):
-    return next((reason for pattern, reason in REASONS[suite.name].items() if re.fullmatch(pattern, name)), None)
-
-
-def that_count(suite, results, beside):
-    """What fails here and is neither explained nor failed by etcd itself."""
-    return [result for result in results if result.outcome == "failed" and not reason_of(suite, result.name)
-            and (result.name not in beside or beside[result.name].outcome == "passed")]
+from reasons import KNOWN
+from verdict import known_for
 
 
 def counts(results):
@@ -29,8 +20,8 @@ def table(results, text):
     return ["| test | what it said |", "|---|---|", *[f"| {result.name} | {cut(text(result))} |" for result in results], ""]
 
 
-def write(path, suite, subject, results, beside, command, seconds):
-    """The report; beside has what etcd made of some of the tests, or of all."""
+def write(path, suite, subject, results, unexpected, beside, command, seconds):
+    """The report; unexpected has what fails the run, by test, and beside what etcd made of some of the tests, or of all."""
     lines = [
         f"# etcd {suite.name}'s own end-to-end suite",
         "",
@@ -46,17 +37,14 @@ def write(path, suite, subject, results, beside, command, seconds):
         "",
     ]
     failed_on_etcd = lambda name: name in beside and beside[name].outcome == "failed"
-    counted = that_count(suite, results, beside)
-    failed = [result for result in results if result.outcome == "failed"]
-    if beside or counted:
-        lines += ["## Passes on etcd, fails here", "", *(table(counted, lambda result: result.said) if counted else ["None.", ""])]
-    if both := [result for result in failed if result not in counted and not reason_of(suite, result.name)]:
-        lines += [f"## Fails on {suite.peer_name} too", "", *table(both, lambda result: result.said)]
+    reason_of = lambda result: known_for(result.name, KNOWN[suite.name]).reason
+    wrong = [result for result in results if result.name in unexpected]
+    lines += ["## Unexpected results", "", *(table(wrong, lambda result: unexpected[result.name]) if wrong else ["None.", ""])]
     if turned := [it for it in results if it.outcome == "passed" and failed_on_etcd(it.name)]:
         lines += [f"## Passes here, fails on {suite.peer_name}", "", *table(turned, lambda result: beside[result.name].said)]
-    if named := [result for result in failed if reason_of(suite, result.name)]:
-        lines += ["## Needs what is not here", ""]
-        for reason, tests in groupby(sorted(named, key=lambda result: reason_of(suite, result.name)), lambda result: reason_of(suite, result.name)):
+    if named := [result for result in results if result.outcome == "failed" and result.name not in unexpected]:
+        lines += [f"## Known failures: {len(named)}", ""]
+        for reason, tests in groupby(sorted(named, key=reason_of), reason_of):
             lines += [f"**{', '.join(result.name for result in tests)}**: {reason}", ""]
     if skipped := [result for result in results if result.outcome == "skipped"]:
         lines += ["## Skipped by the suite itself", "", *table(skipped, lambda result: result.said)]

@@ -66,6 +66,9 @@ class Result:
     """passed, failed or skipped."""
     said: str
     seconds: float
+    errors: tuple[str, ...] = ()
+    """Every error that a failed test reported, in it or in a subtest, and the panic that ended it."""
+    passed_subtests: int = 0
 
 
 def environment():
@@ -96,11 +99,18 @@ def run(suite, name, home, programs, logs):
             log.write(output)
     code = 0 if LEFTOVERS in output else code
     outcome = "passed" if code == 0 and f"--- PASS: {name} " in output else "skipped" if code == 0 and f"--- SKIP: {name} " in output else "failed"
-    return Result(name, outcome, "" if outcome == "passed" else what_it_said(output), time.monotonic() - started)
+    return result_of(name, outcome, output, time.monotonic() - started)
 
 
-def what_it_said(output):
-    """What a failed or skipped test gave as its reason: its messages begin with a file and a line, and go on in lines that are further in."""
+def result_of(name, outcome, output, seconds):
+    if outcome == "passed":
+        return Result(name, outcome, "", seconds)
+    errors, last = messages(output)
+    return Result(name, outcome, errors[0] if errors else last, seconds, tuple(errors), output.count(f"--- PASS: {name}/"))
+
+
+def messages(output):
+    """The errors of a test, and the last thing it said: its messages begin with a file and a line, and go on in lines that are further in."""
     output = HOME.sub("", re.sub(r"\x1b(\[[?\d;]*[a-zA-Z]|=)", "", output))
     said = []
     for found in re.finditer(r" {4}((\w+\.go):\d+: .*(?:\n {8}.*)*)", output, re.MULTILINE):
@@ -108,4 +118,4 @@ def what_it_said(output):
             text = text.split("Error:", 1)[-1] if "Error Trace:" in text else text
             said.append(" ".join(INSTEAD.sub("it said instead:", " ".join(re.split(r"\s(?:Test|Messages):\s", text)[0].split())).split()))
     panic = re.search(r"^panic: (.*)$|^(the test did not end)$", output, re.MULTILINE)
-    return next((text for text in said if TROUBLE.search(text)), panic[0] if panic else said[-1] if said else " ".join(output.split()[-40:]))
+    return [*filter(TROUBLE.search, said), *([panic[0]] if panic else [])], said[-1] if said else " ".join(output.split()[-40:])

@@ -64,15 +64,35 @@ public sealed class PromiseTests
     public void Viewstamped_replication_without_a_disk_never_answers_again_when_all_lose_power() =>
         Assert.All(Runs("vr", "dark", string.Empty, 2), static run => Assert.False(run.IsAnswered));
 
-    [Theory]
-    [InlineData("mongodb", "cut", "readConcern=local", "readConcern=majority")]
-    [InlineData("raft", "cut", "consistency=s", "consistency=l")]
-    [InlineData("zookeeper", "storm", "sync=false", "sync=true")]
-    [InlineData("postgresql", "cut", "synchronous_mode=true target_session_attrs=any", "synchronous_mode=true")]
-    public void Reads_show_what_their_level_allows(string system, string fault, string weak, string strong)
+    /// <summary>MongoDB's majority reads are not dirty, but may be stale: a deposed primary still answers them.</summary>
+    [Fact]
+    public void Majority_read_concern_prevents_dirty_reads()
     {
-        Assert.Contains(Runs(system, fault, weak, BadSeeds), static run => run.Findings.Undone.Count + run.Findings.Stale.Count > 0);
-        Assert.All(Runs(system, fault, strong, GoodSeeds), static run => Assert.Empty(run.Findings.Undone));
+        Assert.Contains(Runs("mongodb", "cut", "readConcern=local", BadSeeds), static run => run.Findings.Undone.Count > 0);
+        Assert.All(Runs("mongodb", "cut", "readConcern=majority", GoodSeeds), static run => Assert.Empty(run.Findings.Undone));
+    }
+
+    [Theory]
+    [InlineData("raft", "cut", "consistency=s", "consistency=l")]
+    [InlineData("zookeeper", "dies", "sync=false", "sync=true")]
+    [InlineData("postgresql", "cut", "synchronous_mode=true target_session_attrs=any", "synchronous_mode=true")]
+    public void The_stronger_level_prevents_stale_reads(string system, string fault, string weak, string strong)
+    {
+        Assert.Contains(Runs(system, fault, weak, BadSeeds), static run => run.Findings.Stale.Count > 0);
+        Assert.All(Runs(system, fault, strong, GoodSeeds), static run =>
+        {
+            Assert.Empty(run.Findings.Stale);
+            Assert.Empty(run.Findings.Undone);
+        });
+    }
+
+    /// <summary>The leader answers a sync without asking a quorum, so a deposed leader answers it too.</summary>
+    [Fact]
+    public void ZooKeeper_reads_after_sync_may_be_stale_but_are_never_dirty()
+    {
+        List<ExperimentResult> runs = Runs("zookeeper", "storm", "sync=true", GoodSeeds);
+        Assert.Contains(runs, static run => run.Findings.Stale.Count > 0);
+        Assert.All(runs, static run => Assert.Empty(run.Findings.Undone));
     }
 
     internal static List<ExperimentResult> Runs(string name, string fault, string settings, int seeds) =>

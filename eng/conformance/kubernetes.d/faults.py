@@ -95,6 +95,7 @@ def run(home, store, checks, port=6453):
             name = what.split()[0] if what.endswith("order") else store.ready()[0]
             began = time.monotonic()
             stop(name)
+            stopped = time.monotonic()
             time.sleep(4)
             store.start(name)
             checks.that(f"{what}: it comes back", store.ready()[0])
@@ -114,6 +115,7 @@ def run(home, store, checks, port=6453):
         server.stop()
     lost = [name for name, version in writers.acknowledged.items() if listed.get(name) != version]
     checks.that("no acknowledged write is lost", writers.acknowledged and not lost, f"{len(writers.acknowledged)} acknowledged, {len(lost)} lost")
+    checks.that("writes are still acknowledged after the last fault", max(writers.times, default=0) > stopped)
     checks.that("a client that lists and watches misses none", not writers.missed(), f"{len(writers.missed())} missed")
     checks.that("and tells of each once and in order", max(writers.seen.values()) == 1 and writers.versions == sorted(writers.versions))
     return {"writes acknowledged": len(writers.acknowledged), "p99 of a write, ms": round(1000 * percentile(writers.latencies, 0.99)),

@@ -1,0 +1,16 @@
+name: nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  all:
+    uses: ./.github/workflows/stages.yml
+    with:
+      stages: all
+      timeout-minutes: 360

@@ -86,9 +86,9 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _space = new DiskSpace(options, storage.Log, storage.Disk, _status, _life, _metrics, _log, HandOverAsync);
         _scrubber = new LogScrubber(storage.Log, options.ScrubBytesPerSecond, _metrics, _life);
         _logThread = new LogThread(storage.Log, _space, options.Rollbacks, _loop, _metrics, _life);
-        _state = new StateThread(Id, stateMachine, _replica.Core.ConfigurationAt(_replica.Applied.Index), storage.Snapshots, _commands, _loop, _metrics, _log,
-            _life, reason => Distrust(reason));
-        _saver = new StateSaver(stateMachine, _state, storage.Snapshots, storage.Log, _loop, _log, _life);
+        _state = new StateThread(Id, stateMachine, _replica.Core.ConfigurationAt(_replica.Applied.Index), storage.Snapshots, _space.State, _commands, _loop,
+            _metrics, _log, _life, reason => Distrust(reason));
+        _saver = new StateSaver(stateMachine, _state, _space.State, storage.Snapshots, storage.Log, _loop, _log, _life);
         _exchange = new SnapshotExchange(options, _state, storage.Snapshots, _links, dialer, _loop, _metrics, _log, _life);
         _listener = new PeerListener(options, _log, new PeerReceiver(Id, _loop, _calls, _exchange, _metrics));
     }

@@ -70,7 +70,7 @@ public sealed class SharedStateMachine<TStateMachine>(TStateMachine inner) : ISt
                 {
                     inner.Apply(batch);
                 }
-                catch (Exception exception) when (exception is not (StateMachineFailedException or StateDamagedException))
+                catch (Exception exception) when (exception is not (StateMachineFailedException or StateDamagedException or StateFullException))
                 {
                     throw new StateMachineFailedException(typeof(TStateMachine), batch.Entries[0].Position, exception);
                 }
@@ -114,7 +114,7 @@ public sealed class SharedStateMachine<TStateMachine>(TStateMachine inner) : ISt
         {
             change();
         }
-        catch (Exception exception)
+        catch (Exception exception) when (exception is not StateFullException)
         {
             // Perhaps half of the change is in the state.
             _unreadable = exception.Message;

@@ -27,15 +27,17 @@ public interface IStateMachine
 
     /// <summary>
     /// Applies committed entries, consecutive and in order, each exactly once, and fills in the results of those that ask for one. Must not throw for bad
-    /// commands: their result says so. Any exception but the one below stops the member.
+    /// commands: their result says so. Any exception but those below stops the member.
     /// </summary>
     /// <exception cref="StateDamagedException">The state is damaged; the next call is <see cref="Restore"/>.</exception>
+    /// <exception cref="StateFullException">There is no space, and nothing of the batch is applied; the same batch comes again.</exception>
     void Apply(ApplyBatch batch);
 
     /// <summary>
     /// Asks that <see cref="DurableIndex"/> catch up with <see cref="Applied"/>. May take long and may run beside <see cref="Apply"/>. Does nothing for a
     /// state machine that lives in memory.
     /// </summary>
+    /// <exception cref="StateFullException">There is no space; it is called again.</exception>
     void Flush();
 
     /// <summary>True when there is something to clear away that may wait. Default false.</summary>
@@ -46,6 +48,7 @@ public interface IStateMachine
     /// while <see cref="NeedsTidying"/>, in turns with the entries that come. What can be read must not depend on it. Does nothing by default.
     /// </summary>
     /// <exception cref="StateDamagedException">The state is damaged; the next call is <see cref="Restore"/>.</exception>
+    /// <exception cref="StateFullException">There is no space, and nothing has changed; it is called again.</exception>
     void Tidy()
     {
     }
@@ -69,6 +72,7 @@ public interface IStateMachine
     /// <summary>Replaces the whole state by an image. Either succeeds whole or throws and leaves the old state.</summary>
     /// <param name="image">What <see cref="IStateImage.WriteTo"/> wrote.</param>
     /// <param name="applied">Position of the last entry the image includes.</param>
+    /// <exception cref="StateFullException">There is no space; the same image comes again.</exception>
     void Restore(Stream image, LogPosition applied);
 }
 

@@ -43,6 +43,8 @@ public sealed partial class KeyValueStore
             throw new StateDamagedException("the last change of the state failed halfway");
         }
 
+        // Before anything is changed, so that the host can repeat the call when the volume is full. Outside the lock, so that no reader waits for the disk.
+        _engine.FlushIfFull();
         _isHalfDone = true;
     }
 

@@ -96,6 +96,13 @@ public sealed partial class KeyValueStore
                 {
                     // A newer version that is also old enough takes its place.
                     freed += Drop(older, view, room);
+                    if (looked >= maxVersions)
+                    {
+                        // One key may have millions of versions. The next slice begins with this one.
+                        _reclaimFrom = key.ToArray();
+                        CommitReclaim(_meta.ReclaimedRevision, freed);
+                        return true;
+                    }
                 }
 
                 candidate = new Version(KeepVersion(key), iterator.Value[0] != 0, KeyLayout.ReadIndexedLength(iterator.Value), iterator.Value.Length);

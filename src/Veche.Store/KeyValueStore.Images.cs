@@ -12,7 +12,6 @@ namespace Veche.Store;
 public sealed partial class KeyValueStore
 {
     private const int MaxPairBytes = 256 << 20;
-    private const int PairsPerCommit = 1024;
 
     private static ReadOnlySpan<byte> ImageMagic => "vechekv1"u8;
 
@@ -44,28 +43,8 @@ public sealed partial class KeyValueStore
     /// <inheritdoc/>
     public void Restore(Stream image, LogPosition applied)
     {
-        (IKeyValueEngine next, Action makeCurrent) = _home.CreateSuccessor();
-        StoreMeta meta;
-        try
-        {
-            ReadImage(image, next);
-            using IEngineView view = next.OpenView();
-            meta = Counted(StoreMeta.Decode(view.Get([KeyLayout.Meta]) ?? throw new InvalidDataException("the image has no record of what it is")), view);
-            if (meta.Applied != applied)
-            {
-                throw new InvalidDataException($"the image stands at {meta.Applied}, not at {applied}");
-            }
-        }
-        catch
-        {
-            next.Dispose();
-            throw;
-        }
-
+        (IKeyValueEngine next, StoreMeta meta, AuthView auth) = LoadSuccessor(image, applied);
         Watch(next);
-        next.Flush();
-        makeCurrent();
-        AuthView auth = ReadAuth(next);
         IKeyValueEngine old;
         lock (_stateLock)
         {
@@ -84,7 +63,68 @@ public sealed partial class KeyValueStore
             _reclaimFrom = [KeyLayout.Index];
         }
 
-        _retired.Add(old);
+        try
+        {
+            LoadRestored(meta);
+        }
+        finally
+        {
+            Discard(old);
+        }
+    }
+
+    /// <summary>Loads an image into a new engine and makes that the one which a restart opens. When it fails, nothing of the new engine is left.</summary>
+    private (IKeyValueEngine Engine, StoreMeta Meta, AuthView Auth) LoadSuccessor(Stream image, LogPosition applied)
+    {
+        IKeyValueEngine? next = null;
+        try
+        {
+            (next, Action makeCurrent) = _home.CreateSuccessor();
+            ReadImage(image, new BulkLoader(next));
+            StoreMeta meta = ReadImageMeta(next, applied);
+            AuthView auth = ReadAuth(next);
+            next.Flush();
+            makeCurrent();
+            return (next, meta, auth);
+        }
+        catch (Exception exception)
+        {
+            if (next is not null)
+            {
+                Discard(next);
+            }
+
+            if (exception is not StateFullException && OutOfSpace.IsCauseOf(exception))
+            {
+                throw new StateFullException($"installing a snapshot failed: {exception.Message}", exception);
+            }
+
+            throw;
+        }
+    }
+
+    private static StoreMeta ReadImageMeta(IKeyValueEngine engine, LogPosition applied)
+    {
+        using IEngineView view = engine.OpenView();
+        StoreMeta meta = Counted(StoreMeta.Decode(view.Get([KeyLayout.Meta]) ?? throw new InvalidDataException("the image has no record of what it is")), view);
+        return meta.Applied == applied ? meta : throw new InvalidDataException($"the image stands at {meta.Applied}, not at {applied}");
+    }
+
+    /// <summary>Readers keep the views that they have. The files go with the last of them.</summary>
+    private void Discard(IKeyValueEngine engine) => engine.Dispose(closed: () =>
+    {
+        try
+        {
+            _home.Remove(engine);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            RemovalFailed?.Invoke(exception.Message);
+        }
+    });
+
+    private void LoadRestored(in StoreMeta meta)
+    {
         LoadLeases();
         LoadMembers();
         LoadAlarms();
@@ -95,14 +135,11 @@ public sealed partial class KeyValueStore
         Advanced?.Invoke();
         EventSink?.Reset();
         AuthObserver?.Reset();
-        LeaseObserver?.Reset(Leases(), applied.Term);
+        LeaseObserver?.Reset(Leases(), meta.Applied.Term);
         Reclaimed?.Invoke(meta.ReclaimedRevision);
     }
 
-    /// <summary>Engines that were replaced; readers may still hold views of them.</summary>
-    private readonly List<IKeyValueEngine> _retired = [];
-
-    private static void ReadImage(Stream image, IKeyValueEngine into)
+    private static void ReadImage(Stream image, BulkLoader into)
     {
         var hash = new XxHash3();
         byte[] magic = new byte[ImageMagic.Length];
@@ -114,7 +151,7 @@ public sealed partial class KeyValueStore
 
         byte[] lengths = new byte[8];
         byte[] pair = new byte[4096];
-        for (int count = 1; ; count++)
+        while (true)
         {
             image.ReadExactly(lengths);
             int keyLength = BinaryPrimitives.ReadInt32LittleEndian(lengths);
@@ -138,11 +175,7 @@ public sealed partial class KeyValueStore
             Span<byte> bytes = pair.AsSpan(0, keyLength + valueLength);
             image.ReadExactly(bytes);
             hash.Append(bytes);
-            into.Batch.Put(bytes[..keyLength], bytes[keyLength..]);
-            if (count % PairsPerCommit == 0)
-            {
-                into.Commit();
-            }
+            into.Put(bytes[..keyLength], bytes[keyLength..]);
         }
 
         into.Commit();

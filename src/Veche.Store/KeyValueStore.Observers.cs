@@ -66,6 +66,9 @@ public sealed partial class KeyValueStore
     /// <summary>Told, on the thread that applies, that another state has taken the place of this one. Set before the store is used.</summary>
     public Action? StateReplaced { get; set; }
 
+    /// <summary>Told, from any thread, why the files of a replaced state could not be removed. The next start tries again. Default: none.</summary>
+    public Action<string>? RemovalFailed { get; set; }
+
     /// <summary>Told, from any thread and perhaps more than once, when what is kept turns out to be damaged. Set before the store is used.</summary>
     public Action<string>? Damaged { get; set; }
 }

@@ -122,7 +122,16 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
             engine = _engine;
         }
 
-        engine.Flush();
+        try
+        {
+            engine.Flush();
+        }
+        catch (IOException) when (IsReplaced(engine))
+        {
+            // The state that took its place was flushed when it was installed.
+            return;
+        }
+
         if (engine.IsDurable)
         {
             lock (_stateLock)
@@ -134,12 +143,24 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
     }
 
     /// <summary>Gives room that is no longer used back to the disk. May take long; everything else goes on beside it.</summary>
+    /// <exception cref="StateFullException">There is no space for the new files. Nothing is lost, and the store goes on.</exception>
+    /// <exception cref="IOException">It has failed for another reason, or the store was closed first.</exception>
     public void Defragment()
     {
         IKeyValueEngine engine = Volatile.Read(ref _state).Engine;
-        engine.Flush();
-        engine.Defragment();
+        try
+        {
+            engine.Flush();
+            engine.Defragment();
+        }
+        catch (IOException) when (IsReplaced(engine))
+        {
+            // An installed snapshot has closed it.
+            Defragment();
+        }
     }
+
+    private bool IsReplaced(IKeyValueEngine engine) => !ReferenceEquals(engine, Volatile.Read(ref _state).Engine);
 
     /// <inheritdoc/>
     public void Dispose()
@@ -160,10 +181,6 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
         // After a batch that could not be written the writer still reads, and the engine would stay open.
         _writer?.Dispose();
         _engine.Dispose();
-        foreach (IKeyValueEngine retired in _retired)
-        {
-            retired.Dispose();
-        }
     }
 
     /// <summary>One state: a view of the engine and the revisions that belong to it.</summary>

@@ -17,6 +17,13 @@ internal interface IStoreHome
     /// <summary>An empty engine beside the one in use, and what makes it the one in use.</summary>
     (IKeyValueEngine Engine, Action MakeCurrent) CreateSuccessor();
 
+    /// <summary>Removes the data of a closed engine that was replaced, or never became the one in use. Called from any thread.</summary>
+    /// <exception cref="IOException">Some of it is still there.</exception>
+    void Remove(IKeyValueEngine engine)
+    {
+        // Memory goes by itself.
+    }
+
     /// <summary>The engine in use has taken the place of one that was put aside, and nothing has been loaded into it yet.</summary>
     bool AwaitsState { get; }
 
@@ -109,8 +116,41 @@ internal sealed class StoreHome(string? directory) : IStoreHome
             Directory.Delete(path, recursive: true);
         }
 
-        PrivateDirectory.Create(path);
-        return (new RocksEngine(path), () => WriteName(CurrentFile, name));
+        try
+        {
+            PrivateDirectory.Create(path);
+            return (new RocksEngine(path), () => WriteName(CurrentFile, name));
+        }
+        catch (IOException) when (Directory.Exists(path))
+        {
+            Directory.Delete(path, recursive: true);
+            throw;
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Remove(IKeyValueEngine engine)
+    {
+        if (engine is not RocksEngine { Location: var path } || !Directory.Exists(path))
+        {
+            return;
+        }
+
+        // An install can fail after its rename, at the sync of the directory. A restart then opens that store.
+        string name = Path.GetFileName(path);
+        if (name == ReadCurrent())
+        {
+            return;
+        }
+
+        if (name == ReadName(DamagedFile))
+        {
+            MoveAside(name);
+        }
+        else
+        {
+            Directory.Delete(path, recursive: true);
+        }
     }
 
     /// <inheritdoc/>

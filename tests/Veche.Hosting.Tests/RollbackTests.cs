@@ -13,8 +13,10 @@ public sealed class RollbackTests : IDisposable
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
-    [Fact]
-    public async Task A_tail_that_only_the_old_leader_has_is_kept_before_the_log_loses_it()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public async Task A_tail_that_only_the_old_leader_has_is_kept_before_the_log_loses_it(int attemptsWithoutSpace)
     {
         // Member 1 led term 1 and was killed with an entry that nobody else has; then 2 led term 2, with 3, and wrote another in its place.
         Dictionary<MemberId, DnsEndPoint> members = Enumerable.Range(1, 3)
@@ -26,7 +28,7 @@ public sealed class RollbackTests : IDisposable
         Prepare(2, members, new HardState(2, new MemberId(2)), [.. common, new(3, 2, EntryKind.NoOp, default)]);
         Prepare(3, members, new HardState(2, new MemberId(2)), [.. common, new(3, 2, EntryKind.NoOp, default)]);
 
-        var keeper = new Keeper(Path.Combine(_directory, "1"));
+        var keeper = new Keeper(Path.Combine(_directory, "1"), attemptsWithoutSpace);
         List<ReplicaHost> hosts = [];
         try
         {
@@ -40,6 +42,7 @@ public sealed class RollbackTests : IDisposable
             Assert.Equal(lost.Data.ToArray(), entries[0].Data.ToArray());
             Assert.True(wasStillThere);
             Assert.Equal((Acknowledgement.Unknown, true), (rollback.AcknowledgementOf(lost.Position), rollback.IsCertain(lost.Position)));
+            await UntilAsync(() => hosts[0].HasRoom);
             Assert.Equal(6L, await hosts[0].ProposeAsync(BitConverter.GetBytes(1L)));
         }
         finally
@@ -95,12 +98,17 @@ public sealed class RollbackTests : IDisposable
     };
 
 
-    private sealed class Keeper(string directory) : IRollbackKeeper
+    private sealed class Keeper(string directory, int attemptsWithoutSpace) : IRollbackKeeper
     {
         public TaskCompletionSource<(Rollback, IReadOnlyList<Entry>, bool)> Kept { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public void Keep(Rollback rollback, IReadOnlyList<Entry> entries)
         {
+            if (attemptsWithoutSpace-- > 0)
+            {
+                throw new StateFullException("No space left on device");
+            }
+
             // The file's bytes: nothing that replaces the entry has been written yet.
             byte[] amount = BitConverter.GetBytes(1000L);
             bool there = Directory.EnumerateFiles(directory).Where(static file => !file.EndsWith("lock", StringComparison.Ordinal)).Any(file =>

@@ -132,7 +132,7 @@ public sealed class BackupTests : IDisposable
             KeyValueStore.Import(new StoreOptions { DataDirectory = _directory }, BackupFile.Open(Save(source.Store), checkHash: true), Position));
     }
 
-    private static MemoryStream Save(KeyValueStore store)
+    internal static MemoryStream Save(KeyValueStore store)
     {
         var file = new MemoryStream();
         using StoreBackup backup = store.OpenBackup("3.4.0");

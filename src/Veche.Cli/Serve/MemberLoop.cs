@@ -8,7 +8,7 @@ using Veche.Server.Options;
 namespace Veche.Cli.Serve;
 
 /// <summary>
-/// Runs a member until it is told to stop; one that had to give itself up because a disk quota is used up is started again when there is room.
+/// Runs a member until it is told to stop; one that cannot restart on a full volume, or has stopped at a disk quota, is started again when there is space.
 /// </summary>
 internal sealed class MemberLoop(ServerOptions options, ServerLogging log) : IDisposable
 {
@@ -21,27 +21,27 @@ internal sealed class MemberLoop(ServerOptions options, ServerLogging log) : IDi
     /// <param name="stopping">Cancelled then.</param>
     public async Task<int> RunAsync(Task stop, CancellationToken stopping)
     {
+        bool hasData = FullVolume.HasData(options);
         Exception? reason = await RunOnceAsync(options, stop, stopping).ConfigureAwait(false);
-        while (_hasRun && reason is not null && UsedUpQuota.IsReason(reason) && !stopping.IsCancellationRequested)
+        while ((_hasRun || hasData) && reason is not null && (FullVolume.PreventedStart(reason) || UsedUpQuota.IsReason(reason)))
         {
-            await Console.Error.WriteLineAsync(
-                $"veche: {reason.Message}. The disk quota is used up: free some space or raise it, and the member goes on by itself").ConfigureAwait(false);
+            await Console.Error.WriteLineAsync($"veche: {reason.Message}. The member waits for space, and then goes on by itself").ConfigureAwait(false);
             try
             {
-                await _manager.KeepAliveAsync(Task.WhenAny(stop, UsedUpQuota.WaitForRoomAsync(options.DataDirectory, stopping))).ConfigureAwait(false);
+                await _manager.KeepAliveAsync(Task.WhenAny(stop, FullVolume.WaitForSpaceAsync(options, stopping))).ConfigureAwait(false);
             }
             catch (OperationCanceledException)
             {
                 return 0;
             }
 
-            if (stop.IsCompleted)
+            if (stop.IsCompleted || stopping.IsCancellationRequested)
             {
                 return 0;
             }
 
             // Members that were added since must not be dropped again.
-            reason = await RunOnceAsync(options with { ForceNewCluster = false }, stop, stopping).ConfigureAwait(false);
+            reason = await RunOnceAsync(_hasRun ? options with { ForceNewCluster = false } : options, stop, stopping).ConfigureAwait(false);
         }
 
         // As etcd: a member that was removed has nothing left to do, and that is no failure.

@@ -54,7 +54,7 @@ public interface IRollbackKeeper
 {
     /// <summary>
     /// Makes entries durable elsewhere that are about to leave the log. Called on the log's thread, before they do; when it throws, the member stops
-    /// and still has them.
+    /// and still has them. After a <see cref="Replica.StateFullException"/> it is called again instead.
     /// </summary>
     /// <param name="rollback">Why they leave, and what is known of them.</param>
     /// <param name="entries">Those that are rolled back, in order.</param>

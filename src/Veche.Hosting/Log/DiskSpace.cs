@@ -29,8 +29,11 @@ internal sealed class DiskSpace(
     private int _isLeaving;
     private long _prepareAgainNs;
 
+    /// <summary>The volume of the state, which may be another one.</summary>
+    public StateSpace State { get; } = new(life, log);
+
     /// <summary>False while commands are refused.</summary>
-    public bool HasRoom => wal.HasRoom && !_isLow && StateHasRoom;
+    public bool HasRoom => wal.HasRoom && !_isLow && StateHasRoom && !State.IsFull;
 
     /// <summary>See <see cref="ReplicaHost.StateHasRoom"/>.</summary>
     public bool StateHasRoom { get; set; } = true;

@@ -83,9 +83,9 @@ internal sealed class LogThread : IDisposable
         {
             if (item.Write is { } write)
             {
-                if (item.Rollback is { } rollback)
+                if (item.Rollback is { } rollback && !TryKeepRolledBack(rollback))
                 {
-                    KeepRolledBack(rollback);
+                    return;
                 }
 
                 while (!_space.TryWrite(write))
@@ -146,6 +146,9 @@ internal sealed class LogThread : IDisposable
         lastWrite = 0;
         bytes = 0;
     }
+
+    /// <summary>Waits while the volume that keeps rolled-back writes is full; false when the member stops first.</summary>
+    private bool TryKeepRolledBack(Rollback rollback) => _space.State.TryRun(() => KeepRolledBack(rollback));
 
     /// <summary>Keeps what a write will remove, before it does. What was written before is made durable first, because only that can be read.</summary>
     private void KeepRolledBack(Rollback rollback)

@@ -6,7 +6,7 @@ namespace Veche.Hosting;
 
 /// <summary>Saves the state, so that the log before it can go. The replica asks for it, one save at a time, and a thread of its own does it.</summary>
 internal sealed class StateSaver(
-    IStateMachine stateMachine, StateThread state, SnapshotStore snapshots, WriteAheadLog wal, ReplicaLoop loop, HostLog log, Lifetime life)
+    IStateMachine stateMachine, StateThread state, StateSpace space, SnapshotStore snapshots, WriteAheadLog wal, ReplicaLoop loop, HostLog log, Lifetime life)
 {
     /// <summary>The loop hears how far the state is durable with <see cref="ReplicaInput.StateSaved"/>.</summary>
     public void Begin() => _ = Task.Run(SaveAsync);
@@ -18,7 +18,14 @@ internal sealed class StateSaver(
         {
             if (stateMachine.IsDurable)
             {
-                await LongWork.RunAsync(stateMachine.Flush).ConfigureAwait(false);
+                // It waits for space: the replica asks again only after more entries, and a log that is not shortened may have no space for those.
+                await LongWork.RunAsync(() =>
+                {
+                    if (!space.TryRun(stateMachine.Flush))
+                    {
+                        throw new OperationCanceledException(life.Stopping);
+                    }
+                }).ConfigureAwait(false);
                 durable = stateMachine.DurableIndex;
 
                 // Those that came from other members: no log goes on from a state that is older than its beginning.

@@ -13,6 +13,7 @@ internal sealed class StateThread : IAsyncDisposable
     private readonly MemberId _self;
     private readonly IStateMachine _stateMachine;
     private readonly SnapshotStore _snapshots;
+    private readonly StateSpace _space;
     private readonly CommandTable _commands;
     private readonly ReplicaLoop _loop;
     private readonly ReplicaMetrics _metrics;
@@ -24,12 +25,17 @@ internal sealed class StateThread : IAsyncDisposable
     private readonly ApplyBatch _batch = new();
     private readonly List<long> _sequences = [];
     private readonly Func<long, bool> _isAwaited;
+    private readonly Action _applyBatch;
+    private readonly Action _tidySlice;
     private readonly Timer _tidyTimer;
     private readonly TidyPace _pace = new();
     private bool _tidyPosted;
 
     /// <summary>The state machine has said so, and is promised that the next call restores it.</summary>
     private bool _isDamaged;
+
+    /// <summary>The member stopped while work waited for space. What was queued behind that work must not be done without it.</summary>
+    private bool _hasGivenUp;
 
     /// <summary>The configuration at the state machine's position.</summary>
     private Configuration _configuration;
@@ -38,6 +44,7 @@ internal sealed class StateThread : IAsyncDisposable
     /// <param name="stateMachine">What is applied to.</param>
     /// <param name="configuration">The configuration at the state machine's position.</param>
     /// <param name="snapshots">Where states are that were received.</param>
+    /// <param name="space">Retries what finds the state's volume full.</param>
     /// <param name="commands">Who waits for results.</param>
     /// <param name="loop">Told what is applied.</param>
     /// <param name="metrics">Timings.</param>
@@ -49,6 +56,7 @@ internal sealed class StateThread : IAsyncDisposable
         IStateMachine stateMachine,
         Configuration configuration,
         SnapshotStore snapshots,
+        StateSpace space,
         CommandTable commands,
         ReplicaLoop loop,
         ReplicaMetrics metrics,
@@ -60,6 +68,7 @@ internal sealed class StateThread : IAsyncDisposable
         _stateMachine = stateMachine;
         _configuration = configuration;
         _snapshots = snapshots;
+        _space = space;
         _commands = commands;
         _loop = loop;
         _metrics = metrics;
@@ -67,6 +76,8 @@ internal sealed class StateThread : IAsyncDisposable
         _life = life;
         _distrust = distrust;
         _isAwaited = commands.Contains;
+        _applyBatch = () => _stateMachine.Apply(_batch);
+        _tidySlice = TidySlice;
         _queue = new WorkQueue<Work>("veche-apply", Do, life.Fail);
         _tidyTimer = new Timer(_ => _queue.Post(new Work(Tidy: true)));
     }
@@ -80,7 +91,7 @@ internal sealed class StateThread : IAsyncDisposable
         bool Tidy = false,
         long CopiedIndex = 0);
 
-    private bool NeedsTidying => !_isDamaged && _stateMachine.NeedsTidying;
+    private bool NeedsTidying => !_isDamaged && !_hasGivenUp && _stateMachine.NeedsTidying;
 
     /// <summary>Has entries applied, and callers answered who wait for them. The loop hears of it with <see cref="ReplicaInput.Applied"/>.</summary>
     public void Apply(List<Entry> entries, long copiedIndex) => _queue.Post(new Work(Entries: entries, CopiedIndex: copiedIndex));
@@ -108,6 +119,11 @@ internal sealed class StateThread : IAsyncDisposable
         bool hasRested = false;
         foreach (Work item in work)
         {
+            if (_hasGivenUp)
+            {
+                return;
+            }
+
             if (item.Entries is { } entries)
             {
                 ApplyNow(entries, item.CopiedIndex, isAlone: work.Count == 1 && entries.Count == 1);
@@ -172,17 +188,22 @@ internal sealed class StateThread : IAsyncDisposable
 
     private void Tidy()
     {
-        long startedNs = MonotonicClock.Read();
         try
         {
-            _stateMachine.Tidy();
+            _hasGivenUp = !_space.TryRun(_tidySlice);
         }
         catch (StateDamagedException exception)
         {
             _isDamaged = true;
             _distrust(exception.Message);
         }
+    }
 
+    /// <summary>The pace counts the slice, and not the wait for space before it.</summary>
+    private void TidySlice()
+    {
+        long startedNs = MonotonicClock.Read();
+        _stateMachine.Tidy();
         _pace.Tidied(MonotonicClock.Read() - startedNs);
     }
 
@@ -201,7 +222,11 @@ internal sealed class StateThread : IAsyncDisposable
 
         try
         {
-            _stateMachine.Apply(_batch);
+            if (!_space.TryRun(_applyBatch))
+            {
+                _hasGivenUp = true;
+                return;
+            }
         }
         catch (StateDamagedException exception)
         {
@@ -241,12 +266,21 @@ internal sealed class StateThread : IAsyncDisposable
         _metrics.InstallBegins();
         try
         {
-            using Stream image = _snapshots.OpenRead(point.Position);
-            _stateMachine.Restore(image, point.Position);
+            _hasGivenUp = !_space.TryRun(() =>
+            {
+                using Stream image = _snapshots.OpenRead(point.Position);
+                _stateMachine.Restore(image, point.Position);
+            });
         }
         finally
         {
             _metrics.InstallEnds();
+        }
+
+        if (_hasGivenUp)
+        {
+            // The snapshot file stays, and the next start installs it.
+            return;
         }
 
         _isDamaged = false;

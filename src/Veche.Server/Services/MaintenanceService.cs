@@ -216,7 +216,14 @@ internal sealed class MaintenanceService(
         using (member.Meters.Defragment.NewTimer())
         using (member.Meters.DefragmentsInFlight.TrackInProgress())
         {
-            member.Store.Defragment();
+            try
+            {
+                member.Store.Defragment();
+            }
+            catch (IOException exception)
+            {
+                throw new RpcException(new Status(OutOfSpace.IsCauseOf(exception) ? StatusCode.ResourceExhausted : StatusCode.Internal, exception.Message));
+            }
         }
     }
 

@@ -111,7 +111,7 @@ internal sealed class PartsStart
             _parts.Add(_guard).Start();
             archive?.Start(host);
             _parts.Add(new AutoCompactor(_member, _log, proposals)).Start();
-            _parts.Add(new StoreFlusher(_store, _log, host, _observer, _options.DataDirectory, DataDirectory.MinFreeBytesApart(_options))).Start();
+            _parts.Add(new StoreFlusher(_store, _log, host, _options.DataDirectory, DataDirectory.MinFreeBytesApart(_options))).Start();
             _parts.Add(new RoundTrips(_member, samples, _versions)).Start();
             Publication publication = _parts.Add(new Publication(_member, host, _log, _stop.Token, _versions));
             publication.Start();
@@ -148,6 +148,7 @@ internal sealed class PartsStart
                 _log.CompactionFinished(revision);
             }
         };
+        _store.RemovalFailed = _log.StoreNotRemoved;
         _store.ApplyTimer = _member.Meters.Applies;
         _store.Advanced = _waiters.Advanced;
         _store.MembersChanged = _follower.Look;

@@ -23,7 +23,15 @@ internal static class StartDefragmentation
             return;
         }
 
-        store.Defragment();
-        log.Defragmented(size, store.SizeBytes);
+        try
+        {
+            store.Defragment();
+            log.Defragmented(size, store.SizeBytes);
+        }
+        catch (IOException exception)
+        {
+            // The member works without it. Damage that it has found is reported by the store.
+            log.DefragmentationFailed(exception.Message);
+        }
     }
 }

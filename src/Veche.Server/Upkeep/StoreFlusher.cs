@@ -1,5 +1,6 @@
 using Veche.Hosting;
 using Veche.Hosting.Threads;
+using Veche.Replica;
 using Veche.Store;
 
 namespace Veche.Server.Upkeep;
@@ -11,11 +12,9 @@ namespace Veche.Server.Upkeep;
 /// <param name="store">What to write out.</param>
 /// <param name="log">Told what fails.</param>
 /// <param name="host">Refuses commands when the store has no room.</param>
-/// <param name="observer">Told when the store has to be opened anew.</param>
 /// <param name="directory">The data directory.</param>
 /// <param name="minFreeBytes">What has to be free there. 0 when the log is on the same volume: then the host looks.</param>
-internal sealed class StoreFlusher(KeyValueStore store, ServerLog log, ReplicaHost host, IReplicaObserver observer, string directory, long minFreeBytes)
-    : IAsyncDisposable
+internal sealed class StoreFlusher(KeyValueStore store, ServerLog log, ReplicaHost host, string directory, long minFreeBytes) : IAsyncDisposable
 {
     private const long MuchBytes = 4 << 20;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
@@ -23,7 +22,10 @@ internal sealed class StoreFlusher(KeyValueStore store, ServerLog log, ReplicaHo
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _isDue = new(0);
     private Task _running = Task.CompletedTask;
-    private IOException? _givenUp;
+    private bool _isLow;
+
+    /// <summary>Why the last flush failed; null when it did not.</summary>
+    private IOException? _failure;
 
     public void Start()
     {
@@ -51,8 +53,10 @@ internal sealed class StoreFlusher(KeyValueStore store, ServerLog log, ReplicaHo
         {
             while (true)
             {
-                await _isDue.WaitAsync(Interval, _stop.Token).ConfigureAwait(false);
                 await FlushIfMuchAsync().ConfigureAwait(false);
+
+                // After a failure every commit says that a flush is due, and each attempt would fill the volume again.
+                await (_failure is null ? _isDue.WaitAsync(Interval, _stop.Token) : Task.Delay(Interval, _stop.Token)).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
@@ -63,38 +67,38 @@ internal sealed class StoreFlusher(KeyValueStore store, ServerLog log, ReplicaHo
 
     private async Task FlushIfMuchAsync()
     {
-        if (_givenUp is { } reason)
-        {
-            // The engine still reads, and writes nothing more before it is opened again.
-            if (UsedUpQuota.HasRoom(directory))
-            {
-                observer.Failed(reason);
-            }
-
-            return;
-        }
-
         try
         {
             if (minFreeBytes > 0)
             {
-                host.StateHasRoom = new DriveInfo(Path.GetFullPath(directory)).AvailableFreeSpace >= minFreeBytes;
+                _isLow = new DriveInfo(Path.GetFullPath(directory)).AvailableFreeSpace < minFreeBytes;
+                TellHost();
             }
 
             if (store.UnflushedBytes >= MuchBytes)
             {
                 await LongWork.RunAsync(store.Flush).ConfigureAwait(false);
             }
+
+            if (_failure is not null)
+            {
+                log.FlushRecovered();
+                _failure = null;
+            }
         }
         catch (IOException exception)
         {
-            // Whoever needs it flushed, to shorten the log, finds out by themselves and acts on it.
-            log.FlushFailed(exception.Message);
-            if (UsedUpQuota.IsReason(exception))
+            // Whoever needs it flushed, to shorten the log or to apply more, finds out by themselves and acts on it.
+            if (_failure?.GetType() != exception.GetType())
             {
-                _givenUp = exception;
-                host.StateHasRoom = false;
+                log.FlushFailed(exception.Message);
             }
+
+            _failure = exception;
         }
+
+        TellHost();
     }
+
+    private void TellHost() => host.StateHasRoom = !_isLow && _failure is not StateFullException;
 }

@@ -3,8 +3,8 @@ using Veche.Server.Start;
 namespace Veche.Server;
 
 /// <summary>
-/// A disk quota that is used up. It does not show in what the disk has free, and the store's engine gives itself up when it cannot write because of it: the
-/// member has to be started anew once there is room, and goes on from its log.
+/// A disk quota that is used up. It does not show in what the disk has free. The store and the log wait for space by themselves; a member that has stopped
+/// because another write hit the quota is started again once there is space, and goes on from its log.
 /// </summary>
 public static class UsedUpQuota
 {

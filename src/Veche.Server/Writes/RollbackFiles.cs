@@ -35,7 +35,16 @@ internal sealed class RollbackFiles(string? directory, KeyValueStore store, Writ
     {
         DateTimeOffset now = time.GetUtcNow();
         List<RollbackRecord> records = [.. entries.Select(entry => RecordOf(rollback, entry, now))];
-        string? path = directory is null ? null : WriteFile(records, now);
+        string? path;
+        try
+        {
+            path = directory is null ? null : WriteFile(records, now);
+        }
+        catch (IOException exception) when (OutOfSpace.IsCauseOf(exception))
+        {
+            throw new StateFullException($"keeping rolled-back writes failed: {exception.Message}", exception);
+        }
+
         foreach (RollbackRecord record in records)
         {
             metrics.RolledBack(WriteConcern.Parse(record.Concern).Level, record.Acknowledged, record.Lost == "yes");
@@ -139,11 +148,18 @@ internal sealed class RollbackFiles(string? directory, KeyValueStore store, Writ
         using var disk = new RealDisk(directory!);
         string name = string.Create(CultureInfo.InvariantCulture, $"{now:yyyyMMdd'T'HHmmssfff'Z'}-term{records[0].Term}-index{records[0].Index}{Extension}");
         byte[] text = Encoding.UTF8.GetBytes(string.Concat(records.Select(static record => record.ToLine() + "\n")));
-        using (IDiskFile file = disk.Open(name + Unfinished))
+        try
         {
+            using IDiskFile file = disk.Open(name + Unfinished);
             file.Truncate(0);
             file.Write(0, text);
             file.Sync();
+        }
+        catch (IOException) when (disk.Exists(name + Unfinished))
+        {
+            // The next attempt has another name.
+            disk.Delete(name + Unfinished);
+            throw;
         }
 
         disk.Rename(name + Unfinished, name);

@@ -12,9 +12,8 @@ namespace Veche.Store.Backups;
 /// <summary>Puts what a backup holds into an engine. Memory does not grow with the backup, but for its leases.</summary>
 internal sealed class BackupImport(IKeyValueEngine engine)
 {
-    private const int PairsPerCommit = 1024;
+    private readonly BulkLoader _loader = new(engine);
     private readonly HashSet<long> _leases = [];
-    private int _pairs;
 
     public long Revision { get; private set; } = KeyValueStore.FirstRevision;
 
@@ -63,9 +62,9 @@ internal sealed class BackupImport(IKeyValueEngine engine)
             CompactRevision = Revision;
         }
 
-        engine.Commit();
+        _loader.Commit();
         DeriveCurrent();
-        engine.Commit();
+        _loader.Commit();
     }
 
     private void ReadMeta(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
@@ -177,12 +176,5 @@ internal sealed class BackupImport(IKeyValueEngine engine)
         }
     }
 
-    private void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
-    {
-        engine.Batch.Put(key, value);
-        if (++_pairs % PairsPerCommit == 0)
-        {
-            engine.Commit();
-        }
-    }
+    private void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => _loader.Put(key, value);
 }

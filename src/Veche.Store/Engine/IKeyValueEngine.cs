@@ -30,8 +30,15 @@ internal interface IKeyValueEngine : IDisposable
         }
     }
 
-    /// <summary>Does everything in the batch at once, and empties it.</summary>
+    /// <summary>Does everything in the batch at once, and empties it. Never waits for the disk, so it may be called under a lock that readers take.</summary>
     void Commit();
+
+    /// <summary>Flushes when what was committed has reached the limit of memory. The writer calls it before each batch, with no lock held.</summary>
+    /// <exception cref="IOException">It could not be flushed. What was committed stays in memory, and the call may be repeated.</exception>
+    void FlushIfFull()
+    {
+        // Where a flush gives no memory back, there is no limit.
+    }
 
     /// <summary>The state as it is now, until the view is disposed.</summary>
     IEngineView OpenView();
@@ -49,10 +56,19 @@ internal interface IKeyValueEngine : IDisposable
     }
 
     /// <summary>Gives room that is no longer used back to the disk. May take long; reading and writing go on beside it.</summary>
+    /// <exception cref="IOException">It has failed, or the engine was closed first.</exception>
     void Defragment();
 
     /// <summary>Makes everything committed before the call survive a crash.</summary>
     void Flush();
+
+    /// <summary>Disposes the engine without a flush. Open views stay readable.</summary>
+    /// <param name="closed">Called when its files are closed: now, or on the thread that disposes the last view.</param>
+    void Dispose(Action closed)
+    {
+        Dispose();
+        closed();
+    }
 }
 
 /// <summary>Writes to be done together.</summary>

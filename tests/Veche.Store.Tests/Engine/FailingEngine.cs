@@ -11,7 +11,7 @@ internal sealed class FailingEngine : IKeyValueEngine
     /// <summary>How many operations are done before the one that fails; negative for none that fails.</summary>
     public int OperationsUntilFailure { get; set; } = -1;
 
-    /// <summary>Done in the middle of each flush. Default nothing.</summary>
+    /// <summary>Done in the middle of each flush, and before each batch. Default nothing.</summary>
     public Action? Flushing { get; set; }
 
     /// <summary>What it says of itself. Default false.</summary>
@@ -36,6 +36,8 @@ internal sealed class FailingEngine : IKeyValueEngine
     public void Defragment() => _engine.Defragment();
 
     public void Flush() => Flushing?.Invoke();
+
+    public void FlushIfFull() => Flushing?.Invoke();
 
     public void Dispose() => _engine.Dispose();
 

@@ -18,8 +18,7 @@ public sealed class MergeTests : IDisposable
     [Fact]
     public void Files_of_the_index_do_not_pile_up_and_cause_merges_of_few_files()
     {
-        using var options = new RocksOptions();
-        var database = new RocksDatabase(RocksDatabase.Open(options, _directory, isOnlyRead: false));
+        var database = new RocksDatabase(_directory, isOnlyRead: false);
         var health = new RocksHealth();
         List<int> merged = [];
         using (var files = new TableFiles(database, _directory, health))
@@ -28,7 +27,8 @@ public sealed class MergeTests : IDisposable
             {
                 string[] before = Directory.GetFiles(_directory, "*.sst");
                 files.Write([Puts(flush)]);
-                database.WaitForMerges(health);
+                Assert.True(database.WaitForCompactions(timeoutMicroseconds: 0, out string? error));
+                Assert.Null(error);
                 merged.Add(before.Count(static file => !File.Exists(file)));
             }
         }

@@ -233,6 +233,7 @@ public sealed class RocksEngineTests : IDisposable
                 if (random.Next(50) == 0 || revision == end - 1)
                 {
                     engine.Commit();
+                    engine.FlushIfFull();
                     Assert.InRange(engine.UnflushedBytes, 0, RocksSizes.MostUnflushedBytes);
                 }
             }

@@ -25,6 +25,12 @@ internal sealed class RocksEngine : IKeyValueEngine
     private bool _closed;
     private RocksView? _view;
 
+    /// <summary>The last commit reached the limit of memory. Only for the writer's thread.</summary>
+    private bool _mayBeFull;
+
+    /// <summary>The size of the files when it was last asked for.</summary>
+    private long _fileBytes;
+
     /// <param name="directory">Where the data is.</param>
     /// <param name="isOnlyRead">Change nothing there. Writes fail.</param>
     public RocksEngine(string directory, bool isOnlyRead = false)
@@ -32,17 +38,39 @@ internal sealed class RocksEngine : IKeyValueEngine
         var rooms = new SpareRooms();
         _batch = new RocksBatch(rooms);
         _recent = new RecentWrites(rooms);
-        using var options = new RocksOptions();
+        Location = directory;
         IsDurable = !isOnlyRead;
-        _database = RocksDatabase.Open(options, directory, isOnlyRead);
-        _shared = new RocksDatabase(_database);
+        _shared = new RocksDatabase(directory, isOnlyRead);
+        _database = _shared.Handle;
         _newest = RocksNative.CreateReadOptions();
         _files = new TableFiles(_shared, directory, _health);
     }
 
+    /// <summary>The directory of its files.</summary>
+    public string Location { get; }
+
     public bool IsDurable { get; }
 
-    public long SizeBytes => _shared.Property("rocksdb.total-sst-files-size") + UnflushedBytes;
+    public long SizeBytes
+    {
+        get
+        {
+            // The caller holds no view, and an installed snapshot may close this engine at any moment.
+            if (_shared.TryShare())
+            {
+                try
+                {
+                    Volatile.Write(ref _fileBytes, _shared.Property("rocksdb.total-sst-files-size"));
+                }
+                finally
+                {
+                    _shared.Release();
+                }
+            }
+
+            return Volatile.Read(ref _fileBytes) + UnflushedBytes;
+        }
+    }
 
     public long UnflushedBytes
     {
@@ -76,11 +104,8 @@ internal sealed class RocksEngine : IKeyValueEngine
             _view = null;
         }
 
-        if (bytes >= RocksSizes.MostUnflushedBytes)
-        {
-            Flush();
-        }
-        else if (bytes >= RocksSizes.DueBytes)
+        _mayBeFull = bytes >= RocksSizes.MostUnflushedBytes;
+        if (bytes >= RocksSizes.DueBytes)
         {
             FlushIsDue?.Invoke();
         }
@@ -119,19 +144,33 @@ internal sealed class RocksEngine : IKeyValueEngine
         {
             if (_closing)
             {
-                return;
+                throw new IOException("the store is closed");
             }
 
-            // Not exclusive: the engine's own compactions go on, so that writes never wait for this one.
-            nint options = RocksNative.CreateCompactOptions();
-            RocksNative.SetExclusive(options, 0);
-            unsafe
-            {
-                RocksNative.CompactRange(_database, options, null, 0, null, 0);
-            }
-
-            RocksNative.DestroyCompactOptions(options);
+            _shared.CompactAll(_health);
         }
+    }
+
+    public void FlushIfFull()
+    {
+        if (!_mayBeFull)
+        {
+            return;
+        }
+
+        if (UnflushedBytes >= RocksSizes.MostUnflushedBytes)
+        {
+            lock (_flushLock)
+            {
+                // The flush that held the lock may have freed enough.
+                if (UnflushedBytes >= RocksSizes.MostUnflushedBytes)
+                {
+                    Flush();
+                }
+            }
+        }
+
+        _mayBeFull = false;
     }
 
     public void Flush()
@@ -171,6 +210,12 @@ internal sealed class RocksEngine : IKeyValueEngine
         }
     }
 
+    public void Dispose(Action closed)
+    {
+        _shared.Closed = closed;
+        Dispose();
+    }
+
     public void Dispose()
     {
         if (_closing)
@@ -183,7 +228,7 @@ internal sealed class RocksEngine : IKeyValueEngine
             _closing = true;
         }
 
-        RocksNative.DisableManualCompaction(_database);
+        _shared.CancelWaits();
         lock (_defragmentLock)
         {
             // One that was under way has ended.
@@ -200,6 +245,7 @@ internal sealed class RocksEngine : IKeyValueEngine
             _view = null;
         }
 
+        _shared.StopBackgroundWork();
         _files.Dispose();
         RocksNative.DestroyReadOptions(_newest);
         _shared.Release();

@@ -2,7 +2,7 @@ using Veche.Replica;
 
 namespace Veche.Store.Engine.Rocks;
 
-/// <summary>Tells damage from everything else that can fail.</summary>
+/// <summary>Tells damage and a lack of space from everything else that can fail.</summary>
 internal sealed unsafe class RocksHealth
 {
     /// <summary>Told of damage, from any thread.</summary>
@@ -19,21 +19,26 @@ internal sealed unsafe class RocksHealth
     /// <param name="what">What was tried; begins the message.</param>
     /// <param name="error">What came of it.</param>
     /// <exception cref="StateDamagedException">The files are damaged; whoever is to know has been told.</exception>
+    /// <exception cref="StateFullException">There is no space.</exception>
     /// <exception cref="IOException">It failed for another reason.</exception>
     public void ThrowIfAny(string what, byte* error)
     {
-        if (RocksError.Take(error) is not { } message)
+        if (RocksError.Take(error) is { } message)
         {
-            return;
+            throw ErrorOf(what, message);
         }
+    }
 
+    /// <summary>The exception that <see cref="ThrowIfAny"/> throws for a message of RocksDB. Damage is reported here.</summary>
+    public IOException ErrorOf(string what, string message)
+    {
         string text = $"{what} failed: {message}";
         if (!IsDamage(message))
         {
-            throw new IOException(text);
+            return OutOfSpace.IsNamedIn(message) ? new StateFullException(text) : new IOException(text);
         }
 
         Damaged?.Invoke(text);
-        throw new StateDamagedException(text);
+        return new StateDamagedException(text);
     }
 }

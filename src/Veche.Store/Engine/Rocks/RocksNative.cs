@@ -164,6 +164,9 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Library, EntryPoint = "rocksdb_wait_for_compact_options_destroy")]
     public static partial void DestroyWaitOptions(nint options);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_wait_for_compact_options_set_timeout")]
+    public static partial void SetWaitTimeout(nint options, ulong microseconds);
+
     /// <summary>Returns when nothing is left that should be merged.</summary>
     [LibraryImport(Library, EntryPoint = "rocksdb_wait_for_compact")]
     public static partial void WaitForCompactions(nint database, nint options, byte** error);
@@ -195,6 +198,34 @@ internal static unsafe partial class RocksNative
 
     [LibraryImport(Library, EntryPoint = "rocksdb_disable_manual_compaction")]
     public static partial void DisableManualCompaction(nint database);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_cancel_all_background_work")]
+    public static partial void CancelBackgroundWork(nint database, byte wait);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_eventlistener_create")]
+    public static partial nint CreateListener(
+        nint state,
+        delegate* unmanaged<nint, void> destroyed,
+        delegate* unmanaged<nint, nint, nint, void> flushBegins,
+        delegate* unmanaged<nint, nint, nint, void> flushCompleted,
+        delegate* unmanaged<nint, nint, nint, void> compactionBegins,
+        delegate* unmanaged<nint, nint, nint, void> compactionCompleted,
+        delegate* unmanaged<nint, nint, void> subcompactionBegins,
+        delegate* unmanaged<nint, nint, void> subcompactionCompleted,
+        delegate* unmanaged<nint, nint, nint, void> fileIngested,
+        delegate* unmanaged<nint, uint, nint, void> backgroundError,
+        delegate* unmanaged<nint, nint, void> stallChanged,
+        delegate* unmanaged<nint, nint, void> memtableSealed);
+
+    /// <summary>The options own the listener from then on.</summary>
+    [LibraryImport(Library, EntryPoint = "rocksdb_options_add_eventlistener")]
+    public static partial void AddListener(nint options, nint listener);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_status_ptr_get_error")]
+    public static partial void GetStatusError(nint status, byte** error);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_reset_status")]
+    public static partial void ResetStatus(nint status);
 
     [LibraryImport(Library, EntryPoint = "rocksdb_create_snapshot")]
     public static partial nint CreateSnapshot(nint database);

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Veche.Replica;
 using Veche.Store.Mvcc;
 
 namespace Veche.Store.Engine.Rocks;
@@ -20,21 +21,31 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
     /// <exception cref="IOException">They could not be written.</exception>
     public void Write(SortedWrites[] runs)
     {
-        WaitForMerging();
+        database.WaitWhileStalled(health);
         var writes = new WritesCursor(runs);
         writes.Seek([0]);
         bool isApart = HistoryBytes(runs) >= LeastHistoryBytes;
         List<string> files = [];
-        while (writes.IsValid)
+        try
         {
-            files.Add(Path.Combine(directory, $"gathered-{files.Count}"));
+            while (writes.IsValid)
+            {
+                string path = Path.Combine(directory, $"gathered-{files.Count}");
 
-            // RocksDB takes a file over by a hard link, and removes this name last. After a crash between the two, writing here would overwrite live data.
-            StoreHome.Unlink(files[^1]);
-            WriteFile(files[^1], writes, isApart);
+                // RocksDB takes a file over by a hard link, and removes this name last. After a crash between the two, writing here would overwrite live data.
+                StoreHome.Unlink(path);
+                files.Add(path);
+                WriteFile(path, writes, isApart);
+            }
+
+            Adopt(files);
         }
-
-        Adopt(files);
+        catch (StateFullException)
+        {
+            // They hold the last free bytes of the volume, which the log and a restart need.
+            files.ForEach(StoreHome.Unlink);
+            throw;
+        }
     }
 
     public void Dispose()
@@ -108,15 +119,6 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
         }
 
         health.ThrowIfAny("writing the store", error);
-    }
-
-    /// <summary>RocksDB slows down who writes while it is behind with merging files. It does not see who brings files.</summary>
-    private void WaitForMerging()
-    {
-        if (database.Property("rocksdb.actual-delayed-write-rate") > 0 || database.Property("rocksdb.is-write-stopped") > 0)
-        {
-            database.WaitForMerges(health);
-        }
     }
 
     private void Adopt(List<string> files)

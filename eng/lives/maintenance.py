@@ -68,9 +68,4 @@ def compact(admin: Admin, rng: random.Random) -> None:
 def defragment(admin: Admin, rng: random.Random) -> None:
     admin.supervisor.point(0)
     for member in admin.cluster.members:
-        admin.supervisor.wait(f"{member.name} to defragment", partial(_defragment, admin, member))
-
-
-def _defragment(admin: Admin, member: Member) -> bool:
-    admin.cluster.call(member, "maintenance/defragment", {}, seconds=30)
-    return True
+        admin.supervisor.wait(f"{member.name} to defragment", partial(admin.cluster.call, member, "maintenance/defragment", {}, seconds=10))

@@ -29,8 +29,8 @@ def usage_of(member: Member) -> Usage:
     except FileNotFoundError as error:
         raise NotYet(f"{member.name} is closing descriptors: {error}") from None
     sockets = sum(target.startswith("socket:") for target in targets)
-    # The runtime keeps a descriptor for each assembly that it has loaded so far.
-    others = sum(not target.endswith(".dll") for target in targets) - sockets
+    # The runtime keeps each assembly open that it has loaded so far, and the store each of its tables. Deleted ones end in "(deleted)" and count.
+    others = sum(not target.endswith((".dll", ".sst")) for target in targets) - sockets
     return Usage(sockets, others, sum(map(int, anonymous)) >> 10, sum(disk.used_bytes() for disk in member.disks) // MIB,
                  len(list(Path(member.data_dir).glob("store/store-*"))))
 
@@ -42,8 +42,8 @@ def level_of(supervisor: Supervisor) -> Usage:
 
 
 def limit_of(level: Usage, peers_gained: int) -> Usage:
-    """The margins are for what a member keeps by design: connections to peers, the store's tables, caches, and the log's spare segment."""
-    return Usage(level.sockets + 2 * peers_gained + 3, level.other_descriptors + 16, level.memory_mib + 32, level.disk_mib + 24, 1)
+    """The margins are for what a member keeps by design: connections to peers, files that are opened late, caches, and the log's spare segment."""
+    return Usage(level.sockets + 2 * peers_gained + 3, level.other_descriptors + 4, level.memory_mib + 32, level.disk_mib + 24, 1)
 
 
 def return_to(limit: Usage, supervisor: Supervisor) -> None:

@@ -29,11 +29,33 @@ public sealed class VecheOutcomeUnknownException(string message, string? outcome
 }
 
 /// <summary>What was to be watched has been compacted: changes were missed. Read the keys again, and watch from the revision after that.</summary>
-public sealed class WatchCompactedException(long compactRevision) : VecheException($"revisions through {compactRevision} have been compacted, so changes were missed; read the keys again and watch from there, or set {nameof(WatchOptions)}.{nameof(WatchOptions.RereadWhenCompacted)}")
+public class WatchCompactedException : VecheException
 {
+    private protected const string Advice =
+        $"read the keys again and watch from there, or set {nameof(WatchOptions)}.{nameof(WatchOptions.RereadWhenCompacted)}";
+
+    /// <summary>Creates one.</summary>
+    /// <param name="compactRevision">The last revision that is gone.</param>
+    public WatchCompactedException(long compactRevision)
+        : this(compactRevision, $"revisions through {compactRevision} have been compacted, so changes were missed; {Advice}")
+    {
+    }
+
+    private protected WatchCompactedException(long compactRevision, string message)
+        : base(message) => CompactRevision = compactRevision;
+
     /// <summary>The last revision that is gone.</summary>
-    public long CompactRevision => compactRevision;
+    public long CompactRevision { get; }
 }
+
+/// <summary>
+/// The cluster was restored, forced or replaced while it was watched: changes that the watch has told may be undone, and their revisions used again.
+/// The remedy is that of a compaction, so a handler of <see cref="WatchCompactedException"/> handles it too.
+/// </summary>
+/// <param name="reason">What showed it.</param>
+/// <param name="revision">The revision of the cluster now; it becomes <see cref="WatchCompactedException.CompactRevision"/>.</param>
+public sealed class WatchHistoryChangedException(string reason, long revision)
+    : WatchCompactedException(revision, $"the cluster was restored or replaced ({reason}); {Advice}");
 
 /// <summary>A lease has run out, and with it whatever was held by it.</summary>
 public sealed class LeaseLostException(long lease) : VecheException($"lease {lease:x} has run out: what was held by it may be another's now")

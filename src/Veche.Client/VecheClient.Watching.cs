@@ -15,6 +15,7 @@ public sealed partial class VecheClient
     /// <exception cref="VecheUnavailableException">No member has begun it within <see cref="VecheClientOptions.Timeout"/>. Once begun, it looks for members
     /// as long as it takes.</exception>
     /// <exception cref="WatchCompactedException">Changes were missed.</exception>
+    /// <exception cref="WatchHistoryChangedException">The cluster was restored or replaced.</exception>
     /// <exception cref="VecheRefusedException">The cluster refused.</exception>
     public async IAsyncEnumerable<WatchBatch> WatchAsync(
         KeyRange range, WatchOptions? options = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)

@@ -14,9 +14,11 @@ internal sealed class WatchFollower : IDisposable
     private readonly KeyRange _range;
     private readonly WatchOptions _options;
     private readonly WatchCreateRequest _request;
+    private readonly WatchContinuity _continuity = new();
     private readonly long _asked;
     private AsyncDuplexStreamingCall<WatchRequest, WatchResponse>? _stream;
     private bool _hasBegun;
+    private bool _wasInterrupted;
     private int _failures;
 
     public WatchFollower(VecheClient client, Transport.Cluster cluster, KeyRange range, WatchOptions options)
@@ -41,7 +43,14 @@ internal sealed class WatchFollower : IDisposable
         {
             try
             {
-                if (Take(await ReceiveAsync(cancellationToken).ConfigureAwait(false)) is { } batch)
+                WatchResponse response = await ReceiveAsync(cancellationToken).ConfigureAwait(false);
+                if (_wasInterrupted && _options.RereadWhenInterrupted)
+                {
+                    // Only now, when a member answers again: a read gives up after its timeout, and a watch never does.
+                    return await RereadAsync(cancellationToken).ConfigureAwait(false);
+                }
+
+                if (Take(response) is { } batch)
                 {
                     return batch;
                 }
@@ -51,14 +60,22 @@ internal sealed class WatchFollower : IDisposable
                 cancellationToken.ThrowIfCancellationRequested();
                 Dispose();
                 Judge(exception);
+                _wasInterrupted = true;
                 _client.Log.WatchMovesOn(_request.StartRevision, exception.Status.Detail);
                 _cluster.MoveOn();
                 await Task.Delay(Backoff(), _client.Time, cancellationToken).ConfigureAwait(false);
             }
+            catch (WatchHistoryChangedException) when (_options.RereadWhenCompacted || _options.RereadWhenInterrupted)
+            {
+                WatchBatch batch = await RereadAsync(cancellationToken).ConfigureAwait(false);
+                _client.Log.WatchFindsAnotherHistory(batch.Revision);
+                return batch with { IsHistoryChanged = true };
+            }
             catch (WatchCompactedException) when (_options.RereadWhenCompacted)
             {
-                Dispose();
-                return await RereadAsync(cancellationToken).ConfigureAwait(false);
+                WatchBatch batch = await RereadAsync(cancellationToken).ConfigureAwait(false);
+                _client.Log.WatchReadsAnew(batch.Revision);
+                return batch;
             }
         }
     }
@@ -69,21 +86,27 @@ internal sealed class WatchFollower : IDisposable
         _stream = null;
     }
 
-    private async Task<WatchResponse> ReceiveAsync(CancellationToken cancellationToken)
-    {
-        // Once it runs it may be silent for hours; that the other side is gone shows in the connection.
-        using var limit = new CancellationTokenSource(_stream is null ? _client.Options.AttemptTimeout : Timeout.InfiniteTimeSpan, _client.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
-        if (_stream is null)
-        {
-            (CallInvoker member, CallOptions call) = await _cluster.StreamAsync(cancellationToken).ConfigureAwait(false);
-            _stream = new Watch.WatchClient(member).Watch(call);
-            await _stream.RequestStream.WriteAsync(new WatchRequest { CreateRequest = _request }, either.Token).ConfigureAwait(false);
-        }
-
-        return await _stream.ResponseStream.MoveNext(either.Token).ConfigureAwait(false)
-            ? _stream.ResponseStream.Current
+    private static async Task<WatchResponse> ReadAsync(AsyncDuplexStreamingCall<WatchRequest, WatchResponse> stream, CancellationToken cancellationToken) =>
+        await stream.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false)
+            ? stream.ResponseStream.Current
             : throw new RpcException(new Status(StatusCode.Unavailable, "the stream ended"));
+
+    // Once it runs it may be silent for hours; that the other side is gone shows in the connection.
+    private Task<WatchResponse> ReceiveAsync(CancellationToken cancellationToken) =>
+        _stream is null ? OpenAsync(cancellationToken) : ReadAsync(_stream, cancellationToken);
+
+    private async Task<WatchResponse> OpenAsync(CancellationToken cancellationToken)
+    {
+        using var limit = new CancellationTokenSource(_client.Options.AttemptTimeout, _client.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
+        (CallInvoker member, CallOptions call) = await _cluster.StreamAsync(cancellationToken).ConfigureAwait(false);
+        _stream = new Watch.WatchClient(member).Watch(call);
+        await _stream.RequestStream.WriteAsync(new WatchRequest { CreateRequest = _request }, either.Token).ConfigureAwait(false);
+        WatchResponse created = await ReadAsync(_stream, either.Token).ConfigureAwait(false);
+        return !created.Canceled
+            && await _continuity.FindBreakAsync(created, _request.Key, member, call.WithCancellationToken(either.Token)).ConfigureAwait(false) is { } found
+            ? throw new WatchHistoryChangedException(found.Reason, found.Revision)
+            : created;
     }
 
     private WatchBatch? Take(WatchResponse response)
@@ -100,6 +123,7 @@ internal sealed class WatchFollower : IDisposable
 
         _hasBegun = true;
         _failures = 0;
+        _continuity.Saw(response);
         if (response.Events.Count > 0)
         {
             long last = response.Events[^1].Kv.ModRevision;
@@ -118,10 +142,12 @@ internal sealed class WatchFollower : IDisposable
 
     private async Task<WatchBatch> RereadAsync(CancellationToken cancellationToken)
     {
+        Dispose();
         RangeResult now = await _client.RangeAsync(
             _range, null, new CallSettings { ReadConcern = ReadConcern.Linearizable }, cancellationToken).ConfigureAwait(false);
         _request.StartRevision = now.Info.Revision + 1;
-        _client.Log.WatchReadsAnew(now.Info.Revision);
+        _continuity.Reset(now.Info.Revision);
+        _wasInterrupted = false;
         return new WatchBatch(now.Info.Revision, [.. now.Items.Select(static item => new Change(IsDeletion: false, item, null))], IsReread: true);
     }
 

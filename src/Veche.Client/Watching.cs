@@ -12,10 +12,16 @@ public sealed record WatchOptions
     public bool WantsPrevious { get; init; }
 
     /// <summary>
-    /// When changes were missed because they have been compacted, read the keys as they are, give them as a batch of their own
+    /// When changes were missed because they have been compacted, or the cluster was restored, read the keys as they are, give them as a batch of their own
     /// (<see cref="WatchBatch.IsReread"/>) and go on. Default false: the watch ends with <see cref="WatchCompactedException"/>.
     /// </summary>
     public bool RereadWhenCompacted { get; init; }
+
+    /// <summary>
+    /// Whenever the watch has lost its member, read the keys as they are instead of resuming. For a cache of a few keys: it is then right after any restore,
+    /// also one that a resumed watch cannot detect. Default false.
+    /// </summary>
+    public bool RereadWhenInterrupted { get; init; }
 }
 
 /// <summary>A change of a key.</summary>
@@ -32,4 +38,8 @@ public sealed record Change(bool IsDeletion, Item Item, Item? Previous)
 /// <param name="Revision">Everything up to this revision has been told.</param>
 /// <param name="Changes">The changes.</param>
 /// <param name="IsReread">Changes were missed, and this is what there is now: whatever is not in it is gone.</param>
-public sealed record WatchBatch(long Revision, IReadOnlyList<Change> Changes, bool IsReread);
+public sealed record WatchBatch(long Revision, IReadOnlyList<Change> Changes, bool IsReread)
+{
+    /// <summary>The keys were read again because the cluster was found restored or replaced. <see cref="Revision"/> may be lower than before.</summary>
+    public bool IsHistoryChanged { get; init; }
+}

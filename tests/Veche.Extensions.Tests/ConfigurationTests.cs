@@ -58,6 +58,29 @@ public sealed class ConfigurationTests(OneCluster one)
         Assert.Equal("value", configuration["Key"]);
     }
 
+    [Theory]
+    [InlineData("first", 0)]
+    [InlineData("first", 9)]
+    [InlineData("second", 9)]
+    public async Task Settings_follow_a_restore_to_an_earlier_state(string token, int laterWrites)
+    {
+        await using RestorableMember member = await RestorableMember.StartAsync("first", "app/Mode=old", "other=1", "app/Mode=new", "app/Added=yes");
+        using var configuration = new ConfigurationManager();
+        configuration.AddInMemoryCollection([new("Veche:Endpoints:0", member.Endpoint), new("Veche:Timeout", "00:01:00")]);
+        configuration.AddVeche("app/");
+
+        // A change that arrives shows that the provider watches. It is the same in both histories, so no resumed watch could tell them apart.
+        await member.PutAsync("app/Ready=yes");
+        await UntilAsync(() => configuration["Ready"] == "yes");
+        string[] later = laterWrites == 0 ? [] : ["other=2", "other=3", "app/Ready=yes", .. Enumerable.Repeat("other=4", laterWrites)];
+        await member.RestoreAsync(token, ["app/Mode=old", "other=1", .. later]);
+
+        await UntilAsync(() => configuration["Mode"] == "old");
+        Assert.Null(configuration["Added"]);
+        await member.PutAsync("app/Mode=later");
+        await UntilAsync(() => configuration["Mode"] == "later");
+    }
+
     private static Task NextChange(IConfiguration configuration)
     {
         var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

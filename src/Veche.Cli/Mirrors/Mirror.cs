@@ -1,3 +1,4 @@
+using Veche.Cli.Client;
 using Veche.Client;
 
 namespace Veche.Cli.Mirrors;
@@ -53,6 +54,15 @@ internal sealed class Mirror(VecheClient source, VecheClient target, byte[] from
         await foreach (WatchBatch batch in source.WatchAsync(
             KeyRange.Prefix(from), new WatchOptions { FromRevision = revision + 1, RereadWhenCompacted = true }, cancellationToken).ConfigureAwait(false))
         {
+            if (batch.IsHistoryChanged)
+            {
+                // The destination may be the only copy of what the source has lost.
+                throw new CommandFailedException(
+                    ExitCode.Refused,
+                    $"the source was restored or replaced, and is at revision {Texts.Number(batch.Revision)}. The destination is left as of the old source's "
+                    + $"revision {Texts.Number(Revision)}. To mirror the new source, delete the keys at the destination and run this again");
+            }
+
             if (batch.IsReread)
             {
                 await RemoveOthersAsync(batch, cancellationToken).ConfigureAwait(false);

@@ -13,6 +13,7 @@ internal sealed class WatchFollower(Connection connection, WatchCreateRequest re
 {
     private static readonly TimeSpan BetweenAttempts = TimeSpan.FromMilliseconds(250);
 
+    private readonly Veche.Client.WatchContinuity _continuity = new();
     private bool _hasBegun;
     private bool _mustTell;
     private bool _wasInterrupted;
@@ -30,13 +31,16 @@ internal sealed class WatchFollower(Connection connection, WatchCreateRequest re
                     WatchResponse response;
                     try
                     {
-                        call ??= await OpenAsync(cancellationToken).ConfigureAwait(false);
-                        if (!await call.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false))
+                        if (call is null)
                         {
-                            throw new RpcException(new Grpc.Core.Status(StatusCode.Unavailable, "the stream ended"));
+                            (CallInvoker member, CallOptions options) = await connection.StreamAsync(cancellationToken).ConfigureAwait(false);
+                            call = new Watch.WatchClient(member).Watch(options);
+                            response = await CreateAsync(call, member, options).ConfigureAwait(false);
                         }
-
-                        response = call.ResponseStream.Current;
+                        else
+                        {
+                            response = await ReadAsync(call, cancellationToken).ConfigureAwait(false);
+                        }
                     }
                     catch (RpcException exception)
                     {
@@ -63,12 +67,22 @@ internal sealed class WatchFollower(Connection connection, WatchCreateRequest re
         }
     }
 
-    private async Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> OpenAsync(CancellationToken cancellationToken)
+    private static async Task<WatchResponse> ReadAsync(AsyncDuplexStreamingCall<WatchRequest, WatchResponse> call, CancellationToken cancellationToken) =>
+        await call.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false)
+            ? call.ResponseStream.Current
+            : throw new RpcException(new Grpc.Core.Status(StatusCode.Unavailable, "the stream ended"));
+
+    private async Task<WatchResponse> CreateAsync(AsyncDuplexStreamingCall<WatchRequest, WatchResponse> call, CallInvoker member, CallOptions options)
     {
-        (CallInvoker member, CallOptions options) = await connection.StreamAsync(cancellationToken).ConfigureAwait(false);
-        AsyncDuplexStreamingCall<WatchRequest, WatchResponse> call = new Watch.WatchClient(member).Watch(options);
-        await call.RequestStream.WriteAsync(new WatchRequest { CreateRequest = request }, cancellationToken).ConfigureAwait(false);
-        return call;
+        await call.RequestStream.WriteAsync(new WatchRequest { CreateRequest = request }, options.CancellationToken).ConfigureAwait(false);
+        WatchResponse created = await ReadAsync(call, options.CancellationToken).ConfigureAwait(false);
+        CallOptions read = options.WithDeadline(DateTime.UtcNow + connection.Settings.Timeout);
+        return !created.Canceled && await _continuity.FindBreakAsync(created, request.Key, member, read).ConfigureAwait(false) is { } found
+            ? throw new CommandFailedException(
+                ExitCode.Refused,
+                $"the cluster was restored or replaced ({found.Reason}): changes that were shown may be undone. Read the keys again (`veche get`), "
+                + $"then watch from --rev {Texts.Number(found.Revision + 1)}")
+            : created;
     }
 
     private IEnumerable<Event> Take(WatchResponse response, Dictionary<string, string> failures)
@@ -90,6 +104,7 @@ internal sealed class WatchFollower(Connection connection, WatchCreateRequest re
         }
 
         _hasBegun = true;
+        _continuity.Saw(response);
         failures.Clear();
         if (_mustTell)
         {

@@ -24,4 +24,7 @@ internal sealed partial class ClientLog(ILoggerFactory loggers)
 
     [LoggerMessage(6, LogLevel.Warning, "A watch has missed changes that were compacted, and reads its keys anew as of revision {revision}.")]
     public partial void WatchReadsAnew(long revision);
+
+    [LoggerMessage(7, LogLevel.Warning, "A watch has found its cluster restored or replaced, and reads its keys anew as of revision {revision}.")]
+    public partial void WatchFindsAnotherHistory(long revision);
 }

@@ -78,12 +78,14 @@ internal sealed partial class VecheConfigurationProvider : ConfigurationProvider
                     OnReload();
                 }
 
-                var options = new WatchOptions { FromRevision = revision + 1, RereadWhenCompacted = true };
+                var options = new WatchOptions { FromRevision = revision + 1, RereadWhenCompacted = true, RereadWhenInterrupted = true };
                 await foreach (WatchBatch batch in _client.WatchAsync(KeyRange.Prefix(_source.Prefix), options, _stop.Token).ConfigureAwait(false))
                 {
-                    Take(batch);
                     revision = batch.Revision;
-                    OnReload();
+                    if (Take(batch))
+                    {
+                        OnReload();
+                    }
                 }
             }
             catch (OperationCanceledException) when (_stop.IsCancellationRequested)
@@ -97,7 +99,7 @@ internal sealed partial class VecheConfigurationProvider : ConfigurationProvider
                     return;
                 }
 
-                // A cluster that was restored from a backup may be at an earlier revision: begin anew.
+                // Whatever failed, the settings may have changed meanwhile: read them again.
                 LogFailed(_source.Prefix, exception.Message);
                 revision = 0;
                 await Task.Delay(Pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -105,12 +107,14 @@ internal sealed partial class VecheConfigurationProvider : ConfigurationProvider
         }
     }
 
-    private void Take(WatchBatch batch)
+    /// <returns>False when the keys were read again and are as they were.</returns>
+    private bool Take(WatchBatch batch)
     {
         if (batch.IsReread)
         {
+            IDictionary<string, string?> before = Data;
             Data = Settings(batch.Changes.Select(static change => change.Item));
-            return;
+            return Data.Count != before.Count || !Data.All(before.Contains);
         }
 
         // Readers go on with the old ones meanwhile.
@@ -128,6 +132,7 @@ internal sealed partial class VecheConfigurationProvider : ConfigurationProvider
         }
 
         Data = changed;
+        return true;
     }
 
     private Dictionary<string, string?> Settings(IEnumerable<Item> items)

@@ -33,7 +33,7 @@ public sealed class ArchiveReplay(KeyValueStore store, ArchiveTarget target, lon
     {
         Load(store, stretch, begin, read);
         var replay = new ArchiveReplay(store, target, begin.TimeMs);
-        foreach (ArchiveName segment in stretch.Chain.Where(segment => segment.Last.Index > begin.Last.Index))
+        foreach (ArchiveName segment in stretch.ChainAfter(begin.Last.Index))
         {
             if (replay.IsDone)
             {

@@ -33,7 +33,7 @@ public sealed class ArchiveStretch
     public long EndTimeMs => Math.Max(End?.TimeMs ?? 0, Chain.Select(static segment => segment.TimeMs).DefaultIfEmpty().Max());
 
     /// <summary>The segments from the first state on in which every entry is, none that another one makes needless.</summary>
-    public IReadOnlyList<ArchiveName> Chain => _chain ??= FindChain();
+    public IReadOnlyList<ArchiveName> Chain => _chain ??= ChainAfter(First?.Last.Index ?? long.MaxValue);
 
     /// <summary>Segments that are there behind a gap, because something was taken away.</summary>
     public IEnumerable<ArchiveName> Unreachable => End is { } end ? _segments.Values.Where(segment => segment.First > end.Last.Index + 1) : _segments.Values;
@@ -65,10 +65,12 @@ public sealed class ArchiveStretch
 
     private static bool IsWhole(List<ArchiveName> parts) => parts[^1].Kind == ArchiveKind.BaseEnd && parts[^1].Part == parts.Count - 1;
 
-    private List<ArchiveName> FindChain()
+    /// <summary>The segments that continue a state without a hole. A base behind a hole has a chain of its own.</summary>
+    /// <param name="index">The last entry in that state.</param>
+    public IReadOnlyList<ArchiveName> ChainAfter(long index)
     {
         List<ArchiveName> chain = [];
-        long reached = First?.Last.Index ?? long.MaxValue;
+        long reached = index;
         foreach (ArchiveName segment in _segments.Values)
         {
             if (segment.Last.Index <= reached)

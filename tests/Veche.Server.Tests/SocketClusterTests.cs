@@ -1,4 +1,5 @@
 using Grpc.Net.Client;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Server.Options;
 
@@ -41,6 +42,9 @@ public abstract class SocketClusterTests : IAsyncLifetime
     /// <summary>What all members of these tests have beside. Default nothing.</summary>
     protected virtual ServerOptions Usual(ServerOptions options) => options;
 
+    /// <summary>Where a member logs. Default nowhere.</summary>
+    protected virtual ILoggerFactory LoggersOf(string name) => NullLoggerFactory.Instance;
+
     protected async Task<VecheServer> StartAsync(string name, (string Name, Uri Url)[] cluster, Func<ServerOptions, ServerOptions>? more = null)
     {
         Uri peer = cluster.First(member => member.Name == name).Url;
@@ -56,7 +60,7 @@ public abstract class SocketClusterTests : IAsyncLifetime
             HeartbeatIntervalMs = 100,
         };
         options = Usual(options);
-        VecheServer server = await VecheServer.StartAsync(more?.Invoke(options) ?? options, NullLoggerFactory.Instance);
+        VecheServer server = await VecheServer.StartAsync(more?.Invoke(options) ?? options, LoggersOf(name));
         lock (_servers)
         {
             _servers[name] = server;

@@ -47,7 +47,7 @@ internal static class BackupCommand
         }
 
         output.WriteTable(
-            ["from", "revision", "to", "revision", "states", "entries", "same hashes"],
+            ["from", "revision", "to", "revision", "states", "entries", "same hashes", "timeline"],
             verified.Stretches.Select(static stretch =>
                 (string[])[
                     Time(stretch.From),
@@ -56,7 +56,8 @@ internal static class BackupCommand
                     Number(stretch.ToRevision),
                     Number(stretch.States),
                     Number(stretch.Entries),
-                    Number(stretch.Hashes)]));
+                    Number(stretch.Hashes),
+                    stretch.Timeline]));
         foreach (string finding in verified.Findings)
         {
             output.WriteLine($"WRONG: {finding}");
@@ -67,10 +68,28 @@ internal static class BackupCommand
             output.WriteLine($"GAP: no state can be restored {gap}");
         }
 
+        foreach ((VerifiedStretch before, VerifiedStretch after) in verified.Stretches.Zip(verified.Stretches.Skip(1)))
+        {
+            if (after.FromRevision < before.ToRevision)
+            {
+                output.WriteLine($"NOTE: timeline {before.Timeline} reaches revision {Number(before.ToRevision)}, and the next begins at "
+                    + $"{Number(after.FromRevision)}. `veche restore --timeline` chooses between them");
+            }
+        }
+
         if (isWhole)
         {
-            output.WriteLine("whole: every state in it was restored, and is what the members had");
+            output.WriteLine($"whole: every state in it, through {Time(verified.Stretches[^1].To)}, was restored{Compared(verified.Stretches)}");
         }
+    }
+
+    private static string Compared(IReadOnlyList<VerifiedStretch> timelines)
+    {
+        int hashes = timelines.Sum(static timeline => timeline.Hashes);
+        int without = timelines.Count(static timeline => timeline.Hashes == 0);
+        return without == 0 ? $", and matches {Number(hashes)} hashes that the members logged"
+            : $". Whether it is what the members had is unknown{(hashes > 0 ? " in the rows with 0 same hashes" : string.Empty)}: "
+                + "they logged no hash to compare with (--state-hash-interval)";
     }
 
     private static string Number(long number) => number.ToString(CultureInfo.InvariantCulture);

@@ -289,11 +289,34 @@ internal static class Checkup
             return null;
         }
 
+        string[] apart = [.. patient.Answering
+            .Where(static member => member.Metrics?.Sum("veche_archive_missing_timelines") > 0)
+            .Select(static member => member.Name)];
+        if (apart.Length > 0)
+        {
+            return new Finding(
+                "backups",
+                Verdict.Wrong,
+                $"the members do not share one archive: that of {string.Join(", ", apart)} lacks what others wrote",
+                "set --veche-archive to one place that all members reach, and copy each member's archive into it");
+        }
+
         double behind = (patient.Answering.Max(static member => member.Metrics?.Sum("etcd_server_proposals_applied_total")) ?? 0)
             - (patient.Answering.Max(static member => member.Metrics?.Sum("veche_archive_index")) ?? 0);
         TimeSpan clockAhead = patient.Answering.Select(static member => member.ClockAhead).OfType<TimeSpan>().DefaultIfEmpty().Min();
         double age = (DateTimeOffset.UtcNow + clockAhead - DateTimeOffset.UnixEpoch).TotalSeconds - archived;
-        return behind <= 0 || age < ArchiveLagSeconds
+        bool isCurrent = behind <= 0 || age < ArchiveLagSeconds;
+        double?[] timelines = [.. patient.Answering.Select(static member => member.Metrics?.Sum("veche_archive_timeline_start_seconds"))];
+        if (isCurrent && timelines.Min() != timelines.Max())
+        {
+            return new Finding(
+                "backups",
+                Verdict.Unknown,
+                "the members do not all see the latest timeline of the archive",
+                "ask again after --veche-archive-interval; if it stays so, look for \"archive\" in their logs");
+        }
+
+        return isCurrent
             ? new Finding(
                 "backups", Verdict.Fine, $"the archive holds everything through {DateTimeOffset.UnixEpoch.AddSeconds(archived):yyyy-MM-dd'T'HH:mm:ss'Z'}")
             : archived == 0 ? new Finding(

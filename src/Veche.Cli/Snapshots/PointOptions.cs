@@ -25,13 +25,18 @@ internal sealed class PointOptions
         Description = "The state as it was at this time, such as 2026-05-04T13:59:59Z; local without a zone. With --from."
     };
 
+    public Option<string?> Timeline { get; } = new("--timeline")
+    {
+        Description = "The timeline to restore from, as `veche backup verify` lists them. With --from; default: the latest that has the point."
+    };
+
     public Option<string?> ClusterId { get; } = ArchiveOptions.ClusterId();
 
     public Option<string[]> KeyFile { get; } = ArchiveOptions.KeyFile();
 
     /// <summary>Restores from an archive, if one is named.</summary>
-    /// <returns>What was restored, in words; null when there is a snapshot to be restored.</returns>
-    public string? Restore(ParseResult parsed, string? snapshot, ServerOptions options, long bumpRevision)
+    /// <returns>What was restored; null when there is a snapshot to be restored.</returns>
+    public RestoredPoint? Restore(ParseResult parsed, string? snapshot, ServerOptions options, long bumpRevision)
     {
         string? from = parsed.GetValue(From);
         long? revision = parsed.GetValue(ToRevision);
@@ -43,9 +48,9 @@ internal sealed class PointOptions
 
         if (from is null)
         {
-            return revision is null && time is null
+            return revision is null && time is null && parsed.GetValue(Timeline) is null
                 ? null
-                : throw new OptionException("a snapshot holds one state; --to-revision and --to-time are for archives (--from)");
+                : throw new OptionException("a snapshot holds one state; --to-revision, --to-time and --timeline are for archives (--from)");
         }
 
         if (revision is not null && time is not null)
@@ -58,11 +63,9 @@ internal sealed class PointOptions
             throw new OptionException("--to-revision takes a number above 0");
         }
 
-        var target = new ArchiveTarget(revision, time is null ? null : TimeOf(time));
+        var target = new ArchiveTarget(revision, time is null ? null : TimeOf(time)) { Timeline = parsed.GetValue(Timeline) };
         using ArchiveReader archive = ArchiveReader.Open(from, parsed.GetValue(ClusterId), parsed.GetValue(KeyFile) ?? []);
-        RestoredPoint point = ArchiveRestore.Run(archive, target, options, bumpRevision);
-        return string.Create(
-            CultureInfo.InvariantCulture, $"revision {point.Revision}, the state of {point.Time:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} with {point.Keys} keys,");
+        return ArchiveRestore.Run(archive, target, options, bumpRevision);
     }
 
     private static long TimeOf(string text) =>

@@ -6,6 +6,7 @@ using Spectre.Console;
 using Veche.Api;
 using Veche.Cli.Client;
 using Veche.Log;
+using Veche.Server.Archiving;
 using Veche.Server.Options;
 using Veche.Server.Snapshots;
 using Veche.Store.Backups;
@@ -41,22 +42,15 @@ internal static class SnapshotCommand
             DefaultValueFactory = static _ => "http://localhost:2380"
         };
         var skip = new Option<bool>("--skip-hash-check") { Description = "Take a file without a hash, or with a wrong one." };
-        var bump = new Option<long>("--bump-revision")
-        {
-            Description = "Go on so many revisions after the snapshot's last one, for clients that have seen later ones. With --mark-compacted."
-        };
-        var compacted = new Option<bool>("--mark-compacted")
-        {
-            Description = "Count everything up to there as compacted, so that watches begin anew. With --bump-revision."
-        };
+        var bump = new BumpOptions();
         var log = new Option<string?>("--wal-dir") { Description = "As etcdutl has it. No effect: the log is in the data directory." };
         var map = new Option<long>("--initial-memory-map-size") { Description = "As etcdutl has it. No effect.", Hidden = true };
         var command = new Command("restore", "Make a new member's data directory out of a snapshot, or of an archive as it was at any point in time. Every member of the new cluster is restored from the same.")
         {
-            file, point.From, point.ToRevision, point.ToTime, point.ClusterId, point.KeyFile, name, directory, cluster, token, urls, skip, bump, compacted, log,
-            map
+            file, point.From, point.ToRevision, point.ToTime, point.Timeline, point.ClusterId, point.KeyFile, name, directory, cluster, token, urls, skip,
+            bump.Bump, bump.MarkCompacted, bump.NoBump, log, map
         };
-        command.SetAction(parsed => Try(() =>
+        command.SetAction(parsed => Try(parsed, () =>
         {
             List<string> flags =
             [
@@ -67,25 +61,35 @@ internal static class SnapshotCommand
             flags.AddRange(parsed.GetValue(directory) is { } path ? ["--data-dir=" + path] : []);
             flags.AddRange(parsed.GetValue(cluster) is { } members ? ["--initial-cluster=" + members] : []);
 
-            long more = parsed.GetValue(bump);
-            if (more < 0 || (more > 0) != parsed.GetValue(compacted))
-            {
-                throw new OptionException("--bump-revision takes a number above 0, and goes together with --mark-compacted");
-            }
-
+            long more = bump.Read(parsed, isArchive: parsed.GetValue(point.From) is not null);
             if (parsed.GetValue(log) is not null)
             {
-                Console.Error.WriteLine("veche: --wal-dir has no effect: the log is in the data directory");
+                parsed.InvocationConfiguration.Error.WriteLine("veche: --wal-dir has no effect: the log is in the data directory");
             }
 
             // The environment is for servers: what it says of another member must not be mixed in here.
             ServerOptions options = ServerOptionsParser.Parse(flags, static _ => null);
-            string restored = point.Restore(parsed, parsed.GetValue(file), options, more)
-                ?? string.Create(
-                    CultureInfo.InvariantCulture, $"revision {SnapshotRestore.Run(parsed.GetValue(file)!, !parsed.GetValue(skip), options, more)}");
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"restored {restored} into {options.DataDirectory}; start it with the same --name, --initial-cluster, --initial-cluster-token and --initial-advertise-peer-urls"));
+            RestoredPoint? archived = point.Restore(parsed, parsed.GetValue(file), options, more);
+            long revision = archived?.Revision ?? SnapshotRestore.Run(parsed.GetValue(file)!, !parsed.GetValue(skip), options, more);
+            TellRestored(parsed.InvocationConfiguration, options.DataDirectory, archived, revision, more);
         }));
         return command;
+    }
+
+    private static void TellRestored(InvocationConfiguration console, string directory, RestoredPoint? archived, long revision, long bump)
+    {
+        string restored = archived is null
+            ? string.Create(CultureInfo.InvariantCulture, $"revision {revision}")
+            : string.Create(
+                CultureInfo.InvariantCulture,
+                $"revision {revision - bump}, the state of {archived.Time:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} with {archived.Keys} keys,");
+        console.Output.WriteLine(
+            $"restored {restored} into {directory}; start it with the same --name, --initial-cluster, --initial-cluster-token and --initial-advertise-peer-urls");
+        (bump > 0 ? console.Output : console.Error).WriteLine(BumpOptions.Consequence(revision, bump));
+        foreach (string warning in archived?.Warnings ?? [])
+        {
+            console.Error.WriteLine($"veche: warning: {warning}");
+        }
     }
 
     private static Command CreateSave()
@@ -146,7 +150,7 @@ internal static class SnapshotCommand
         var format = new Option<string>("--write-out", "-w") { Description = "table or json.", DefaultValueFactory = static _ => "table" };
         format.AcceptOnlyFromAmong("table", "json");
         var command = new Command("status", "Show what a snapshot holds. Goes through all of it.") { file, format };
-        command.SetAction(parsed => Try(() =>
+        command.SetAction(parsed => Try(parsed, () =>
         {
             using FileStream source = File.OpenRead(parsed.GetRequiredValue(file));
             BackupFile opened = BackupFile.Open(source, checkHash: source.Length % 512 == 32);
@@ -169,7 +173,7 @@ internal static class SnapshotCommand
         return command;
     }
 
-    private static int Try(Action action)
+    private static int Try(ParseResult parsed, Action action)
     {
         try
         {
@@ -178,7 +182,7 @@ internal static class SnapshotCommand
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException or OptionException)
         {
-            Console.Error.WriteLine($"veche: {exception.Message}");
+            parsed.InvocationConfiguration.Error.WriteLine($"veche: {exception.Message}");
             return exception is OptionException ? ExitCode.Usage : ExitCode.Refused;
         }
     }

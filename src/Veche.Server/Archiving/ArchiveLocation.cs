@@ -9,10 +9,13 @@ public static class ArchiveLocation
 {
     private const int MaxKeyFileBytes = 4096;
 
-    /// <summary>The storage at a place.</summary>
+    /// <summary>The storage at a place. A call that makes no progress for 30 seconds fails.</summary>
     /// <param name="location">A directory, or s3://BUCKET/FOLDER.</param>
     /// <exception cref="IOException">It cannot be used.</exception>
-    public static IArchiveStorage Open(string location) =>
+    public static IArchiveStorage Open(string location) => new BoundedStorage(OpenUnbounded(location), BoundedStorage.DefaultTimeout);
+
+    /// <summary>The same, for a caller that puts its own <see cref="BoundedStorage"/> around it.</summary>
+    internal static IArchiveStorage OpenUnbounded(string location) =>
         location.StartsWith(S3Storage.Scheme, StringComparison.Ordinal) ? new S3Storage(location) : new DirectoryStorage(location);
 
     /// <summary>Reads a key: 32 bytes in Base64, as <c>openssl rand -base64 32</c> writes them.</summary>

@@ -8,7 +8,11 @@ namespace Veche.Server.Archiving;
 /// <param name="Revision">Its revision.</param>
 /// <param name="Time">By when everything in it had been applied.</param>
 /// <param name="Keys">Keys that there were.</param>
-public sealed record RestoredPoint(long Revision, DateTimeOffset Time, long Keys);
+public sealed record RestoredPoint(long Revision, DateTimeOffset Time, long Keys)
+{
+    /// <summary>What the operator should know about the archive that it came from.</summary>
+    internal IReadOnlyList<string> Warnings { get; init; } = [];
+}
 
 /// <summary>The archive of one cluster, for whoever wants something back from it. Not thread-safe.</summary>
 public sealed class ArchiveReader : IDisposable
@@ -19,13 +23,16 @@ public sealed class ArchiveReader : IDisposable
     private readonly IArchiveStorage _storage;
     private readonly IReadOnlyList<ArchiveKey> _keys;
 
-    private ArchiveReader(IArchiveStorage storage, IReadOnlyList<ArchiveKey> keys, string location, ulong clusterId, ArchiveCatalog catalog)
+    private ArchiveReader(IArchiveStorage storage, IReadOnlyList<ArchiveKey> keys, string location, ulong clusterId, IReadOnlyList<string> names)
     {
         _storage = storage;
         _keys = keys;
         Location = location;
         ClusterId = clusterId;
-        Catalog = catalog;
+        Catalog = ArchiveCatalog.Of(names.Select(ArchiveName.Parse).OfType<ArchiveName>());
+        NotShared = [.. ArchiveSharing.Elsewhere(names, Catalog).Select(timeline =>
+            $"the members did not share this archive: timeline {timeline} was written to another place. Copy it here from the other members, "
+            + $"or delete {ArchiveSharing.MarkerOf(ArchiveName.ClusterPrefix(clusterId), timeline)} to do without it")];
     }
 
     /// <summary>Where it is.</summary>
@@ -36,6 +43,9 @@ public sealed class ArchiveReader : IDisposable
 
     /// <summary>What is in it.</summary>
     public ArchiveCatalog Catalog { get; }
+
+    /// <summary>A message for each timeline that members have seen elsewhere and that is not here.</summary>
+    internal IReadOnlyList<string> NotShared { get; }
 
     /// <summary>Opens an archive.</summary>
     /// <param name="location">What <c>--veche-archive</c> named.</param>
@@ -61,26 +71,24 @@ public sealed class ArchiveReader : IDisposable
     /// <summary>Puts the state of a point in time into a store.</summary>
     /// <param name="store">An empty one.</param>
     /// <param name="target">The point.</param>
-    /// <exception cref="InvalidDataException">It is not in the archive, and the message says what is; or something in the archive is damaged.</exception>
+    /// <exception cref="InvalidDataException">It is not in the archive, or behind a hole. The message says what can be restored, and how.</exception>
     /// <exception cref="IOException">The archive cannot be read, or the store not be written.</exception>
     public RestoredPoint Restore(KeyValueStore store, ArchiveTarget target)
     {
-        (ArchiveStretch stretch, ArchiveName begin) = target.BeginIn(Catalog) ?? throw NotThere(target);
-        if (target.TimeMs > stretch.EndTimeMs)
-        {
-            throw NotThere(target);
-        }
-
-        ArchiveReplay replay = ArchiveReplay.Run(store, stretch, begin, target, Read, () =>
+        var search = new ArchiveSearch(Catalog, Read);
+        ArchiveSearchResult result = search.Run(store, target, () =>
         {
             if (store.UnflushedBytes > UnflushedBytes)
             {
                 store.Flush();
             }
         });
-        return store.CurrentRevision >= (target.Revision ?? 0)
-            ? new RestoredPoint(store.CurrentRevision, DateTimeOffset.FromUnixTimeMilliseconds(replay.TimeMs), store.Keys)
-            : throw NotThere(target, store.CurrentRevision);
+        return result is { IsFound: true, Point: { } point }
+            ? new RestoredPoint(point.Revision, DateTimeOffset.FromUnixTimeMilliseconds(point.TimeMs), store.Keys)
+            {
+                Warnings = [.. RestoreMessages.Warnings(this, target, point, search.Unreadable.Values)],
+            }
+            : throw new InvalidDataException(RestoreMessages.Refusal(this, target, result));
     }
 
     /// <summary>Reads the content of an object.</summary>
@@ -116,20 +124,6 @@ public sealed class ArchiveReader : IDisposable
 
         ulong clusterId = ulong.Parse(chosen, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
         IReadOnlyList<string> names = storage.ListAsync(ArchiveName.ClusterPrefix(clusterId), null, CancellationToken.None).GetAwaiter().GetResult();
-        return new ArchiveReader(storage, keys, location, clusterId, ArchiveCatalog.Of(names.Select(ArchiveName.Parse).OfType<ArchiveName>()));
-    }
-
-    private InvalidDataException NotThere(ArchiveTarget target, long? reached = null)
-    {
-        string asked = target.Revision is { } revision ? string.Create(CultureInfo.InvariantCulture, $"revision {revision}")
-            : target.TimeMs is { } time ? Text(time)
-            : "a state";
-        string[] there = [.. Catalog.Stretches
-            .Where(static stretch => stretch.First is not null)
-            .Select(static stretch =>
-                string.Create(
-                    CultureInfo.InvariantCulture, $"{Text(stretch.First!.TimeMs)} (revision {stretch.First.Revision}) to {Text(stretch.EndTimeMs)}"))];
-        string until = reached is null ? string.Empty : string.Create(CultureInfo.InvariantCulture, $", and ends at revision {reached} before it");
-        return new InvalidDataException($"{asked} is not in {Location}: it has {(there.Length == 0 ? "no whole state" : string.Join(", and ", there))}{until}");
+        return new ArchiveReader(storage, keys, location, clusterId, names);
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Globalization;
 using Veche.Api.Commands;
 using Veche.Archive;
@@ -15,7 +16,11 @@ namespace Veche.Server.Archiving;
 /// <param name="States">Whole states in it.</param>
 /// <param name="Entries">Entries that were applied to the first of them.</param>
 /// <param name="Hashes">Hashes of members, of the state at a place in the log, that the restored state has too.</param>
-public sealed record VerifiedStretch(DateTimeOffset From, long FromRevision, DateTimeOffset To, long ToRevision, int States, long Entries, int Hashes);
+public sealed record VerifiedStretch(DateTimeOffset From, long FromRevision, DateTimeOffset To, long ToRevision, int States, long Entries, int Hashes)
+{
+    /// <summary>The timeline that it is, or is a part of, as <c>veche restore --timeline</c> takes it.</summary>
+    public string Timeline { get; init; } = string.Empty;
+}
 
 /// <summary>
 /// An archive that was restored from its beginning to its end, into memory. The members had put hashes of their states into the log while they ran; the
@@ -27,6 +32,7 @@ public sealed class ArchiveVerification
     private readonly List<VerifiedStretch> _stretches = [];
     private readonly List<string> _findings = [];
     private readonly List<string> _gaps = [];
+    private (long Index, long TimeMs)? _reached;
 
     private ArchiveVerification(ArchiveReader archive) => _archive = archive;
 
@@ -45,84 +51,124 @@ public sealed class ArchiveVerification
     public static ArchiveVerification Of(ArchiveReader archive)
     {
         var verification = new ArchiveVerification(archive);
-        ArchiveStretch? before = null;
-        foreach (ArchiveStretch stretch in archive.Catalog.Stretches)
+        verification._findings.AddRange(archive.NotShared);
+        foreach (ArchiveStretch timeline in archive.Catalog.Stretches)
         {
-            if (stretch.First is not { } first)
-            {
-                continue;
-            }
-
-            if (before?.End is { } end && first.TimeMs > before.EndTimeMs)
-            {
-                verification._gaps.Add(string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"between {ArchiveReader.Text(before.EndTimeMs)} (index {end.Last.Index}) and {ArchiveReader.Text(first.TimeMs)} (index {first.Last.Index})"));
-            }
-
-            before = stretch;
-            verification.Verify(stretch, first);
+            verification.Verify(timeline);
         }
 
         return verification;
     }
 
-    private void Verify(ArchiveStretch stretch, ArchiveName first)
+    /// <summary>Replays from the first base, and behind every hole from the next one.</summary>
+    private void Verify(ArchiveStretch timeline)
+    {
+        IReadOnlyList<ArchiveName> bases = timeline.Bases;
+        _findings.AddRange(timeline.Objects
+            .Where(name => name.Kind == ArchiveKind.BaseEnd && !bases.Contains(name))
+            .Select(static name => $"parts of {name} are missing"));
+        if (bases.Count == 0 && ArchiveHole.After(timeline, 0, ReadOnlyDictionary<ArchiveName, string>.Empty) is { } hole)
+        {
+            _findings.Add(hole.Description);
+        }
+
+        long index = 0;
+        foreach (ArchiveName first in bases)
+        {
+            if (first.Last.Index > index)
+            {
+                index = Math.Max(index, Replay(timeline, first));
+            }
+        }
+    }
+
+    /// <returns>The last index that could be restored; 0 for none.</returns>
+    private long Replay(ArchiveStretch timeline, ArchiveName first)
     {
         using KeyValueStore store = KeyValueStore.Open(new StoreOptions());
         var hashes = new HashComparison(store);
         var replay = new ArchiveReplay(store, default, first.TimeMs);
-        try
+        if (!Passes(() => ArchiveReplay.Load(store, timeline, first, _archive.Read)))
         {
-            ArchiveReplay.Load(store, stretch, first, _archive.Read);
-            var states = new Queue<ArchiveName>(stretch.Bases.Skip(1));
-            foreach (ArchiveName segment in stretch.Chain)
-            {
-                (IReadOnlyList<Entry> entries, IReadOnlyList<TimeMark> marks) = SegmentFormat.Decode(segment, _archive.Read(segment));
-                while (states.TryPeek(out ArchiveName? state) && state.Last.Index <= segment.Last.Index)
-                {
-                    if (state.Last.Index > store.Applied.Index)
-                    {
-                        replay.Apply([.. entries.TakeWhile(entry => entry.Index <= state.Last.Index)], marks);
-                    }
-
-                    Compare(store, stretch, states.Dequeue());
-                }
-
-                if (store.Applied.Index < segment.Last.Index)
-                {
-                    replay.Apply(entries, marks);
-                }
-
-                while (store.NeedsTidying)
-                {
-                    store.Tidy();
-                }
-            }
+            return 0;
         }
-        catch (InvalidDataException exception)
+
+        var states = new Queue<ArchiveName>(timeline.Bases.SkipWhile(state => state != first).Skip(1));
+        int stateCount = states.Count + 1;
+        bool isIntact = timeline.ChainAfter(first.Last.Index).All(segment => Passes(() => Apply(store, replay, timeline, segment, states)));
+        while (states.TryPeek(out ArchiveName? state) && state.Last.Index == store.Applied.Index)
         {
-            _findings.Add(exception.Message);
+            Passes(() => Compare(store, timeline, states.Dequeue()));
         }
 
         _findings.AddRange(hashes.Findings());
-        if (stretch.Unreachable.FirstOrDefault() is { } unreachable)
+        long index = store.Applied.Index;
+
+        // A base beyond the last segment is a gap, not damage: the log may drop entries after a base was written and before they were.
+        if (isIntact && timeline.Objects.Any(name => name.Kind == ArchiveKind.Segment && name.First > index + 1))
         {
-            _findings.Add(string.Create(
-                CultureInfo.InvariantCulture,
-                $"the entries from {stretch.End!.Last.Index + 1} to {unreachable.First - 1} are missing, and those after them are of no use"));
+            _findings.Add(ArchiveHole.After(timeline, index, ReadOnlyDictionary<ArchiveName, string>.Empty)!.Description);
         }
 
-        if (store.Applied.Index > 0)
+        if (_reached is { } end && first.TimeMs > end.TimeMs)
         {
-            _stretches.Add(new VerifiedStretch(
-                DateTimeOffset.FromUnixTimeMilliseconds(first.TimeMs),
-                first.Revision,
-                DateTimeOffset.FromUnixTimeMilliseconds(replay.TimeMs),
-                store.CurrentRevision,
-                stretch.Bases.Count,
-                store.Applied.Index - first.Last.Index,
-                hashes.Same));
+            _gaps.Add(string.Create(
+                CultureInfo.InvariantCulture,
+                $"between {ArchiveReader.Text(end.TimeMs)} (index {end.Index}) and {ArchiveReader.Text(first.TimeMs)} (index {first.Last.Index})"));
+        }
+
+        _reached = (index, replay.TimeMs);
+        _stretches.Add(new VerifiedStretch(
+            DateTimeOffset.FromUnixTimeMilliseconds(first.TimeMs),
+            first.Revision,
+            DateTimeOffset.FromUnixTimeMilliseconds(replay.TimeMs),
+            store.CurrentRevision,
+            stateCount - states.Count,
+            index - first.Last.Index,
+            hashes.Same)
+        {
+            Timeline = timeline.Id,
+        });
+        return index;
+    }
+
+    /// <summary>Applies a segment, and compares the bases that lie within it.</summary>
+    private void Apply(KeyValueStore store, ArchiveReplay replay, ArchiveStretch timeline, ArchiveName segment, Queue<ArchiveName> states)
+    {
+        (IReadOnlyList<Entry> entries, IReadOnlyList<TimeMark> marks) = SegmentFormat.Decode(segment, _archive.Read(segment));
+        while (states.TryPeek(out ArchiveName? state) && state.Last.Index <= segment.Last.Index)
+        {
+            if (state.Last.Index > store.Applied.Index)
+            {
+                replay.Apply([.. entries.TakeWhile(entry => entry.Index <= state.Last.Index)], marks);
+            }
+
+            Passes(() => Compare(store, timeline, states.Dequeue()));
+        }
+
+        if (store.Applied.Index < segment.Last.Index)
+        {
+            replay.Apply(entries, marks);
+        }
+
+        while (store.NeedsTidying)
+        {
+            store.Tidy();
+        }
+    }
+
+    /// <summary>Damage that a step meets becomes a finding.</summary>
+    private bool Passes(Action step)
+    {
+        try
+        {
+            step();
+            return true;
+        }
+        catch (Exception exception) when (ArchiveSearch.IsDamage(exception))
+        {
+            _findings.Add(exception.Message);
+            return false;
         }
     }
 

@@ -1,9 +1,13 @@
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
+using Microsoft.Extensions.Logging;
+using Veche.Api.Members;
 using Veche.Archive;
 using Veche.Hosting;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Server.Dashboard;
 using Veche.Server.Options;
 using Veche.Server.Start;
 
@@ -28,10 +32,15 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     /// <summary>A member that stops writes what is missing, if the storage is quick.</summary>
     private static readonly TimeSpan LastMoments = TimeSpan.FromSeconds(5);
 
+    /// <summary>A round that takes longer no longer holds a full log back. A healthy storage has caught up by then, and loses nothing.</summary>
+    private static readonly TimeSpan SlowRound = TimeSpan.FromSeconds(2);
+
     private readonly MemberContext _member;
     private readonly ServerLog _log;
+    private readonly ArchiveLog _archiveLog;
+    private readonly ArchiveSharing _sharing;
     private readonly TimeProvider _time;
-    private readonly IArchiveStorage _storage;
+    private readonly BoundedStorage _storage;
     private readonly ArchiveKey? _key;
     private readonly ArchivePlan _plan;
     private readonly ArchivePolicy _policy;
@@ -41,9 +50,12 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     private readonly string _prefix;
     private readonly long _minFreeBytes;
     private ReplicaHost? _host;
+    private OtherReports? _others;
     private Task _running = Task.CompletedTask;
     private Task _marking = Task.CompletedTask;
     private long _listedAt;
+    private long _roundStartedAt;
+    private ArchiveStretch? _timeline;
     private bool _led;
     private string? _failing;
     private ArchiveName? _endAtFailure;
@@ -52,17 +64,19 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     private long _gaps;
     private long _failures;
 
-    private ArchiveWriter(MemberContext member, ServerLog log, IArchiveStorage storage, ArchiveKey? key)
+    private ArchiveWriter(MemberContext member, ServerLog log, ILoggerFactory loggers, IArchiveStorage storage, ArchiveKey? key)
     {
         _member = member;
         _log = log;
         _time = TimeProvider.System;
-        _storage = storage;
+        _archiveLog = new ArchiveLog(loggers.CreateLogger("veche"));
+        _storage = new BoundedStorage(storage, member.Options.ArchiveTimeout);
         _key = key;
         _policy = member.Options.ArchivePolicy with { RetentionMs = (long)member.Options.ArchiveRetention.TotalMilliseconds };
         _plan = new ArchivePlan(_policy, _writer);
         _minFreeBytes = member.Options.Memory ? 0 : FreeFactor * VolumeLimits.Of(member.Options.DataDirectory).MinFreeBytes;
         _prefix = ArchiveName.ClusterPrefix(member.Identity.ClusterId);
+        _sharing = new ArchiveSharing(_storage, member.Options.Archive!, _prefix, _archiveLog);
         member.LogReaders.Add(this);
     }
 
@@ -81,9 +95,15 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     /// <summary>Times that the storage could not be used.</summary>
     public long Failures => Interlocked.Read(ref _failures);
 
+    /// <summary>The latest timeline that this member has seen in its storage; null for none.</summary>
+    public (string Id, long BeganMs)? Timeline => Volatile.Read(ref _timeline) is { } timeline ? (timeline.Id, timeline.BeganMs) : null;
+
+    /// <summary>Timelines that other members see and this member's storage lacks. Above 0, the members do not share one archive.</summary>
+    public int MissingTimelines => _sharing.MissingTimelines;
+
     /// <summary>Opens what the options name; null when there is to be no archive.</summary>
     /// <exception cref="ServerStartException">It cannot be used; the message says why and what to do.</exception>
-    public static ArchiveWriter? Of(MemberContext member, ServerLog log)
+    public static ArchiveWriter? Of(MemberContext member, ServerLog log, ILoggerFactory loggers)
     {
         ServerOptions options = member.Options;
         if (options.Archive is not { } location || member.IsWitness)
@@ -94,7 +114,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         try
         {
             ArchiveKey? key = options.ArchiveKeyFile is { } file ? ArchiveLocation.ReadKey(file) : null;
-            return new ArchiveWriter(member, log, options.OpenArchive(location), key);
+            return new ArchiveWriter(member, log, loggers, options.OpenArchive(location), key);
         }
         catch (Exception exception) when (exception is IOException or InvalidDataException)
         {
@@ -103,9 +123,10 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     }
 
     /// <summary>Begins to write.</summary>
-    public void Start(ReplicaHost host)
+    public void Start(ReplicaHost host, OtherReports others)
     {
         _host = host;
+        _others = others;
         _marking = Task.Run(MarkAsync);
         _running = Task.Run(RunAsync);
     }
@@ -134,6 +155,10 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         do
         {
             _times.Note(_host!.Status.AppliedIndex, WallMs);
+            if (Interlocked.Read(ref _roundStartedAt) is > 0 and long startedAt && Stopwatch.GetElapsedTime(startedAt) > SlowRound)
+            {
+                LetGoWhenFull();
+            }
         }
         while (await TicksAsync(timer).ConfigureAwait(false));
     }
@@ -161,12 +186,15 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         }
     }
 
+    [SuppressMessage("Design", "CA1031", Justification = "Any failure that ended the loop would let the log grow until the disk is full.")]
     private async Task WriteAsync(bool stops, CancellationToken cancellationToken)
     {
+        Interlocked.Exchange(ref _roundStartedAt, Stopwatch.GetTimestamp());
         try
         {
             LogView log = Look(stops);
             await ListAsync(log, cancellationToken).ConfigureAwait(false);
+            bool isBehind = log.AppliedIndex > (_plan.Catalog.Latest?.End?.Last.Index ?? 0);
             while (await DoAsync(_plan.Next(log), log, cancellationToken).ConfigureAwait(false))
             {
                 log = Look(stops);
@@ -179,12 +207,17 @@ internal sealed class ArchiveWriter : IAsyncDisposable
                 Volatile.Write(ref _failing, null);
                 _log.ArchiveGoesOn();
             }
+
+            if (!stops && (isBehind || MissingTimelines > 0))
+            {
+                await CheckSharingAsync(cancellationToken).ConfigureAwait(false);
+            }
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
             // The member stops; what is missing stays in its log.
         }
-        catch (Exception exception) when (exception is IOException or InvalidDataException or OperationCanceledException)
+        catch (Exception exception)
         {
             Interlocked.Increment(ref _failures);
             _endAtFailure = _plan.Catalog.Latest?.End;
@@ -196,7 +229,16 @@ internal sealed class ArchiveWriter : IAsyncDisposable
             }
         }
 
+        Interlocked.Exchange(ref _roundStartedAt, 0);
         LetGoWhenFull();
+    }
+
+    private async Task CheckSharingAsync(CancellationToken cancellationToken)
+    {
+        MemberReport[] others = await Task.WhenAll(_host!.Status.Configuration.AllMembers
+            .Where(id => id != _member.Identity.Self && _host.IsConnected(id))
+            .Select(id => _others!.AskAsync(id, long.MaxValue, cancellationToken))).ConfigureAwait(false);
+        await _sharing.CheckAsync(others, _plan.Catalog, _policy.RetentionMs > 0 ? WallMs - _policy.RetentionMs : 0, cancellationToken).ConfigureAwait(false);
     }
 
     private LogView Look(bool stops)
@@ -232,6 +274,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         _led = log.Leads;
         if (log.Leads)
         {
+            await _sharing.RemoveObsoleteAsync(names, _plan.Catalog, cancellationToken).ConfigureAwait(false);
             await RemoveAsync(cancellationToken).ConfigureAwait(false);
         }
     }
@@ -248,23 +291,43 @@ internal sealed class ArchiveWriter : IAsyncDisposable
             case ArchiveStep.AddBase add:
                 return await WriteBaseAsync(add.Stretch, cancellationToken).ConfigureAwait(false);
             case ArchiveStep.Begin begin:
-                string stretch = _plan.NewStretch(WallMs);
-                if (!await WriteBaseAsync(stretch, cancellationToken).ConfigureAwait(false))
-                {
-                    return false;
-                }
-
-                _plan.Begun(stretch);
-                if (begin.Lost is { } lost)
-                {
-                    Interlocked.Increment(ref _gaps);
-                    _log.ArchiveGap(lost.First, lost.Last);
-                }
-
-                return true;
+                return await BeginAsync(begin, cancellationToken).ConfigureAwait(false);
             default:
                 return false;
         }
+    }
+
+    private async Task<bool> BeginAsync(ArchiveStep.Begin begin, CancellationToken cancellationToken)
+    {
+        ArchiveSurplus? surplus = _plan.Catalog.Latest is { } previous
+            ? await ArchiveSurplus.FindAsync(previous, _host!, segment => ReadEntriesAsync(segment, cancellationToken)).ConfigureAwait(false)
+            : null;
+        string timeline = _plan.NewStretch(WallMs);
+        if (!await WriteBaseAsync(timeline, cancellationToken).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        _plan.Begun(timeline);
+        if (begin.Lost is { } lost)
+        {
+            Interlocked.Increment(ref _gaps);
+            _log.ArchiveGap(lost.First, lost.Last);
+        }
+
+        if (surplus is not null)
+        {
+            _archiveLog.HasMore(
+                surplus.Last - surplus.First + 1, surplus.First, surplus.Last, ArchiveReader.Text(surplus.TimeMs), _member.Options.Archive!, surplus.Timeline);
+        }
+
+        return true;
+    }
+
+    private async Task<IReadOnlyList<Entry>> ReadEntriesAsync(ArchiveName segment, CancellationToken cancellationToken)
+    {
+        byte[] bytes = await _storage.ReadAsync(segment.ToString(), cancellationToken).ConfigureAwait(false);
+        return SegmentFormat.Decode(segment, ObjectFormat.Decode(segment, bytes, _key is null ? [] : [_key])).Entries;
     }
 
     /// <summary>
@@ -288,11 +351,14 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         bool isSame = own[0].Position == end.Last;
         if (isSame && end.Kind == ArchiveKind.Segment)
         {
-            byte[] bytes = await _storage.ReadAsync(end.ToString(), cancellationToken).ConfigureAwait(false);
             try
             {
-                isSame = SegmentFormat.Decode(end, ObjectFormat.Decode(end, bytes, _key is null ? [] : [_key])).Entries[^1].Data.Span
-                    .SequenceEqual(own[0].Data.Span);
+                isSame = (await ReadEntriesAsync(end, cancellationToken).ConfigureAwait(false))[^1].Data.Span.SequenceEqual(own[0].Data.Span);
+            }
+            catch (InvalidDataException)
+            {
+                // What followed a damaged segment could not be restored, so a new timeline begins.
+                isSame = false;
             }
             catch (ArchiveKeyException)
             {
@@ -378,6 +444,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
 
     private void Report()
     {
+        Volatile.Write(ref _timeline, _plan.Catalog.Latest);
         long through = _plan.ArchivedThrough;
         if (through > 0)
         {

@@ -5,12 +5,15 @@ namespace Veche.Server.Archiving;
 
 /// <summary>An archive in a directory, which several members may share.</summary>
 /// <param name="directory">Made when there is none, for its owner alone.</param>
-internal sealed class DirectoryStorage(string directory) : IArchiveStorage
+internal sealed class DirectoryStorage(string directory) : IArchiveStorage, IReportsProgress
 {
     /// <summary>Files that are still being written begin with this, and are no objects.</summary>
     private const string Unfinished = ".writing-";
 
     private readonly string _directory = Path.GetFullPath(directory);
+    private long _progress;
+
+    public long Progress => Interlocked.Read(ref _progress);
 
     public Task<IReadOnlyList<string>> ListAsync(string prefix, string? after, CancellationToken cancellationToken) => Run<IReadOnlyList<string>>(() =>
     {
@@ -24,7 +27,11 @@ internal sealed class DirectoryStorage(string directory) : IArchiveStorage
             if (after is null || string.CompareOrdinal(start, after[..Math.Min(after.Length, start.Length)]) >= 0)
             {
                 names.AddRange(Directory.EnumerateFiles(folder)
-                    .Select(path => start + Path.GetFileName(path))
+                    .Select(path =>
+                    {
+                        Interlocked.Increment(ref _progress);
+                        return start + Path.GetFileName(path);
+                    })
                     .Where(name =>
                         !name[start.Length..].StartsWith(Unfinished, StringComparison.Ordinal) && (after is null || string.CompareOrdinal(name, after) > 0)));
             }
@@ -94,7 +101,7 @@ internal sealed class DirectoryStorage(string directory) : IArchiveStorage
         // Nothing is kept open.
     }
 
-    /// <summary>A directory may be on a network, where a call can take for ever: then nobody waits for it who wants to stop.</summary>
+    /// <summary>A call into a network file system may never return. The task lasts as long as the call, so that <see cref="BoundedStorage"/> can count it.</summary>
     private static Task<T> Run<T>(Func<T> work, CancellationToken cancellationToken) => Task.Run(() =>
     {
         try
@@ -105,5 +112,5 @@ internal sealed class DirectoryStorage(string directory) : IArchiveStorage
         {
             throw new IOException(exception.Message, exception);
         }
-    }).WaitAsync(cancellationToken);
+    }, cancellationToken);
 }

@@ -9,17 +9,19 @@ namespace Veche.Server.Archiving;
 /// An archive in a bucket of S3, or of anything that speaks its protocol. Endpoint, region and credentials come from where all tools with Amazon's library have
 /// them: <c>AWS_*</c> in the environment, a profile, or the machine.
 /// </summary>
-internal sealed class S3Storage : IArchiveStorage
+internal sealed class S3Storage : IArchiveStorage, IReportsProgress
 {
     /// <summary>What the URL of such a place begins with.</summary>
     public const string Scheme = "s3://";
 
     private const string UsualRegion = "us-east-1";
+    private const int BlockBytes = 64 << 10;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private readonly AmazonS3Client _client;
     private readonly string _bucket;
     private readonly string _folder;
+    private long _progress;
 
     /// <param name="location">s3://BUCKET or s3://BUCKET/FOLDER.</param>
     /// <exception cref="IOException">It names no bucket, or there is nothing to log in with.</exception>
@@ -56,6 +58,8 @@ internal sealed class S3Storage : IArchiveStorage
         }
     }
 
+    public long Progress => Interlocked.Read(ref _progress);
+
     public Task<IReadOnlyList<string>> ListFoldersAsync(CancellationToken cancellationToken) =>
         ListAsync(
             new ListObjectsV2Request { Prefix = _folder, Delimiter = "/" },
@@ -80,7 +84,16 @@ internal sealed class S3Storage : IArchiveStorage
     {
         using GetObjectResponse response = await _client.GetObjectAsync(_bucket, _folder + name, cancellationToken).ConfigureAwait(false);
         using var content = new MemoryStream();
-        await response.ResponseStream.CopyToAsync(content, cancellationToken).ConfigureAwait(false);
+        byte[] block = new byte[BlockBytes];
+
+        // The library's timeout ends with the headers, and its streams do not all pass a cancellation on. Closing the response ends a stalled read.
+        using CancellationTokenRegistration closing = cancellationToken.Register(response.Dispose);
+        while (await response.ResponseStream.ReadAsync(block, cancellationToken).ConfigureAwait(false) is > 0 and int count)
+        {
+            await content.WriteAsync(block.AsMemory(0, count), cancellationToken).ConfigureAwait(false);
+            Interlocked.Increment(ref _progress);
+        }
+
         return content.ToArray();
     });
 
@@ -101,6 +114,7 @@ internal sealed class S3Storage : IArchiveStorage
                 page = await _client.ListObjectsV2Async(request, cancellationToken).ConfigureAwait(false);
                 found.AddRange((names(page) ?? []).Select(name => name[_folder.Length..]));
                 request.ContinuationToken = page.NextContinuationToken;
+                Interlocked.Increment(ref _progress);
             }
             while (page.IsTruncated == true);
             return found;

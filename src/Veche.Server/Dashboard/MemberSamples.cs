@@ -105,7 +105,9 @@ internal sealed class MemberSamples(MemberContext member, ArchiveWriter? archive
                 Through = archive.Through,
                 AtMs = archive.TimeMs,
                 Trouble = archive.Trouble ?? string.Empty,
-                Gaps = archive.Gaps
+                Gaps = archive.Gaps,
+                Timeline = archive.Timeline?.Id ?? string.Empty,
+                MissingTimelines = archive.MissingTimelines,
             };
         }
 

@@ -103,6 +103,12 @@ internal sealed class ServerMetrics
                 "veche_archive_gaps_total", "Times this member had to leave entries out of the archive, because the log could not keep them for longer.")
             : null;
         Counter? archiveFailures = hasArchive ? make.CreateCounter("veche_archive_failures_total", "Times the archive could not be read or written.") : null;
+        Gauge? archiveTimeline = hasArchive
+            ? make.CreateGauge("veche_archive_timeline_start_seconds", "When the latest timeline that this member sees in the archive began; 0 for none.")
+            : null;
+        Gauge? archiveMissing = hasArchive
+            ? make.CreateGauge("veche_archive_missing_timelines", "Timelines that other members see and this member's archive lacks: they do not share one.")
+            : null;
         bool hasCanaries = member.Options.CanaryInterval > TimeSpan.Zero;
         Counter? canaries = hasCanaries
             ? make.CreateCounter("veche_canaries_total", "Canaries of this member, by outcome: read back whole, unknown whether written, refused, key changed by a client, or damage of this member's state.", "outcome")
@@ -159,6 +165,8 @@ internal sealed class ServerMetrics
             archivedAt?.Set(archive!.TimeMs / 1000.0);
             archiveGaps?.IncTo(archive!.Gaps);
             archiveFailures?.IncTo(archive!.Failures);
+            archiveTimeline?.Set((archive!.Timeline?.BeganMs ?? 0) / 1000.0);
+            archiveMissing?.Set(archive!.MissingTimelines);
             quarantined.Set(member.Guard.Reason is null ? 0 : 1);
             stateChecks.IncTo(member.Guard.Checks);
             stateRepairs.IncTo(member.Guard.Repairs);

@@ -135,7 +135,10 @@ public sealed record ServerOptions
     internal long ArchiveLogBytes { get; init; } = 1 << 30;
 
     /// <summary>What the archive is on; something else in tests.</summary>
-    internal Func<string, IArchiveStorage> OpenArchive { get; init; } = ArchiveLocation.Open;
+    internal Func<string, IArchiveStorage> OpenArchive { get; init; } = ArchiveLocation.OpenUnbounded;
+
+    /// <summary>How long a call to the archive's storage may go without progress. Default 30 s; less in tests.</summary>
+    internal TimeSpan ArchiveTimeout { get; init; } = BoundedStorage.DefaultTimeout;
 
     /// <summary>
     /// How often the leader has all members hash their state at the same place in the log and compares them (<c>--state-hash-interval</c>). Default 10 s; 0 for

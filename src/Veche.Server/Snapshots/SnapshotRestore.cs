@@ -53,14 +53,25 @@ public static class SnapshotRestore
         }
 
         PrivateDirectory.Create(unfinished);
-        long revision = Fill(unfinished, snapshot, checkHash, bumpRevision, identity);
-        if (Directory.Exists(directory))
+        try
         {
-            Directory.Delete(directory);
-        }
+            long revision = Fill(unfinished, snapshot, checkHash, bumpRevision, identity);
+            if (Directory.Exists(directory))
+            {
+                Directory.Delete(directory);
+            }
 
-        DurablePath.Move(unfinished, directory);
-        return revision;
+            DurablePath.Move(unfinished, directory);
+            return revision;
+        }
+        finally
+        {
+            // A restore beside a running member must not leave half a copy on that member's disk.
+            if (Directory.Exists(unfinished))
+            {
+                Directory.Delete(unfinished, recursive: true);
+            }
+        }
     }
 
     /// <summary>The whole path of the directory that is to be made.</summary>

@@ -83,7 +83,7 @@ internal sealed class PartsStart
             ListenToStore();
             StartDefragmentation.Run(_options, _store, _log);
             AuditWriter? audit = readers.AddIfAny(AuditWriter.Of(_member, _log));
-            ArchiveWriter? archive = readers.AddIfAny(ArchiveWriter.Of(_member, _log));
+            ArchiveWriter? archive = readers.AddIfAny(ArchiveWriter.Of(_member, _log, _loggers));
             var auth = new AuthSetup(_member);
             var samples = new MemberSamples(_member, archive);
             var reports = new OtherReports(_member, samples);
@@ -109,7 +109,7 @@ internal sealed class PartsStart
             _parts.Add(_changes).Start();
             _parts.Add(_leases).Start();
             _parts.Add(_guard).Start();
-            archive?.Start(host);
+            archive?.Start(host, reports);
             _parts.Add(new AutoCompactor(_member, _log, proposals)).Start();
             _parts.Add(new StoreFlusher(_store, _log, host, _options.DataDirectory, DataDirectory.MinFreeBytesApart(_options))).Start();
             _parts.Add(new RoundTrips(_member, samples, _versions)).Start();

@@ -17,6 +17,10 @@ public sealed class SnapshotCommandTests : IDisposable
     [InlineData(2, "--from", "archive", "--to-time", "yesterday")]
     [InlineData(1, "--from", "archive", "--to-time", "2026-05-04T13:59:59+02:00")]
     [InlineData(1, "--from", "archive")]
+    [InlineData(1, "saved")]
+    [InlineData(2, "saved", "--timeline", "1")]
+    [InlineData(2, "--from", "archive", "--no-bump-revision", "--bump-revision", "5", "--mark-compacted")]
+    [InlineData(2, "--from", "archive", "--bump-revision", "9223372036854775807", "--mark-compacted")]
     public async Task What_to_restore_is_one_thing_and_must_be_there(int code, params string[] words)
     {
         string data = Path.Combine(_directory, "data");
@@ -49,6 +53,7 @@ public sealed class SnapshotCommandTests : IDisposable
             "--initial-advertise-peer-urls",
             "https://10.0.0.1:2380");
         Assert.Equal(0, restored.Code);
+        Assert.Contains("--bump-revision 1000000000 --mark-compacted", restored.Error, StringComparison.Ordinal);
         Assert.True(Directory.Exists(Path.Combine(data, "log")));
     }
 }

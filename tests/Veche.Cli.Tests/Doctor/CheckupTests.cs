@@ -90,6 +90,20 @@ public sealed class CheckupTests
     }
 
     [Theory]
+    [InlineData("veche_archive_timeline_start_seconds 3\nveche_archive_missing_timelines 0", nameof(Verdict.Fine))]
+    [InlineData("veche_archive_timeline_start_seconds 0\nveche_archive_missing_timelines 0", nameof(Verdict.Unknown))]
+    [InlineData("veche_archive_timeline_start_seconds 3\nveche_archive_missing_timelines 1", nameof(Verdict.Wrong))]
+    public void An_archive_holds_everything_only_when_all_members_see_the_same(string ofSecond, string verdict)
+    {
+        string metrics = Well + "\nveche_archive_timestamp_seconds 5\nveche_archive_index 9\netcd_server_proposals_applied_total 9\n";
+        Patient patient = Cluster(3, metrics + "veche_archive_timeline_start_seconds 3");
+        MemberExam second = patient.Members[1] with { Metrics = Metrics.Parse(metrics + ofSecond) };
+        Finding finding = Of(new Patient([patient.Members[0], second, patient.Members[2]], HasUsers: true, Alarms: []), "backups");
+        Assert.Equal(verdict, finding.Verdict.ToString());
+        Assert.Equal(finding.Verdict == Verdict.Fine, finding.Why.Contains("holds everything", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData(1, nameof(Verdict.Look))]
     [InlineData(2, nameof(Verdict.Look))]
     [InlineData(4, nameof(Verdict.Look))]

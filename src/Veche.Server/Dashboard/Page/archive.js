@@ -10,6 +10,8 @@ const staleMs = 300000;
 export function archiveOf(history) {
   const members = [...history.members.values()].filter(member => member.now?.archive);
   if (members.length === 0) return null;
+  const apart = members.find(member => member.now.archive.missing_timelines > 0);
+  if (apart) return ["bad", `The members do not share one archive: that of ${apart.name} lacks what others wrote`];
   const newest = members.reduce((one, other) => other.now.archive.through > one.now.archive.through ? other : one).now.archive;
   const missing = Math.max(0, ...members.map(member => member.now.applied)) - newest.through;
   const behindMs = missing > 0 ? history.nowMs - newest.at_ms : 0;

@@ -1,0 +1,59 @@
+using System.CommandLine;
+using System.Globalization;
+using Veche.Server.Options;
+
+namespace Veche.Cli.Snapshots;
+
+/// <summary>
+/// How far a restored cluster's revision jumps ahead. Without a jump it reuses revisions that clients have seen, and their watches skip changes silently.
+/// </summary>
+internal sealed class BumpOptions
+{
+    /// <summary>As etcd's manual advises: more than a week of 1,500 writes a second. A constant, because every member must get the same.</summary>
+    private const long Recommended = 1_000_000_000;
+
+    /// <summary>Leaves the revision room to grow, so that it never overflows.</summary>
+    private const long Max = long.MaxValue / 4;
+
+    public Option<long?> Bump { get; } = new("--bump-revision")
+    {
+        Description = "Go on so many revisions after the restored one, for clients that have seen later ones. With --mark-compacted. "
+            + "Default: 1000000000 for an archive, none for a snapshot."
+    };
+
+    public Option<bool> MarkCompacted { get; } = new("--mark-compacted")
+    {
+        Description = "Count everything up to there as compacted, so that watches begin anew. With --bump-revision."
+    };
+
+    public Option<bool> NoBump { get; } = new("--no-bump-revision")
+    {
+        Description = "Keep the restored revision and its history. Safe only when no client of the old cluster will connect."
+    };
+
+    /// <summary>What a bump, or none, means for the clients.</summary>
+    public static string Consequence(long startRevision, long bump) => bump > 0
+        ? string.Create(
+            CultureInfo.InvariantCulture,
+            $"the cluster starts at revision {startRevision}, with all before it compacted, so clients of the old cluster must read their keys again")
+        : string.Create(
+            CultureInfo.InvariantCulture,
+            $"veche: warning: the revision was not bumped. A watch or cache that has seen a revision after {startRevision} can miss changes without an error. "
+            + $"Restart such clients, or restore every member with --bump-revision {Recommended} --mark-compacted");
+
+    /// <summary>The number of revisions; 0 for none.</summary>
+    /// <exception cref="OptionException">The options contradict each other.</exception>
+    public long Read(ParseResult parsed, bool isArchive)
+    {
+        long? given = parsed.GetValue(Bump);
+        if (given < 0 || given > Max || (given > 0) != parsed.GetValue(MarkCompacted))
+        {
+            throw new OptionException(string.Create(
+                CultureInfo.InvariantCulture, $"--bump-revision takes a number above 0, at most {Max}, and goes together with --mark-compacted"));
+        }
+
+        return !parsed.GetValue(NoBump) ? given ?? (isArchive ? Recommended : 0)
+            : given > 0 ? throw new OptionException("--bump-revision and --no-bump-revision contradict each other: give one of them")
+            : 0;
+    }
+}

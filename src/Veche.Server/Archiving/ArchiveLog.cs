@@ -1,0 +1,25 @@
+using Microsoft.Extensions.Logging;
+
+namespace Veche.Server.Archiving;
+
+/// <summary>What a server tells its operator about the timelines of its archive. Event ids 640 to 679.</summary>
+internal sealed partial class ArchiveLog(ILogger logger)
+{
+    [LoggerMessage(
+        EventId = 640,
+        Level = LogLevel.Warning,
+        Message = "the archive has {Count} committed entries that this cluster lacks (index {First} to {Last}, the last applied at {Time}), as after forcing "
+            + "a member that lagged. A new timeline begins without them. `veche backup verify` shows their revisions, and "
+            + "`veche restore --from {Archive} --timeline {Timeline}` restores the state with them")]
+    public partial void HasMore(long count, long first, long last, string time, string archive, string timeline);
+
+    [LoggerMessage(
+        EventId = 641,
+        Level = LogLevel.Error,
+        Message = "the members do not share one archive: member {Member} sees timeline {Timeline}, which is not in {Archive} here. Each place holds only "
+            + "a part of the history. Set --veche-archive to one place that all members reach, and copy the parts into it")]
+    public partial void NotShared(string member, string timeline, string archive);
+
+    [LoggerMessage(EventId = 642, Level = LogLevel.Information, Message = "the archive now has the timelines that the other members see")]
+    public partial void Shared();
+}

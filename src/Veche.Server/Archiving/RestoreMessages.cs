@@ -1,0 +1,59 @@
+using System.Globalization;
+using Veche.Archive;
+
+namespace Veche.Server.Archiving;
+
+/// <summary>What a restore tells the operator about an archive.</summary>
+internal static class RestoreMessages
+{
+    /// <summary>Why a point cannot be restored, the last one before it that can, and the options that restore that one.</summary>
+    public static string Refusal(ArchiveReader archive, ArchiveTarget target, ArchiveSearchResult result)
+    {
+        string asked = target.Revision is { } revision ? string.Create(CultureInfo.InvariantCulture, $"revision {revision}")
+            : target.TimeMs is { } time ? ArchiveReader.Text(time)
+            : result.Hole is null ? "a state" : "the latest state";
+        asked += target.Timeline is null ? string.Empty : $" of timeline {target.Timeline}";
+        string why = result.Hole is { } hole
+            ? $"{asked} cannot be restored from {archive.Location}, which has a hole: {hole.Description.TrimEnd('.')}"
+            : $"{asked} is not in {archive.Location}: it has {Contents(archive.Catalog)}";
+        string timeline = archive.Catalog.Stretches.Count > 1 ? $" --timeline {result.Point?.Timeline}" : string.Empty;
+        string before = result.Point is { } point
+            ? string.Create(
+                CultureInfo.InvariantCulture,
+                $"The last point before it is revision {point.Revision} ({ArchiveReader.Text(point.TimeMs)}). "
+                + $"To restore that one, without the changes after it, use --to-revision {point.Revision}{timeline}")
+            : "No point before it can be restored";
+        return string.Join(". ", [why, before, "`veche backup verify` lists all that can be restored", .. archive.NotShared]);
+    }
+
+    /// <summary>Reasons why a point that was restored may not be the one that the operator wants, or why the archive needs attention.</summary>
+    public static IEnumerable<string> Warnings(ArchiveReader archive, ArchiveTarget target, ArchivePoint point, IEnumerable<string> unreadable)
+    {
+        foreach (string reason in unreadable)
+        {
+            yield return $"{reason.TrimEnd('.')}. This restore did not need it";
+        }
+
+        foreach (string message in archive.NotShared)
+        {
+            yield return message;
+        }
+
+        if (target.Timeline is null && archive.Catalog.Stretches.Any(other => other.Id != point.Timeline && other.First is not null))
+        {
+            yield return $"this is from timeline {point.Timeline}. The archive has others, and after a forced cluster they hold other changes under the same "
+                + "or later revisions: `veche backup verify` lists them, and --timeline chooses one";
+        }
+    }
+
+    private static string Contents(ArchiveCatalog catalog)
+    {
+        string[] timelines = [.. catalog.Stretches
+            .Where(static timeline => timeline.First is not null)
+            .Select(static timeline => string.Create(
+                CultureInfo.InvariantCulture,
+                $"{ArchiveReader.Text(timeline.First!.TimeMs)} (revision {timeline.First.Revision}) to {ArchiveReader.Text(timeline.EndTimeMs)} "
+                + $"in timeline {timeline.Id}"))];
+        return timelines.Length == 0 ? "no whole state" : string.Join(", and ", timelines);
+    }
+}

@@ -1,0 +1,214 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Veche.Api;
+using Veche.Api.Members;
+using Veche.Archive;
+using Veche.Server.Archiving;
+using Veche.Server.Options;
+using Veche.Server.Tests.Integrity;
+using Veche.Store;
+
+namespace Veche.Server.Tests.Archiving;
+
+/// <summary>Archives that hang, that members do not share, and that have more than the cluster.</summary>
+public sealed class ArchiveRecoveryTests : SocketClusterTests
+{
+    private const int CannotBeWritten = 340;
+    private const int WrittenAgain = 341;
+    private const int HasMore = 640;
+    private const int NotShared = 641;
+    private const int Shared = 642;
+
+    private readonly ConcurrentDictionary<string, EventLog> _logs = [];
+
+    private string Archive => Path.Combine(DataDirectory, "archive");
+
+    protected override ServerOptions Usual(ServerOptions options) => options with
+    {
+        Archive = Archive,
+        ArchiveInterval = TimeSpan.FromMilliseconds(100),
+        ArchivePolicy = new ArchivePolicy { PatienceMs = 200 },
+        StateHashInterval = TimeSpan.Zero,
+        SnapshotCount = 50,
+        SnapshotCatchUpEntries = 10,
+    };
+
+    protected override ILoggerFactory LoggersOf(string name) => LogOf(name);
+
+    [Fact]
+    public async Task A_storage_that_hangs_holds_neither_a_full_log_nor_the_shutdown()
+    {
+        var never = new TaskCompletionSource();
+        VecheServer server = await StartAsync("m0", Places(1), options => options with
+        {
+            OpenArchive = _ => new InterceptedStorage(null, (_, _) => never.Task),
+            ArchiveLogBytes = 1,
+            ArchiveTimeout = TimeSpan.FromHours(1),
+        });
+        await UntilAsync(async () =>
+        {
+            await PutAsync("m0", "k");
+            return server.Status.FirstIndex > 10;
+        });
+        Assert.Null(await Record.ExceptionAsync(() => StopAsync("m0").WaitAsync(Patience)));
+    }
+
+    [Theory]
+    [InlineData("list", true)]
+    [InlineData("write", true)]
+    [InlineData("write", false)]
+    public async Task A_call_that_hangs_or_throws_anything_is_logged_and_archiving_resumes_without_a_gap(string kind, bool hangs)
+    {
+        using var broken = new ManualResetEventSlim();
+        Task Before(string call, CancellationToken token) => !broken.IsSet || call != kind ? Task.CompletedTask
+            : hangs ? Task.Delay(Timeout.Infinite, token)
+            : throw new NotSupportedException("no library documents this");
+        await StartAsync("m0", Places(1), options => options with
+        {
+            OpenArchive = path => new InterceptedStorage(new DirectoryStorage(path), Before),
+            ArchiveTimeout = TimeSpan.FromSeconds(hangs ? 1 : 60),
+        });
+        await ArchivedAsync("m0");
+        broken.Set();
+        await UntilAsync(async () =>
+        {
+            await PutAsync("m0", "k");
+            return LogOf("m0").Said(CannotBeWritten).IsCompleted;
+        });
+
+        // More than a snapshot's worth, which the log would drop if it were not kept for the archive.
+        long revision = await PutAsync("m0", [.. Enumerable.Repeat("k", 120)]);
+        broken.Reset();
+        await LogOf("m0").Said(WrittenAgain).WaitAsync(Patience);
+        await ArchivedAsync("m0");
+        await StopAsync("m0");
+        Assert.Contains(hangs ? "has not answered" : "no library", await LogOf("m0").Said(CannotBeWritten), StringComparison.Ordinal);
+        Assert.Equal(revision, Verify(Archive).Stretches[^1].ToRevision);
+        Assert.Empty(Verify(Archive).Findings);
+        Assert.Equal(0, Verify(Archive).Stretches.Count(timeline => timeline.FromRevision > revision - 120));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5)]
+    public async Task A_member_that_lags_behind_its_archive_says_what_that_has_more_and_both_timelines_can_be_restored(int writesBeforeItLooks)
+    {
+        (string Name, Uri Url)[] places = Places(1);
+        string data = Path.Combine(DataDirectory, "m0");
+        await StartAsync("m0", places);
+        await ArchivedAsync("m0");
+        long shared = await PutAsync("m0", "a");
+        await StopAsync("m0");
+        Copy(data, data + "-lagging");
+        await StartAsync("m0", places);
+        long lost = await PutAsync("m0", "lost1", "lost2", "lost3");
+        await ArchivedAsync("m0");
+        long lastLost = Servers["m0"].Status.AppliedIndex;
+        await StopAsync("m0");
+
+        // The copy repeats the term and the indexes of the lost entries, as a forced member may.
+        var looks = new TaskCompletionSource();
+        await StartAsync("m0", places, options => options with
+        {
+            DataDirectory = data + "-lagging",
+            OpenArchive = path => new InterceptedStorage(new DirectoryStorage(path), (_, token) => looks.Task.WaitAsync(token)),
+        });
+        await PutAsync("m0", [.. Enumerable.Repeat("new", writesBeforeItLooks)]);
+        looks.SetResult();
+        string said = await LogOf("m0").Said(HasMore).WaitAsync(Patience);
+        await StopAsync("m0");
+
+        using ArchiveReader archive = ArchiveReader.Open(Archive, null);
+        string old = archive.Catalog.Stretches.First().Id;
+        Assert.Contains($" to {lastLost}, ", said, StringComparison.Ordinal);
+        Assert.Contains($"--timeline {old}", said, StringComparison.Ordinal);
+        Assert.Equal(shared + writesBeforeItLooks, Restore(archive, default).Revision);
+        Assert.Equal(4, Restore(archive, new ArchiveTarget(null, null) { Timeline = old }).Keys);
+        Assert.Equal(3, Restore(archive, new ArchiveTarget(lost - 1, null)).Keys);
+        Assert.Contains("--timeline", Assert.Single(Restore(archive, default).Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Members_with_an_archive_each_notice_it_until_the_parts_are_put_together()
+    {
+        (string Name, Uri Url)[] places = Places(2);
+        await Task.WhenAll(places.Select(place => StartAsync(place.Name, places, options => options with { Archive = Archive + place.Name })));
+        await PutAsync("m0", "k");
+        string noticing = string.Empty;
+        await UntilAsync(() => (noticing = Servers.Keys.FirstOrDefault(name => LogOf(name).Said(NotShared).IsCompleted)!) is not null);
+        await UntilAsync(async () => (await ViewOfAsync(noticing)).MissingTimelines == 1);
+        Assert.Contains(Verify(Archive + noticing).Findings, static finding => finding.Contains("did not share", StringComparison.Ordinal));
+
+        Copy(Archive + (noticing == "m0" ? "m1" : "m0"), Archive + noticing);
+        await LogOf(noticing).Said(Shared).WaitAsync(Patience);
+        Assert.DoesNotContain(Verify(Archive + noticing).Findings, static finding => finding.Contains("did not share", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Members_that_share_an_archive_are_not_accused_when_one_has_not_listed_it_yet()
+    {
+        using var storage = new DirectoryStorage(Archive);
+        var name = new ArchiveName
+        {
+            ClusterId = 7,
+            Stretch = ArchiveName.NewStretch(1, 1),
+            Kind = ArchiveKind.BaseEnd,
+            First = 1,
+            Last = new Raft.LogPosition(1, 1),
+            TimeMs = 1,
+            Writer = 1,
+        };
+        await storage.WriteAsync(name.ToString(), default, default);
+        var sharing = new ArchiveSharing(storage, Archive, ArchiveName.ClusterPrefix(7), new ArchiveLog(LogOf("m0")));
+        var other = new MemberReport { Now = new MemberNow { Archive = new ArchiveView { Timeline = name.Stretch } } };
+        await sharing.CheckAsync([other], new ArchiveCatalog(), 0, default);
+        Assert.Equal(0, sharing.MissingTimelines);
+    }
+
+    private static void Copy(string from, string to)
+    {
+        string[] files = Directory.GetFiles(from, "*", SearchOption.AllDirectories);
+        foreach (string file in files.Where(static file => !file.Contains(".writing-", StringComparison.Ordinal)))
+        {
+            string target = Path.Combine(to, Path.GetRelativePath(from, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(target)!);
+            File.Copy(file, target, overwrite: true);
+        }
+    }
+
+    private static RestoredPoint Restore(ArchiveReader archive, ArchiveTarget target)
+    {
+        using KeyValueStore store = KeyValueStore.Open(new StoreOptions());
+        return archive.Restore(store, target);
+    }
+
+    private static ArchiveVerification Verify(string location)
+    {
+        using ArchiveReader archive = ArchiveReader.Open(location, null);
+        return ArchiveVerification.Of(archive);
+    }
+
+    private EventLog LogOf(string name) => _logs.GetOrAdd(name, static _ => new EventLog());
+
+    private async Task<ArchiveView> ViewOfAsync(string name)
+    {
+        Grpc.Net.Client.GrpcChannel channel = ChannelTo(name);
+        ulong id = (await new Maintenance.MaintenanceClient(channel).StatusAsync(new StatusRequest())).Header.MemberId;
+        return (await new Members.MembersClient(channel).OverviewAsync(new OverviewRequest())).Members.Single(member => member.Id == id).Now.Archive;
+    }
+
+    private Task ArchivedAsync(string name) => UntilAsync(async () =>
+        await ViewOfAsync(name) is { Through: > 0 } view && view.Through == Servers[name].Status.LastIndex);
+
+    private async Task<long> PutAsync(string member, params string[] keys)
+    {
+        var kv = new KV.KVClient(ChannelTo(member));
+        long revision = 0;
+        foreach (string key in keys)
+        {
+            revision = (await kv.PutAsync(new PutRequest { Key = B(key), Value = B("v") })).Header.Revision;
+        }
+
+        return revision;
+    }
+}

@@ -80,6 +80,9 @@ public sealed class ReplicaHostTests : IAsyncLifetime
         ReplicaHost leader = await LeaderAsync(hosts);
         ReplicaHost[] others = [.. hosts.Where(host => host != leader)];
         await leader.DisposeAsync();
+
+        // A command that is forwarded into a connection that has just ended has an unknown outcome.
+        await UntilAsync(() => others.All(host => !host.IsConnected(leader.Id)));
         Assert.Equal(31L, await others[0].ProposeAsync(Add(1)));
         Assert.Equal(32L, await others[1].ProposeAsync(Add(1)));
         await others[0].ReadBarrierAsync();

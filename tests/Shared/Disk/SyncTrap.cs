@@ -11,8 +11,8 @@ internal static class SyncTrap
 {
     private static readonly Lazy<int> Listener = new(Install);
 
-    /// <summary>Gets the path of the descriptor, and returns the errno that the call is to fail with; 0 lets it run.</summary>
-    public static Func<string, Task<int>> Handler { get; set; } = static _ => Task.FromResult(0);
+    /// <summary>Gets the path of the descriptor, and returns the errno that the call is to fail with; 0 lets it run. Null lets all run.</summary>
+    public static Func<string, Task<int>>? Handler { get; set; }
 
     /// <summary>Installs the trap; false where the system has no such thing.</summary>
     public static bool TryInstall() => Listener.Value >= 0;
@@ -53,30 +53,38 @@ internal static class SyncTrap
     private static void Serve(int listener)
     {
         const uint Receive = 0xC0502100;
+        byte[] call = new byte[80], answer = new byte[24], path = new byte[4096];
         while (true)
         {
             // struct seccomp_notif. Receiving fails when a signal has interrupted this thread or the caller, which then calls again.
-            byte[] call = new byte[80];
-            if (Ioctl(listener, Receive, call) == 0)
+            Array.Clear(call);
+            if (Ioctl(listener, Receive, call) != 0)
             {
-                string descriptor = $"/proc/{BitConverter.ToInt32(call, 8)}/fd/{BitConverter.ToInt32(call, 32)}";
-                byte[] path = new byte[4096];
-                int length = (int)Math.Max(0, ReadLink(descriptor, path, path.Length));
-                _ = Handler(System.Text.Encoding.UTF8.GetString(path, 0, length)).ContinueWith(
-                    error => Answer(listener, BitConverter.ToInt64(call, 0), error.Result),
-                    CancellationToken.None,
-                    TaskContinuationOptions.ExecuteSynchronously,
-                    TaskScheduler.Default);
+                continue;
+            }
+
+            long id = BitConverter.ToInt64(call, 0);
+            if (Handler is { } handler)
+            {
+                int length = (int)Math.Max(0, ReadLink($"/proc/{BitConverter.ToInt32(call, 8)}/fd/{BitConverter.ToInt32(call, 32)}", path, path.Length));
+                _ = AnswerAsync(listener, id, handler(System.Text.Encoding.UTF8.GetString(path, 0, length)));
+            }
+            else
+            {
+                // Without allocating: other tests count what the process allocates for a write.
+                Answer(listener, id, 0, answer);
             }
         }
     }
 
-    private static void Answer(int listener, long id, int error)
+    private static Task AnswerAsync(int listener, long id, Task<int> decision) => decision.ContinueWith(
+        error => Answer(listener, id, error.Result, new byte[24]), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+
+    private static void Answer(int listener, long id, int error, byte[] answer)
     {
         const uint Send = 0xC0182101;
 
         // struct seccomp_notif_resp: id, value, negative errno, and the flag that lets the call run.
-        byte[] answer = new byte[24];
         BinaryPrimitives.WriteInt64LittleEndian(answer, id);
         BinaryPrimitives.WriteInt32LittleEndian(answer.AsSpan(16), -error);
         BinaryPrimitives.WriteInt32LittleEndian(answer.AsSpan(20), error == 0 ? 1 : 0);

@@ -27,13 +27,15 @@ internal sealed class SyncedDirectory : IDisposable
     private readonly string _root;
     private volatile Func<string, Task<int>> _rule = static _ => Run;
 
-    static SyncedDirectory() => SyncTrap.Handler = Handle;
-
     public SyncedDirectory()
     {
         Assert.SkipUnless(SyncTrap.TryInstall(), "Trapping system calls needs Linux 5.19 with seccomp.");
         _root = Directory.CreateTempSubdirectory("veche-synced-").FullName;
-        All[$"/{Path.GetFileName(_root)}/"] = this;
+        lock (All)
+        {
+            All[$"/{Path.GetFileName(_root)}/"] = this;
+            SyncTrap.Handler = Handle;
+        }
     }
 
     /// <summary>Runs an operation once for each sync that it makes, in a new directory and with only that sync failing; last with none failing.</summary>
@@ -115,7 +117,12 @@ internal sealed class SyncedDirectory : IDisposable
 
     public void Dispose()
     {
-        All.TryRemove($"/{Path.GetFileName(_root)}/", out _);
+        lock (All)
+        {
+            All.TryRemove($"/{Path.GetFileName(_root)}/", out _);
+            SyncTrap.Handler = All.IsEmpty ? null : Handle;
+        }
+
         Release();
         Directory.Delete(_root, recursive: true);
     }

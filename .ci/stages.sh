@@ -154,6 +154,16 @@ stage_native_build() { check "native build" eng/publish-native "$(dirname "$nati
 stage native root "native-build etcd-tools" "the native program, used as an operator does"
 stage_native() { check_sum "the native program" eng/check-native --binary "$native"; }
 
+# Between them, these seeds have every fault and every operation but the upgrade, which builds an older commit.
+stage chaos root "native-build" "operations and faults on real clusters, on fixed seeds"
+stage_chaos() { check_sum "fixed seeds" eng/chaos --binary "$native" --seeds 42,176,188 --jobs 3 --shrink 0; }
+
+stage fresh-chaos root "native-build" "the same on seeds 1 to 12, with upgrades, and on random seeds"
+stage_fresh_chaos() {
+    check_sum "seeds 1 to 12" eng/chaos --binary "$native" --seeds 1..12 --jobs 3
+    check_sum "30 seeds from $first_fresh_seed" eng/chaos --binary "$native" --seeds "$first_fresh_seed..$((first_fresh_seed + 29))" --jobs 3
+}
+
 # Each test of etcd's suites starts servers and has 15 seconds on any machine, which is enough only for the native program.
 stage etcd-3.4 root "native-build etcd-tools" "etcd 3.4's end-to-end suite"
 stage_etcd_3_4() { check "etcd 3.4's suite" eng/conformance/etcd-e2e --binary "$native" --out "$results/etcd-e2e.md"; }
@@ -201,7 +211,7 @@ stage bench root "build" "the comparison with etcd runs without a failed request
 stage_bench() { check "the comparison with etcd" eng/bench-vs-etcd --quick --jit; }
 
 group quick lint scripts build core-tests smoke
-group gate lint scripts build tests smoke seeds conformance native
+group gate lint scripts build tests smoke seeds conformance native chaos
 # Every stage but core-tests, which is a part of tests.
 read -ra every_stage <<<"${stages[*]/#core-tests/}"
 group all "${every_stage[@]}"

@@ -52,6 +52,20 @@ internal sealed partial class HostLog(ILogger? logger, MemberId self) : IPeerLog
     [LoggerMessage(EventId = 102, Level = LogLevel.Warning, Message = "leadership was not handed over before stopping: {Reason}")]
     public partial void HandOverFailed(string reason);
 
+    [LoggerMessage(
+        EventId = 700,
+        Level = LogLevel.Warning,
+        Message = "forced a new cluster: {Member} is the only member from index {Index}, term {Term}. Writes that only the other members had are lost. "
+            + "Remove the force-new-cluster setting")]
+    public partial void ClusterForced(MemberId member, long index, long term);
+
+    [LoggerMessage(
+        EventId = 701,
+        Level = LogLevel.Warning,
+        Message = "refusing to force a new cluster a second time: force-new-cluster is still set from an earlier start, and the member starts as usual. "
+            + "Remove the setting. To force again, start the member once without it")]
+    public partial void ClusterNotForcedAgain();
+
     public void HealthChanged(Ailments ailments)
     {
         if (ailments == Ailments.None)

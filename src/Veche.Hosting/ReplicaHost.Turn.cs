@@ -54,6 +54,14 @@ public sealed partial class ReplicaHost
 
     private void CarryOut()
     {
+        if (_options.Roster is { } roster)
+        {
+            foreach (LogWrite write in _output.Writes)
+            {
+                roster.Observe(write);
+            }
+        }
+
         // Disk, state and network work side by side: the other threads start first, then this thread sends.
         _logThread.Write(_output.Writes, _output.Rollbacks);
         if (_output.Apply is { } apply)

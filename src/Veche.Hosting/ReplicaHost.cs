@@ -4,6 +4,7 @@ using Veche.Hosting.Peers;
 using Veche.Hosting.Threads;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Recovery;
 
 namespace Veche.Hosting;
 
@@ -45,6 +46,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     private readonly StateSaver _saver;
 
     // The other members.
+    private readonly PeerAddresses _addresses;
     private readonly PeerLinks _links;
     private readonly PeerListener _listener;
     private readonly SnapshotExchange _exchange;
@@ -61,6 +63,15 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         if (storage.TornTailBytesCut > 0)
         {
             _log.TornTailCut(storage.Log.Last.Index);
+        }
+
+        if (storage.Force == ForceOutcome.Forced)
+        {
+            _log.ClusterForced(options.Id, storage.Log.Last.Index, storage.Log.Last.Term);
+        }
+        else if (storage.Force == ForceOutcome.AlreadyForced)
+        {
+            _log.ClusterNotForcedAgain();
         }
 
         if (storage.Start.LostThroughTerm is not null)
@@ -80,7 +91,8 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _administration = new AdministrationTable(_loop, _life, options.RequestTimeoutMs);
         var dialer = new PeerDialer(
             options.Id, options.ClusterId, () => storage.Incarnation.Value, options.Tls, Math.Max(2 * options.ElectionTimeoutMs, 1000), _log, Expel);
-        _links = new PeerLinks(options, dialer, _loop, _metrics);
+        _addresses = new PeerAddresses(options, _replica.Core.Configuration);
+        _links = new PeerLinks(options, _addresses, dialer, _loop, _metrics);
         _calls = new CallTable(Id, calls, _links, _life, _sweeps, options.RequestTimeoutMs, firstNumber);
         _status = new StatusBoard(_replica, _links, _metrics, _log, observer);
         _space = new DiskSpace(options, storage.Log, storage.Disk, _status, _life, _metrics, _log, HandOverAsync);
@@ -90,7 +102,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
             _metrics, _log, _life, reason => Distrust(reason));
         _saver = new StateSaver(stateMachine, _state, _space.State, storage.Snapshots, storage.Log, _loop, _log, _life);
         _exchange = new SnapshotExchange(options, _state, storage.Snapshots, _links, dialer, _loop, _metrics, _log, _life);
-        _listener = new PeerListener(options, _log, new PeerReceiver(Id, _loop, _calls, _exchange, _metrics));
+        _listener = new PeerListener(options, _log, new PeerReceiver(Id, _loop, _links, _calls, _exchange, _metrics));
     }
 
     private static Veche.Replica.Replica CreateReplica(ReplicaHostOptions options, IStateMachine stateMachine, OpenedStorage storage) => new(
@@ -180,8 +192,10 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         return host;
     }
 
-    /// <summary>Tells where a member is to be reached, from now on.</summary>
-    public void SetAddress(MemberId member, DnsEndPoint address) => _links.SetAddress(member, address);
+    /// <summary>
+    /// Tells this process where to look for a member first. At the leader, the next change of the configuration stores the address for all members.
+    /// </summary>
+    public void SetAddress(MemberId member, DnsEndPoint address) => _addresses.Book.Set(member, address);
 
     /// <inheritdoc/>
     public ValueTask<object?> ProposeAsync(CommandBuffer command, CancellationToken cancellationToken = default) =>
@@ -259,7 +273,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
     /// <inheritdoc/>
     public Task ChangeConfigurationAsync(ConfigurationChange change, CancellationToken cancellationToken = default) =>
-        _administration.ChangeConfigurationAsync(change, cancellationToken);
+        _administration.ChangeConfigurationAsync(_addresses.AddTo(change, member => _links.Find(member)?.Address), cancellationToken);
 
     /// <summary>Looks for a command among everything that is committed now.</summary>
     /// <exception cref="RefusedException">No leader confirmed what is committed before the deadline, or the member is stopping.</exception>
@@ -329,6 +343,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
     private void Begin()
     {
+        _links.Follow(_status.Current.Configuration);
         _listener.Start();
         foreach (MemberId member in _options.InitialMembers.Keys)
         {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Security;
+using Veche.Hosting.Peers;
 using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
@@ -114,7 +115,7 @@ public sealed record ReplicaHostOptions
 
     /// <summary>
     /// Make this member the only one, whoever else there was: for when the others are lost for good. Entries that were not
-    /// committed yet become so. Default false.
+    /// committed yet become so. It happens once: later starts with it are usual ones, until there has been a start without it. Default false.
     /// </summary>
     public bool ForceNewCluster { get; init; }
 
@@ -132,6 +133,9 @@ public sealed record ReplicaHostOptions
 
     /// <summary>TLS between members, both ways; null for plain TCP.</summary>
     public PeerTls? Tls { get; init; }
+
+    /// <summary>Takes the place of <see cref="Judge"/>, and of the addresses in <see cref="InitialMembers"/> and in configurations. Default null.</summary>
+    internal IPeerRoster? Roster { get; init; }
 
     /// <summary>What a member without <see cref="DataDirectory"/> keeps its log on; null for a new one. For tests that start a member again.</summary>
     internal MemoryDisk? MemoryDisk { get; init; }

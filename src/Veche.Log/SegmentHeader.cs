@@ -11,7 +11,10 @@ namespace Veche.Log;
 /// </summary>
 internal sealed record SegmentHeader(LogIdentity Identity, long Sequence, ulong Chain, HardState HardState, SnapshotPoint Base, LogPosition Last, uint Salt)
 {
-    public const uint FormatVersion = 2;
+    public const uint FormatVersion = 3;
+
+    /// <summary>Written unless the configuration has addresses. A reader that drops those would look for the first record in the wrong place.</summary>
+    private const uint VersionWithoutAddresses = 2;
 
     /// <summary>A head is never longer: it holds one configuration.</summary>
     public const int MaxLength = 64 << 10;
@@ -24,9 +27,10 @@ internal sealed record SegmentHeader(LogIdentity Identity, long Sequence, ulong 
     {
         ReadOnlySpan<byte> configuration = ConfigurationEntry.Encode(Base.Configuration).Span;
         byte[] bytes = new byte[(FixedLength + configuration.Length + 4 + 7) & ~7];
+        bool hasAddresses = Base.Configuration.AllMembers.Any(member => Base.Configuration.AddressOf(member) is not null);
         Span<byte> span = bytes;
         Magic.CopyTo(span);
-        BinaryPrimitives.WriteUInt32LittleEndian(span[8..], FormatVersion);
+        BinaryPrimitives.WriteUInt32LittleEndian(span[8..], hasAddresses ? FormatVersion : VersionWithoutAddresses);
         BinaryPrimitives.WriteInt32LittleEndian(span[12..], bytes.Length);
         BinaryPrimitives.WriteUInt64LittleEndian(span[16..], Identity.ClusterId);
         BinaryPrimitives.WriteUInt64LittleEndian(span[24..], Identity.MemberId.Value);

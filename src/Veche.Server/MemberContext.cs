@@ -6,6 +6,7 @@ using Veche.Server.Integrity;
 using Veche.Server.Options;
 using Veche.Store;
 using Veche.Store.Leases;
+using Veche.Store.Members;
 using Veche.Store.Watching;
 
 namespace Veche.Server;
@@ -21,6 +22,9 @@ internal sealed class MemberContext(ServerOptions options, ClusterIdentity ident
     public ClusterIdentity Identity => identity;
 
     public KeyValueStore Store => store;
+
+    /// <summary>The members by the store and the log.</summary>
+    public MemberRoster Roster { get; } = new(store);
 
     public WatchHub Watches => watches;
 

@@ -40,14 +40,18 @@ public sealed partial class KeyValueStore
     /// <returns>The revision of the restored state.</returns>
     /// <exception cref="InvalidDataException">The backup is damaged, or is none.</exception>
     /// <exception cref="IOException">The directory cannot be written.</exception>
-    public static long Import(StoreOptions options, BackupFile backup, LogPosition applied, long bumpRevision)
+    public static long Import(StoreOptions options, BackupFile backup, LogPosition applied, long bumpRevision) =>
+        Import(new StoreHome(options.DataDirectory), options.DataDirectory, backup, applied, bumpRevision);
+
+    /// <summary>The same over engines of any kind.</summary>
+    internal static long Import(IStoreHome home, string? directory, BackupFile backup, LogPosition applied, long bumpRevision)
     {
-        using IKeyValueEngine engine = new StoreHome(options.DataDirectory).OpenEngine();
+        using IKeyValueEngine engine = home.OpenEngine();
         using (IEngineView before = engine.OpenView())
         {
             if (before.Get([KeyLayout.Meta]) is not null)
             {
-                throw new IOException($"there is a store in {options.DataDirectory} already");
+                throw new IOException($"there is a store in {directory} already");
             }
         }
 

@@ -4,6 +4,7 @@ using System.Text;
 using Veche.Hosting.Peers;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Peers;
 
 namespace Veche.Hosting.Tests;
 

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Veche.Hosting.Peers;
 using Veche.Raft;
+using Veche.Replica.Peers;
 
 namespace Veche.Hosting.Tests;
 
@@ -20,7 +21,7 @@ public sealed class PeerLinkTests : IPeerLog
         var tls = new PeerTls(static () => throw new InvalidOperationException("Nobody connects to it."), _ => ReadCertificate());
         var dialer = new PeerDialer(new MemberId(1), 42, static () => 1, tls, 2000, this, static _ => { });
         var address = new DnsEndPoint("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port);
-        var link = new PeerLink(new MemberId(2), dialer, _ => address, new PeerMetrics(new MemberId(2)), static _ => { });
+        var link = new PeerLink(new MemberId(2), dialer, new AddressBook<DnsEndPoint>(_ => [address]), new PeerMetrics(new MemberId(2)), static _ => { });
         await _triedAgain.Task.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
 
         // As when a member is disconnected while the host stops.

@@ -40,8 +40,7 @@ internal sealed class MemberLoop(ServerOptions options, ServerLogging log) : IDi
                 return 0;
             }
 
-            // Members that were added since must not be dropped again.
-            reason = await RunOnceAsync(_hasRun ? options with { ForceNewCluster = false } : options, stop, stopping).ConfigureAwait(false);
+            reason = await RunOnceAsync(options, stop, stopping).ConfigureAwait(false);
         }
 
         // As etcd: a member that was removed has nothing left to do, and that is no failure.

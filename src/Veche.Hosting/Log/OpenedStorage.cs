@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Recovery;
 
 namespace Veche.Hosting;
 
@@ -37,6 +38,8 @@ internal sealed class OpenedStorage : IDisposable
 
     public long TornTailBytesCut { get; }
 
+    public ForceOutcome Force { get; private init; }
+
     public static LogOptions LogOptionsOf(ReplicaHostOptions options)
     {
         Configuration founders = options.Join
@@ -47,7 +50,7 @@ internal sealed class OpenedStorage : IDisposable
             Identity = new LogIdentity(options.ClusterId, options.Id),
             SegmentBytes = options.LogSegmentBytes,
             Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint))),
-            InitialBase = new SnapshotPoint(LogPosition.Zero, options.ForceNewCluster ? Configuration.Of([options.Id]) : founders),
+            InitialBase = new SnapshotPoint(LogPosition.Zero, founders),
         };
     }
 
@@ -68,20 +71,16 @@ internal sealed class OpenedStorage : IDisposable
             SnapshotStore snapshots = SnapshotStore.Open(disk, identity);
             LogOptions logOptions = LogOptionsOf(options);
             LogRecovery recovery = WriteAheadLog.Open(disk, logOptions);
-            if (options.ForceNewCluster && recovery.Log.Last.Index > 0)
-            {
-                MakeOnlyMember(recovery, options.Id, options.ForceNewClusterContext);
-                recovery = WriteAheadLog.Open(disk, logOptions);
-            }
-
+            ForceOutcome force = ForcedCluster.Apply(disk, logOptions, ref recovery, options.ForceNewCluster, options.ForceNewClusterContext);
             HardState begun = recovery.Start.HardState is { Term: 0 } && !options.Join ? new HardState(FoundersTerm, MemberId.None) : recovery.Start.HardState;
-            storage = new OpenedStorage(disk, snapshots, recovery, begun, lostThroughTerm);
+            storage = new OpenedStorage(disk, snapshots, recovery, begun, lostThroughTerm) { Force = force };
             RequireKind(options, recovery.Start);
             if (!options.StateIsLost)
             {
                 storage.Fit(stateMachine);
             }
 
+            options.Roster?.Recover(storage.Log, storage.Start);
             return storage;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
@@ -111,7 +110,7 @@ internal sealed class OpenedStorage : IDisposable
         return phase switch
         {
             RepairPhase.None => null,
-            RepairPhase.Refilling when !options.ForceNewCluster => lostThroughTerm,
+            RepairPhase.Refilling when !options.ForceNewCluster || ForcedCluster.IsUsedUp(disk, null, options.Id) => lostThroughTerm,
             RepairPhase.Refilling => throw new HostStartException("this member's log was damaged and is still being copied from the other members. It may lack what they have, so it cannot become the only member. Use another one."),
             _ =>
                 throw new HostStartException(
@@ -127,20 +126,6 @@ internal sealed class OpenedStorage : IDisposable
         {
             throw new HostStartException(Configuration.WrongKind("this member", options.IsWitness));
         }
-    }
-
-    /// <summary>Ends the log with a configuration of this member alone, in a term of its own, as if it had been elected and had appended it.</summary>
-    private static void MakeOnlyMember(LogRecovery recovery, MemberId self, ReadOnlyMemory<byte> context)
-    {
-        using WriteAheadLog log = recovery.Log;
-        long term = Math.Max(recovery.Start.HardState.Term, log.Last.Term) + 1;
-        log.Write(new LogWrite
-        {
-            WriteId = 1,
-            HardState = new HardState(term, self),
-            Entries = [new Entry(log.Last.Index + 1, term, EntryKind.Configuration, ConfigurationEntry.Encode(Configuration.Of([self]), context.Span))],
-        });
-        log.Sync();
     }
 
     /// <summary>Brings the state machine to where the log can carry it on.</summary>

@@ -73,11 +73,7 @@ internal sealed class StatusBoard
 
         if (output.ConfigurationChanged)
         {
-            foreach (MemberId member in core.Configuration.AllMembers)
-            {
-                _links.Add(member);
-            }
-
+            _links.Follow(core.Configuration);
             _observer?.ConfigurationChanged(core.Configuration);
         }
     }

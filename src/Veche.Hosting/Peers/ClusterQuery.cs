@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using Veche.Hosting.Peers;
 using Veche.Raft;
+using Veche.Replica.Peers;
 
 namespace Veche.Hosting;
 

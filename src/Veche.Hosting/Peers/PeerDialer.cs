@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Veche.Raft;
+using Veche.Replica.Peers;
 
 namespace Veche.Hosting.Peers;
 
@@ -16,6 +17,8 @@ internal sealed class PeerDialer(
 
     /// <summary>Last trouble told per member, so that a dead one is reported once and not every second.</summary>
     private readonly ConcurrentDictionary<MemberId, string> _told = [];
+
+    public MemberId Self => self;
 
     /// <exception cref="IOException">Not reachable, or it answered that it is not who we look for.</exception>
     public async Task<PeerConnection> DialAsync(MemberId peer, DnsEndPoint address, ConnectionPurpose purpose, CancellationToken cancellationToken)

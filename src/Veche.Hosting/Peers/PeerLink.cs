@@ -1,5 +1,10 @@
+using System.Diagnostics;
 using System.Net;
+using System.Net.Sockets;
+using System.Runtime.ExceptionServices;
+using System.Security.Authentication;
 using Veche.Raft;
+using Veche.Replica.Peers;
 
 namespace Veche.Hosting.Peers;
 
@@ -17,10 +22,11 @@ internal sealed class PeerLink : IAsyncDisposable
 
     private readonly Lock _lock = new();
     private readonly PeerDialer _dialer;
-    private readonly Func<MemberId, DnsEndPoint?> _addressOf;
+    private readonly AddressBook<DnsEndPoint> _addresses;
     private readonly PeerMetrics _metrics;
     private readonly Action<MemberId> _lost;
     private readonly CancellationTokenSource _stop = new();
+    private readonly SemaphoreSlim _retryNow = new(0);
     private readonly Task _running;
     private SendBuffer _buffer = new();
     private SendBuffer _spare = new();
@@ -29,14 +35,15 @@ internal sealed class PeerLink : IAsyncDisposable
 
     /// <summary>Sends what cannot leave at once: everything under TLS, or more than the kernel takes. Made when it is first needed.</summary>
     private WorkQueue<(PeerConnection Connection, int AlreadySent)>? _sender;
+    private volatile DnsEndPoint? _address;
     private long _connectedSinceNs;
     private int _disposed;
 
-    public PeerLink(MemberId peer, PeerDialer dialer, Func<MemberId, DnsEndPoint?> addressOf, PeerMetrics metrics, Action<MemberId> lost)
+    public PeerLink(MemberId peer, PeerDialer dialer, AddressBook<DnsEndPoint> addresses, PeerMetrics metrics, Action<MemberId> lost)
     {
         Peer = peer;
         _dialer = dialer;
-        _addressOf = addressOf;
+        _addresses = addresses;
         _metrics = metrics;
         _lost = lost;
         _running = Task.Run(RunAsync);
@@ -45,6 +52,9 @@ internal sealed class PeerLink : IAsyncDisposable
     public MemberId Peer { get; }
 
     public bool IsConnected => Volatile.Read(ref _connection) is not null;
+
+    /// <summary>Where the peer answered; null while there is no connection.</summary>
+    public DnsEndPoint? Address => IsConnected ? _address : null;
 
     /// <summary>When the connection was made, on the monotonic clock; 0 while there is none.</summary>
     public long ConnectedSinceNs => Interlocked.Read(ref _connectedSinceNs);
@@ -90,6 +100,15 @@ internal sealed class PeerLink : IAsyncDisposable
             _sending = true;
             _sender ??= new WorkQueue<(PeerConnection Connection, int AlreadySent)>("veche-send", SendInBackground, static _ => { }, isUrgent: true);
             _sender.Post((_connection, Math.Max(sent, 0)));
+        }
+    }
+
+    /// <summary>The peer has just connected to this member, so it runs: the wait before the next dial ends now.</summary>
+    public void RetryNow()
+    {
+        if (!IsConnected && _retryNow.CurrentCount == 0)
+        {
+            _retryNow.Release();
         }
     }
 
@@ -169,9 +188,9 @@ internal sealed class PeerLink : IAsyncDisposable
         {
             try
             {
-                if (_addressOf(Peer) is { } address)
+                if (_addresses.CandidatesOf(Peer) is { Count: > 0 } candidates)
                 {
-                    using PeerConnection connection = await _dialer.DialAsync(Peer, address, ConnectionPurpose.Messages, _stop.Token).ConfigureAwait(false);
+                    using PeerConnection connection = await DialAsync(candidates).ConfigureAwait(false);
                     delay = ReconnectDelay;
                     Open(connection);
                     try
@@ -194,7 +213,7 @@ internal sealed class PeerLink : IAsyncDisposable
 
             try
             {
-                await Task.Delay(delay, _stop.Token).ConfigureAwait(false);
+                await _retryNow.WaitAsync(delay, _stop.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException)
             {
@@ -205,15 +224,39 @@ internal sealed class PeerLink : IAsyncDisposable
         }
     }
 
+    /// <summary>Connects to the first candidate at which the peer answers. When none does, throws what the first one did.</summary>
+    private async Task<PeerConnection> DialAsync(List<DnsEndPoint> candidates)
+    {
+        ExceptionDispatchInfo? first = null;
+        foreach (DnsEndPoint address in candidates)
+        {
+            try
+            {
+                _address = address;
+                return await _dialer.DialAsync(Peer, address, ConnectionPurpose.Messages, _stop.Token).ConfigureAwait(false);
+            }
+            catch (Exception exception) when (exception is IOException or SocketException or AuthenticationException)
+            {
+                first ??= ExceptionDispatchInfo.Capture(exception);
+            }
+        }
+
+        first!.Throw();
+        throw new UnreachableException();
+    }
+
     private void Open(PeerConnection connection)
     {
         _dialer.Connected(Peer);
+        var greeting = new Greeting(_addresses.CandidatesOf(_dialer.Self));
         lock (_lock)
         {
             _buffer.Clear();
+            greeting.Write(_buffer);
             _connection = connection;
         }
 
+        Flush();
         Interlocked.Exchange(ref _connectedSinceNs, MonotonicClock.Read());
     }
 

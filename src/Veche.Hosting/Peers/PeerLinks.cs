@@ -10,10 +10,9 @@ namespace Veche.Hosting.Peers;
 /// The links to all other members, and what goes out over them. The loop alone sends and flushes, so <see cref="_unflushed"/> is its own; any thread may look
 /// a link up, make one or take one away.
 /// </summary>
-internal sealed class PeerLinks(ReplicaHostOptions options, PeerDialer dialer, ReplicaLoop loop, ReplicaMetrics metrics)
+internal sealed class PeerLinks(ReplicaHostOptions options, PeerAddresses addresses, PeerDialer dialer, ReplicaLoop loop, ReplicaMetrics metrics)
 {
     private readonly ConcurrentDictionary<MemberId, PeerLink> _links = [];
-    private readonly PeerAddresses _addresses = new(options.InitialMembers);
     private readonly HashSet<PeerLink> _unflushed = [];
 
     /// <summary>Held while a link is made, so that there are never two to one member, and none that is made behind the stop.</summary>
@@ -21,16 +20,31 @@ internal sealed class PeerLinks(ReplicaHostOptions options, PeerDialer dialer, R
     private bool _isClosed;
 
     /// <summary>Where a member is to be reached; null when that is not known.</summary>
-    public DnsEndPoint? AddressOf(MemberId member) => _addresses.Find(member);
+    public DnsEndPoint? AddressOf(MemberId member) => Find(member)?.Address ?? addresses.Book.CandidatesOf(member).FirstOrDefault();
 
-    public void SetAddress(MemberId member, DnsEndPoint address) => _addresses.Set(member, address);
+    /// <summary>A member has connected and said where it listens.</summary>
+    public void Greeted(MemberId member, Greeting greeting)
+    {
+        addresses.Book.Advertised(member, greeting.Addresses);
+        Find(member)?.RetryNow();
+    }
+
+    /// <summary>Makes links to the members of the configuration in force.</summary>
+    public void Follow(Configuration configuration)
+    {
+        addresses.Configuration = configuration;
+        foreach (MemberId member in configuration.AllMembers)
+        {
+            Add(member);
+        }
+    }
 
     public PeerLink? Find(MemberId member) => _links.GetValueOrDefault(member);
 
-    /// <summary>Makes a link to a member, unless there is one.</summary>
+    /// <summary>Makes a link to a member, unless there is one. A removed member gets none: after a forced start it would answer that this one is removed.</summary>
     public void Add(MemberId member)
     {
-        if (member == options.Id || _links.ContainsKey(member))
+        if (member == options.Id || _links.ContainsKey(member) || options.Roster?.IsRemoved(member) == true)
         {
             return;
         }
@@ -39,7 +53,7 @@ internal sealed class PeerLinks(ReplicaHostOptions options, PeerDialer dialer, R
         {
             if (!_links.ContainsKey(member) && !_isClosed)
             {
-                _links[member] = new PeerLink(member, dialer, _addresses.Find, metrics.OfPeer(member), lost => loop.Post(new ReplicaInput.Unreachable(lost)));
+                _links[member] = new PeerLink(member, dialer, addresses.Book, metrics.OfPeer(member), lost => loop.Post(new ReplicaInput.Unreachable(lost)));
             }
         }
     }

@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using Veche.Hosting.Threads;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Peers;
 
 namespace Veche.Hosting.Peers;
 
@@ -196,7 +197,7 @@ internal sealed class PeerListener : IAsyncDisposable
                 }
 
                 // Somebody may have been removed, or cut off, between the judgement and now.
-                if (IsCutOff(peer.hello.From) || _options.Judge?.Invoke(peer.hello.From, peer.hello.Incarnation) is not (null or PeerVerdict.Welcome))
+                if (IsCutOff(peer.hello.From) || Admit(peer.hello.From, peer.hello.Incarnation) != HandshakeStatus.Welcome)
                 {
                     return;
                 }
@@ -254,7 +255,7 @@ internal sealed class PeerListener : IAsyncDisposable
         byte[] hello = new byte[Handshake.Length];
         await stream.ReadExactlyAsync(hello, timeout.Token).ConfigureAwait(false);
         HandshakeStatus status = Handshake.TryRead(hello, out Handshake handshake)
-            ? handshake.Judge(_options.ClusterId, _options.Id, _options.Judge)
+            ? handshake.Judge(_options.ClusterId, _options.Id, Admit)
             : HandshakeStatus.Malformed;
         if (IsCutOff(handshake.From))
         {
@@ -271,6 +272,14 @@ internal sealed class PeerListener : IAsyncDisposable
 
         return (stream, handshake);
     }
+
+    private HandshakeStatus Admit(MemberId member, ulong incarnation) =>
+        _options.Roster?.Admit(member, incarnation) ?? _options.Judge?.Invoke(member, incarnation) switch
+        {
+            PeerVerdict.Removed => HandshakeStatus.Removed,
+            PeerVerdict.LostItsDisk => HandshakeStatus.LostItsDisk,
+            _ => HandshakeStatus.Welcome,
+        };
 
     private bool IsCutOff(MemberId member) => _options.Hears?.Invoke(member) == false;
 

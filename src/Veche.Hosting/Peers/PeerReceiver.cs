@@ -5,7 +5,8 @@ using Veche.Replica.Wire;
 namespace Veche.Hosting.Peers;
 
 /// <summary>Hands on what the listener's connections bring. Each connection calls it on its own thread.</summary>
-internal sealed class PeerReceiver(MemberId self, ReplicaLoop loop, CallTable calls, SnapshotExchange snapshots, ReplicaMetrics metrics) : IPeerReceiver
+internal sealed class PeerReceiver(MemberId self, ReplicaLoop loop, PeerLinks links, CallTable calls, SnapshotExchange snapshots, ReplicaMetrics metrics)
+    : IPeerReceiver
 {
     public void ReceiveFrame(MemberId from, FrameKind kind, ReadOnlySpan<byte> body, List<ReplicaInput> batch)
     {
@@ -16,6 +17,9 @@ internal sealed class PeerReceiver(MemberId self, ReplicaLoop loop, CallTable ca
                 break;
             case FrameKind.Call:
                 calls.OnCall(from, body);
+                break;
+            case FrameKind.CallReply when Greeting.TryRead(body) is { } greeting:
+                links.Greeted(from, greeting);
                 break;
             case FrameKind.CallReply:
                 calls.OnReply(from, body);

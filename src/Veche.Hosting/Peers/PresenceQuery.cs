@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Veche.Hosting.Peers;
 using Veche.Raft;
+using Veche.Replica.Peers;
 
 namespace Veche.Hosting;
 

@@ -2,6 +2,7 @@ using System.Net;
 using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Peers;
 
 namespace Veche.Hosting.Peers;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text;
 
 namespace Veche.Raft;
 
@@ -18,6 +19,12 @@ public sealed class Configuration : IEquatable<Configuration>
     /// <summary>Highest priority.</summary>
     public const int MaxPriority = 1_000_000;
 
+    /// <summary>Longest address of a member, in bytes of UTF-8.</summary>
+    public const int MaxAddressBytes = byte.MaxValue;
+
+    /// <summary>With these the largest configuration still fits the header of a log segment or snapshot.</summary>
+    private const int MaxBytesOfAllAddresses = 32 << 10;
+
     /// <summary>No members: a member that is yet to hear of its cluster.</summary>
     public static readonly Configuration Empty = new([], [], [], []);
 
@@ -29,6 +36,7 @@ public sealed class Configuration : IEquatable<Configuration>
     /// <summary>Only what differs from the default; never changed after construction.</summary>
     private readonly SortedDictionary<MemberId, int> _priorities = [];
 
+    private readonly SortedDictionary<MemberId, string> _addresses = [];
     private readonly MemberId[] _witnesses;
 
     private Configuration(MemberId[] voters, MemberId[] outgoing, MemberId[] learners, MemberId[] witnesses)
@@ -95,6 +103,12 @@ public sealed class Configuration : IEquatable<Configuration>
     /// </summary>
     public int PriorityOf(MemberId member) =>
         IsWitness(member) ? 0 : _priorities.Count == 0 ? DefaultPriority : _priorities.GetValueOrDefault(member, DefaultPriority);
+
+    /// <summary>
+    /// Where a member listened when this configuration was made (<see cref="ConfigurationChange.Addresses"/>); null when no change has said.
+    /// The protocol only carries it, and equality ignores it.
+    /// </summary>
+    public string? AddressOf(MemberId member) => _addresses.GetValueOrDefault(member);
 
     /// <summary>How many have to hold an entry for it to be committed; while joint, of the half that needs more.</summary>
     public int QuorumSize => Math.Max(Quorums.CommitOf(_voters.Length), _outgoing.Length == 0 ? 0 : OutgoingQuorums.CommitOf(_outgoing.Length));
@@ -209,6 +223,8 @@ public sealed class Configuration : IEquatable<Configuration>
         public IReadOnlyDictionary<MemberId, int> Priorities { get; init; } = new Dictionary<MemberId, int>();
 
         public MemberId[] Witnesses { get; init; } = [];
+
+        public IReadOnlyDictionary<MemberId, string> Addresses { get; init; } = new Dictionary<MemberId, string>();
     }
 
     internal Parts ToParts() => new([.. _voters], [.. _outgoing], [.. _learners])
@@ -216,6 +232,7 @@ public sealed class Configuration : IEquatable<Configuration>
         Quorums = Quorums,
         OutgoingQuorums = OutgoingQuorums,
         Priorities = _priorities,
+        Addresses = _addresses,
         Witnesses = [.. _witnesses]
     };
 
@@ -239,7 +256,7 @@ public sealed class Configuration : IEquatable<Configuration>
             : (WhyUnsafe(voters, parts.Quorums, witnesses) ?? WhyUnsafe(outgoing, parts.OutgoingQuorums, witnesses)) is { } unsafeSizes ? unsafeSizes
             : voters.Length > 0 && voters.All(voter => witnesses.Contains(voter) || parts.Priorities.GetValueOrDefault(voter, DefaultPriority) == 0)
                 ? "Every voter has priority 0 or is a witness, so no member could ever lead: give at least one of them another priority."
-            : null;
+            : WhyNotAddresses(parts.Addresses.Values);
         if (reason is not null)
         {
             return false;
@@ -254,7 +271,23 @@ public sealed class Configuration : IEquatable<Configuration>
             }
         }
 
+        foreach ((MemberId member, string address) in parts.Addresses)
+        {
+            if (configuration.Contains(member))
+            {
+                configuration._addresses[member] = address;
+            }
+        }
+
         return true;
+    }
+
+    private static string? WhyNotAddresses(IEnumerable<string> addresses)
+    {
+        List<int> lengths = [.. addresses.Select(Encoding.UTF8.GetByteCount)];
+        return lengths.Exists(static length => length > MaxAddressBytes) || lengths.Sum() > MaxBytesOfAllAddresses
+            ? $"An address has at most {MaxAddressBytes} bytes, and all of them together at most {MaxBytesOfAllAddresses}."
+            : null;
     }
 
     private static string? WhyUnsafe(MemberId[] voters, QuorumSizes sizes, MemberId[] witnesses)

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Diagnostics.CodeAnalysis;
 
 namespace Veche.Raft;
@@ -37,6 +38,11 @@ public sealed record ConfigurationChange(IReadOnlyList<(ConfigurationOperation O
 
     /// <summary>New sizes of quorums, for the voters there are after the operations. Default null: they stay as they are.</summary>
     public QuorumSizes? Quorums { get; init; }
+
+    /// <summary>
+    /// Where members listen (<see cref="Configuration.AddressOf"/>), such as <c>10.0.0.4:7000</c>. A member that is not named keeps its address. Default none.
+    /// </summary>
+    public IReadOnlyDictionary<MemberId, string> Addresses { get; init; } = ReadOnlyDictionary<MemberId, string>.Empty;
 
     /// <summary>A change of one member.</summary>
     public static ConfigurationChange Of(ConfigurationOperation operation, MemberId member, ReadOnlyMemory<byte> context = default) =>
@@ -122,6 +128,7 @@ public sealed record ConfigurationChange(IReadOnlyList<(ConfigurationOperation O
             OutgoingQuorums = isJoint ? current.Quorums : QuorumSizes.Majority,
             Priorities = priorities,
             Witnesses = witnesses,
+            Addresses = Addresses.UnionBy(current.ToParts().Addresses, static pair => pair.Key).ToDictionary(),
         };
         return Configuration.TryMake(parts, out next, out reason);
     }

@@ -85,6 +85,7 @@ public static class ConfigurationEntry
         List<MemberId> learners = [];
         List<MemberId> witnesses = [];
         Dictionary<MemberId, int> priorities = [];
+        Dictionary<MemberId, string> addresses = [];
         for (int i = 0; i < count; i++)
         {
             if (span.Length - position < MemberLength)
@@ -97,7 +98,7 @@ public static class ConfigurationEntry
             int attributes = BinaryPrimitives.ReadUInt16LittleEndian(span[(position + 9)..]);
             position += MemberLength;
             if (position + attributes > span.Length || kind == 0 || (kind & ~(Kind.Voter | Kind.OutgoingVoter | Kind.Learner)) != 0
-                || !MemberAttributes.TryRead(span.Slice(position, attributes), out int? priority, out bool isWitness))
+                || !MemberAttributes.TryRead(span.Slice(position, attributes), out int? priority, out bool isWitness, out string? address))
             {
                 return false;
             }
@@ -115,10 +116,20 @@ public static class ConfigurationEntry
             {
                 priorities[member] = given;
             }
+
+            if (address is not null)
+            {
+                addresses[member] = address;
+            }
         }
 
         context = data[position..];
-        var parts = new Configuration.Parts([.. voters], [.. outgoing], [.. learners]) { Priorities = priorities, Witnesses = [.. witnesses] };
+        var parts = new Configuration.Parts([.. voters], [.. outgoing], [.. learners])
+        {
+            Priorities = priorities,
+            Witnesses = [.. witnesses],
+            Addresses = addresses,
+        };
         if (span[0] == WithSizes)
         {
             parts = parts with { Quorums = ReadSizes(span[HeaderLength..]), OutgoingQuorums = ReadSizes(span[(HeaderLength + (2 * sizeof(ushort)))..]) };

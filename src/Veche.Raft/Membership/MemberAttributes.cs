@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 
 namespace Veche.Raft;
 
@@ -11,6 +12,9 @@ internal static class MemberAttributes
 {
     private const byte PriorityTag = 1;
 
+    /// <summary>Where the member listens, in UTF-8.</summary>
+    private const byte AddressTag = 2;
+
     /// <summary>A witness; without a value. Whoever does not know it would count it as a copy of the data, and send it values.</summary>
     private const byte WitnessTag = 129;
 
@@ -20,12 +24,15 @@ internal static class MemberAttributes
     private const byte FirstThatMustBeKnown = 128;
 
     public static int LengthOf(Configuration configuration, MemberId member) =>
+        LengthOfRole(configuration, member) + (configuration.AddressOf(member) is { } address ? FieldLength + Encoding.UTF8.GetByteCount(address) : 0);
+
+    private static int LengthOfRole(Configuration configuration, MemberId member) =>
         configuration.IsWitness(member) ? FieldLength : configuration.PriorityOf(member) == Configuration.DefaultPriority ? 0 : FieldLength + sizeof(int);
 
     /// <returns>How many bytes were written.</returns>
     public static int Write(Configuration configuration, MemberId member, Span<byte> destination)
     {
-        int length = LengthOf(configuration, member);
+        int length = LengthOfRole(configuration, member);
         if (configuration.IsWitness(member))
         {
             destination[0] = WitnessTag;
@@ -38,12 +45,20 @@ internal static class MemberAttributes
             BinaryPrimitives.WriteInt32LittleEndian(destination[FieldLength..], configuration.PriorityOf(member));
         }
 
+        if (configuration.AddressOf(member) is { } address)
+        {
+            destination[length] = AddressTag;
+            destination[length + 1] = (byte)Encoding.UTF8.GetBytes(address, destination[(length + FieldLength)..]);
+            length += FieldLength + destination[length + 1];
+        }
+
         return length;
     }
 
     /// <returns>False when they are damaged, or hold what this version must know and does not.</returns>
-    public static bool TryRead(ReadOnlySpan<byte> source, out int? priority, out bool isWitness)
+    public static bool TryRead(ReadOnlySpan<byte> source, out int? priority, out bool isWitness, out string? address)
     {
+        address = null;
         priority = null;
         isWitness = false;
         while (source.Length > 0)
@@ -58,6 +73,9 @@ internal static class MemberAttributes
             {
                 case PriorityTag when value.Length == sizeof(int):
                     priority = BinaryPrimitives.ReadInt32LittleEndian(value);
+                    break;
+                case AddressTag:
+                    address = Encoding.UTF8.GetString(value);
                     break;
                 case WitnessTag when value.IsEmpty:
                     isWitness = true;

@@ -25,6 +25,13 @@ public sealed record ClusterIdentity(ulong ClusterId, MemberId Self, IReadOnlyLi
     /// <summary>This member votes, and holds no data.</summary>
     public bool IsWitness { get; } = Members.Any(member => member.Id == Self && member.IsWitness);
 
+    /// <summary>Where the other members were when this one first started.</summary>
+    internal IEnumerable<Uri> OtherUrls => Members.Where(founder => founder.Id != Self).SelectMany(static founder => founder.PeerUrls);
+
+    /// <summary>Where a member was when this one first started; null when it was no member then.</summary>
+    internal string? InitialUrlOf(MemberId member) =>
+        Members.FirstOrDefault(founder => founder.Id == member) is { PeerUrls: [var url, ..] } ? Urls.Plain(url) : null;
+
     /// <summary>Derives the ids.</summary>
     /// <exception cref="OptionException">Two members would have the same id.</exception>
     public static ClusterIdentity Of(ServerOptions options)

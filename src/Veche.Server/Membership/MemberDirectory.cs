@@ -17,7 +17,7 @@ internal sealed class MemberDirectory(MemberContext member)
         List<Member> members = [];
         foreach (MemberId id in configuration.Voters.Concat(configuration.Learners).Order())
         {
-            MemberAttributes? published = member.Store.Members.FirstOrDefault(known => known.Id == id.Value);
+            MemberAttributes? published = member.Roster.Find(id);
             ClusterIdentity.Founder? founder = member.Identity.Members.FirstOrDefault(known => known.Id == id);
 
             // A founder has a name from the beginning; of others, a name says that they have started.
@@ -38,5 +38,5 @@ internal sealed class MemberDirectory(MemberContext member)
     /// <summary>As people call a member: by its name, or by its id while it has none.</summary>
     public string NameOf(MemberId id) => List().Find(known => known.ID == id.Value) is { Name.Length: > 0 } named ? named.Name : id.ToString();
 
-    private bool IsPromotedSoon(MemberId id) => member.Store.Members.Any(known => known.Id == id.Value && known.PromoteWhenReady);
+    private bool IsPromotedSoon(MemberId id) => member.Roster.Find(id) is { PromoteWhenReady: true };
 }

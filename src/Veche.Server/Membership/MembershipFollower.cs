@@ -1,36 +1,36 @@
 using System.Collections.Concurrent;
+using System.Net;
 using Google.Protobuf;
-using Veche.Api.Commands;
 using Veche.Api.Membership;
 using Veche.Hosting;
+using Veche.Hosting.Peers;
+using Veche.Log;
 using Veche.Raft;
+using Veche.Replica.Peers;
 
 namespace Veche.Server.Membership;
 
 /// <summary>Keeps connections in line with what is replicated about the members: where they are, who is welcome, and whether this one still is.</summary>
-internal sealed class MembershipFollower(MemberContext member, MemberDirectory directory)
+internal sealed class MembershipFollower(MemberContext member, MemberDirectory directory) : IPeerRoster
 {
-    /// <summary>Those seen in this process: until the log says with which disk a member began, the first one counts.</summary>
-    private readonly ConcurrentDictionary<MemberId, ulong> _seen = [];
-
     private readonly ConcurrentDictionary<ulong, bool> _gone = [];
     private ReplicaHost? _host;
+    private CancellationToken _stopping;
 
-    /// <summary>Whether a member that connects may speak.</summary>
-    public PeerVerdict Judge(MemberId from, ulong incarnation)
+    public void Recover(WriteAheadLog log, RaftStart start) => member.Roster.Recover(log, start);
+
+    public void Observe(LogWrite write) => member.Roster.Observe(write);
+
+    public bool IsRemoved(MemberId id) => member.Roster.IsRemoved(id);
+
+    public HandshakeStatus Admit(MemberId id, ulong incarnation) => member.Roster.Admit(id, incarnation);
+
+    public IEnumerable<DnsEndPoint> AddressesOf(MemberId id)
     {
-        if (member.Store.RemovedMembers.Contains(from.Value))
-        {
-            return PeerVerdict.Removed;
-        }
+        IEnumerable<DnsEndPoint> known = member.Roster.PeerUrlsOf(id, member.Identity.InitialUrlOf(id)).Select(PeerUrls.EndpointOf);
 
-        ulong known = member.Store.Members.FirstOrDefault(attributes => attributes.Id == from.Value)?.Incarnation ?? 0;
-        if (known == 0)
-        {
-            known = _seen.GetOrAdd(from, incarnation);
-        }
-
-        return known == incarnation ? PeerVerdict.Welcome : PeerVerdict.LostItsDisk;
+        // A member that was moved while it was down has its new address in its flags alone.
+        return id == member.Identity.Self ? known.Concat(member.Options.AdvertisePeerUrls.Take(1).Select(Urls.ToPeer)) : known;
     }
 
     /// <summary>What somebody who wants to join is told.</summary>
@@ -48,8 +48,9 @@ internal sealed class MembershipFollower(MemberContext member, MemberDirectory d
     }
 
     /// <summary>The host runs: tell it everything that is known.</summary>
-    public void Begin(ReplicaHost host)
+    public void Begin(ReplicaHost host, CancellationToken stopping)
     {
+        _stopping = stopping;
         _host = host;
         Look();
     }
@@ -62,24 +63,11 @@ internal sealed class MembershipFollower(MemberContext member, MemberDirectory d
             return;
         }
 
-        foreach (MemberAttributes attributes in member.Store.Members)
-        {
-            if (attributes.PeerUrls.Count > 0)
-            {
-                host.SetAddress(new MemberId(attributes.Id), PeerUrls.EndpointOf(attributes.PeerUrls[0]));
-            }
-
-            if (attributes.Incarnation != 0 && _seen.TryRemove(new MemberId(attributes.Id), out ulong seen) && seen != attributes.Incarnation)
-            {
-                host.Disconnect(new MemberId(attributes.Id));
-            }
-        }
-
+        member.Roster.TakeWronglyAdmitted().ForEach(host.Disconnect);
         foreach (ulong removed in member.Store.RemovedMembers)
         {
             if (_gone.TryAdd(removed, true))
             {
-                // Whoever waits for the answer to the removal, and the member that was removed, hear of it first.
                 _ = LeaveAsync(host, new MemberId(removed));
             }
         }
@@ -87,7 +75,13 @@ internal sealed class MembershipFollower(MemberContext member, MemberDirectory d
 
     private async Task LeaveAsync(ReplicaHost host, MemberId removed)
     {
-        await Task.Delay(member.Options.ElectionTimeoutMs).ConfigureAwait(false);
+        // The caller who asked for the removal, and the removed member, hear of it first. A voter is needed until the joint configuration has ended.
+        do
+        {
+            await Task.Delay(member.Options.ElectionTimeoutMs, _stopping).ConfigureAwait(false);
+        }
+        while (!IsRemoved(removed));
+
         if (removed == member.Identity.Self)
         {
             host.Expel(PeerVerdict.Removed);

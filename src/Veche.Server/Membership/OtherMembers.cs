@@ -2,7 +2,6 @@ using Google.Protobuf;
 using Veche.Api.Membership;
 using Veche.Hosting;
 using Veche.Server.Options;
-using Veche.Store;
 
 namespace Veche.Server.Membership;
 
@@ -14,7 +13,8 @@ internal static class OtherMembers
 
     /// <summary>A member with <c>--force-new-cluster</c> forgets the others. While one of them runs, that would make two clusters of one.</summary>
     /// <exception cref="ServerStartException">One of them answers.</exception>
-    public static async Task RefuseToPartAsync(ServerOptions options, ClusterIdentity identity, PeerTls? tls, CancellationToken cancellationToken)
+    public static async Task RefuseToPartAsync(
+        ServerOptions options, ClusterIdentity identity, IEnumerable<Uri> others, PeerTls? tls, CancellationToken cancellationToken)
     {
         if (!options.ForceNewCluster || options.ForceNewClusterAlthoughOthersRun)
         {
@@ -22,7 +22,7 @@ internal static class OtherMembers
         }
 
         bool IsOurs(ClusterDescription cluster) => cluster.ClusterId == identity.ClusterId;
-        if (await FindAsync(KnownOthers(options, identity), IsOurs, tls, cancellationToken).ConfigureAwait(false) is ({ } running, _))
+        if (await FindAsync(others, IsOurs, tls, cancellationToken).ConfigureAwait(false) is ({ } running, _))
         {
             throw new ServerStartException("--force-new-cluster makes a cluster of this member alone, for when the others are lost for good, "
                 + $"and one of them answers at {running}. Nothing was changed. Start without the flag to go on in the same cluster. "
@@ -39,7 +39,7 @@ internal static class OtherMembers
     /// waiting for this member.</exception>
     public static async Task RefuseToFoundAsync(ServerOptions options, ClusterIdentity identity, PeerTls? tls, CancellationToken cancellationToken)
     {
-        IEnumerable<Uri> others = identity.Members.Where(founder => founder.Id != identity.Self).SelectMany(static founder => founder.PeerUrls);
+        IEnumerable<Uri> others = identity.OtherUrls;
         HashSet<string> ownUrls = [.. options.AdvertisePeerUrls.Select(Urls.Plain)];
 
         // Where this member takes the place of one of theirs, a new cluster replaces that one machine after machine, as people do who begin anew from a backup.
@@ -78,22 +78,6 @@ internal static class OtherMembers
         return new ServerStartException($"the other members know {name} ({new Raft.MemberId(self.ID)}) with data, and there is none in {options.DataDirectory}: its disk was lost, replaced or emptied, or "
             + "another --data-dir is meant. What the member had promised the others is forgotten, so they cannot trust it. If the data is lost, remove the member and add it anew, at one of the others: "
             + $"veche member remove {name}, then veche member add {name} --peer-urls {string.Join(',', self.PeerURLs)}, which prints how to start it. Nothing was written.");
-    }
-
-    /// <summary>Who is in the cluster by what this member has stored. A founder counts until the store says that it was removed.</summary>
-    private static List<Uri> KnownOthers(ServerOptions options, ClusterIdentity identity)
-    {
-        StoredMembers stored = options.Memory || identity.IsWitness
-            ? StoredMembers.None
-            : StoredMembers.Read(Start.DataDirectory.StoreIn(options.DataDirectory));
-        Dictionary<ulong, IReadOnlyList<Uri>> others = identity.Members.ToDictionary(static founder => founder.Id.Value, static founder => founder.PeerUrls);
-        foreach (Api.Commands.MemberAttributes member in stored.Members.Where(static member => member.PeerUrls.Count > 0))
-        {
-            others[member.Id] = [.. member.PeerUrls.Select(Urls.Parse)];
-        }
-
-        others.Remove(identity.Self.Value);
-        return [.. others.Where(other => !stored.Removed.Contains(other.Key)).SelectMany(static other => other.Value)];
     }
 
     /// <summary>The first that answers as asked for, as people write it, with its answer; nulls when nobody does.</summary>

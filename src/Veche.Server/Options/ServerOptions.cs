@@ -53,8 +53,14 @@ public sealed record ServerOptions
     /// </summary>
     public IReadOnlyList<string> InitialWitnesses { get; init; } = [];
 
-    /// <summary>Make this member's data a cluster of its own (<c>--force-new-cluster</c>): for when the others are lost for good. Default false.</summary>
+    /// <summary>
+    /// Make this member's data a cluster of its own (<c>--force-new-cluster</c>): for when the others are lost for good. It happens once, and again only
+    /// after a start without it. Default false.
+    /// </summary>
     public bool ForceNewCluster { get; init; }
+
+    /// <summary>Set in place of <see cref="ForceNewCluster"/> when an earlier start has carried that out.</summary>
+    internal bool ForceNewClusterIsUsedUp { get; init; }
 
     /// <summary>
     /// With <see cref="ForceNewCluster"/>: do it although other members answer (<c>--veche-force-new-cluster-although-others-run</c>). Default false.

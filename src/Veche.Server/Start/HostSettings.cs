@@ -1,9 +1,9 @@
 using System.Net;
 using Google.Protobuf;
-using Veche.Api.Commands;
 using Veche.Hosting;
 using Veche.Server.Options;
 using Veche.Server.Tls;
+using Veche.Store.Members;
 
 namespace Veche.Server.Start;
 
@@ -29,8 +29,8 @@ internal static class HostSettings
             InitialQuorums = options.InitialQuorums,
             InitialWitnesses = [.. identity.Members.Where(static founder => founder.IsWitness).Select(static founder => founder.Id)],
             IsWitness = identity.IsWitness,
-            ForceNewCluster = options.ForceNewCluster,
-            ForceNewClusterContext = OnlyMember(identity).ToByteArray(),
+            ForceNewCluster = options.ForceNewCluster || options.ForceNewClusterIsUsedUp,
+            ForceNewClusterContext = MemberRoster.ForcedChange(identity.Self, identity.Members.Select(static founder => founder.Id)).ToByteArray(),
             Listen = [.. options.ListenPeerUrls.SelectMany(Urls.ToEndpoints).OfType<IPEndPoint>()],
             ListenFiles = [.. options.ListenPeerUrls.Where(Urls.IsSocketFile).Select(Urls.FileOf)],
             ReusePort = options.SocketReusePort,
@@ -52,11 +52,7 @@ internal static class HostSettings
         };
     }
 
-    /// <summary>This member and nobody else. Founders are named, because one that had not told its name and addresses yet is not known as a member.</summary>
-    private static MembershipChange OnlyMember(ClusterIdentity identity)
-    {
-        var change = new MembershipChange { Only = identity.Self.Value };
-        change.Removed.AddRange(identity.Members.Where(founder => founder.Id != identity.Self).Select(static founder => founder.Id.Value));
-        return change;
-    }
+    /// <summary>The same for work on a stopped member's files, which needs no sockets.</summary>
+    public static ReplicaHostOptions FilesOf(ServerOptions options, ClusterIdentity identity) =>
+        Of(options with { ListenPeerUrls = [], PeerTls = null }, identity);
 }

@@ -31,7 +31,6 @@ internal static class MemberIdentification
 
         if (!options.Memory && MemberIdentityFile.Read(options.DataDirectory) is { } known)
         {
-            await OtherMembers.RefuseToPartAsync(options, known, LoadTls(), cancellationToken).ConfigureAwait(false);
             DataDirectory.Prepare(options);
             return known;
         }
@@ -43,12 +42,16 @@ internal static class MemberIdentification
             CheckFlags(options);
         }
 
-        PeerTls? tls = LoadTls();
+        PeerTls? tls = options.PeerTls is { } files ? TlsSetup.ForPeers(files, log.CertificatesNotUsed) : null;
         options = hasData ? options : await FirstMembers.FindAsync(options, log, cancellationToken).ConfigureAwait(false);
         ClusterIdentity identity = options.JoinExisting && !hasData
             ? await Joining.AskAsync(options, tls, cancellationToken).ConfigureAwait(false)
             : ClusterIdentity.Of(options);
-        await OtherMembers.RefuseToPartAsync(options, identity, tls, cancellationToken).ConfigureAwait(false);
+        if (!hasData)
+        {
+            await OtherMembers.RefuseToPartAsync(options, identity, identity.OtherUrls, tls, cancellationToken).ConfigureAwait(false);
+        }
+
         if (!options.JoinExisting && !hasData)
         {
             await OtherMembers.RefuseToFoundAsync(options, identity, tls, cancellationToken).ConfigureAwait(false);
@@ -62,8 +65,6 @@ internal static class MemberIdentification
         }
 
         return identity;
-
-        PeerTls? LoadTls() => options.PeerTls is { } files ? TlsSetup.ForPeers(files, log.CertificatesNotUsed) : null;
     }
 
     /// <summary>A member that has data is who it was; it only has to be meant.</summary>

@@ -97,7 +97,7 @@ internal sealed class PartsStart
             _member.Metrics = host.Metrics;
             _guard.Begin(host);
             DistrustIfDue(host);
-            _follower.Begin(host);
+            _follower.Begin(host, _stop.Token);
 
             var confirmation = new ReadConfirmation(host, _member.Meters);
             var admission = new WriteAdmission(_options.WriteDelayBoundMs);
@@ -159,7 +159,7 @@ internal sealed class PartsStart
         string? rollbacks = _options.Memory ? null : DataDirectory.RollbacksIn(_options.DataDirectory);
         ReplicaHostOptions settings = HostSettings.Of(_options, _identity, _log.CertificatesNotUsed) with
         {
-            Judge = _follower.Judge,
+            Roster = _follower,
             Describe = _follower.Describe,
             LogIsRead = _member.LogReaders.HasAny,
             StateIsLost = _store.AwaitsState,

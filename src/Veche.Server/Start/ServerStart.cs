@@ -30,6 +30,7 @@ internal static class ServerStart
                 identity.ClusterId.ToString("x", System.Globalization.CultureInfo.InvariantCulture),
                 options.Memory ? "memory" : options.DataDirectory);
             TellWhatHasNoEffect(options, log);
+            options = await ForcedStart.CheckAsync(options, identity, log, cancellationToken).ConfigureAwait(false);
             StateRepair.Resume(options, identity);
             store = OpenStore(options, identity, log);
         }

@@ -23,7 +23,7 @@ internal static class StateRepair
     /// <summary>Begins a repair; the store must be closed.</summary>
     public static void Begin(ServerStartException failure, ServerOptions options, ClusterIdentity identity, ServerLog log)
     {
-        ReplicaHostOptions host = FilesOf(options, identity);
+        ReplicaHostOptions host = HostSettings.FilesOf(options, identity);
         long term = DamagedLogRepair.Begin(host);
         log.RepairBegun(failure.InnerException?.InnerException is LogDamagedException damage ? damage.Finding : failure.Message, term);
         PutStateAside(options, host);
@@ -37,7 +37,7 @@ internal static class StateRepair
             return;
         }
 
-        ReplicaHostOptions host = FilesOf(options, identity);
+        ReplicaHostOptions host = HostSettings.FilesOf(options, identity);
         if (DamagedLogRepair.AwaitsEmptyState(host))
         {
             DamagedLogRepair.Begin(host);
@@ -66,8 +66,4 @@ internal static class StateRepair
 
         DamagedLogRepair.StateIsEmpty(host);
     }
-
-    /// <summary>What is repaired needs no sockets.</summary>
-    private static ReplicaHostOptions FilesOf(ServerOptions options, ClusterIdentity identity) =>
-        HostSettings.Of(options with { ListenPeerUrls = [], PeerTls = null }, identity);
 }

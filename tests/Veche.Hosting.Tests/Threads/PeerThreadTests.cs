@@ -5,6 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using Veche.Hosting.Peers;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Peers;
 
 namespace Veche.Hosting.Tests.Threads;
 

@@ -40,7 +40,7 @@ internal static class ClusterSettings
         new("initial-cluster-token", Text, Cluster, "3.4", "keeps clusters with the same addresses apart (default: etcd-cluster)"),
         new("initial-cluster-state", Text, Cluster, "3.4", "new, or existing to join a running cluster (default: new)"),
         new("force-new-cluster", Switch, Cluster, "3.4",
-            "make this member's data a cluster of its own, when the others are lost for good; refused while one of them answers"),
+            "make this member's data a cluster of its own, when the others are lost for good; refused while one of them answers, and done only once"),
         new("veche-force-new-cluster-although-others-run", Switch, Cluster, null,
             "with --force-new-cluster: do it although other members answer; what this member does not have is gone, and two clusters go on apart"),
         new("strict-reconfig-check", Switch, Cluster, "3.4", "refuse membership changes that would leave too few working members (default: true)"),

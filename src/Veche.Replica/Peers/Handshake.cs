@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Veche.Raft;
 
-namespace Veche.Hosting.Peers;
+namespace Veche.Replica.Peers;
 
 /// <summary>What a connection between members is for.</summary>
 internal enum ConnectionPurpose : byte
@@ -15,24 +15,8 @@ internal enum ConnectionPurpose : byte
     /// <summary>A snapshot without data, for a witness.</summary>
     WitnessSnapshot = 4,
 
-    /// <summary>Asked by a member that starts: is there a connection from one with its id already? See <see cref="PresenceQuery"/>.</summary>
+    /// <summary>Asked by a member that starts: is there a connection from one with its id already? See <c>PresenceQuery</c>.</summary>
     Presence = 5,
-}
-
-/// <summary>The answer to a handshake.</summary>
-internal enum HandshakeStatus : byte
-{
-    Welcome = 0,
-    WrongCluster = 1,
-    WrongMember = 2,
-    UnknownVersion = 3,
-    Malformed = 4,
-
-    /// <summary>The member that asks was removed from the cluster, for good.</summary>
-    Removed = 5,
-
-    /// <summary>The member that asks has been started before, with another log: what it had promised is forgotten.</summary>
-    LostItsDisk = 6,
 }
 
 /// <summary>The first thing said on a connection: who wants what from whom, in which cluster and which version of the format.</summary>
@@ -80,7 +64,7 @@ internal readonly record struct Handshake(ushort Version, ConnectionPurpose Purp
         : status.ToString();
 
     /// <summary>What this side answers to it.</summary>
-    public HandshakeStatus Judge(ulong clusterId, MemberId self, Func<MemberId, ulong, PeerVerdict>? judge) =>
+    public HandshakeStatus Judge(ulong clusterId, MemberId self, Func<MemberId, ulong, HandshakeStatus> admit) =>
         Version != CurrentVersion ? HandshakeStatus.UnknownVersion
         : Purpose == ConnectionPurpose.Membership ? HandshakeStatus.Welcome
         : ClusterId != clusterId ? HandshakeStatus.WrongCluster
@@ -90,10 +74,5 @@ internal readonly record struct Handshake(ushort Version, ConnectionPurpose Purp
             || From == self
             ? HandshakeStatus.Malformed
         : Purpose == ConnectionPurpose.Presence ? HandshakeStatus.Welcome
-        : judge?.Invoke(From, Incarnation) switch
-        {
-            PeerVerdict.Removed => HandshakeStatus.Removed,
-            PeerVerdict.LostItsDisk => HandshakeStatus.LostItsDisk,
-            _ => HandshakeStatus.Welcome,
-        };
+        : admit(From, Incarnation);
 }

@@ -1,0 +1,64 @@
+using System.Buffers.Binary;
+using System.Net;
+using System.Text;
+
+namespace Veche.Hosting.Peers;
+
+/// <summary>
+/// The first frame on a message connection: where the sender listens. It travels as the reply to call 0, which is never made, because earlier versions
+/// ignore such a reply and close the connection on an unknown frame. After the reply's header come fields of tag (1 byte), length (1) and value.
+/// Unknown tags are skipped.
+/// </summary>
+/// <param name="Addresses">Best first.</param>
+internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
+{
+    private const int ReplyHeaderLength = 9;
+    private const int FieldHeaderLength = 2;
+    private const byte AddressTag = 1;
+    private const int MaxAddresses = 4;
+
+    /// <summary>Reads the body of a <see cref="FrameKind.CallReply"/>; null when it is a real reply.</summary>
+    /// <exception cref="InvalidDataException">A field is cut short.</exception>
+    public static Greeting? TryRead(ReadOnlySpan<byte> body)
+    {
+        if (body.Length < ReplyHeaderLength || BinaryPrimitives.ReadInt64LittleEndian(body) != 0)
+        {
+            return null;
+        }
+
+        List<DnsEndPoint> addresses = [];
+        for (body = body[ReplyHeaderLength..]; !body.IsEmpty; body = body[(FieldHeaderLength + body[1])..])
+        {
+            if (body.Length < FieldHeaderLength || body.Length < FieldHeaderLength + body[1])
+            {
+                throw new InvalidDataException("a field of a greeting is cut short");
+            }
+
+            if (body[0] == AddressTag
+                && addresses.Count < MaxAddresses
+                && PeerAddresses.Parse(Encoding.UTF8.GetString(body.Slice(FieldHeaderLength, body[1]))) is { } address)
+            {
+                addresses.Add(address);
+            }
+        }
+
+        return new Greeting(addresses);
+    }
+
+    /// <summary>Writes the whole frame.</summary>
+    public void Write(SendBuffer buffer)
+    {
+        int start = buffer.BeginFrame(FrameKind.CallReply);
+        buffer.GetSpan(ReplyHeaderLength)[..ReplyHeaderLength].Clear();
+        buffer.Advance(ReplyHeaderLength);
+        foreach (string address in Addresses.Select(PeerAddresses.Format).OfType<string>().Take(MaxAddresses))
+        {
+            Span<byte> field = buffer.GetSpan(FieldHeaderLength + byte.MaxValue);
+            field[0] = AddressTag;
+            field[1] = (byte)Encoding.UTF8.GetBytes(address, field[FieldHeaderLength..]);
+            buffer.Advance(FieldHeaderLength + field[1]);
+        }
+
+        buffer.EndFrame(start);
+    }
+}

@@ -1,0 +1,161 @@
+using Grpc.Core;
+using Veche.Api;
+using Veche.Server.Options;
+
+namespace Veche.Server.Tests.Membership;
+
+/// <summary>A cluster whose members have changed elects a leader again after a crash.</summary>
+public sealed class ComebackTests : SocketClusterTests
+{
+    private readonly (string Name, Uri Url)[] _places = Places(4);
+
+    /// <summary>The flags that each member was first started with; a restart has the same.</summary>
+    private readonly Dictionary<string, ((string Name, Uri Url)[] Cluster, bool Joins)> _flags = [];
+
+    [Fact]
+    public async Task A_grown_cluster_comes_back_with_stores_that_were_never_flushed()
+    {
+        await FoundAsync(1);
+        await JoinAsync("m1", 0, 1);
+        await JoinAsync("m2", 0, 1, 2);
+        await PutAsync("m2", "before");
+        await CrashAsync("m0", "m1", "m2");
+
+        // Alone it can apply nothing, and has to know the others all the same.
+        await RestartAsync("m0");
+        MemberListResponse list = await new Cluster.ClusterClient(ChannelTo("m0")).MemberListAsync(new MemberListRequest());
+        Assert.Equal(_places[..3].Select(static place => Urls.Plain(place.Url)).Order(), list.Members.SelectMany(static member => member.PeerURLs).Order());
+
+        await RestartAsync("m1");
+        await RestartAsync("m2");
+        await PutAsync("m0", "after");
+        Assert.Equal(["after", "before"], await KeysAsync("m1"));
+    }
+
+    [Fact]
+    public async Task A_member_elects_a_peer_that_was_added_while_it_was_down()
+    {
+        await FoundAsync(3);
+        await StopAsync("m2");
+        await JoinAsync("m3", 0, 1, 2, 3);
+        await ChangeAsync("m3", members => members.MemberRemoveAsync(new MemberRemoveRequest { ID = Servers["m0"].MemberId.Value }).ResponseAsync);
+        await UntilAsync(() => Servers["m3"].Status.Configuration is { IsJoint: false, AllMembers.Count: 3 });
+        await PutAsync("m3", "before");
+        await CrashAsync("m0", "m1", "m3");
+
+        await RestartAsync("m2");
+        await RestartAsync("m3");
+        await PutAsync("m2", "after");
+        Assert.Equal(["after", "before"], await KeysAsync("m2"));
+    }
+
+    [Fact]
+    public async Task A_forced_cluster_comes_back_and_the_setting_left_in_place_loses_no_write()
+    {
+        static ServerOptions Force(ServerOptions options) => options with { ForceNewCluster = true };
+
+        await FoundAsync(3);
+        await CrashAsync("m0", "m1", "m2");
+        Directory.Delete(Path.Combine(DataDirectory, "m1"), recursive: true);
+        Directory.Delete(Path.Combine(DataDirectory, "m2"), recursive: true);
+        await RestartAsync("m0", Force);
+        await JoinAsync("m1", 0, 1);
+        await JoinAsync("m2", 0, 1, 2);
+        await CrashAsync("m0");
+        await PutAsync("m1", "only the others have this");
+        await CrashAsync("m1", "m2");
+
+        await RestartAsync("m0", Force);
+        Assert.Equal(3, Servers["m0"].Status.Configuration.Voters.Count);
+        await RestartAsync("m1");
+        await RestartAsync("m2");
+        await PutAsync("m0", "after");
+        Assert.Equal(["after", "only the others have this"], await KeysAsync("m0"));
+
+        // Nor does the setting keep the member out of a cluster that runs.
+        await StopAsync("m0");
+        await RestartAsync("m0", Force);
+        await PutAsync("m0", "again");
+        Assert.Equal(3, Servers["m0"].Status.Configuration.Voters.Count);
+    }
+
+    [Fact]
+    public async Task Forcing_is_refused_while_a_member_runs_that_only_the_log_knows()
+    {
+        await FoundAsync(1);
+        await JoinAsync("m1", 0, 1);
+        await CrashAsync("m0");
+        ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() =>
+            RestartAsync("m0", static options => options with { ForceNewCluster = true }));
+        Assert.Contains($"one of them answers at {Urls.Plain(_places[1].Url)}", refused.Message, StringComparison.Ordinal);
+    }
+
+    protected override ServerOptions Usual(ServerOptions options) => options with { StrictReconfigCheck = false };
+
+    private async Task FoundAsync(int count)
+    {
+        foreach ((string name, _) in _places[..count])
+        {
+            _flags[name] = (_places[..count], false);
+            await RestartAsync(name);
+        }
+
+        await Task.WhenAll(Servers.Values.Select(static server => server.Published)).WaitAsync(Patience);
+    }
+
+    private async Task JoinAsync(string name, params int[] places)
+    {
+        (string Name, Uri Url)[] cluster = [.. places.Select(place => _places[place])];
+        string url = Urls.Plain(cluster[^1].Url);
+        await ChangeAsync("m0", members => members.MemberAddAsync(new MemberAddRequest { PeerURLs = { url } }).ResponseAsync);
+        await UntilAsync(() => Servers.Values.All(server => server.Status.Configuration.AllMembers.Count == cluster.Length));
+        _flags[name] = (cluster, true);
+        await RestartAsync(name);
+        await UntilAsync(() => Servers.Values.All(server => server.Status.Configuration is { IsJoint: false } all && all.Voters.Count == cluster.Length));
+    }
+
+    private Task<VecheServer> RestartAsync(string name, Func<ServerOptions, ServerOptions>? more = null) =>
+        StartAsync(name, _flags[name].Cluster, options => (more?.Invoke(options) ?? options) with { JoinExisting = _flags[name].Joins });
+
+    /// <summary>What a crash leaves when the store was never flushed: the log alone.</summary>
+    private async Task CrashAsync(params string[] names)
+    {
+        foreach (string name in names)
+        {
+            await StopAsync(name);
+            Directory.Delete(Path.Combine(DataDirectory, name, "store"), recursive: true);
+        }
+    }
+
+    private async Task ChangeAsync(string name, Func<Cluster.ClusterClient, Task> change)
+    {
+        var kv = new KV.KVClient(ChannelTo(name));
+        await UntilServedAsync(() => kv.RangeAsync(new RangeRequest { Key = B("k") }).ResponseAsync);
+        await UntilAsync(() => Servers.Values.Any(static server =>
+            server.Status is { Role: Raft.Role.Leader, Configuration.IsJoint: false } status && status.AppliedIndex == status.LastIndex));
+        await change(new Cluster.ClusterClient(ChannelTo(name)));
+    }
+
+    private Task PutAsync(string name, string key)
+    {
+        var kv = new KV.KVClient(ChannelTo(name));
+        return UntilServedAsync(() => kv.PutAsync(new PutRequest { Key = B(key) }).ResponseAsync);
+    }
+
+    private async Task<IEnumerable<string>> KeysAsync(string name) =>
+        (await new KV.KVClient(ChannelTo(name)).RangeAsync(new RangeRequest { Key = B("a"), RangeEnd = B("z") })).Kvs.Select(static kv => kv.Key.ToStringUtf8());
+
+    /// <summary>Waits for a leader, as a client does.</summary>
+    private static Task UntilServedAsync(Func<Task> call) => UntilAsync(async () =>
+    {
+        try
+        {
+            await call();
+            return true;
+        }
+        catch (RpcException exception) when (exception.StatusCode == StatusCode.Unavailable)
+        {
+            return false;
+        }
+    });
+}

@@ -19,6 +19,7 @@ public static class Scenarios
         ["disks"] = ("power losses, failed syncs, full and damaged disks", Disks),
         ["snapshots"] = ("short logs and slow followers, so that many need snapshots", Snapshots),
         ["reads"] = ("reads by quorum and by lease while leaders are cut off, paused and replaced", Reads),
+        ["recovery"] = ("clusters that grow, move, are forced and restored, while all machines lose power", Recovery),
         ["sessions"] = ("writes that are repeated until they are answered, and reads with tokens, while members crash and leaders change", Sessions),
         ["leases"] = ("leases while leaders change", Leases),
         ["pipelines"] = ("sessions with many writes under way, out of order, and asked for again long after they were answered", Pipelines),
@@ -101,6 +102,30 @@ public static class Scenarios
             MeanRestartMs = random.Between(100, 1500),
         },
         FaultsMs = random.Between(5_000, 20_000),
+    };
+
+    private static SimulationPlan Recovery(SimulationPlan plan, SimulationRandom random) => plan with
+    {
+        Nodes = random.Pick([1, 2, 3, 3, 3, 5]),
+        HasAddresses = true,
+        Member = plan.Member with { DurableState = true, StateCheckIntervalMs = null },
+        Workload = plan.Workload with { Sessions = 0 },
+        Habits = plan.Habits with { Pipelines = 0 },
+        Faults = Often(
+            random,
+            0.7,
+            (FaultKind.TotalPowerLoss, 3000),
+            (FaultKind.Kill, 1500),
+            (FaultKind.Partition, 2000),
+            (FaultKind.Wipe, 6000),
+            (FaultKind.Move, 1500),
+            (FaultKind.ForceNewCluster, 5000),
+            (FaultKind.Restore, 6000)).With(FaultKind.Membership, random.Between(300, 2000)) with
+        {
+            MeanDurationMs = random.Between(200, 2000),
+            MeanRestartMs = random.Between(50, 800),
+        },
+        FaultsMs = random.Between(10_000, 30_000),
     };
 
     private static SimulationPlan Disks(SimulationPlan plan, SimulationRandom random) => plan with

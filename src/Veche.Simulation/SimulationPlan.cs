@@ -52,6 +52,16 @@ public sealed record SimulationPlan
     /// <summary>The members archive their log, as with <c>--veche-archive</c>. Default false.</summary>
     public bool Archives { get; init; }
 
+    /// <summary>
+    /// Members find each other by address, greet each other with the handshake, and keep addresses and identities in their log and store, as servers do.
+    /// Otherwise a message reaches its member by id. Default false; always true with a fault that needs it.
+    /// </summary>
+    public bool HasAddresses
+    {
+        get => field || Faults.Has(FaultKind.Move) || Faults.Has(FaultKind.ForceNewCluster) || Faults.Has(FaultKind.Restore);
+        init;
+    }
+
     /// <summary>The faults.</summary>
     public FaultPlan Faults { get; init; } = FaultPlan.None;
 
@@ -78,7 +88,32 @@ public sealed record SimulationPlan
     };
 
     /// <summary>Draws a world from a seed: sizes, speeds, settings and faults, all of them.</summary>
-    public static SimulationPlan Draw(ulong seed)
+    public static SimulationPlan Draw(ulong seed) => DrawWithoutAddresses(seed).WithAddresses();
+
+    /// <summary>
+    /// Most worlds in which members come and go have addresses, and some of the others; and some of these have the faults that need them.
+    /// From a generator of its own, so that the rest of the world is what it is without it.
+    /// </summary>
+    private SimulationPlan WithAddresses()
+    {
+        var random = new SimulationRandom(Seed ^ 0xADD2_E55E);
+        if (!random.Chance(Faults.Has(FaultKind.Membership) || Faults.Has(FaultKind.Wipe) ? 0.6 : 0.2))
+        {
+            return this;
+        }
+
+        FaultPlan faults = Faults;
+        foreach (FaultKind kind in new[] { FaultKind.TotalPowerLoss, FaultKind.Move, FaultKind.ForceNewCluster, FaultKind.Restore })
+        {
+            // A scenario with one kind of fault, or none, is about that.
+            faults = Faults.MeanIntervalMs.Count > 1 && random.Chance(0.25) ? faults.With(kind, random.Between(3_000, 20_000)) : faults;
+        }
+
+        return this with { HasAddresses = true, Faults = faults };
+    }
+
+    /// <summary>The world of a seed as the tests of named seeds need it.</summary>
+    internal static SimulationPlan DrawWithoutAddresses(ulong seed)
     {
         var random = new SimulationRandom(seed);
         int nodes = random.Pick([1, 2, 3, 3, 3, 3, 4, 5, 5, 5, 6, 7]);

@@ -15,7 +15,7 @@ namespace Veche.Simulation;
 /// </summary>
 internal sealed partial class World
 {
-    public const ulong ClusterId = 0x7665636865;
+    public const ulong FirstClusterId = 0x7665636865;
 
     /// <summary>Most members that a world ever has, those that left and those that came counted.</summary>
     public const int MaxMembers = 40;
@@ -46,6 +46,7 @@ internal sealed partial class World
         Judge = new Judge { Canon = new Canon { Founders = Founders } };
         Judge.Canon.Witnesses.UnionWith(Founders.Witnesses);
         MessageRules = new MessageRules(this);
+        PeerRules = new PeerRules(this);
         PreferenceRules = new PreferenceRules(this);
         StateRules = new StateRules(this);
         Holds = (member, index, term) => Find(member)?.Holds(index, term) == true;
@@ -59,9 +60,10 @@ internal sealed partial class World
         Faults = new FaultInjector(this, _random.Fork());
         Operator = new Operator(this, _random.Fork());
         Archive = plan.Archives ? new WorldArchive(this, new SimulationRandom(plan.Seed ^ 0xA4C4_17E0)) : null;
+        Dictionary<MemberId, string>? urls = plan.HasAddresses ? Enumerable.Range(0, plan.Nodes).ToDictionary(IdOf, UrlOf) : null;
         for (int i = 0; i < plan.Nodes; i++)
         {
-            AddMember(joins: false);
+            AddMember(joins: false, urls: urls);
         }
 
         for (int i = 0; i < plan.Clients; i++)
@@ -87,6 +89,11 @@ internal sealed partial class World
     public Judge Judge { get; }
 
     public MessageRules MessageRules { get; }
+
+    public PeerRules PeerRules { get; }
+
+    /// <summary>That of the members that are added from now on: a restored cluster has another.</summary>
+    public ulong ClusterId { get; private set; } = FirstClusterId;
 
     public PreferenceRules PreferenceRules { get; }
 
@@ -139,6 +146,8 @@ internal sealed partial class World
     public bool StatesRotted => _counts.ContainsKey("states changed") || _counts.ContainsKey("states made unreadable");
 
     public static MemberId IdOf(int number) => new((ulong)number + 1);
+
+    public static string UrlOf(int host) => $"http://host{host + 1}:2380";
 
     public void Begin()
     {
@@ -195,7 +204,18 @@ internal sealed partial class World
         return condition is not null && condition();
     }
 
-    public Member AddMember(bool joins, bool isWitness = false)
+    /// <summary>The history goes on from its last committed entry, with other members and as another cluster.</summary>
+    public void BeginRestoredCluster(SnapshotPoint point)
+    {
+        ClusterId++;
+        PeerRules.Restored(point.Configuration);
+        Judge.Canon.Restored(point);
+    }
+
+    /// <param name="joins">It begins without a configuration.</param>
+    /// <param name="isWitness">It holds no data.</param>
+    /// <param name="urls">Its address and those of the members that it knows; null in a world without addresses.</param>
+    public Member AddMember(bool joins, bool isWitness = false, IReadOnlyDictionary<MemberId, string>? urls = null)
     {
         int number = _members.Count;
         if (isWitness)
@@ -203,7 +223,7 @@ internal sealed partial class World
             Judge.Canon.Witnesses.Add(IdOf(number));
         }
 
-        var member = new Member(this, number, IdOf(number), joins, Plan.Member, _random.Fork());
+        var member = new Member(this, number, IdOf(number), joins, Plan.Member, _random.Fork(), urls);
         _members.Add(member);
         return member;
     }

@@ -43,7 +43,7 @@ public sealed class WorldTests
     [InlineData(142011878388037604)] // judge: a leader whose state was replaced is not a new leader
     [InlineData(474927405148000144)] // judge: a deposed leader handed over by what the target had held before
     [InlineData(791808725236005641)] // judge: entries read for a witness were behind a snapshot when they left
-    public void A_seed_that_once_showed_a_bug_shows_none(ulong seed) => AssertClean(Simulation.Run(SimulationPlan.Draw(seed)));
+    public void A_seed_that_once_showed_a_bug_shows_none(ulong seed) => AssertClean(Simulation.Run(SimulationPlan.DrawWithoutAddresses(seed)));
 
     /// <summary>The same for seeds that were bent toward a scenario.</summary>
     [Theory]
@@ -55,7 +55,7 @@ public sealed class WorldTests
     [InlineData(791808725236000003, "archives")] // judge: the log had lost entries between the archived ones and an archived state
     [InlineData(97, "auth")] // judge: a refused copy of a repeated write hid the one that was done
     public void A_scenario_that_once_showed_a_bug_shows_none(ulong seed, string scenario) =>
-        AssertClean(Simulation.Run(Scenarios.Shape(SimulationPlan.Draw(seed), scenario)));
+        AssertClean(Simulation.Run(Scenarios.Shape(SimulationPlan.DrawWithoutAddresses(seed), scenario)));
 
     /// <summary>
     /// Appends that wait to be read from the log piled up behind each rejection: this world took 164,000 events, nearly all of them appends to one follower.
@@ -63,7 +63,7 @@ public sealed class WorldTests
     [Fact]
     public void What_waits_behind_a_slow_log_does_not_pile_up()
     {
-        SimulationResult result = Simulation.Run(SimulationPlan.Draw(7431));
+        SimulationResult result = Simulation.Run(SimulationPlan.DrawWithoutAddresses(7431));
         AssertClean(result);
         Assert.InRange(result.Events, 1, 80_000);
     }

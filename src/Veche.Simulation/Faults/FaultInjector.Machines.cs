@@ -123,6 +123,15 @@ internal sealed partial class FaultInjector
         StartLater(member, 20_000_000 + (_random.Exponential(_world.Plan.Faults.MeanRestartMs) * 1_000_000));
     }
 
+    private void CutAllPower()
+    {
+        _world.Count("total power losses");
+        foreach (Member member in _world.Members.Where(static member => member.IsRunning))
+        {
+            Crash(member, power: true);
+        }
+    }
+
     private void StartLater(Member member, long afterNs) =>
         _world.Later(afterNs, () =>
         {

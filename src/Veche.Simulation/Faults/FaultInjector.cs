@@ -37,6 +37,10 @@ internal sealed partial class FaultInjector
         [FaultKind.Priorities] = static faults => faults._world.Operator.ChangePriority(),
         [FaultKind.QuorumSizes] = static faults => faults._world.Operator.ChangeQuorumSizes(),
         [FaultKind.Alarm] = static faults => faults._world.Operator.RaiseAlarm(),
+        [FaultKind.TotalPowerLoss] = static faults => faults.CutAllPower(),
+        [FaultKind.Move] = static faults => faults._world.Operator.Move(),
+        [FaultKind.ForceNewCluster] = static faults => faults._world.Operator.ForceNewCluster(),
+        [FaultKind.Restore] = static faults => faults._world.Operator.Restore(),
         [FaultKind.Auth] = static faults => faults._world.Operator.ChangeAuth(),
     };
 

@@ -92,6 +92,18 @@ public enum FaultKind
 
     /// <summary>A machine loses power while its log begins a segment.</summary>
     PowerLossAtSwitch,
+
+    /// <summary>All machines lose power at the same instant.</summary>
+    TotalPowerLoss,
+
+    /// <summary>A member gets another address.</summary>
+    Move,
+
+    /// <summary>All members but one are lost, and that one is forced to be a cluster. The setting is left in place for a while.</summary>
+    ForceNewCluster,
+
+    /// <summary>All members are lost, and a new cluster is restored from a backup. Only where states are durable, without sessions and state checks.</summary>
+    Restore,
 }
 
 /// <summary>Which faults there are in a world, and how often.</summary>

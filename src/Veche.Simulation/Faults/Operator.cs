@@ -20,7 +20,11 @@ internal sealed partial class Operator(World world, SimulationRandom random)
 
     public void Begin() => world.Later(LookEveryNs, Look);
 
-    public void End() => _isOver = true;
+    public void End()
+    {
+        _isOver = true;
+        FinishMoves();
+    }
 
     public void Ended(Member member, AdministrationOutcome outcome)
     {
@@ -136,6 +140,7 @@ internal sealed partial class Operator(World world, SimulationRandom random)
             return;
         }
 
+        FinishMoves();
         if (Leader() is { } leader)
         {
             Replace(leader);
@@ -189,7 +194,7 @@ internal sealed partial class Operator(World world, SimulationRandom random)
     {
         // Somebody who was started and never came in is asked again before another one is.
         Member? newcomer = world.Members.LastOrDefault(member =>
-            member.IsRunning && member.Number >= world.Plan.Nodes && member.Core.Configuration.AllMembers.Count == 0);
+            member.IsRunning && member.Number >= world.Plan.Nodes && member.Core.Configuration.AllMembers.Count == 0 && !_askedToLeave.Contains(member.Id));
         if (newcomer is null)
         {
             if (world.Members.Count == World.MaxMembers)
@@ -197,7 +202,7 @@ internal sealed partial class Operator(World world, SimulationRandom random)
                 return;
             }
 
-            newcomer = world.AddMember(joins: true, isWitness: world.Plan.Habits.AddsWitnesses && _witnessLuck.Chance(0.4));
+            newcomer = world.AddMember(joins: true, isWitness: world.Plan.Habits.AddsWitnesses && _witnessLuck.Chance(0.4), UrlsForNewcomer(leader));
             newcomer.Start();
             world.Count("members started");
         }
@@ -212,7 +217,10 @@ internal sealed partial class Operator(World world, SimulationRandom random)
     {
         Member changed = world.Find(member)!;
         bool joins = operation is ConfigurationOperation.AddVoter or ConfigurationOperation.AddLearner;
-        ConfigurationChange change = ConfigurationChange.Of(operation, member) with { Witnesses = joins && changed.IsWitness ? [member] : [] };
+        ConfigurationChange change = ConfigurationChange.Of(operation, member, ContextOf(operation, changed)) with
+        {
+            Witnesses = joins && changed.IsWitness ? [member] : [],
+        };
         Configuration current = leader.Core.Configuration;
         if (changed.IsWitness
             && operation != ConfigurationOperation.Remove

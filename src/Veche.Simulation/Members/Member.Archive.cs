@@ -116,7 +116,7 @@ internal sealed partial class Member
                     return false;
                 }
 
-                ArchiveName segment = _archive.SegmentName(World.ClusterId, append.Stretch, append.First, entries[^1].Position, archive.NowMs);
+                ArchiveName segment = _archive.SegmentName(World.FirstClusterId, append.Stretch, append.First, entries[^1].Position, archive.NowMs);
                 archive.Write(segment, SegmentFormat.Encode(entries, [new TimeMark(entries[^1].Index, archive.NowMs)]));
                 _archive.Catalog.Add([segment]);
                 return true;
@@ -156,7 +156,7 @@ internal sealed partial class Member
         {
             var name = new ArchiveName
             {
-                ClusterId = World.ClusterId,
+                ClusterId = World.FirstClusterId,
                 Stretch = stretch,
                 Kind = part == last ? ArchiveKind.BaseEnd : ArchiveKind.BasePart,
                 First = image.Applied.Index,

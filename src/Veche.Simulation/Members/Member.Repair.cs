@@ -57,7 +57,7 @@ internal sealed partial class Member
         {
             _beforeRepair ??= LogRepair.Read(Disk);
             Disk.OperationsUntilCrash = _random.Chance(0.3) ? _random.Below(25) : -1;
-            LogRepair.Begin(Disk, LogOptionsOf(new LogIdentity(World.ClusterId, Id)));
+            LogRepair.Begin(Disk, LogOptionsOf(new LogIdentity(ClusterId, Id)));
             _home = null;
             IsStateWrong = false;
             LogRepair.StateIsEmpty(Disk);

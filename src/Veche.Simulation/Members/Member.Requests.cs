@@ -104,6 +104,12 @@ internal sealed partial class Member
         }
 
         _world.PreferenceRules.Look(this);
+        if (Peers is { } peers)
+        {
+            peers.Sweep();
+            _world.PeerRules.Check(this);
+        }
+
         if (IsQuarantined)
         {
             // Which leases there are is part of the state that is not to be trusted.

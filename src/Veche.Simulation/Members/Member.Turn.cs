@@ -131,6 +131,7 @@ internal sealed partial class Member
         RaftCore core = Core;
         foreach (LogWrite write in _output.Writes)
         {
+            Peers?.Observe(write);
             LogThread.Write(write);
         }
 

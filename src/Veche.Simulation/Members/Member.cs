@@ -48,7 +48,7 @@ internal sealed partial class Member
     private long _armedForNs;
     private Configuration? _lastConfiguration;
 
-    public Member(World world, int number, MemberId id, bool joins, MemberPlan plan, SimulationRandom random)
+    public Member(World world, int number, MemberId id, bool joins, MemberPlan plan, SimulationRandom random, IReadOnlyDictionary<MemberId, string>? urls)
     {
         _world = world;
         _plan = plan;
@@ -59,6 +59,8 @@ internal sealed partial class Member
         LogThread = new LogThread(world, this, random);
         Number = number;
         Id = id;
+        ClusterId = world.ClusterId;
+        Peers = urls is null ? null : new Peers(world, this, urls);
         IsWitness = world.Judge.Canon.Witnesses.Contains(id);
         Clock = new MemberClock(random.Below(1_000_000_000_000), random.Between(-plan.ClockDriftPpm, plan.ClockDriftPpm));
     }
@@ -67,6 +69,11 @@ internal sealed partial class Member
     public int Number { get; }
 
     public MemberId Id { get; }
+
+    public ulong ClusterId { get; }
+
+    /// <summary>Null in a world without addresses.</summary>
+    public Peers? Peers { get; }
 
     /// <summary>It votes, and holds no data.</summary>
     public bool IsWitness { get; }
@@ -119,7 +126,7 @@ internal sealed partial class Member
         Incarnation++;
         StartedNs = _world.NowNs;
         ChangeSettings();
-        var identity = new LogIdentity(World.ClusterId, Id);
+        var identity = new LogIdentity(ClusterId, Id);
         try
         {
             if (!GoOnWithRepair())
@@ -129,14 +136,19 @@ internal sealed partial class Member
 
             _snapshots = SnapshotStore.Open(Disk, identity);
             LogRecovery recovery = WriteAheadLog.Open(Disk, LogOptionsOf(identity));
-            _log = recovery.Log;
-            LogThread.Open(_log, _plan.SyncUs);
             CheckRecovered(recovery.Start);
             if (!Disk.ContentOf(recovery.End.Name).IsBlankFrom(recovery.End.Offset))
             {
                 throw new ViolationException("half of an old write stands behind the end of a log", $"{Id}: {recovery.End.Name} behind {recovery.End.Offset}");
             }
 
+            if (Peers is not null)
+            {
+                ForceIfAsked(LogOptionsOf(identity), ref recovery);
+            }
+
+            _log = recovery.Log;
+            LogThread.Open(_log, _plan.SyncUs);
             if (_plan.DurableState && !IsWitness)
             {
                 _home ??= new VirtualStoreHome(_random.Fork());
@@ -148,6 +160,7 @@ internal sealed partial class Member
             }
 
             OpenState();
+            Peers?.Open(_log, recovery.Start);
             Begin(recovery.Start with { LostThroughTerm = LostThroughTerm() });
         }
         catch (LogDamagedException damage) when (_world.Atlas.ExpectsRuin(Number) && MayRepair)
@@ -335,6 +348,11 @@ internal sealed partial class Member
         _world.Note(Number, "starts", TraceKind.Start, TraceRole.Follower);
         Turn(ReplicaInput.Tick.Instance);
         DistrustIfDue();
+        if (Peers is not null)
+        {
+            _world.PeerRules.Check(this);
+        }
+
         ScheduleSweep();
         BeginArchiving();
     }

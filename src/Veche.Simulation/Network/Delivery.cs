@@ -18,7 +18,7 @@ internal sealed class Delivery(World world, EventQueue queue, SimulationRandom r
         }
 
         Messages++;
-        if (world.Network.Arrival(from.Number, to.Number, world.NowNs) is not { } arrivalNs)
+        if (Arrival(from, to) is not { } arrivalNs)
         {
             world.Trace?.Message(from.Number, to.Number, world.NowNs, null, message.Body);
             if (random.Chance(0.05))
@@ -34,24 +34,24 @@ internal sealed class Delivery(World world, EventQueue queue, SimulationRandom r
         var received = new ReplicaInput.Received(message);
         world.Trace?.Message(from.Number, to.Number, world.NowNs, arrivalNs, message.Body);
         world.Network.Between(from.Number, to.Number).InFlight++;
-        queue.Add(arrivalNs, EventKind.Deliver, to.Number, -1, from.Number, received);
+        queue.Add(arrivalNs, EventKind.Deliver, to.Number, ProcessOf(to), from.Number, received);
         if (world.Network.Repeat(arrivalNs) is { } again)
         {
             world.Count("messages repeated");
             world.Trace?.Message(from.Number, to.Number, world.NowNs, again, message.Body, again: true);
             world.Network.Between(from.Number, to.Number).InFlight++;
-            queue.Add(again, EventKind.Deliver, to.Number, -1, from.Number, received);
+            queue.Add(again, EventKind.Deliver, to.Number, ProcessOf(to), from.Number, received);
         }
     }
 
     public void SendSnapshot(Member from, Member to, SnapshotInTransit transit)
     {
         long bytesNs = transit.Content.Length * 10L;
-        long? arrivalNs = world.Network.Arrival(from.Number, to.Number, world.NowNs);
+        long? arrivalNs = Arrival(from, to);
         world.Trace?.Snapshot(from.Number, to.Number, world.NowNs, arrivalNs + bytesNs, transit.Point.Position.Index);
         if (arrivalNs is { } arrival)
         {
-            queue.Add(arrival + bytesNs, EventKind.SnapshotArrives, to.Number, -1, 0, transit);
+            queue.Add(arrival + bytesNs, EventKind.SnapshotArrives, to.Number, ProcessOf(to), 0, transit);
         }
 
         // The sender hears back either way: of the end, or of a broken connection.
@@ -60,7 +60,7 @@ internal sealed class Delivery(World world, EventQueue queue, SimulationRandom r
 
     public void Call(Member from, Member to, CallMessage call)
     {
-        long? arrivalNs = world.Network.Arrival(from.Number, to.Number, world.NowNs);
+        long? arrivalNs = Arrival(from, to);
         world.Trace?.Lease(from.Number, to.Number, world.NowNs, arrivalNs, $"asks to keep lease {call.Lease} alive");
         if (arrivalNs is { } arrival)
         {
@@ -97,4 +97,9 @@ internal sealed class Delivery(World world, EventQueue queue, SimulationRandom r
             queue.Add(arrival, EventKind.Reply, operation.Client, 0, (long)outcome, operation);
         }
     }
+
+    /// <summary>A connection ends with the process that accepted it. Without addresses there are none, and a message reaches any later process.</summary>
+    private static int ProcessOf(Member to) => to.Peers is null ? -1 : to.Incarnation;
+
+    private long? Arrival(Member from, Member to) => from.Peers?.Connect(to) == false ? null : world.Network.Arrival(from.Number, to.Number, world.NowNs);
 }

@@ -1,3 +1,4 @@
+using Veche.Api.Commands;
 using Veche.Raft;
 using Veche.Replica;
 
@@ -55,6 +56,9 @@ internal sealed class Canon
         configuration.Equals(ConfigurationAt(index))
         || (configuration.AllMembers.Count == 0 && (_configurations.Count == 0 || _configurations[0].Index > index));
 
+    /// <summary>A restored cluster goes on from the last committed entry, with a configuration that no entry has brought.</summary>
+    public void Restored(SnapshotPoint point) => _configurations.Add((point.Position.Index, point.Configuration));
+
     public long CommittedTerm(long index) => index == 0 ? 0 : _committed[(int)index - 1].Term;
 
     /// <summary>The term of the member that first knew an entry to be committed: it was committed in this term or before.</summary>
@@ -70,7 +74,7 @@ internal sealed class Canon
                 return $"entry {entry.Position} follows term {previousTerm} here and term {known.PreviousTerm} elsewhere";
             }
 
-            if (isWitness && entry.Kind == EntryKind.Command)
+            if (isWitness && entry.Kind == EntryKind.Command && !IsAboutMembers(entry.Data))
             {
                 return known.Kind != entry.Kind || !entry.Data.IsEmpty ? $"a witness holds what entry {entry.Position} says" : null;
             }
@@ -93,6 +97,10 @@ internal sealed class Canon
 
         return null;
     }
+
+    private static bool IsAboutMembers(ReadOnlyMemory<byte> data) =>
+        CommandHeader.TryRead(data, out _, out _, out ReadOnlyMemory<byte> command)
+        && Command.Parser.ParseFrom(command.Span).BodyCase is Command.BodyOneofCase.Member or Command.BodyOneofCase.MemberUpdate;
 
     private bool TryFind(long index, long term, out Appended appended)
     {

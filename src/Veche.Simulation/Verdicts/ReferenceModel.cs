@@ -34,6 +34,7 @@ internal sealed partial class ReferenceModel(Canon canon)
     private readonly SortedDictionary<long, SortedSet<int>> _leases = [];
     private readonly SortedDictionary<long, LeaseRecord> _leaseTimes = [];
     private readonly LongList<Change> _changes = new();
+    private readonly HashSet<ulong> _removedMembers = [];
 
     /// <summary>The first change of each revision, from revision 2 on.</summary>
     private readonly List<int> _firstChanges = [];
@@ -90,6 +91,11 @@ internal sealed partial class ReferenceModel(Canon canon)
         {
             (EntryKind kind, ReadOnlyMemory<byte> data) = canon.EntryAt(_expected.Count + 1);
             _wrote = false;
+            if (kind == EntryKind.Configuration && ConfigurationEntry.TryDecode(data, out _, out ReadOnlyMemory<byte> context))
+            {
+                _removedMembers.UnionWith(MembershipChange.Parser.ParseFrom(context.Span).Removed);
+            }
+
             _expected.Add(kind == EntryKind.Command && CommandHeader.TryRead(data, out _, out _, out ReadOnlyMemory<byte> command)
                 ? DoOnce(Command.Parser.ParseFrom(command.Span), canon.CommittedTerm(_expected.Count + 1))
                 : new Expected(Revision, true, null, false));
@@ -250,6 +256,9 @@ internal sealed partial class ReferenceModel(Canon canon)
                 }
 
                 return Done(true);
+
+            case Command.BodyOneofCase.Member or Command.BodyOneofCase.MemberUpdate:
+                return _removedMembers.Contains(command.Member?.Id ?? command.MemberUpdate.Id) ? Refuse("etcdserver: member not found") : Done(true);
 
             case Command.BodyOneofCase.Alarm:
                 return Raise(command.Alarm);

@@ -13,7 +13,7 @@ internal static class Checkup
     private static readonly Func<Patient, Finding>[] Checks =
     [
         Health, Size, Zones, Alarms, Damage, LostWrites, Elections, Versions, Clocks, RoundTrips, DiskLatency, DiskSpace, Quota, History, OpenFiles,
-        ClientEncryption, PeerEncryption, Users, Backups, WeakWrites,
+        ClientEncryption, PeerEncryption, Users, Backups, WeakWrites, ForceSetting,
     ];
 
     public static IReadOnlyList<Finding> Of(Patient patient) => [.. Checks.Select(check => check(patient))];
@@ -93,6 +93,15 @@ internal static class Checkup
                 "data", Verdict.Look, $"was damaged at {string.Join(", ", mended)}, and is whole again", "look at the disk before it happens again")
             : Measured(patient, "veche_state_quarantined", "data", "no member has found damage");
     }
+
+    private static Finding ForceSetting(Patient patient) =>
+        Named(patient, static metrics => metrics.Sum("veche_force_new_cluster_set") > 0) is { Length: > 0 } forced
+            ? new Finding(
+                "settings",
+                Verdict.Look,
+                $"force-new-cluster is still set at {string.Join(", ", forced)}",
+                "remove it and restart the member; until then that member cannot be forced again")
+            : Measured(patient, "veche_force_new_cluster_set", "settings", "no member runs with force-new-cluster");
 
     private static Finding LostWrites(Patient patient)
     {

@@ -79,6 +79,8 @@ internal sealed class ServerMetrics
         Gauge watchers = make.CreateGauge("etcd_debugging_mvcc_watcher_total", "Watches.");
         Gauge streams = make.CreateGauge("etcd_debugging_mvcc_watch_stream_total", "Watch streams.");
         Gauge isWitness = make.CreateGauge("veche_member_is_witness", "Whether this member votes and holds no data. 1 is yes, 0 is no.");
+        make.CreateGauge("veche_force_new_cluster_set", "Whether this member was started with force-new-cluster. 1 is yes, 0 is no.")
+            .Set(member.Options.ForceNewCluster || member.Options.ForceNewClusterIsUsedUp ? 1 : 0);
         Gauge uncopied = make.CreateGauge(
             "veche_entries_not_copied",
             "Committed entries of which, for all this member knows, fewer members with data than a majority hold the last: a witness stands in for a copy.");

@@ -25,6 +25,7 @@ public sealed class CheckupTests
         process_max_fds 65536
         etcd_disk_backend_snapshot_duration_seconds_count 1
         veche_state_quarantined 0
+        veche_force_new_cluster_set 0
         veche_writes_total{concern="majority",outcome="success"} 100
         """;
 
@@ -38,6 +39,7 @@ public sealed class CheckupTests
     [InlineData("disk latency", nameof(Verdict.Wrong), "{le=\"0.004\"} 1000", "{le=\"0.004\"} 0")]
     [InlineData("disk space", nameof(Verdict.Look), "veche_disk_free_bytes 5e10", "veche_disk_free_bytes 5e8")]
     [InlineData("disk space", nameof(Verdict.Wrong), "veche_disk_free_bytes 5e10", "veche_disk_free_bytes 5e7")]
+    [InlineData("settings", nameof(Verdict.Look), "force_new_cluster_set 0", "force_new_cluster_set 1")]
     [InlineData("quota", nameof(Verdict.Look), "in_use_in_bytes 1000", "in_use_in_bytes 2000000000")]
     [InlineData("history", nameof(Verdict.Look), "current_revision 500", "current_revision 5000000")]
     [InlineData("open files", nameof(Verdict.Look), "process_open_fds 100", "process_open_fds 60000")]
@@ -173,7 +175,7 @@ public sealed class CheckupTests
         Assert.Equal(
             [
                 "data", "failovers", "elections", "clocks", "round trips", "disk latency", "disk space", "quota", "history", "open files", "users", "backups",
-                "write concerns"
+                "write concerns", "settings"
             ],
             findings.Where(static finding => finding.Verdict == Verdict.Unknown).Select(static finding => finding.Subject));
     }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Veche.Log;
 using Veche.Raft;
+using Veche.Replica.Recovery;
 using Veche.Server.Membership;
 using Veche.Server.Options;
 using Veche.Server.Start;
@@ -109,8 +110,6 @@ public static class SnapshotRestore
             Salt = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint))),
             InitialBase = new SnapshotPoint(Restored, Configuration.Of(identity.Members.Select(static member => member.Id))),
         };
-        using WriteAheadLog log = WriteAheadLog.Open(disk, options).Log;
-        log.Write(new LogWrite { WriteId = 1, HardState = new HardState(Restored.Term, default) });
-        log.Sync();
+        RestoredLog.Begin(disk, options, Restored.Term);
     }
 }

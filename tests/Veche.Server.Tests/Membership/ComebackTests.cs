@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Veche.Api;
+using Veche.Hosting;
 using Veche.Server.Options;
 
 namespace Veche.Server.Tests.Membership;
@@ -67,6 +68,12 @@ public sealed class ComebackTests : SocketClusterTests
 
         await RestartAsync("m0", Force);
         Assert.Equal(3, Servers["m0"].Status.Configuration.Voters.Count);
+        using (var http = new HttpClient())
+        {
+            string metrics = await http.GetStringAsync(new Uri(Servers["m0"].ClientAddresses[0] + "/metrics"));
+            Assert.Contains("\nveche_force_new_cluster_set 1\n", metrics, StringComparison.Ordinal);
+        }
+
         await RestartAsync("m1");
         await RestartAsync("m2");
         await PutAsync("m0", "after");
@@ -90,14 +97,40 @@ public sealed class ComebackTests : SocketClusterTests
         Assert.Contains($"one of them answers at {Urls.Plain(_places[1].Url)}", refused.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_member_that_lost_its_log_is_refused_by_peers_that_have_crashed_since()
+    {
+        static ServerOptions InMemory(ServerOptions options) => options with { Memory = true };
+
+        await FoundAsync(3, options => options.Name == "m2" ? InMemory(options) : options);
+        await PutAsync("m0", "has every publication");
+        await StopAsync("m2");
+        await CrashAsync("m0", "m1");
+        await RestartAsync("m0");
+        VecheServer back = await RestartAsync("m2", InMemory);
+        Assert.Equal(PeerVerdict.LostItsDisk, Assert.IsType<MemberExpelledException>(await back.Failure.WaitAsync(Patience)).Verdict);
+    }
+
+    [Fact]
+    public async Task A_member_from_before_a_forced_start_is_told_to_stop()
+    {
+        await FoundAsync(3);
+        await CrashAsync("m0", "m1", "m2");
+        await RestartAsync("m0", static options => options with { ForceNewCluster = true });
+        VecheServer old = await RestartAsync("m1");
+        Assert.Equal(PeerVerdict.Removed, Assert.IsType<MemberExpelledException>(await old.Failure.WaitAsync(Patience)).Verdict);
+        await PutAsync("m0", "after");
+        Assert.Single(Servers["m0"].Status.Configuration.AllMembers);
+    }
+
     protected override ServerOptions Usual(ServerOptions options) => options with { StrictReconfigCheck = false };
 
-    private async Task FoundAsync(int count)
+    private async Task FoundAsync(int count, Func<ServerOptions, ServerOptions>? more = null)
     {
         foreach ((string name, _) in _places[..count])
         {
             _flags[name] = (_places[..count], false);
-            await RestartAsync(name);
+            await RestartAsync(name, more);
         }
 
         await Task.WhenAll(Servers.Values.Select(static server => server.Published)).WaitAsync(Patience);

@@ -9,6 +9,8 @@ namespace Veche.Client;
 /// </summary>
 internal sealed class ContenderPlace
 {
+    private static readonly CallSettings Linearizable = new() { ReadConcern = ReadConcern.Linearizable };
+
     private readonly VecheClient _client;
     private readonly string _prefix;
 
@@ -69,8 +71,8 @@ internal sealed class ContenderPlace
                 await WaitUntilGoneAsync(before.Key, before.Revision + 1, any.Token).ConfigureAwait(false);
             }
 
-            // An empty queue in front says nothing when the own place is gone.
-            if (await _client.GetAsync(Key, null, asked.Token).ConfigureAwait(false) is not { } own || own.CreateRevision != Revision)
+            // An empty queue in front says nothing when the own place is gone, and a stale read would still show that place.
+            if (await _client.GetAsync(Key, Linearizable, asked.Token).ConfigureAwait(false) is not { } own || own.CreateRevision != Revision)
             {
                 throw new LeaseLostException(Lease.Id);
             }
@@ -130,7 +132,7 @@ internal sealed class ContenderPlace
             "get",
             (member, call) => new KV.KVClient(member).RangeAsync(request, call),
             static answer => answer.Header,
-            new CallSettings { ReadConcern = ReadConcern.Linearizable },
+            Linearizable,
             cancellationToken).ConfigureAwait(false);
         return found.Kvs is [{ } before] ? (new Bytes(before.Key), info.Revision) : null;
     }

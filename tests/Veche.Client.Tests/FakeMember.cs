@@ -19,9 +19,11 @@ internal sealed class FakeMember : KV.KVBase, IAsyncDisposable
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(static kestrel => kestrel.Listen(System.Net.IPAddress.Loopback, 0, static listen => listen.Protocols = HttpProtocols.Http2));
         builder.Services.AddGrpc();
-        builder.Services.AddSingleton(this);
+        builder.Services.AddSingleton(this).AddSingleton(Watches).AddSingleton(Leases);
         _web = builder.Build();
         _web.MapGrpcService<FakeMember>();
+        _web.MapGrpcService<FakeWatches>();
+        _web.MapGrpcService<FakeLeases>();
     }
 
     /// <summary>What to do with the next calls, in their order; then all succeed.</summary>
@@ -32,6 +34,10 @@ internal sealed class FakeMember : KV.KVBase, IAsyncDisposable
 
     /// <summary>Until when each caller waits.</summary>
     public List<DateTime> Deadlines { get; } = [];
+
+    public FakeWatches Watches { get; } = new();
+
+    public FakeLeases Leases { get; } = new();
 
     public string Address => _web.Urls.First();
 
@@ -54,6 +60,12 @@ internal sealed class FakeMember : KV.KVBase, IAsyncDisposable
     {
         await TakeAsync(context);
         return new RangeResponse { Header = new ResponseHeader { Revision = 9 } };
+    }
+
+    public override async Task<TxnResponse> Txn(TxnRequest request, ServerCallContext context)
+    {
+        await TakeAsync(context);
+        return new TxnResponse { Header = new ResponseHeader { Revision = 7 }, Succeeded = true };
     }
 
     public async ValueTask DisposeAsync() => await _web.DisposeAsync();

@@ -34,17 +34,16 @@ public sealed class ArchiveSearch(ArchiveCatalog catalog, Func<ArchiveName, byte
     /// <summary>Puts the state of a point into a store.</summary>
     /// <param name="store">Any; what is in it is replaced.</param>
     /// <param name="target">The point.</param>
-    /// <param name="applied">Told after each segment.</param>
     /// <exception cref="ArchiveKeyException">An object needs another key.</exception>
     /// <exception cref="IOException">The storage does not answer, or the store cannot be written.</exception>
-    public ArchiveSearchResult Run(KeyValueStore store, ArchiveTarget target, Action applied)
+    public ArchiveSearchResult Run(KeyValueStore store, ArchiveTarget target)
     {
         while (true)
         {
             int known = _unreadable.Count;
             try
             {
-                return Search(store, target, applied);
+                return Search(store, target);
             }
             catch (Exception exception) when (IsDamage(exception) && _unreadable.Count > known)
             {
@@ -54,7 +53,7 @@ public sealed class ArchiveSearch(ArchiveCatalog catalog, Func<ArchiveName, byte
         }
     }
 
-    private ArchiveSearchResult Search(KeyValueStore store, ArchiveTarget target, Action applied)
+    private ArchiveSearchResult Search(KeyValueStore store, ArchiveTarget target)
     {
         ArchiveHole? skipped = null;
         ArchivePoint? nearest = null;
@@ -67,7 +66,7 @@ public sealed class ArchiveSearch(ArchiveCatalog catalog, Func<ArchiveName, byte
                 continue;
             }
 
-            ArchiveReplay replay = ArchiveReplay.Run(store, timeline, begin, target, Read, applied);
+            ArchiveReplay replay = ArchiveReplay.Run(store, timeline, begin, target, Read, static () => { });
             var point = new ArchivePoint(timeline.Id, store.CurrentRevision, replay.TimeMs);
             long index = store.Applied.Index;
             bool isReached = replay.IsDone

@@ -133,7 +133,7 @@ public sealed class ArchiveSearchTests
     {
         using KeyValueStore store = KeyValueStore.Open(new StoreOptions());
         var search = new ArchiveSearch(ArchiveCatalog.Of(_objects.Keys), name => _objects[name] ?? throw new InvalidDataException($"{name} is damaged"));
-        ArchiveSearchResult result = search.Run(store, target, static () => { });
+        ArchiveSearchResult result = search.Run(store, target);
         Assert.True(!result.IsFound || (store.CurrentRevision, store.Keys) == (result.Point!.Revision, result.Point.Revision - 1));
         return result;
     }

@@ -84,7 +84,8 @@ internal static class SnapshotCommand
                 CultureInfo.InvariantCulture,
                 $"revision {revision - bump}, the state of {archived.Time:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} with {archived.Keys} keys,");
         console.Output.WriteLine(
-            $"restored {restored} into {directory}; start it with the same --name, --initial-cluster, --initial-cluster-token and --initial-advertise-peer-urls");
+            $"restored {restored} into {directory}; "
+            + "start it with the same --name, --initial-cluster, --initial-cluster-token and --initial-advertise-peer-urls");
         (bump > 0 ? console.Output : console.Error).WriteLine(BumpOptions.Consequence(revision, bump));
         foreach (string warning in archived?.Warnings ?? [])
         {

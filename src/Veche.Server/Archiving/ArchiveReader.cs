@@ -17,9 +17,6 @@ public sealed record RestoredPoint(long Revision, DateTimeOffset Time, long Keys
 /// <summary>The archive of one cluster, for whoever wants something back from it. Not thread-safe.</summary>
 public sealed class ArchiveReader : IDisposable
 {
-    /// <summary>Written to disk at the latest when so much is only in memory.</summary>
-    private const long UnflushedBytes = 256 << 20;
-
     private readonly IArchiveStorage _storage;
     private readonly IReadOnlyList<ArchiveKey> _keys;
 
@@ -76,13 +73,7 @@ public sealed class ArchiveReader : IDisposable
     public RestoredPoint Restore(KeyValueStore store, ArchiveTarget target)
     {
         var search = new ArchiveSearch(Catalog, Read);
-        ArchiveSearchResult result = search.Run(store, target, () =>
-        {
-            if (store.UnflushedBytes > UnflushedBytes)
-            {
-                store.Flush();
-            }
-        });
+        ArchiveSearchResult result = search.Run(store, target);
         return result is { IsFound: true, Point: { } point }
             ? new RestoredPoint(point.Revision, DateTimeOffset.FromUnixTimeMilliseconds(point.TimeMs), store.Keys)
             {

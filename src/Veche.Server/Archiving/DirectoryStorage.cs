@@ -101,7 +101,7 @@ internal sealed class DirectoryStorage(string directory) : IArchiveStorage, IRep
         // Nothing is kept open.
     }
 
-    /// <summary>A call into a network file system may never return. The task lasts as long as the call, so that <see cref="BoundedStorage"/> can count it.</summary>
+    /// <summary>A call into a network file system may never return. The task lasts as long, so that <see cref="BoundedStorage"/> counts it.</summary>
     private static Task<T> Run<T>(Func<T> work, CancellationToken cancellationToken) => Task.Run(() =>
     {
         try

@@ -67,6 +67,9 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
         {
             OpenArchive = path => new InterceptedStorage(new DirectoryStorage(path), Before),
             ArchiveTimeout = TimeSpan.FromSeconds(hangs ? 1 : 60),
+
+            // Another reader of the log, which keeps up.
+            AuditDirectory = Path.Combine(DataDirectory, "audit"),
         });
         await ArchivedAsync("m0");
         broken.Set();

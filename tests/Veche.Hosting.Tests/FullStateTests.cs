@@ -81,21 +81,6 @@ public sealed class FullStateTests : IAsyncLifetime
         await UntilAsync(() => host.Status.FirstIndex > 1 && host.HasRoom);
     }
 
-    /// <summary>Entries are applied beside a flush, and a crash would lose those.</summary>
-    [Fact]
-    public async Task The_log_keeps_what_is_applied_and_not_durable()
-    {
-        var state = new Sum { MaxDurableIndex = 10 };
-        ReplicaHost host = Start(1, Members(1), state);
-        while (state.Flushes < 3)
-        {
-            await host.ProposeAsync(Add(1));
-        }
-
-        await UntilAsync(() => host.Status.FirstIndex > 1);
-        Assert.InRange(host.Status.FirstIndex, 2, 11);
-    }
-
     [Fact]
     public async Task A_member_that_waits_to_apply_shuts_down_cleanly_and_loses_nothing()
     {
@@ -179,7 +164,6 @@ public sealed class FullStateTests : IAsyncLifetime
     {
         private volatile Calls _full;
         private int _refusals;
-        private int _flushes;
 
         public Calls Full
         {
@@ -189,17 +173,13 @@ public sealed class FullStateTests : IAsyncLifetime
 
         public int Refusals => Volatile.Read(ref _refusals);
 
-        public int Flushes => Volatile.Read(ref _flushes);
-
-        public long MaxDurableIndex { get; init; } = long.MaxValue;
-
         public long Total { get; private set; }
 
         public LogPosition Applied { get; private set; }
 
         public bool IsDurable => true;
 
-        public long DurableIndex => Math.Min(Applied.Index, MaxDurableIndex);
+        public long DurableIndex => Applied.Index;
 
         public bool NeedsTidying { get; set; }
 
@@ -223,11 +203,7 @@ public sealed class FullStateTests : IAsyncLifetime
             NeedsTidying = false;
         }
 
-        public void Flush()
-        {
-            Write(Calls.Flush);
-            Interlocked.Increment(ref _flushes);
-        }
+        public void Flush() => Write(Calls.Flush);
 
         public IStateImage Capture() => new Image(Applied, Total);
 

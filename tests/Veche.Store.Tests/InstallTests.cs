@@ -30,6 +30,22 @@ public sealed class InstallTests : IDisposable
         Assert.Equal("a=1 b=2", store.Keys("\0", "\0"));
     }
 
+    /// <summary>A read of one key and the next write are served from what was written last, if that is still known.</summary>
+    [Fact]
+    public void Nothing_of_the_old_state_shows_after_an_install()
+    {
+        using (StoreHarness store = OpenOld())
+        {
+            store.Put("a", "old");
+            store.Store.Restore(new MemoryStream(Image()), Position);
+            Assert.Equal((string.Empty, "a=1"), (store.Keys("old"), store.Keys("a")));
+            Assert.Equal("1", store.Put("a", "3", prevKv: true).PrevKv.Value.ToStringUtf8());
+        }
+
+        using StoreHarness again = Open(Home);
+        Assert.Equal("a=3 b=2", again.Keys("\0", "\0"));
+    }
+
     [Fact]
     public void The_memory_of_the_old_store_can_be_collected()
     {

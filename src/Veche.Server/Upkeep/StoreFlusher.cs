@@ -24,11 +24,17 @@ internal sealed class StoreFlusher(KeyValueStore store, ServerLog log, ReplicaHo
     private Task _running = Task.CompletedTask;
     private bool _isLow;
 
+    /// <summary>The store's list of members at the last flush; it makes a new list at each change. Null when that is not known.</summary>
+    private object? _flushedMembers;
+
     /// <summary>Why the last flush failed; null when it did not.</summary>
     private IOException? _failure;
 
     public void Start()
     {
+        // The host applies entries already, and one of them may have changed the members.
+        object members = store.Members;
+        _flushedMembers = store.UnflushedBytes == 0 ? members : null;
         store.FlushIsDue = () =>
         {
             if (_isDue.CurrentCount == 0)
@@ -75,9 +81,12 @@ internal sealed class StoreFlusher(KeyValueStore store, ServerLog log, ReplicaHo
                 TellHost();
             }
 
-            if (store.UnflushedBytes >= MuchBytes)
+            // A member whose log is damaged, and the check for a copied directory, know the members from the store alone.
+            object members = store.Members;
+            if (store.UnflushedBytes >= MuchBytes || !ReferenceEquals(members, _flushedMembers))
             {
                 await LongWork.RunAsync(store.Flush).ConfigureAwait(false);
+                _flushedMembers = members;
             }
 
             if (_failure is not null)

@@ -3,23 +3,22 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Veche.Api;
 using Veche.Server.Tests.Integrity;
-using Veche.Store.Tests;
 
 namespace Veche.Server.Tests.Upkeep;
 
-/// <summary>What clients and operators see when one write to the store's files finds no space.</summary>
+/// <summary>What clients and operators see while the store's files find no space and the log's do.</summary>
 public sealed class FullVolumeTests : IDisposable
 {
     private const int FlushFailed = 264;
     private const int FlushRecovered = 624;
 
-    private readonly string _directory = Directory.CreateTempSubdirectory("veche-full-volume-").FullName;
+    private readonly SyncedDirectory _directory = new();
     private readonly EventLog _log = new();
 
     public void Dispose()
     {
         _log.Dispose();
-        Directory.Delete(_directory, recursive: true);
+        _directory.Dispose();
     }
 
     [Fact]
@@ -28,9 +27,16 @@ public sealed class FullVolumeTests : IDisposable
         await using VecheServer server = await StartAsync();
         using var channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
         var maintenance = new Maintenance.MaintenanceClient(channel);
+        await new KV.KVClient(channel).PutAsync(new PutRequest { Key = B("k"), Value = B("1") });
+        await maintenance.DefragmentAsync(new DefragmentRequest());
+        await new KV.KVClient(channel).PutAsync(new PutRequest { Key = B("k"), Value = B("2") });
+
+        Fill();
         RpcException failed = await Assert.ThrowsAsync<RpcException>(async () => await maintenance.DefragmentAsync(new DefragmentRequest()));
         Assert.Equal(StatusCode.ResourceExhausted, failed.StatusCode);
         Assert.Contains("No space left on device", failed.Status.Detail, StringComparison.Ordinal);
+
+        _directory.Fail(static _ => false);
         Assert.NotNull((await maintenance.DefragmentAsync(new DefragmentRequest())).Header);
     }
 
@@ -40,31 +46,40 @@ public sealed class FullVolumeTests : IDisposable
         await using VecheServer server = await StartAsync();
         using var channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
         var kv = new KV.KVClient(channel);
-        RpcException? refused = null;
-        var small = new PutRequest { Key = B("small"), Value = B("1") };
-
-        // The flusher is held at this message, and has not told the host yet that there is space.
-        _log.Saying = (id, _) => refused = id == FlushRecovered ? Assert.Throws<RpcException>(() => kv.Put(small)) : refused;
-        for (int i = 0; i < 4; i++)
-        {
-            await kv.PutAsync(new PutRequest { Key = B($"k{i}"), Value = ByteString.CopyFrom(new byte[1 << 20]) });
-        }
-
+        int written = 0;
+        Fill();
+        await UntilAsync(async () => !await TryPutAsync(written < 5 ? 1 << 20 : 1));
         Assert.Contains("No space left on device", await _log.Said(FlushFailed), StringComparison.Ordinal);
-        await _log.Said(FlushRecovered);
-        Assert.Equal(StatusCode.ResourceExhausted, refused?.StatusCode);
+        Assert.Equal(written, await CountAsync());
 
-        var maintenance = new Maintenance.MaintenanceClient(channel);
-        await UntilAsync(async () => (await maintenance.StatusAsync(new StatusRequest())).Errors.Count == 0);
-        await kv.PutAsync(small);
-        Assert.Equal(5, (await kv.RangeAsync(new RangeRequest { Key = B("a"), RangeEnd = B("z"), CountOnly = true })).Count);
+        _directory.Fail(static _ => false);
+        await UntilAsync(() => TryPutAsync(1));
+        Assert.True(_log.Said(FlushRecovered).IsCompleted);
+        Assert.Equal(written, await CountAsync());
+
+        async Task<long> CountAsync() => (await kv.RangeAsync(new RangeRequest { Key = B("k"), RangeEnd = B("l"), CountOnly = true })).Count;
+
+        async Task<bool> TryPutAsync(int bytes)
+        {
+            try
+            {
+                await kv.PutAsync(new PutRequest { Key = B($"k{written}"), Value = ByteString.CopyFrom(new byte[bytes]) });
+                written++;
+                return true;
+            }
+            catch (RpcException refused) when (refused.Status.Detail == "etcdserver: mvcc: database space exceeded")
+            {
+                return false;
+            }
+        }
     }
+
+    private void Fill() => _directory.Fail(static path => path.EndsWith("gathered-0", StringComparison.Ordinal), SyncedDirectory.NoSpace);
 
     private async Task<VecheServer> StartAsync()
     {
-        VecheServer server = await VecheServer.StartAsync(QuickServer.Options with { Memory = false, DataDirectory = _directory }, _log);
+        VecheServer server = await VecheServer.StartAsync(QuickServer.Options with { Memory = false, DataDirectory = _directory.PathOf("data") }, _log);
         await server.Published;
-        StoreFiles.FailWritesTo(Path.Combine(_directory, "store", "store-1", "MANIFEST-"));
         return server;
     }
 }

@@ -11,6 +11,9 @@ internal sealed unsafe class BackgroundErrors
     /// <summary><c>BackgroundErrorReason::kCompaction</c>.</summary>
     private const uint Compaction = 1;
 
+    /// <summary><c>BackgroundErrorReason::kManifestWrite</c>.</summary>
+    private const uint ManifestWrite = 4;
+
     private volatile string? _last;
     private volatile bool _isDefragmenting;
 
@@ -23,6 +26,12 @@ internal sealed unsafe class BackgroundErrors
         get => _isDefragmenting;
         set => _isDefragmenting = value;
     }
+
+    /// <summary>
+    /// Called when a change may be in the MANIFEST although it has failed, as after a failed sync. Called on the thread that made the change, from native
+    /// code: it must not throw. Default: none.
+    /// </summary>
+    public Action? ManifestUncertain { get; set; }
 
     /// <summary>Listens to the database that is opened with these options. RocksDB destroys the listener when both are gone.</summary>
     public void ListenTo(RocksOptions options)
@@ -45,6 +54,10 @@ internal sealed unsafe class BackgroundErrors
         }
 
         errors._last = message;
+        if (reason == ManifestWrite && !message.Contains("While appending", StringComparison.Ordinal))
+        {
+            errors.ManifestUncertain?.Invoke();
+        }
 
         // An automatic compaction on a full volume is a soft error: flushes go on, and RocksDB retries only when the free space suffices. Every other lack of
         // space is cleared here. RocksDB then retries an automatic compaction after a second, and begins a new MANIFEST with its next change.

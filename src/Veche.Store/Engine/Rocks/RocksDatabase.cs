@@ -26,7 +26,7 @@ internal sealed unsafe class RocksDatabase
             string text = $"the store in {directory} cannot be opened: {message}";
             throw OutOfSpace.IsNamedIn(message) ? new StateFullException(text)
                 : RocksHealth.IsDamage(message) ? new StateDamagedException(text)
-                : new IOException($"{text}. Is another member using it?");
+                : new IOException(message.Contains("LOCK", StringComparison.Ordinal) ? $"{text}. Is another member using it?" : text);
         }
     }
 
@@ -34,6 +34,13 @@ internal sealed unsafe class RocksDatabase
 
     /// <summary>Called after the database is closed, on the thread of its last user. Default: none.</summary>
     public Action? Closed { get; set; }
+
+    /// <summary>See <see cref="BackgroundErrors.ManifestUncertain"/>.</summary>
+    public Action? ManifestUncertain
+    {
+        get => _errors.ManifestUncertain;
+        set => _errors.ManifestUncertain = value;
+    }
 
     /// <summary>Compactions that have failed since the database was opened, manual ones too.</summary>
     private long FailedCompactions => Property("rocksdb.background-errors");

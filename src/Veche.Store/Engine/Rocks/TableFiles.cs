@@ -130,12 +130,19 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
         }
 
         byte* error = null;
+        var rollback = new IngestionRollback(directory, files);
+        database.ManifestUncertain = rollback.NoteTables;
         RocksNative.AdoptTables(database.Handle, paths, (nuint)files.Count, _adoptOptions, &error);
+        database.ManifestUncertain = null;
         for (int i = 0; i < files.Count; i++)
         {
             Marshal.FreeCoTaskMem((nint)paths[i]);
         }
 
-        health.ThrowIfAny("writing the store", error);
+        if (RocksError.Take(error) is { } message)
+        {
+            rollback.RestoreTables();
+            throw health.ErrorOf("writing the store", message);
+        }
     }
 }

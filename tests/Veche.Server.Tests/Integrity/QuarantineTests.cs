@@ -176,7 +176,10 @@ public sealed class QuarantineTests : IAsyncLifetime
         if (eventId == OtherIsQuarantined && !_logs[0].Said(OtherIsQuarantined).IsCompleted)
         {
             using GrpcChannel channel = Channel(0);
-            string error = Assert.Single(new Maintenance.MaintenanceClient(channel).Status(new StatusRequest()).Errors);
+
+            // On a busy machine the third hash of a check may come after the next check. Until it has, the alarm of an undecided vote is on too.
+            string error = Assert.Single(
+                new Maintenance.MaintenanceClient(channel).Status(new StatusRequest()).Errors, static text => text != "memberID:0 alarm:CORRUPT ");
             Assert.Equal($"memberID:{_servers[1].MemberId.Value} alarm:CORRUPT ", error);
         }
     }

@@ -183,8 +183,11 @@ stage_patroni() { check_sum "Patroni" eng/conformance/patroni --out "$results/pa
 stage chaos-faults root "build etcd-tools" "each process, network and disk fault once, under load"
 stage_chaos_faults() { check_sum "faults" eng/chaos --short --out "$results/chaos.md"; }
 
-stage upgrade root "build" "a rolling upgrade from an older build, and back"
-stage_upgrade() { check_sum "upgrade" eng/check-upgrade; }
+stage upgrade root "build" "a rolling upgrade from each older feature level, and back"
+stage_upgrade() {
+    check_sum "upgrade from feature level 0" eng/check-upgrade --from 1a681a7
+    check_sum "upgrade from feature level 1" eng/check-upgrade --from 9ff70b2
+}
 
 stage archive root "native-build etcd-tools" "point-in-time restore from a disk and from S3"
 stage_archive() { check_sum "archives" eng/check-archive --binary "$native"; }

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Veche.Server;
 
 /// <summary>
@@ -28,16 +26,4 @@ internal static class EtcdVersion
 
     /// <summary>The lower of two versions.</summary>
     public static string Lower(string one, string other) => Version.Parse(one) <= Version.Parse(other) ? one : other;
-
-    /// <summary>What this member answers when another asks it for a sign of life.</summary>
-    public static ReadOnlyMemory<byte> SignOfLife { get; } = Encoding.ASCII.GetBytes(Server);
-
-    /// <summary>
-    /// The version in another member's sign of life. Whoever says nothing is of the first release; what is no version is from later ones, and not older
-    /// than this.
-    /// </summary>
-    public static string Read(ReadOnlySpan<byte> signOfLife) =>
-        signOfLife.IsEmpty ? OfFirstRelease
-        : Version.TryParse(Encoding.ASCII.GetString(signOfLife), out Version? version) && version.Build >= 0 ? version.ToString(fieldCount: 3)
-        : Server;
 }

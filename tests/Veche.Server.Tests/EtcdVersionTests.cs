@@ -1,5 +1,6 @@
 using System.Text;
 using Veche.Api;
+using Veche.Server.Membership;
 
 namespace Veche.Server.Tests;
 
@@ -7,13 +8,18 @@ namespace Veche.Server.Tests;
 public sealed class EtcdVersionTests : SocketClusterTests
 {
     [Theory]
-    [InlineData("", "3.4.23")]
-    [InlineData("3.5.30", "3.5.30")]
-    [InlineData("3.6.7", "3.6.7")]
-    [InlineData("3.5", EtcdVersion.Server)]
-    [InlineData("anything", EtcdVersion.Server)]
-    public void A_member_that_does_not_say_its_version_is_of_the_first_release(string answer, string version) =>
-        Assert.Equal(version, EtcdVersion.Read(Encoding.ASCII.GetBytes(answer)));
+    [InlineData("", "3.4.23", null, 0)]
+    [InlineData("3.5.30", "3.5.30", null, 1)]
+    [InlineData("3.6.7", "3.6.7", null, 1)]
+    [InlineData("3.5", EtcdVersion.Server, null, 1)]
+    [InlineData("anything at all", EtcdVersion.Server, null, 1)]
+    [InlineData("3.5.30 0.1.0 2", "3.5.30", "0.1.0", 2)]
+    [InlineData("3.6.7 1.2.0-rc.1 7 more", "3.6.7", "1.2.0-rc.1", 7)]
+    public void The_answer_to_a_keep_alive_says_what_a_member_runs(string answer, string etcd, string? veche, int level) =>
+        Assert.Equal(new MemberVersion(etcd, veche, level), MemberVersion.Decode(Encoding.ASCII.GetBytes(answer)));
+
+    [Fact]
+    public void A_member_is_understood_by_its_own_release() => Assert.Equal(MemberVersion.Own, MemberVersion.Decode(MemberVersion.Own.Encode()));
 
     [Fact]
     public void The_lower_version_is_that_with_the_lower_numbers()

@@ -39,18 +39,33 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
         return new ClusterSummary(healthy >= commit, text);
     }
 
-    /// <summary>Who is behind in an upgrade; null when all speak the same version.</summary>
+    /// <summary>Who is behind in an upgrade, oldest first; null when all that say their version have the same.</summary>
     public static string? VersionsOf(IReadOnlyList<EndpointStatus> statuses)
     {
-        IGrouping<Version, EndpointStatus>[] versions = [.. statuses
-            .Where(static status => status.Response is not null)
-            .DistinctBy(static status => status.MemberId)
-            .GroupBy(static status => Version.TryParse(status.Response!.Version, out Version? version) ? version : new Version())
-            .OrderBy(static version => version.Key)];
+        EndpointStatus[] members = [.. statuses.Where(static status => status.Response is not null).DistinctBy(static status => status.MemberId)];
+        IGrouping<string, EndpointStatus>[] versions = [.. members
+            .OrderBy(static status => NumberOf(status.Response!.Version))
+            .GroupBy(static status => status.Response!.Version)];
+        if (versions.Length < 2)
+        {
+            // Many releases of Veche have the same version of etcd.
+            versions = [.. members
+                .Where(static status => status.More is not null)
+                .OrderBy(static status => (status.More!.FeatureLevel, NumberOf(status.More.VecheVersion)))
+                .GroupBy(static status => ReleaseOf(status.More!))];
+        }
+
         return versions.Length < 2 ? null
-            : $"{string.Join(", ", versions.Select(static version => $"{string.Join(" and ", version.Select(static status => status.Member is { Name.Length: > 0 } member ? member.Name : status.Endpoint))} on {version.First().Response!.Version}"))}: "
-                + "the cluster speaks the lowest version until the last member is updated";
+            : string.Join(", ", versions.Select(static version => $"{string.Join(" and ", version.Select(NameOf))} on {version.Key}"))
+                + ": the cluster speaks the lowest version until the last member is updated";
     }
+
+    private static Version NumberOf(string version) => Version.TryParse(version.Split('-')[0], out Version? number) ? number : new Version();
+
+    private static string ReleaseOf(DescribeReply member) =>
+        member.FeatureLevel == 0 ? "an earlier Veche (feature level below 2)" : $"Veche {member.VecheVersion} (feature level {member.FeatureLevel})";
+
+    private static string NameOf(EndpointStatus status) => status.Member is { Name.Length: > 0 } member ? member.Name : status.Endpoint;
 
     /// <summary>Members that take part say themselves why they are not healthy.</summary>
     private static string WhatIsWrong(IEnumerable<EndpointStatus> members) =>

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Reflection;
 using Veche.Api.Members;
 using Veche.Hosting;
 using Veche.Raft;
@@ -13,9 +12,6 @@ internal sealed class MemberSamples(MemberContext member, ArchiveWriter? archive
 {
     /// <summary>An hour, with one every five seconds.</summary>
     public const int Kept = 720;
-
-    private static readonly string Version =
-        typeof(MemberSamples).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
 
     private readonly Lock _lock = new();
     private readonly Queue<Sample> _samples = new();
@@ -86,7 +82,7 @@ internal sealed class MemberSamples(MemberContext member, ArchiveWriter? archive
                 Committed = status.CommitIndex,
                 Applied = status.AppliedIndex,
                 Trouble = TroubleOf(status) ?? string.Empty,
-                Version = Version,
+                Version = MemberVersion.Own.Veche,
                 EtcdVersion = EtcdVersion.Server,
                 DataBytes = member.DbSizeBytes,
                 QuotaBytes = member.QuotaBytes == long.MaxValue ? 0 : member.QuotaBytes,

@@ -14,11 +14,11 @@ internal sealed class ClusterVersion(MemberContext member, MemberDirectory direc
     /// <summary>How long a question after the version waits for members that are connected and were not heard yet.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
-    private readonly ConcurrentDictionary<MemberId, string> _heard = [];
+    private readonly ConcurrentDictionary<MemberId, MemberVersion> _heard = [];
 
     /// <summary>The cluster version by what is known now, such as 3.5.0. Members that have not been heard since this one started do not count.</summary>
     public string Current => EtcdVersion.ClusterOf(Others()
-        .Select(other => _heard.GetValueOrDefault(other))
+        .Select(other => _heard.GetValueOrDefault(other)?.Etcd)
         .OfType<string>()
         .Aggregate(EtcdVersion.Server, EtcdVersion.Lower));
 
@@ -27,7 +27,7 @@ internal sealed class ClusterVersion(MemberContext member, MemberDirectory direc
     public async ValueTask AskAsync(MemberId other, CancellationToken cancellationToken)
     {
         ReadOnlyMemory<byte> answer = await member.Host.CallAsync(other, new byte[] { RoundTrips.CallKind }, cancellationToken).ConfigureAwait(false);
-        _heard[other] = EtcdVersion.Read(answer.Span);
+        _heard[other] = MemberVersion.Decode(answer.Span);
     }
 
     /// <summary>The cluster version, after asking those members that are connected and were not heard yet: right after a start that is all of them.</summary>

@@ -15,7 +15,7 @@ internal sealed class PeerCalls(LeaseKeeper leases, MembershipChanges membership
         {
             MembershipChanges.CallKind => membership.HandleAsync(request, cancellationToken),
             OtherReports.CallKind => ValueTask.FromResult(reports.Answer(request.Span)),
-            RoundTrips.CallKind => ValueTask.FromResult(EtcdVersion.SignOfLife),
+            RoundTrips.CallKind => ValueTask.FromResult<ReadOnlyMemory<byte>>(MemberVersion.Own.Encode()),
             _ when guard.Reason is not null =>
                 throw new RefusedException(RefusalReason.Unreachable, "this member is in quarantine: its state is damaged or differs"),
             _ => leases.HandleAsync(from, request, cancellationToken),

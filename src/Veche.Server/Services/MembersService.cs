@@ -71,6 +71,8 @@ internal sealed class MembersService(
             Leader = status.Leader.Value,
             Quorums = new Quorums { Voters = voters, Election = configuration.Quorums.ElectionOf(voters), Commit = configuration.Quorums.CommitOf(voters) },
             Condition = LeaderCondition.Of(member) ?? string.Empty,
+            VecheVersion = MemberVersion.Own.Veche,
+            FeatureLevel = MemberVersion.Own.FeatureLevel,
         };
         reply.Ailments.AddRange(Enum.GetValues<Ailments>()
             .Where(ailment => ailment != Ailments.None && status.Ailments.HasFlag(ailment))

@@ -61,6 +61,23 @@ public sealed class StatusRowsTests
         Assert.Null(ClusterSummary.VersionsOf([statuses[0], statuses[2]]));
     }
 
+    [Fact]
+    public void Releases_with_the_same_version_of_etcd_are_told_apart()
+    {
+        static EndpointStatus Member(ulong id, string? version, int level) => Healthy("http://m" + id) with
+        {
+            Response = new StatusResponse { Header = new ResponseHeader { MemberId = id }, Version = "3.5.30" },
+            Member = new Member { ID = id, Name = "m" + id },
+            More = version is null ? null : new Api.Members.DescribeReply { VecheVersion = version, FeatureLevel = level },
+        };
+
+        Assert.Equal(
+            "m3 on an earlier Veche (feature level below 2), m2 on Veche 0.9.0 (feature level 2), m1 on Veche 0.10.0 (feature level 2): "
+                + "the cluster speaks the lowest version until the last member is updated",
+            ClusterSummary.VersionsOf([Member(1, "0.10.0", 2), Member(2, "0.9.0", 2), Member(3, string.Empty, 0)]));
+        Assert.Null(ClusterSummary.VersionsOf([Member(1, "0.9.0", 2), Member(2, "0.9.0", 2), Member(3, null, 0)]));
+    }
+
     private static EndpointStatus Healthy(string endpoint) => new(
         endpoint,
         new StatusResponse

@@ -11,10 +11,13 @@ public sealed class SharedFeatureTests : SocketClusterTests
     public void Whoever_is_behind_is_named()
     {
         SharedFeature feature = SharedFeature.SocketFilesBetweenMembers;
-        Assert.Null(feature.Judge([("m1", "3.5.30"), ("m2", "3.6.0")]));
-        Status early = Assert.NotNull(feature.Judge([("m1", "3.4.23"), ("m2", "3.5.30"), ("m3", null)]));
+        Assert.Null(feature.Judge([("m1", new MemberVersion("3.5.30", null, 1)), ("m2", MemberVersion.Own)]));
+        Status early = Assert.NotNull(feature.Judge([("m1", new MemberVersion("3.4.23", null, 0)), ("m2", MemberVersion.Own), ("m3", null)]));
         Assert.Equal(StatusCode.FailedPrecondition, early.StatusCode);
-        Assert.EndsWith(": m1 speaks 3.4.23, m3 does not answer. Update or start these first", early.Detail, StringComparison.Ordinal);
+        Assert.EndsWith(": m1 speaks 3.4.23 at level 0, m3 does not answer. Update or start these first", early.Detail, StringComparison.Ordinal);
+
+        // The same version of etcd is not enough.
+        Assert.NotNull(new SharedFeature("a later format", MemberVersion.Own.FeatureLevel + 1).Judge([("m1", MemberVersion.Own)]));
     }
 
     [Fact]

@@ -1,0 +1,40 @@
+using System.Globalization;
+using System.Reflection;
+using System.Text;
+
+namespace Veche.Server.Membership;
+
+/// <summary>What a member runs. Members tell each other in the answer to each keep-alive.</summary>
+/// <param name="Etcd">The release of etcd whose interface it has.</param>
+/// <param name="Veche">Its own version; null for a build that does not say.</param>
+/// <param name="FeatureLevel">Which <see cref="SharedFeature"/>s it knows. A release that adds one raises the level by one.</param>
+internal sealed record MemberVersion(string Etcd, string? Veche, int FeatureLevel)
+{
+    private const int MaxAnswerBytes = 256;
+
+    /// <summary>This build. Level 0 answers a keep-alive with nothing, level 1 with etcd's version alone, and level 2 with all three.</summary>
+    public static MemberVersion Own { get; } = new(
+        EtcdVersion.Server,
+        typeof(MemberVersion).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0],
+        FeatureLevel: 2);
+
+    /// <summary>
+    /// The three as words. Level 0 ignores the answer, and level 1 takes what is not one version for its own. Later releases may add words.
+    /// </summary>
+    public byte[] Encode() => Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Etcd} {Veche} {FeatureLevel}"));
+
+    /// <summary>An answer that cannot be read promises no more than level 1.</summary>
+    public static MemberVersion Decode(ReadOnlySpan<byte> answer)
+    {
+        if (answer.IsEmpty)
+        {
+            return new MemberVersion(EtcdVersion.OfFirstRelease, null, 0);
+        }
+
+        string[] words = Encoding.ASCII.GetString(answer[..Math.Min(answer.Length, MaxAnswerBytes)]).Split(' ');
+        string etcd = Version.TryParse(words[0], out Version? version) && version.Build >= 0 ? version.ToString(fieldCount: 3) : EtcdVersion.Server;
+        return words.Length >= 3 && int.TryParse(words[2], NumberStyles.None, CultureInfo.InvariantCulture, out int level)
+            ? new MemberVersion(etcd, words[1], level)
+            : new MemberVersion(etcd, null, 1);
+    }
+}

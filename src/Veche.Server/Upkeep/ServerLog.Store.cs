@@ -5,7 +5,8 @@ namespace Veche.Server;
 /// <summary>What the operator is told about the files of the store.</summary>
 internal sealed partial class ServerLog
 {
-    [LoggerMessage(EventId = 622, Level = LogLevel.Warning, Message = "the files of a replaced store could not be removed; the next start tries again: {Reason}")]
+    [LoggerMessage(
+        EventId = 622, Level = LogLevel.Warning, Message = "the files of a replaced store could not be removed; the next start tries again: {Reason}")]
     private static partial void StoreNotRemoved(ILogger logger, string reason);
 
     public void StoreNotRemoved(string reason) => StoreNotRemoved(logger, reason);

@@ -2,7 +2,7 @@ using Veche.Store.Engine.Rocks;
 
 namespace Veche.Store.Engine;
 
-/// <summary>Fills an engine that no client reads yet. It commits and flushes by bytes, so its memory depends on neither the number nor the size of the pairs.</summary>
+/// <summary>Fills an engine that no client reads yet. It commits and flushes by bytes, so its memory does not grow with the data.</summary>
 internal sealed class BulkLoader(IKeyValueEngine engine)
 {
     /// <summary>What the engine keeps in memory for a pair, besides its key and value.</summary>

@@ -47,7 +47,8 @@ public sealed class FullVolumeTests : IDisposable
     {
         File.CreateSymbolicLink(Path.Combine(_directory, ".veche-write-test"), "/dev/full");
         return ChildProcess.Shell(
-            "DOTNET_SYSTEM_IO_DISABLEFILELOCKING=1 exec dotnet \"$0\" serve --data-dir \"$1\" --listen-client-urls $2 --advertise-client-urls $2 --listen-peer-urls $2",
+            "DOTNET_SYSTEM_IO_DISABLEFILELOCKING=1 exec dotnet \"$0\" serve --data-dir \"$1\" "
+                + "--listen-client-urls $2 --advertise-client-urls $2 --listen-peer-urls $2",
             ChildProcess.Program,
             _directory,
             "http://127.0.0.1:0");

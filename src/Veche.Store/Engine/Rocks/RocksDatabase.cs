@@ -139,7 +139,7 @@ internal sealed unsafe class RocksDatabase
         RocksNative.DisableManualCompaction(Handle);
     }
 
-    /// <summary>Returns when no compaction runs any more, so that the last reader does not have to wait for one when it closes the database. Reads go on.</summary>
+    /// <summary>Returns when no compaction runs any more, so that the reader that closes the database need not wait for one. Reads go on.</summary>
     public void StopBackgroundWork() => RocksNative.CancelBackgroundWork(Handle, wait: 1);
 
     /// <summary>For a caller that is a user already.</summary>

@@ -25,7 +25,7 @@ ROWS = [
     row(256, "serializable-range", "a read that its member answers alone"),
     row(256, "mix", "a linearizable read, and every fifth time a put"),
     row(256, "txn", "an update as Kubernetes sends it: put if the modification revision is the expected one, else read"),
-    row(256, "keep-alive", "a sign of life for one of 256 leases"),
+    row(256, "keep-alive", "a keep-alive for one of 256 leases"),
     row(1000, "watch", "a put that 1,000 watchers of its prefix have been told of", connections=20),
     row(1, "list", "10,000 objects of 1 KiB in one answer", value_bytes=1024),
     # 500 a second: 20 seconds go by before a connection is used again.

@@ -287,7 +287,7 @@ class Answers:
         started = time.monotonic()
         while not self.server.is_ready() and time.monotonic() < started + 60:
             time.sleep(0.1)
-        self.figures["ready again after the store stood still, s"] = round(time.monotonic() - started, 1)
+        self.figures["ready again after the store was paused, s"] = round(time.monotonic() - started, 1)
         self.answers["and goes on: ready"] = self.server.is_ready()
 
     def digest(self):

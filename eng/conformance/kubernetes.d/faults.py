@@ -90,7 +90,7 @@ def run(home, store, checks, port=6453):
     writers, pauses = Writers(server.client), {}
     writers.start()
     try:
-        for what, stop in [("the leader killed", store.kill), ("the next leader killed", store.kill), *[(f"{name} stopped in order", terminate(store)) for name in store.names]]:
+        for what, stop in [("the leader killed", store.kill), ("the next leader killed", store.kill), *[(f"{name} shut down cleanly", terminate(store)) for name in store.names]]:
             time.sleep(2)
             name = what.split()[0] if what.endswith("order") else store.ready()[0]
             began = time.monotonic()

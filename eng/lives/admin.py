@@ -59,7 +59,10 @@ class Admin:
 
     def try_command(self, *arguments: str) -> str:
         """Runs `veche` once and returns its output. Raises NotYet when it fails."""
-        done = subprocess.run([self.program, *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=COMMAND_SECONDS)
+        try:
+            done = subprocess.run([self.program, *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=COMMAND_SECONDS)
+        except subprocess.TimeoutExpired as expired:
+            raise Violation("stuck", str(expired)) from None
         said = f"veche {' '.join(arguments)}: status {done.returncode}: {(done.stdout + done.stderr).strip()}"
         note(said)
         if done.returncode:

@@ -6,7 +6,8 @@ import struct
 
 from .shell import run
 
-DISK_BYTES = 256 << 20
+# Below 256 MiB of free space, a member's log no longer waits for the archive.
+DISK_BYTES = 384 << 20
 EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH = 0x8004587D, 2
 
 

@@ -79,13 +79,15 @@ def restore_archive(admin: Admin, rng: random.Random) -> None:
     supervisor.point(0)
     revision = await_write(admin, rng.choice(admin.cluster.members))
 
-    def archived() -> int:
-        timelines = json.loads(admin.try_command("backup", "verify", archive, "-o", "json"))["stretches"]
-        if (newest := int(timelines[-1]["toRevision"])) < revision:
-            raise NotYet(f"the archive ends at revision {newest}")
-        return newest
+    def archived() -> tuple[int, int]:
+        latest = json.loads(admin.try_command("backup", "verify", archive, "-o", "json"))["stretches"][-1]
+        if latest["toRevision"] < revision:
+            raise NotYet(f"the archive ends at revision {latest['toRevision']}")
+        return latest["fromRevision"], latest["toRevision"]
 
-    newest = supervisor.wait(f"revision {revision} in the archive", archived)
+    oldest, newest = supervisor.wait(f"revision {revision} in the archive", archived)
+    # A full disk may have left a gap, after which the archive begins a new timeline.
+    revision = max(revision, oldest)
     if rng.random() < 0.5:
         _restore(admin, [f"--from={archive}", f"--to-revision={revision}"], revision, revision)
     else:

@@ -45,12 +45,12 @@ class Supervisor:
         self._strike_at: float | None = None
         self._heal_at: float | None = None
         self._was_struck = False
-        self._started_in_step: set[Member] = set()
+        self._served: set[Member] = set()
         self._pool = futures.ThreadPoolExecutor(1)
 
     def begin_step(self, fault: Fault | None, rng: random.Random) -> None:
         self._fault, self._rng, self._was_struck = fault, rng, False
-        self._started_in_step = set()
+        self._served = set(self.cluster.members)
 
     def point(self, number: int) -> None:
         """A point of an operation. If the step's fault is due here, it strikes now or within the next moments."""
@@ -84,13 +84,12 @@ class Supervisor:
         note(f"starting {member.name}")
         self._wanted.add(member)
         self.cluster.start(member)
-        self._started_in_step.add(member)
         self._excuse_starts_on_full_disks()
 
     def _excuse_starts_on_full_disks(self) -> None:
-        """A member refuses to start on a full disk. One that served before the step has to stay."""
+        """A member's first start fails on a full disk. One that served before this step has to stay, also when it restarts."""
         if self.strike and self.strike.kind == "full":
-            self._may_exit |= {member.process for member in self._started_in_step.intersection(self.strike.victims)}
+            self._may_exit |= {member.process for member in self.strike.victims if member not in self._served}
 
     def stop(self, member: Member) -> None:
         """With SIGTERM, which has to end it with status 0."""

@@ -53,9 +53,10 @@ class Admin:
         return revision_of(answer), state_of(answer)
 
     def client_flags(self, members: Sequence[Member]) -> list[str]:
+        """The default timeout is too short for a handshake on a very busy machine."""
         certificates = self.cluster.certificates
-        return [f"--endpoints={','.join(member.client_url for member in members)}", *([f"--cacert={certificates.ca_file}"] if certificates else []),
-                *([f"--user=root:{PASSWORD}"] if self.has_users else [])]
+        return [f"--endpoints={','.join(member.client_url for member in members)}", "--timeout=15s",
+                *([f"--cacert={certificates.ca_file}"] if certificates else []), *([f"--user=root:{PASSWORD}"] if self.has_users else [])]
 
     def try_command(self, *arguments: str) -> str:
         """Runs `veche` once and returns its output. Raises NotYet when it fails."""

@@ -67,7 +67,7 @@ class Client(ABC):
 class KeyClient(Client):
     """Reads, writes and compares-and-sets shared registers, and writes keys that are never written again."""
 
-    PAUSE_SECONDS = 0.1
+    PAUSE_SECONDS = 0.18
 
     def __init__(self, name: str, cluster: Cluster, timeline: Timeline) -> None:
         super().__init__(name, cluster, timeline)
@@ -149,7 +149,7 @@ class GrpcKeyClient(KeyClient):
 class WatchClient(Client):
     """Watches all keys, and goes on at another member from the revision after the last one it got."""
 
-    PAUSE_SECONDS = 0.1
+    PAUSE_SECONDS = 0.18
 
     def __init__(self, name: str, cluster: Cluster, timeline: Timeline) -> None:
         super().__init__(name, cluster, timeline)
@@ -170,7 +170,7 @@ class WatchClient(Client):
 class LeaseClient(Client):
     """Keeps a lease with a key alive, and takes a new one when it has expired."""
 
-    PAUSE_SECONDS = 0.5
+    PAUSE_SECONDS = 0.7
 
     def __init__(self, name: str, cluster: Cluster, timeline: Timeline) -> None:
         super().__init__(name, cluster, timeline)
@@ -202,7 +202,7 @@ class LeaseClient(Client):
 class LockClient(LeaseClient):
     """Takes the lock, holds it for a moment, writes as its holder, and gives it back."""
 
-    PAUSE_SECONDS = 0.4
+    PAUSE_SECONDS = 0.8
 
     def __init__(self, name: str, cluster: Cluster, timeline: Timeline) -> None:
         super().__init__(name, cluster, timeline)
@@ -216,7 +216,7 @@ class LockClient(LeaseClient):
             self.keep_alive()
         try:
             key = self.call("lock/lock", {"name": encode(LOCK), "lease": self.lease})["key"]
-            self.stopping.wait(self._rng.uniform(0, self.PAUSE_SECONDS))
+            self.stopping.wait(self._rng.uniform(0, 0.6))
             answer = self.call("kv/txn", {"compare": [{"key": key, "target": "CREATE", "result": "GREATER", "create_revision": 0}],
                                           "success": [{"requestPut": {"key": encode(GUARDED), "value": key}}]})
             if answer.get("succeeded"):

@@ -66,12 +66,12 @@ class Cluster:
     """`flags` go to every member; `wrapper` is a command that each runs under."""
 
     def __init__(self, home: str, logs: str, program: str, flags: Sequence[str] = (), *, tls: bool = False, wal_dir: bool = False,
-                 wrapper: Sequence[str] = ()) -> None:
+                 disk_mib: int = 224, wrapper: Sequence[str] = ()) -> None:
         self.home, self.logs, self.program, self.flags, self.token = home, logs, program, list(flags), "first"
         self.network = Network()
         self.certificates = Certificates(f"{home}/certificates") if tls else None
         self.members: list[Member] = []
-        self._wal_dir, self._wrapper, self._created = wal_dir, wrapper, 0
+        self._wal_dir, self._disk_mib, self._wrapper, self._created = wal_dir, disk_mib, wrapper, 0
 
     def free_machine(self) -> int:
         """The lowest, so that new members get the addresses of former ones."""
@@ -81,7 +81,7 @@ class Cluster:
         """A member with empty disks, not yet started, whose first peers are the present members."""
         self._created += 1
         name = f"m{self._created}"
-        disks = [Disk(f"{self.home}/{name}{suffix}") for suffix in (("", "-wal") if self._wal_dir else ("",))]
+        disks = [Disk(f"{self.home}/{name}{suffix}", self._disk_mib) for suffix in (("", "-wal") if self._wal_dir else ("",))]
         member = Member(name, self.free_machine(), "https" if self.certificates else "http", self.program, disks, f"{self.logs}/{name}.log", list(flags))
         member.first_peers = {other.name: other.peer_url for other in self.members}
         if self._wal_dir:

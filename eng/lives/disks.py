@@ -6,19 +6,17 @@ import struct
 
 from .shell import run
 
-# Below 256 MiB of free space, a member's log no longer waits for the archive.
-DISK_BYTES = 384 << 20
 EXT4_IOC_SHUTDOWN, EXT4_GOING_FLAGS_NOLOGFLUSH = 0x8004587D, 2
 
 
 class Disk:
     """The loop device is released when the file system is unmounted, at the latest with the mount namespace."""
 
-    def __init__(self, path: str) -> None:
+    def __init__(self, path: str, size_mib: int) -> None:
         self.path, self._image, self._ballast = path, f"{path}.img", f"{path}/ballast"
         os.mkdir(path)
         with open(self._image, "wb") as image:
-            image.truncate(DISK_BYTES)
+            image.truncate(size_mib << 20)
         run("mkfs.ext4", "-q", "-b", "4096", "-m", "0", "-N", "2048", "-E", "lazy_itable_init=1,lazy_journal_init=1,nodiscard", self._image)
         self._mount()
 
@@ -44,7 +42,7 @@ class Disk:
     def fill(self) -> None:
         """Takes every free block."""
         with open(self._ballast, "wb") as ballast:
-            piece = DISK_BYTES
+            piece = os.path.getsize(self._image)
             while piece >= 4096:
                 try:
                     os.posix_fallocate(ballast.fileno(), os.fstat(ballast.fileno()).st_size, piece)

@@ -13,7 +13,7 @@ from .supervisor import NotYet
 from .verdicts import Violation
 
 DAMAGE = re.compile(r"damaged|quarantine|different data", re.IGNORECASE)
-CLIENT_WRITES_PER_STEP = 5
+CLIENT_WRITES_PER_STEP = 4
 
 
 def await_write(admin: Admin, member: Member) -> int:

@@ -36,8 +36,9 @@ FREQUENT_SNAPSHOTS = ("--snapshot-count=40", "--snapshot-catchup-entries=5")
 def cluster_for(plan: Plan, settings: Settings, logs: str) -> Cluster:
     program = settings.old_program if "old" in plan.features else settings.program
     assert program
+    # Small disks have small log segments, which are quicker to prepare. But below 256 MiB of free space a log does not wait for the archive.
     cluster = Cluster(private_directory(), logs, program, FLAGS, tls="tls" in plan.features, wal_dir="wal-dir" in plan.features,
-                      wrapper=WITHOUT_SYNCS if settings.break_syncs else ())
+                      disk_mib=384 if "archive" in plan.features else 224, wrapper=WITHOUT_SYNCS if settings.break_syncs else ())
     if "snapshots" in plan.features:
         cluster.flags += FREQUENT_SNAPSHOTS
     if "archive" in plan.features:

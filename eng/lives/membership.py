@@ -14,8 +14,11 @@ def grow(admin: Admin, rng: random.Random) -> None:
     """As a voter, or as a learner that is then promoted, as kubeadm does."""
     supervisor, as_learner = admin.supervisor, rng.random() < 0.5
     member = admin.cluster.create(JOINS)
+    request = {"peerURLs": [member.peer_url], "isLearner": as_learner}
     supervisor.point(0)
-    admin.insist("cluster/member/add", {"peerURLs": [member.peer_url], "isLearner": as_learner}, done="Peer URLs already exists")
+    note(f"adding {member.name}: {request}")
+    # An attempt without an answer may have succeeded.
+    supervisor.wait(f"{member.name} to be added", lambda: admin.listed(member.peer_url) or admin.call("cluster/member/add", request))
     supervisor.start(member)
     supervisor.point(1)
     if as_learner:

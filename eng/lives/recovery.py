@@ -46,7 +46,8 @@ def force(admin: Admin, rng: random.Random) -> None:
     survivor.flags.append(FORCE)
     supervisor.start(survivor)
     supervisor.point(0)
-    _begin_timeline(admin, floor, None)
+    # A leader that was cut off has entries beyond that, which no client saw, at revisions that the lost members gave to other writes.
+    _begin_timeline(admin, floor, floor, is_forced=True)
     supervisor.point(1)
     # Some operators forget to take the flag out again.
     if rng.random() < 0.6:
@@ -118,11 +119,12 @@ def _revision_at(admin: Admin, member: Member) -> int:
     return revision_of(admin.supervisor.wait(f"the revision of {member.name}", lambda: admin.cluster.call(member, "kv/range", request)))
 
 
-def _begin_timeline(admin: Admin, floor: int, ceiling: int | None) -> None:
-    workload = admin.workload
-    revision, state = admin.read_all(admin.cluster.members[0])
+def _begin_timeline(admin: Admin, floor: int, ceiling: int | None, is_forced: bool = False) -> None:
+    workload, member = admin.workload, admin.cluster.members[0]
+    revision, state = admin.read_all(member)
+    recovered = admin.read_all(member, floor)[1] if is_forced and revision > floor else state
     workload.judge()
-    workload.result.given_up += verdicts.recovery_keeps_a_prefix(workload.timeline, state, floor, ceiling)
+    workload.result.given_up += verdicts.recovery_keeps_a_prefix(workload.timeline, recovered, floor, ceiling)
     workload.begin(revision, state)
 
 

@@ -19,7 +19,7 @@ def section(results: dict[str, Result], circumstances: str) -> str:
     totals = [
         ("lives", len(lives)), ("failed", len(failed)), ("steps", len(steps)),
         ("acknowledged writes", sum(life.acknowledged for life in lives)), ("lost", sum(life.lost for life in lives)),
-        ("given up: acknowledged after the point that a force or restore went back to", sum(life.given_up for life in lives)),
+        ("given up: acknowledged after the revision that a force or restore had to keep", sum(life.given_up for life in lives)),
         ("watch events", sum(life.events for life in lives)), ("writes under a lock", sum(life.locks for life in lives)),
         ("lease grants and keep-alives", sum(life.renewals for life in lives)),
         ("leases that expired because no keep-alive got through for their TTL", sum(life.expired for life in lives)),

@@ -19,7 +19,7 @@ class Result:
     steps_begun: int = 0
     acknowledged: int = 0
     lost: int = 0
-    # Acknowledged after the point that a force or restore went back to.
+    # Acknowledged after the revision that a force or restore had to keep.
     given_up: int = 0
     events: int = 0
     locks: int = 0

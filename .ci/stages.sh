@@ -213,6 +213,13 @@ stage_counts() { check "a put stays within its counts" eng/check-counts --binary
 stage bench root "build" "the comparison with etcd runs without a failed request"
 stage_bench() { check "the comparison with etcd" eng/bench-vs-etcd --quick --jit; }
 
+stage release root "native-build" "a trial release, installed outside the checkout"
+stage_release() {
+    command -v umoci >/dev/null || check "umoci is installed" apt-get install -y --no-install-recommends umoci
+    check "a trial release" eng/release --trial --native "$(dirname "$native")" "$results/release"
+    check "its checksums" env -C "$results/release" sha256sum --check --quiet SHA256SUMS
+}
+
 group quick lint scripts build core-tests smoke
 group gate lint scripts build tests smoke seeds conformance native chaos
 # Every stage but core-tests, which is a part of tests.

@@ -66,6 +66,15 @@ internal sealed partial class HostLog(ILogger? logger, MemberId self) : IPeerLog
             + "Remove the setting. To force again, start the member once without it")]
     public partial void ClusterNotForcedAgain();
 
+    [LoggerMessage(
+        EventId = 702,
+        Level = LogLevel.Warning,
+        Message = "the commit index was not written to disk, so after a crash this member shows older data until there is a leader: {Reason}")]
+    public partial void CommitHintNotWritten(string reason);
+
+    [LoggerMessage(EventId = 703, Level = LogLevel.Warning, Message = "the snapshot from member {Peer} was not received: {Reason}")]
+    public partial void SnapshotReceiveFailed(MemberId peer, string reason);
+
     public void HealthChanged(Ailments ailments)
     {
         if (ailments == Ailments.None)

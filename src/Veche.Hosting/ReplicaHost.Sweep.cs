@@ -7,6 +7,7 @@ namespace Veche.Hosting;
 public sealed partial class ReplicaHost
 {
     private long _lastIndexSwept;
+    private long _appliedIndexSwept;
 
     private bool SomebodyWaits => _reads.AnyWaiting || _calls.AnyWaiting || _commands.AnyWaiting;
 
@@ -14,6 +15,11 @@ public sealed partial class ReplicaHost
     {
         _space.Sweep();
         _scrubber.Sweep();
+        if (_status.Current.AppliedIndex is var applied && applied != _appliedIndexSwept)
+        {
+            _appliedIndexSwept = applied;
+            _logThread.NoteApplied(applied);
+        }
 
         // The replica has its word first: what it still holds it refuses at the deadline, and then the outcome is known.
         long nowNs = MonotonicClock.Read() - (2 * SweepTimer.IntervalMs * 1_000_000L);

@@ -97,7 +97,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _status = new StatusBoard(_replica, _links, _metrics, _log, observer);
         _space = new DiskSpace(options, storage.Log, storage.Disk, _status, _life, _metrics, _log, HandOverAsync);
         _scrubber = new LogScrubber(storage.Log, options.ScrubBytesPerSecond, _metrics, _life);
-        _logThread = new LogThread(storage.Log, _space, options.Rollbacks, _loop, _metrics, _life);
+        _logThread = new LogThread(storage.Log, _space, new CommitHintWriter(storage, _log), options.Rollbacks, _loop, _metrics, _life);
         _state = new StateThread(Id, stateMachine, _replica.Core.ConfigurationAt(_replica.Applied.Index), storage.Snapshots, _space.State, _commands, _loop,
             _metrics, _log, _life, reason => Distrust(reason));
         _saver = new StateSaver(stateMachine, _state, _space.State, storage.Snapshots, storage.Log, _loop, _log, _life);

@@ -336,8 +336,8 @@ public sealed class LogOpeningTests
         Open(disk).Log.Dispose();
         Assert.Throws<WrongIdentityException>(() => Open(disk, new LogIdentity(7, new MemberId(2))));
         Assert.Throws<WrongIdentityException>(() => Open(disk, new LogIdentity(8, new MemberId(1))));
-        SetVersion(disk, 3);
-        Assert.Contains("version 3", Assert.Throws<NewerFormatException>(() => Open(disk)).Message, StringComparison.Ordinal);
+        SetVersion(disk, 4);
+        Assert.Contains("version 4", Assert.Throws<NewerFormatException>(() => Open(disk)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class RecoveryWorldTests
         [
             "total power losses", "members moved", "clusters forced", "starts with the force setting left over", "clusters restored",
             "handshakes answered with WrongMember", "handshakes answered with Removed", "handshakes of members with an empty disk",
-            "peers found by the address that they advertise", "removed members stopped",
+            "peers found by the address that they advertise", "removed members stopped", "starts that apply without a leader",
         ];
         Assert.All(expected, what => Assert.True(counts.GetValueOrDefault(what) > 0, $"no {what} in 40 worlds"));
     }

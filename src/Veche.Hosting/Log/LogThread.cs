@@ -13,6 +13,7 @@ internal sealed class LogThread : IDisposable
 {
     private readonly WriteAheadLog _wal;
     private readonly DiskSpace _space;
+    private readonly CommitHintWriter _hint;
     private readonly IRollbackKeeper? _rollbacks;
     private readonly ReplicaLoop _loop;
     private readonly ReplicaMetrics _metrics;
@@ -20,10 +21,12 @@ internal sealed class LogThread : IDisposable
     private readonly WorkQueue<Work> _queue;
     private int _isPreparing;
 
-    public LogThread(WriteAheadLog wal, DiskSpace space, IRollbackKeeper? rollbacks, ReplicaLoop loop, ReplicaMetrics metrics, Lifetime life)
+    public LogThread(
+        WriteAheadLog wal, DiskSpace space, CommitHintWriter hint, IRollbackKeeper? rollbacks, ReplicaLoop loop, ReplicaMetrics metrics, Lifetime life)
     {
         _wal = wal;
         _space = space;
+        _hint = hint;
         _rollbacks = rollbacks;
         _loop = loop;
         _metrics = metrics;
@@ -32,7 +35,7 @@ internal sealed class LogThread : IDisposable
     }
 
     /// <summary>One thing to do with the log.</summary>
-    private readonly record struct Work(LogWrite? Write = null, SnapshotPoint? Compact = null, Rollback? Rollback = null);
+    private readonly record struct Work(LogWrite? Write = null, SnapshotPoint? Compact = null, Rollback? Rollback = null, long AppliedIndex = 0);
 
     /// <summary>Has writes made durable, in order. The loop hears of it with <see cref="ReplicaInput.Persisted"/>.</summary>
     public void Write(List<LogWrite> writes, List<Rollback> rollbacks)
@@ -45,6 +48,9 @@ internal sealed class LogThread : IDisposable
 
     /// <summary>Has the entries through a point dropped.</summary>
     public void Compact(SnapshotPoint point) => _queue.Post(new Work(Compact: point));
+
+    /// <summary>Has the commit hint written, behind the writes that are waiting.</summary>
+    public void NoteApplied(long index) => _queue.Post(new Work(AppliedIndex: index));
 
     /// <summary>Reads entries back, beside the thread. The loop gets them with <see cref="ReplicaInput.LogReadDone"/>.</summary>
     public void BeginRead(LogRead read) =>
@@ -111,7 +117,11 @@ internal sealed class LogThread : IDisposable
 
         foreach (Work item in work)
         {
-            if (item.Compact is { } point)
+            if (item.AppliedIndex > 0)
+            {
+                _hint.Write(item.AppliedIndex);
+            }
+            else if (item.Compact is { } point)
             {
                 while (!_space.TryCompact(point))
                 {

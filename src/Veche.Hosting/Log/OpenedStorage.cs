@@ -34,7 +34,7 @@ internal sealed class OpenedStorage : IDisposable
 
     public WriteAheadLog Log { get; }
 
-    public RaftStart Start { get; }
+    public RaftStart Start { get; private set; }
 
     public long TornTailBytesCut { get; }
 
@@ -78,6 +78,7 @@ internal sealed class OpenedStorage : IDisposable
             if (!options.StateIsLost)
             {
                 storage.Fit(stateMachine);
+                storage.Start = storage.Start with { CommittedIndex = CommitHint.Read(disk, storage.Incarnation.Value, storage.Log) };
             }
 
             options.Roster?.Recover(storage.Log, storage.Start);

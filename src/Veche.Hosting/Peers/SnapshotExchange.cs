@@ -31,6 +31,7 @@ internal sealed class SnapshotExchange(
     {
         long index = 0;
         bool delivered = false;
+        bool wasConnected = false;
         TransferMetrics sent = metrics.OfPeer(send.To).SnapshotsSent;
         long begunNs = sent.Begin();
         try
@@ -41,6 +42,7 @@ internal sealed class SnapshotExchange(
             loop.Post(new ReplicaInput.SnapshotSending(send.To, index));
             using PeerConnection connection = await dialer.DialAsync(
                 send.To, address, send.ForWitness ? ConnectionPurpose.WitnessSnapshot : ConnectionPurpose.Snapshot, life.Stopping).ConfigureAwait(false);
+            wasConnected = true;
             log.SendingSnapshot(index, send.To);
             await SnapshotTransfer.SendAsync(connection.Stream, send.Term, captured.Point, captured.Image, life.Stopping).ConfigureAwait(false);
             delivered = true;
@@ -57,6 +59,12 @@ internal sealed class SnapshotExchange(
         }
 
         sent.End(begunNs, delivered);
+        if (wasConnected && !delivered)
+        {
+            // The protocol retries at the next heartbeat. A receiver with a full disk would be sent the whole state over and over.
+            await Task.Delay(options.ElectionTimeoutMs, life.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         loop.Post(new ReplicaInput.SnapshotSent(send.To, delivered, index));
     }
 
@@ -85,6 +93,10 @@ internal sealed class SnapshotExchange(
             log.SnapshotReceived(point.Position.Index, from);
             loop.Post(new ReplicaInput.SnapshotReceived(from, term, point));
             await SnapshotTransfer.ConfirmAsync(stream, cancellationToken).ConfigureAwait(false);
+        }
+        catch (IOException exception) when (!arrived && !cancellationToken.IsCancellationRequested)
+        {
+            log.SnapshotReceiveFailed(from, exception.Message);
         }
         finally
         {

@@ -98,6 +98,7 @@ internal sealed class PartsStart
             _guard.Begin(host);
             DistrustIfDue(host);
             _follower.Begin(host, _stop.Token);
+            await Replay.WaitAsync(host).ConfigureAwait(false);
 
             var confirmation = new ReadConfirmation(host, _member.Meters);
             var admission = new WriteAdmission(_options.WriteDelayBoundMs);

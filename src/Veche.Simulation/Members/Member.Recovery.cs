@@ -9,7 +9,7 @@ using Veche.Store.Members;
 
 namespace Veche.Simulation.Members;
 
-/// <summary>The two ways back when the other members are lost: forcing a new cluster, and restoring a backup.</summary>
+/// <summary>What is left without a majority: the commit hint, forcing a new cluster, and restoring a backup.</summary>
 internal sealed partial class Member
 {
     /// <summary>The operator wants the next start to force.</summary>
@@ -39,6 +39,29 @@ internal sealed partial class Member
         _home = new VirtualStoreHome(_random.Fork());
         KeyValueStore.Import(_home, directory: null, BackupFile.Open(new MemoryStream(backup), checkHash: false), point.Position, bumpRevision: 0);
         RestoredLog.Begin(Disk, LogOptionsOf(new LogIdentity(ClusterId, Id)) with { InitialBase = point }, term);
+    }
+
+    private long ReadCommitHint()
+    {
+        long hint = Peers is null || _store!.AwaitsState ? 0 : CommitHint.Read(Disk, Peers.LogIncarnation, _log!);
+        if (hint > _store!.Applied.Index)
+        {
+            _world.Count("starts that apply without a leader");
+        }
+
+        return hint;
+    }
+
+    private void WriteCommitHint()
+    {
+        try
+        {
+            CommitHint.Write(Disk, Peers!.LogIncarnation, _replica!.Applied);
+        }
+        catch (IOException)
+        {
+            _world.Count("commit hints not written");
+        }
     }
 
     private void ForceIfAsked(LogOptions options, ref LogRecovery recovery)

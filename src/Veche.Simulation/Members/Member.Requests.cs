@@ -107,6 +107,7 @@ internal sealed partial class Member
         if (Peers is { } peers)
         {
             peers.Sweep();
+            WriteCommitHint();
             _world.PeerRules.Check(this);
         }
 

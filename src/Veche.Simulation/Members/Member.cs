@@ -161,7 +161,7 @@ internal sealed partial class Member
 
             OpenState();
             Peers?.Open(_log, recovery.Start);
-            Begin(recovery.Start with { LostThroughTerm = LostThroughTerm() });
+            Begin(recovery.Start with { LostThroughTerm = LostThroughTerm(), CommittedIndex = ReadCommitHint() });
         }
         catch (LogDamagedException damage) when (_world.Atlas.ExpectsRuin(Number) && MayRepair)
         {

@@ -123,6 +123,23 @@ public sealed class ComebackTests : SocketClusterTests
         Assert.Single(Servers["m0"].Status.Configuration.AllMembers);
     }
 
+    [Fact]
+    public async Task A_killed_member_without_a_majority_shows_what_it_had_applied()
+    {
+        await FoundAsync(3);
+        await PutAsync("m0", "before");
+        long applied = Servers["m0"].Status.CommitIndex;
+        await UntilAsync(() => File.Exists(HintOf("m0")) && File.ReadAllBytes(HintOf("m0")) is { Length: > 16 } hint && BitConverter.ToInt64(hint, 8) >= applied);
+        await StopAsync("m0");
+        await StopAsync("m1");
+        await StopAsync("m2");
+        Directory.Delete(Path.Combine(DataDirectory, "m0", "store"), recursive: true);
+
+        await RestartAsync("m0");
+        RangeResponse found = await new KV.KVClient(ChannelTo("m0")).RangeAsync(new RangeRequest { Key = B("before"), Serializable = true });
+        Assert.Single(found.Kvs);
+    }
+
     protected override ServerOptions Usual(ServerOptions options) => options with { StrictReconfigCheck = false };
 
     private async Task FoundAsync(int count, Func<ServerOptions, ServerOptions>? more = null)
@@ -150,15 +167,18 @@ public sealed class ComebackTests : SocketClusterTests
     private Task<VecheServer> RestartAsync(string name, Func<ServerOptions, ServerOptions>? more = null) =>
         StartAsync(name, _flags[name].Cluster, options => (more?.Invoke(options) ?? options) with { JoinExisting = _flags[name].Joins });
 
-    /// <summary>What a crash leaves when the store was never flushed: the log alone.</summary>
+    /// <summary>What a power loss may leave: the log alone.</summary>
     private async Task CrashAsync(params string[] names)
     {
         foreach (string name in names)
         {
             await StopAsync(name);
             Directory.Delete(Path.Combine(DataDirectory, name, "store"), recursive: true);
+            File.Delete(HintOf(name));
         }
     }
+
+    private string HintOf(string name) => Path.Combine(DataDirectory, name, "log", "commit-hint");
 
     private async Task ChangeAsync(string name, Func<Cluster.ClusterClient, Task> change)
     {

@@ -82,7 +82,8 @@ public sealed class ArchiveSearch(ArchiveCatalog catalog, Func<ArchiveName, byte
                 return new ArchiveSearchResult(true, point, null);
             }
 
-            if (target.Revision is null)
+            // Timelines overlap in time where members did not share one archive.
+            if (target.Revision is null && !catalog.Stretches.TakeWhile(earlier => earlier != listed).Any(earlier => earlier.EndTimeMs >= target.TimeMs))
             {
                 return new ArchiveSearchResult(false, point, null);
             }

@@ -120,6 +120,17 @@ public sealed class ArchiveSearchTests
         Assert.Equal((false, Names.First, 4), Found(new ArchiveTarget(null, 500)));
     }
 
+    [Fact]
+    public void A_time_after_the_end_of_a_later_timeline_comes_from_an_earlier_one_that_goes_on()
+    {
+        AddBase(1);
+        AddSegment(2, 8);
+        AddBase(3, Names.Second);
+        AddSegment(4, 5, Names.Second);
+        Assert.Equal((true, Names.First, 8), Found(new ArchiveTarget(null, 700)));
+        Assert.False(Search(new ArchiveTarget(null, 900)).IsFound);
+    }
+
     private static Entry[] Entries(long first, long last) => [.. Enumerable.Range((int)first, (int)(last - first + 1)).Select(static index => new Entry(
         index,
         1,

@@ -35,7 +35,8 @@ internal sealed class BumpOptions
     public static string Consequence(long startRevision, long bump) => bump > 0
         ? string.Create(
             CultureInfo.InvariantCulture,
-            $"the cluster starts at revision {startRevision}, with all before it compacted, so clients of the old cluster must read their keys again")
+            $"the cluster starts at revision {startRevision}, with all before it compacted, so clients of the old cluster must read their keys again. "
+            + $"Clients that have seen a later revision, as after an earlier restore, need a larger --bump-revision")
         : string.Create(
             CultureInfo.InvariantCulture,
             $"veche: warning: the revision was not bumped. A watch or cache that has seen a revision after {startRevision} can miss changes without an error. "

@@ -36,7 +36,7 @@ internal sealed class PointOptions
 
     /// <summary>Restores from an archive, if one is named.</summary>
     /// <returns>What was restored; null when there is a snapshot to be restored.</returns>
-    public RestoredPoint? Restore(ParseResult parsed, string? snapshot, ServerOptions options, long bumpRevision)
+    public RestoredPoint? Restore(ParseResult parsed, string? snapshot, ServerOptions options, long bumpRevision, bool isDefaultBump)
     {
         string? from = parsed.GetValue(From);
         long? revision = parsed.GetValue(ToRevision);
@@ -65,7 +65,7 @@ internal sealed class PointOptions
 
         var target = new ArchiveTarget(revision, time is null ? null : TimeOf(time)) { Timeline = parsed.GetValue(Timeline) };
         using ArchiveReader archive = ArchiveReader.Open(from, parsed.GetValue(ClusterId), parsed.GetValue(KeyFile) ?? []);
-        return ArchiveRestore.Run(archive, target, options, bumpRevision);
+        return ArchiveRestore.Run(archive, target, options, bumpRevision, isDefaultBump);
     }
 
     private static long TimeOf(string text) =>

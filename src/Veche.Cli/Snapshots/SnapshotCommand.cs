@@ -69,7 +69,7 @@ internal static class SnapshotCommand
 
             // The environment is for servers: what it says of another member must not be mixed in here.
             ServerOptions options = ServerOptionsParser.Parse(flags, static _ => null);
-            RestoredPoint? archived = point.Restore(parsed, parsed.GetValue(file), options, more);
+            RestoredPoint? archived = point.Restore(parsed, parsed.GetValue(file), options, more, more > 0 && parsed.GetValue(bump.Bump) is null);
             long revision = archived?.Revision ?? SnapshotRestore.Run(parsed.GetValue(file)!, !parsed.GetValue(skip), options, more);
             TellRestored(parsed.InvocationConfiguration, options.DataDirectory, archived, revision, more);
         }));

@@ -82,6 +82,14 @@ public sealed class ArchiveReader : IDisposable
             : throw new InvalidDataException(RestoreMessages.Refusal(this, target, result));
     }
 
+    /// <summary>A restored cluster may have another id, and archive beside the one that it came from.</summary>
+    /// <exception cref="IOException">The storage cannot be listed.</exception>
+    internal long HighestRevisionOfAnyCluster() => ClustersIn(_storage)
+        .SelectMany(cluster => _storage.ListAsync(cluster + "/", null, CancellationToken.None).GetAwaiter().GetResult())
+        .Select(static name => ArchiveName.Parse(name)?.Revision ?? 0)
+        .DefaultIfEmpty()
+        .Max();
+
     /// <summary>Reads the content of an object.</summary>
     /// <exception cref="InvalidDataException">It is damaged.</exception>
     /// <exception cref="ArchiveKeyException">It needs another key.</exception>
@@ -95,14 +103,16 @@ public sealed class ArchiveReader : IDisposable
     internal static string Text(long timeMs) =>
         DateTimeOffset.FromUnixTimeMilliseconds(timeMs).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
+    /// <summary>Blocks: the command that asks has nothing else to do meanwhile.</summary>
+    private static List<string> ClustersIn(IArchiveStorage storage) => [.. storage.ListFoldersAsync(CancellationToken.None)
+        .GetAwaiter()
+        .GetResult()
+        .Where(static name => name.Length == 16 && ulong.TryParse(name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out _))
+        .Order(StringComparer.Ordinal)];
+
     private static ArchiveReader Open(IArchiveStorage storage, IReadOnlyList<ArchiveKey> keys, string location, string? cluster)
     {
-        // The command that asks has nothing else to do meanwhile.
-        List<string> clusters = [.. storage.ListFoldersAsync(CancellationToken.None)
-            .GetAwaiter()
-            .GetResult()
-            .Where(static name => name.Length == 16 && ulong.TryParse(name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out _))
-            .Order(StringComparer.Ordinal)];
+        List<string> clusters = ClustersIn(storage);
         string? chosen = cluster is null
             ? clusters.Count == 1 ? clusters[0] : null
             : clusters.Find(name => name.TrimStart('0') == cluster.ToLowerInvariant().TrimStart('0'));

@@ -17,7 +17,11 @@ public static class ArchiveRestore
     /// <exception cref="IOException">The archive cannot be read, or the directory exists or cannot be written.</exception>
     /// <exception cref="InvalidDataException">The point is not in the archive, or the archive is damaged.</exception>
     /// <exception cref="OptionException">The settings make no sense.</exception>
-    public static RestoredPoint Run(ArchiveReader archive, ArchiveTarget target, ServerOptions options, long bumpRevision)
+    public static RestoredPoint Run(ArchiveReader archive, ArchiveTarget target, ServerOptions options, long bumpRevision) =>
+        Run(archive, target, options, bumpRevision, isDefaultBump: false);
+
+    /// <summary>The same, with a <see cref="BumpCheck"/> when the operator has not chosen the bump.</summary>
+    internal static RestoredPoint Run(ArchiveReader archive, ArchiveTarget target, ServerOptions options, long bumpRevision, bool isDefaultBump)
     {
         string directory = SnapshotRestore.CheckDirectory(options);
         string work = directory + ".replaying";
@@ -35,6 +39,11 @@ public static class ArchiveRestore
             using (KeyValueStore store = KeyValueStore.Open(new StoreOptions { DataDirectory = Path.Combine(work, "store") }))
             {
                 point = archive.Restore(store, target);
+                if (isDefaultBump)
+                {
+                    point = point with { Warnings = [.. point.Warnings, .. BumpCheck.Run(archive, point.Revision, bumpRevision)] };
+                }
+
                 using StoreBackup backup = store.OpenBackup(EtcdVersion.Server);
                 using FileStream file = File.Create(snapshot);
                 backup.WriteTo(file);

@@ -20,4 +20,22 @@ internal sealed partial class ServerLog
     private static partial void FlushRecovered(ILogger logger);
 
     public void FlushRecovered() => FlushRecovered(logger);
+
+    [LoggerMessage(EventId = 625, Level = LogLevel.Error, Message = "less than {MiB} MiB of disk are free in {Directory}: writes are refused until there is more")]
+    private static partial void DataVolumeIsLow(ILogger logger, long miB, string directory);
+
+    [LoggerMessage(EventId = 626, Level = LogLevel.Information, Message = "the disk of {Directory} has space again")]
+    private static partial void DataVolumeHasSpace(ILogger logger, string directory);
+
+    public void DataVolumeChanged(bool isLow, string directory, long miB)
+    {
+        if (isLow)
+        {
+            DataVolumeIsLow(logger, miB, directory);
+        }
+        else
+        {
+            DataVolumeHasSpace(logger, directory);
+        }
+    }
 }

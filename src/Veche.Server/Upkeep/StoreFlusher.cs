@@ -77,7 +77,13 @@ internal sealed class StoreFlusher(KeyValueStore store, ServerLog log, ReplicaHo
         {
             if (minFreeBytes > 0)
             {
-                _isLow = new DriveInfo(Path.GetFullPath(directory)).AvailableFreeSpace < minFreeBytes;
+                bool isLow = new DriveInfo(Path.GetFullPath(directory)).AvailableFreeSpace < minFreeBytes;
+                if (isLow != _isLow)
+                {
+                    log.DataVolumeChanged(isLow, directory, minFreeBytes >> 20);
+                }
+
+                _isLow = isLow;
                 TellHost();
             }
 

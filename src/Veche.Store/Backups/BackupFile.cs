@@ -41,7 +41,7 @@ public sealed class BackupFile
             if (!hasHash)
             {
                 throw new InvalidDataException(
-                    "the snapshot has no hash, as if it was copied out of a data directory; --skip-hash-check takes it all the same");
+                    "the snapshot has no hash: it was cut short, or copied out of a data directory. For the latter, --skip-hash-check takes it all the same");
             }
 
             CheckHash(file, length);

@@ -122,6 +122,27 @@ public sealed partial class RestoreTests : IDisposable
 
     private static VecheClient ClientOf(string endpoint) => new(new VecheClientOptions { Endpoints = [endpoint], Timeout = Patience });
 
+    [Fact]
+    public async Task A_second_restore_does_not_bump_to_the_revisions_of_the_first()
+    {
+        await ArchiveFourKeysAsync();
+        string[] point = ["--to-revision", "3", "--cluster-id", Path.GetFileName(Assert.Single(Directory.GetDirectories(Archive)))];
+        await RestoreAsync([.. point, "--initial-cluster-token", "second"]);
+        await using (await Run.MemberAsync(options => options with { Memory = false, DataDirectory = Data, Archive = Archive }))
+        {
+            await UntilAsync(() => Directory.EnumerateFiles(Archive, "*", SearchOption.AllDirectories)
+                .Any(path => ArchiveName.Parse(Path.GetRelativePath(Archive, path).Replace('\\', '/'))?.Revision > 1_000_000_000));
+        }
+
+        Directory.Delete(Data, recursive: true);
+        Ended refused = await RestoreAsync(point);
+        Assert.Equal(1, refused.Code);
+        Assert.Contains("Restore every member with --bump-revision 2000000000 --mark-compacted", refused.Error, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(Data));
+        Ended restored = await RestoreAsync([.. point, "--bump-revision", "2000000000", "--mark-compacted"]);
+        Assert.Contains("starts at revision 2000000003,", restored.Output, StringComparison.Ordinal);
+    }
+
     private Task<Ended> RestoreAsync(params string[] more) => Run.CommandAsync(["restore", "--from", Archive, "--data-dir", Data, .. more]);
 
     /// <returns>The files of the four segments that hold revisions 2 to 5.</returns>

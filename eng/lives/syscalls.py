@@ -1,6 +1,7 @@
 """Makes system calls of a member fail or wait, with strace."""
 import subprocess
 
+DETACH_SECONDS = 3
 SYNCS = "fsync,fdatasync,sync_file_range"
 # Plain write is left out: it also serves pipes and the member's log output.
 SPACE_TAKERS = "pwrite64,pwritev,fallocate,?rename,?renameat,renameat2"
@@ -24,9 +25,13 @@ class Injection:
 
     def end(self) -> None:
         self._strace.terminate()
-        self._strace.communicate()
+        try:
+            self._strace.communicate(timeout=DETACH_SECONDS)
+        except subprocess.TimeoutExpired:
+            # strace waits for ever to detach from a process whose threads are exiting.
+            self.abort()
 
     def abort(self) -> None:
-        """For a process that was killed: strace would hold back its exit until a delay is over."""
+        """Leaves detaching to the kernel. strace itself would hold back the exit of a killed process until a delay is over."""
         self._strace.kill()
         self._strace.communicate()

@@ -54,6 +54,8 @@ class Disk:
     def free(self) -> None:
         if os.path.exists(self._ballast):
             os.remove(self._ballast)
+            # Or a power loss would bring the file back. Only the directory: the member's files stay as they are.
+            run("sync", self.path)
 
     def used_bytes(self) -> int:
         """Deleted files that are still open count too."""

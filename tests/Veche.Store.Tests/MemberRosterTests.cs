@@ -32,6 +32,14 @@ public sealed class MemberRosterTests : IDisposable
     {
         Configure(Configuration.Of([A, B], [C]), new MembershipChange { Added = { new MemberAttributes { Id = 3, PeerUrls = { "http://c:1" } } } });
         Assert.All(Both(), roster => Assert.Equal(["http://c:1"], roster.PeerUrlsOf(C, null)));
+    }
+
+    [Fact]
+    public void An_added_member_is_listed_only_when_its_entry_is_known_to_be_committed()
+    {
+        Configure(Configuration.Of([A, B], [C]), new MembershipChange { Added = { new MemberAttributes { Id = 3, PeerUrls = { "http://c:1" } } } });
+        Assert.All(Both(), roster => Assert.Null(roster.Find(C)));
+        Configure(Configuration.Of([A, B, C], outgoingVoters: [A, B]), new MembershipChange());
         Assert.All(Both(), roster => Assert.Equal("http://c:1", roster.Find(C)!.PeerUrls[0]));
     }
 

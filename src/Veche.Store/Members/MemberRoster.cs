@@ -63,12 +63,18 @@ public sealed class MemberRoster(KeyValueStore store)
         Append(write.Entries);
     }
 
-    /// <summary>A member as the store has it, or else as the entry that adds it does; null when neither knows it.</summary>
+    /// <summary>
+    /// A member as the store has it, or else as the committed entry that adds it does; null when neither knows it. A joining member takes its id from this
+    /// for good, so an entry that a crash may still undo does not count.
+    /// </summary>
     public MemberAttributes? Find(MemberId member)
     {
         lock (_lock)
         {
-            return Stored(member) ?? Logged(member, afterIndex: 0).FirstOrDefault();
+            return Stored(member)
+                ?? _records.Take(LastCommittedConfiguration() + 1)
+                    .SelectMany(static record => record.Change.Added)
+                    .FirstOrDefault(known => known.Id == member.Value);
         }
     }
 

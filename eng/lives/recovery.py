@@ -6,7 +6,7 @@ from contextlib import closing
 
 from . import verdicts
 from .admin import Admin
-from .api import ALL_KEYS, encode
+from .api import ALL_KEYS, NEEDS_LOGIN, CallFailed, encode
 from .cluster import CALL_SECONDS, Member
 from .health import await_clients, await_write
 from .observations import revision_of
@@ -41,7 +41,7 @@ def force(admin: Admin, rng: random.Random) -> None:
     if FORCE in survivor.flags:
         survivor.flags.remove(FORCE)
         supervisor.start(survivor)
-        supervisor.wait(f"{survivor.name} to listen", lambda: admin.cluster.call(survivor, "auth/status", {}))
+        supervisor.wait(f"{survivor.name} to listen", lambda: _answers(admin, survivor))
         supervisor.stop(survivor)
     survivor.flags.append(FORCE)
     supervisor.start(survivor)
@@ -112,6 +112,16 @@ def _restore(admin: Admin, source: Sequence[str], floor: int, ceiling: int | Non
     supervisor.point(2)
     _begin_timeline(admin, floor, ceiling)
     _old_watch_is_told(admin, watched + 1)
+
+
+def _answers(admin: Admin, member: Member) -> bool:
+    """Needs no quorum."""
+    try:
+        admin.cluster.call(member, "kv/range", {"key": encode("any"), "serializable": True}, user=None)
+    except CallFailed as failure:
+        if failure.reason not in NEEDS_LOGIN:
+            raise
+    return True
 
 
 def _revision_at(admin: Admin, member: Member) -> int:

@@ -16,6 +16,12 @@ public sealed partial class KeyValueStore
     private byte[] _versionRoom = new byte[256];
     private long _reclaimThrough;
 
+    /// <summary>What the pass under way has kept so far; null when it has met a version whose length the index does not have.</summary>
+    private KeptHistory? _keptByPass;
+
+    /// <summary>What the last pass has kept, until <see cref="CollectGarbage"/> takes it in place of reading the index again.</summary>
+    private KeptHistory? _keptAfterPass;
+
     /// <summary>Compacted history has been removed up to this revision.</summary>
     public long ReclaimedRevision
     {
@@ -73,6 +79,7 @@ public sealed partial class KeyValueStore
             // One pass, one revision: a compaction on the way gets a pass of its own.
             _reclaimThrough = _meta.CompactRevision;
             RaiseHistoryFloor(_reclaimThrough);
+            _keptByPass = KeptHistory.ForPass(_engine.FileStarts(KeyLayout.History), _reclaimThrough);
         }
 
         long through = _reclaimThrough;
@@ -101,7 +108,10 @@ public sealed partial class KeyValueStore
             }
 
             looked++;
-            if (KeyLayout.ReadIndexRevision(key).Main <= through)
+            Revision revision = KeyLayout.ReadIndexRevision(key);
+            ReadOnlySpan<byte> value = iterator.Value;
+            int? length = KeyLayout.ReadIndexedLength(value);
+            if (revision.Main <= through)
             {
                 if (candidate is { } older)
                 {
@@ -116,8 +126,10 @@ public sealed partial class KeyValueStore
                     }
                 }
 
-                candidate = new Version(KeepVersion(key), iterator.Value[0] != 0, KeyLayout.ReadIndexedLength(iterator.Value), iterator.Value.Length);
+                candidate = new Version(KeepVersion(key), value[0] != 0, length, value.Length);
             }
+
+            CountKept(revision, length);
         }
 
         if (candidate is { } last)
@@ -126,6 +138,7 @@ public sealed partial class KeyValueStore
         }
 
         _reclaimFrom = [KeyLayout.Index];
+        Volatile.Write(ref _keptAfterPass, _keptByPass);
         CommitReclaim(through, freed);
         return through < _meta.CompactRevision;
     }
@@ -145,6 +158,18 @@ public sealed partial class KeyValueStore
         return _versionRoom.AsMemory(0, indexKey.Length);
     }
 
+    private void CountKept(Revision version, int? length)
+    {
+        if (length is null)
+        {
+            _keptByPass = null;
+        }
+        else
+        {
+            _keptByPass?.Add(version, length.Value);
+        }
+    }
+
     private long DropIfDead(in Version version, long compactRevision, IEngineView view, Span<byte> room)
     {
         // A deletion at the very revision stays: whoever watches from there must hear of it.
@@ -154,8 +179,10 @@ public sealed partial class KeyValueStore
     /// <summary>Removes a version; returns the bytes that were freed.</summary>
     private long Drop(in Version version, IEngineView view, Span<byte> room)
     {
-        ReadOnlySpan<byte> historyKey = KeyLayout.WriteHistory(room, KeyLayout.ReadIndexRevision(version.IndexKey.Span), version.Dead);
+        Revision revision = KeyLayout.ReadIndexRevision(version.IndexKey.Span);
+        ReadOnlySpan<byte> historyKey = KeyLayout.WriteHistory(room, revision, version.Dead);
         int length = version.Length ?? view.Get(historyKey)?.Length ?? 0;
+        _keptByPass?.Remove(revision, length);
         _engine.Batch.Delete(version.IndexKey.Span);
         _engine.Batch.Delete(historyKey);
         return version.IndexKey.Length + version.IndexValueLength + historyKey.Length + length;

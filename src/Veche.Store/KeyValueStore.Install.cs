@@ -39,6 +39,7 @@ public sealed partial class KeyValueStore : IStagingStateMachine
             AdoptHash(meta);
             AdoptStandby(standby, meta);
             _reclaimFrom = [KeyLayout.Index];
+            _keptAfterPass = null;
         }
 
         try

@@ -172,10 +172,14 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
     public void CollectGarbage(CancellationToken cancellationToken = default)
     {
         IKeyValueEngine engine = Volatile.Read(ref _state).Engine;
+        KeptHistory? counted = Interlocked.Exchange(ref _keptAfterPass, null);
         try
         {
             engine.Rewrite(
-                KeyLayout.History, (view, parts) => HistoryGarbage.Choose(parts, HistoryGarbage.KeptBytes(view, parts, cancellationToken)), cancellationToken);
+                KeyLayout.History,
+                counted?.Starts,
+                (view, parts) => HistoryGarbage.Choose(parts, (counted ?? KeptHistory.Count(view, parts, cancellationToken)).BytesOf(parts)),
+                cancellationToken);
         }
         catch (IOException) when (IsReplaced(engine))
         {

@@ -59,15 +59,20 @@ internal interface IKeyValueEngine : IDisposable
     /// <exception cref="IOException">It has failed, or the engine was closed first.</exception>
     void Defragment();
 
+    /// <summary>The keys of a kind with which files begin, in order: only on the writer's thread. It reads no file.</summary>
+    IReadOnlyList<byte[]> FileStarts(byte kind) => [];
+
     /// <summary>
-    /// Divides the keys of a kind into the ranges that its files hold, and rewrites those that the caller chooses, without what was deleted. Like
-    /// <see cref="Defragment"/>, it may take long.
+    /// Divides the keys of a kind into ranges, and rewrites those that the caller chooses, without what was deleted. Like <see cref="Defragment"/>, it may take
+    /// long.
     /// </summary>
     /// <param name="kind">The first byte of the keys.</param>
+    /// <param name="starts">The keys at which a range may begin, in order; null for those with which files begin now.</param>
     /// <param name="choose">Gets the state and the ranges, in order, and answers which to rewrite.</param>
     /// <param name="cancellationToken">Ends it after the range that is being rewritten.</param>
     /// <exception cref="IOException">It has failed, or the engine was closed first.</exception>
-    void Rewrite(byte kind, Func<IEngineView, IReadOnlyList<StoredRange>, IReadOnlyList<StoredRange>> choose, CancellationToken cancellationToken)
+    void Rewrite(
+        byte kind, IReadOnlyList<byte[]>? starts, Func<IEngineView, IReadOnlyList<StoredRange>, IReadOnlyList<StoredRange>> choose, CancellationToken cancellationToken)
     {
         // Without files, a deletion gives its space back at once.
     }

@@ -21,25 +21,6 @@ internal static class HistoryGarbage
     /// <summary>A member that stops waits for the rewrite of one range.</summary>
     private const long MaxJoinedBytes = 64 << 20;
 
-    /// <summary>The bytes of the versions that the index has in each part of the history, before compression.</summary>
-    public static long[] KeptBytes(IEngineView view, IReadOnlyList<StoredRange> parts, CancellationToken cancellationToken)
-    {
-        Revision[] starts = [.. parts.Select(static part => part.Start.Length > Revision.Length ? Revision.Read(part.Start.AsSpan(1), out _) : default)];
-        long[] kept = new long[parts.Count];
-        byte[] history = new byte[KeyLayout.MaxHistoryLength];
-        using IEngineIterator index = view.OpenIterator();
-        for (index.Seek([KeyLayout.Index]); index.IsValid && index.Key[0] == KeyLayout.Index; index.Next())
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            Revision version = KeyLayout.ReadIndexRevision(index.Key);
-            int length = KeyLayout.ReadIndexedLength(index.Value) ?? view.Get(KeyLayout.WriteHistory(history, version, index.Value[0] != 0))?.Length ?? 0;
-            int found = Array.BinarySearch(starts, version);
-            kept[found >= 0 ? found : Math.Max(0, ~found - 1)] += KeyLayout.MaxHistoryLength + length;
-        }
-
-        return kept;
-    }
-
     /// <summary>What to rewrite, in the order of keys. Neighbours are joined.</summary>
     public static List<StoredRange> Choose(IReadOnlyList<StoredRange> parts, long[] kept)
     {

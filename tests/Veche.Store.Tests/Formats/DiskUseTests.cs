@@ -116,6 +116,70 @@ public sealed class DiskUseTests : IDisposable
         });
     }
 
+    /// <summary>This index is larger than the block cache. It is read only by a collection that follows no pass, as after a start.</summary>
+    [Fact]
+    public void A_collection_after_a_pass_does_not_read_the_index()
+    {
+        using var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { DataDirectory = _directory }));
+        store.DoAll([.. Enumerable.Range(0, 10_000).Select(static key => new Command
+        {
+            Put = new PutRequest { Key = UnsafeByteOperations.UnsafeWrap(StoreFiles.Noise(key, 2000)) },
+        })]);
+        store.Store.Flush();
+        store.Compact(store.Store.CurrentRevision);
+        Assert.False(store.Store.ReclaimSlice(int.MaxValue));
+
+        long[] read = [.. Enumerable.Range(0, 2).Select(_ =>
+        {
+            long before = ReadByThisThread();
+            store.Store.CollectGarbage(TestContext.Current.CancellationToken);
+            return ReadByThisThread() - before;
+        })];
+
+        Assert.InRange(read[0], 0, Mebibyte);
+        Assert.InRange(read[1], 10 * Mebibyte, long.MaxValue);
+    }
+
+    /// <summary>The pass does not see the versions of keys that it has left behind.</summary>
+    [Fact]
+    public void History_that_is_written_during_a_pass_is_not_taken_for_garbage()
+    {
+        using var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { DataDirectory = _directory }));
+        Put(store, Enumerable.Range(3000, 1000));
+        store.Compact(store.Store.CurrentRevision);
+        Assert.True(store.Store.ReclaimSlice(10));
+        Put(store, Enumerable.Range(0, 3000));
+        Assert.False(store.Store.ReclaimSlice(int.MaxValue));
+        long written = _tables.Values.Sum();
+
+        store.Store.CollectGarbage(TestContext.Current.CancellationToken);
+
+        NoteTables();
+        Assert.InRange(_tables.Values.Sum() - written, 0, Mebibyte);
+    }
+
+    /// <summary>Slices end between keys and between the versions of one key. A version that was counted twice would keep its file.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    [InlineData(1000)]
+    public void A_pass_in_slices_finds_the_files_that_hold_only_garbage(int versionsPerSlice)
+    {
+        using (var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { DataDirectory = _directory })))
+        {
+            Put(store, Enumerable.Range(0, 4000).Select(static put => put % 1000));
+            store.Compact(store.Store.CurrentRevision);
+            while (store.Store.ReclaimSlice(versionsPerSlice))
+            {
+                // Each call removes some.
+            }
+
+            store.Store.CollectGarbage(TestContext.Current.CancellationToken);
+        }
+
+        Assert.InRange(NoteTables() / (1000.0 * ValueBytes), 1, 1.35);
+    }
+
     /// <summary>RocksDB records the options that are in force.</summary>
     [Fact]
     public void The_log_of_RocksDB_is_rotated()

@@ -6,13 +6,13 @@ internal static unsafe class FileRanges
     /// <summary>A smaller range is joined to the next: sizes are only known to a block.</summary>
     private const long MinBytes = 2 << 20;
 
-    /// <summary>All keys of a kind, cut where files begin.</summary>
+    /// <summary>All keys of a kind, cut at some of the given keys, which are in order.</summary>
     /// <exception cref="IOException">The files cannot be read.</exception>
-    public static List<StoredRange> Of(RocksDatabase database, byte kind, RocksHealth health)
+    public static List<StoredRange> Of(RocksDatabase database, byte kind, IReadOnlyList<byte[]> starts, RocksHealth health)
     {
         List<StoredRange> ranges = [];
         byte[] start = [kind];
-        foreach (byte[] end in FirstKeys(database, kind).Append([(byte)(kind + 1)]))
+        foreach (byte[] end in starts.Append([(byte)(kind + 1)]))
         {
             long bytes = BytesBetween(database, start, end, health);
             if (bytes >= MinBytes || end[0] != kind)
@@ -25,7 +25,8 @@ internal static unsafe class FileRanges
         return ranges;
     }
 
-    private static List<byte[]> FirstKeys(RocksDatabase database, byte kind)
+    /// <summary>The keys of a kind with which files begin, in order.</summary>
+    public static List<byte[]> FirstKeys(RocksDatabase database, byte kind)
     {
         List<byte[]> keys = [];
         nint files = RocksNative.ListFiles(database.Handle);

@@ -151,7 +151,10 @@ internal sealed class RocksEngine : IKeyValueEngine
         }
     }
 
-    public void Rewrite(byte kind, Func<IEngineView, IReadOnlyList<StoredRange>, IReadOnlyList<StoredRange>> choose, CancellationToken cancellationToken)
+    public IReadOnlyList<byte[]> FileStarts(byte kind) => FileRanges.FirstKeys(_shared, kind);
+
+    public void Rewrite(
+        byte kind, IReadOnlyList<byte[]>? starts, Func<IEngineView, IReadOnlyList<StoredRange>, IReadOnlyList<StoredRange>> choose, CancellationToken cancellationToken)
     {
         lock (_defragmentLock)
         {
@@ -164,7 +167,7 @@ internal sealed class RocksEngine : IKeyValueEngine
             IReadOnlyList<StoredRange> chosen;
             using (view)
             {
-                chosen = choose(view, FileRanges.Of(_shared, kind, _health));
+                chosen = choose(view, FileRanges.Of(_shared, kind, starts ?? FileRanges.FirstKeys(_shared, kind), _health));
             }
 
             if (chosen.Count == 0)

@@ -19,7 +19,7 @@ public sealed partial class KeyValueStore
     /// <summary>What the pass under way has kept so far; null when it has met a version whose length the index does not have.</summary>
     private KeptHistory? _keptByPass;
 
-    /// <summary>What the last pass has kept, until <see cref="CollectGarbage"/> takes it in place of reading the index again.</summary>
+    /// <summary>What the last pass has kept, until a collection takes it in place of reading the index again.</summary>
     private KeptHistory? _keptAfterPass;
 
     /// <summary>Compacted history has been removed up to this revision.</summary>

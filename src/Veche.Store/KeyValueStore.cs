@@ -169,7 +169,12 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
     /// <param name="cancellationToken">Ends it after the files that are being rewritten. Default: none.</param>
     /// <exception cref="StateFullException">There is no space for the new files. Nothing is lost, and the store goes on.</exception>
     /// <exception cref="IOException">It has failed for another reason, or the store was closed first.</exception>
-    public void CollectGarbage(CancellationToken cancellationToken = default)
+    public void CollectGarbage(CancellationToken cancellationToken = default) => CollectGarbage(beforeRewrite: null, cancellationToken);
+
+    /// <inheritdoc cref="CollectGarbage(CancellationToken)"/>
+    /// <param name="beforeRewrite">Called before each range of files is rewritten. It may wait, to leave the disk to others.</param>
+    /// <param name="cancellationToken">Ends it after the files that are being rewritten.</param>
+    public void CollectGarbage(Action? beforeRewrite, CancellationToken cancellationToken)
     {
         IKeyValueEngine engine = Volatile.Read(ref _state).Engine;
         KeptHistory? counted = Interlocked.Exchange(ref _keptAfterPass, null);
@@ -179,6 +184,7 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
                 KeyLayout.History,
                 counted?.Starts,
                 (view, parts) => HistoryGarbage.Choose(parts, (counted ?? KeptHistory.Count(view, parts, cancellationToken)).BytesOf(parts)),
+                beforeRewrite,
                 cancellationToken);
         }
         catch (IOException) when (IsReplaced(engine))

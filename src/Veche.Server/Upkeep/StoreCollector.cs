@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Threading.Channels;
 using Veche.Hosting.Threads;
 using Veche.Store;
@@ -53,9 +54,12 @@ internal sealed class StoreCollector(KeyValueStore store, ServerLog log) : IAsyn
 
     private async Task CollectAsync()
     {
+        var pace = new RewritePace();
+        long started = Stopwatch.GetTimestamp();
+        void Pause() => _stop.Token.WaitHandle.WaitOne(pace.PauseBeforeNext(Stopwatch.GetElapsedTime(started), store.CurrentRevision));
         try
         {
-            await LongWork.RunAsync(() => store.CollectGarbage(_stop.Token)).ConfigureAwait(false);
+            await LongWork.RunAsync(() => store.CollectGarbage(Pause, _stop.Token)).ConfigureAwait(false);
         }
         catch (IOException exception)
         {

@@ -69,10 +69,15 @@ internal interface IKeyValueEngine : IDisposable
     /// <param name="kind">The first byte of the keys.</param>
     /// <param name="starts">The keys at which a range may begin, in order; null for those with which files begin now.</param>
     /// <param name="choose">Gets the state and the ranges, in order, and answers which to rewrite.</param>
+    /// <param name="beforeRange">Called before each range is rewritten. It may wait.</param>
     /// <param name="cancellationToken">Ends it after the range that is being rewritten.</param>
     /// <exception cref="IOException">It has failed, or the engine was closed first.</exception>
     void Rewrite(
-        byte kind, IReadOnlyList<byte[]>? starts, Func<IEngineView, IReadOnlyList<StoredRange>, IReadOnlyList<StoredRange>> choose, CancellationToken cancellationToken)
+        byte kind,
+        IReadOnlyList<byte[]>? starts,
+        Func<IEngineView, IReadOnlyList<StoredRange>, IReadOnlyList<StoredRange>> choose,
+        Action? beforeRange,
+        CancellationToken cancellationToken)
     {
         // Without files, a deletion gives its space back at once.
     }

@@ -180,6 +180,23 @@ public sealed class DiskUseTests : IDisposable
         Assert.InRange(NoteTables() / (1000.0 * ValueBytes), 1, 1.35);
     }
 
+    [Fact]
+    public void A_collection_that_is_cancelled_in_its_pause_rewrites_nothing_more_and_the_next_one_does()
+    {
+        using var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { DataDirectory = _directory }));
+        Put(store, Enumerable.Range(0, 2000));
+        store.Delete("key-00100", "key-99999");
+        store.Compact(store.Store.CurrentRevision);
+        Assert.False(store.Store.ReclaimSlice(int.MaxValue));
+        using var stop = new CancellationTokenSource();
+
+        store.Store.CollectGarbage(stop.Cancel, stop.Token);
+
+        Assert.InRange(NoteTables(), 2000 * ValueBytes, long.MaxValue);
+        store.Store.CollectGarbage(TestContext.Current.CancellationToken);
+        Assert.InRange(NoteTables(), 100 * ValueBytes, 300 * ValueBytes);
+    }
+
     /// <summary>RocksDB records the options that are in force.</summary>
     [Fact]
     public void The_log_of_RocksDB_is_rotated()

@@ -154,7 +154,11 @@ internal sealed class RocksEngine : IKeyValueEngine
     public IReadOnlyList<byte[]> FileStarts(byte kind) => FileRanges.FirstKeys(_shared, kind);
 
     public void Rewrite(
-        byte kind, IReadOnlyList<byte[]>? starts, Func<IEngineView, IReadOnlyList<StoredRange>, IReadOnlyList<StoredRange>> choose, CancellationToken cancellationToken)
+        byte kind,
+        IReadOnlyList<byte[]>? starts,
+        Func<IEngineView, IReadOnlyList<StoredRange>, IReadOnlyList<StoredRange>> choose,
+        Action? beforeRange,
+        CancellationToken cancellationToken)
     {
         lock (_defragmentLock)
         {
@@ -182,8 +186,14 @@ internal sealed class RocksEngine : IKeyValueEngine
             }
 
             Flush();
-            foreach (StoredRange range in chosen.TakeWhile(_ => !cancellationToken.IsCancellationRequested))
+            foreach (StoredRange range in chosen)
             {
+                beforeRange?.Invoke();
+                if (cancellationToken.IsCancellationRequested)
+                {
+                    return;
+                }
+
                 _shared.Compact(range, _health);
             }
         }

@@ -17,9 +17,6 @@ internal static partial class RoomyCollector
         // New objects between two collections: 256 MiB.
         $"{Budget}=10000000",
 
-        // And no fewer than the runtime's default, which follows from the processor's caches.
-        "DOTNET_GCgen0size=0",
-
         // A list of some thousands of things is an object like any other, up to 960 KiB: large ones are few MiB until the
         // collector looks at everything there is.
         "DOTNET_GCLOHThreshold=F0000",

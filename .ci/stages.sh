@@ -249,7 +249,7 @@ stage_bench_embedding() { check "the comparison with dotNext" eng/bench-embeddin
 
 stage release root "native-build" "a trial release, installed outside the checkout"
 stage_release() {
-    command -v umoci >/dev/null || check "umoci is installed" apt-get install -y --no-install-recommends umoci
+    command -v umoci >/dev/null || check "umoci is installed" sh -c 'apt-get update -qq && apt-get install -y --no-install-recommends umoci'
     check "a trial release" eng/release --trial --native "$(dirname "$native")" "$results/release"
     check "its checksums" env -C "$results/release" sha256sum --check --quiet SHA256SUMS
 }

@@ -27,7 +27,9 @@ def alone_in(folder):
 
 def mirror():
     """Where the machine gets the packages of its own release from."""
-    listed = subprocess.run(["apt-get", "indextargets", "--format", "$(REPO_URI) $(RELEASE)", "Created-By: Packages"], capture_output=True, text=True).stdout
+    # Without --no-release-info, apt names only the lists that it has downloaded, and a fresh machine has none.
+    listed = subprocess.run(
+        ["apt-get", "indextargets", "--no-release-info", "--format", "$(REPO_URI) $(RELEASE)", "Created-By: Packages"], capture_output=True, text=True).stdout
     for line in listed.splitlines():
         address, release = line.rsplit(" ", 1)
         # Updates and backports are on the same mirror, but security has one of its own, and others are not Debian's.

@@ -6,7 +6,7 @@ namespace Veche.Server.Upkeep;
 /// </summary>
 internal sealed class RewritePace
 {
-    /// <summary>A defragmentation, and a snapshot that replaces the store, wait for a pause.</summary>
+    /// <summary>Enough to catch up. A rewrite that took longer has waited for something else, such as a defragmentation.</summary>
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(2);
 
     private (TimeSpan At, long Revision)? _last;

@@ -183,11 +183,7 @@ public sealed class DiskUseTests : IDisposable
     [Fact]
     public void A_collection_that_is_cancelled_in_its_pause_rewrites_nothing_more_and_the_next_one_does()
     {
-        using var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { DataDirectory = _directory }));
-        Put(store, Enumerable.Range(0, 2000));
-        store.Delete("key-00100", "key-99999");
-        store.Compact(store.Store.CurrentRevision);
-        Assert.False(store.Store.ReclaimSlice(int.MaxValue));
+        using StoreHarness store = OpenWithGarbage();
         using var stop = new CancellationTokenSource();
 
         store.Store.CollectGarbage(stop.Cancel, stop.Token);
@@ -195,6 +191,34 @@ public sealed class DiskUseTests : IDisposable
         Assert.InRange(NoteTables(), 2000 * ValueBytes, long.MaxValue);
         store.Store.CollectGarbage(TestContext.Current.CancellationToken);
         Assert.InRange(NoteTables(), 100 * ValueBytes, 300 * ValueBytes);
+    }
+
+    [Fact]
+    public void A_defragmentation_does_not_wait_for_the_pause_of_a_collection()
+    {
+        using StoreHarness store = OpenWithGarbage();
+        long bytesInPause = 0;
+
+        store.Store.CollectGarbage(
+            () =>
+            {
+                OnAnotherThread(store.Store.Defragment);
+                bytesInPause = NoteTables();
+            },
+            TestContext.Current.CancellationToken);
+
+        Assert.InRange(bytesInPause, 100 * ValueBytes, 300 * ValueBytes);
+    }
+
+    [Fact]
+    public void A_store_closes_in_the_pause_of_a_collection_which_then_fails()
+    {
+        StoreHarness store = OpenWithGarbage();
+
+        IOException failure = Assert.Throws<IOException>(
+            () => store.Store.CollectGarbage(() => OnAnotherThread(store.Dispose), TestContext.Current.CancellationToken));
+
+        Assert.Equal("the store is closed", failure.Message);
     }
 
     /// <summary>RocksDB records the options that are in force.</summary>
@@ -257,6 +281,19 @@ public sealed class DiskUseTests : IDisposable
     private static long ReadByThisThread() => long.Parse(File.ReadLines("/proc/thread-self/io").First().Split(' ')[1], CultureInfo.InvariantCulture);
 
     private static ByteString ValueOf(int seed) => UnsafeByteOperations.UnsafeWrap(StoreFiles.Noise(seed, ValueBytes));
+
+    private static void OnAnotherThread(Action work) => Assert.True(Task.Run(work).Wait(TimeSpan.FromMinutes(1)), "it has waited for the caller");
+
+    /// <summary>100 values are kept of 2,000, and the files still have all.</summary>
+    private StoreHarness OpenWithGarbage()
+    {
+        var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { DataDirectory = _directory }));
+        Put(store, Enumerable.Range(0, 2000));
+        store.Delete("key-00100", "key-99999");
+        store.Compact(store.Store.CurrentRevision);
+        Assert.False(store.Store.ReclaimSlice(int.MaxValue));
+        return store;
+    }
 
     private void Put(StoreHarness store, IEnumerable<int> keys)
     {

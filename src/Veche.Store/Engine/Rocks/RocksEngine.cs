@@ -138,18 +138,7 @@ internal sealed class RocksEngine : IKeyValueEngine
         return RocksRead.Get(_database, _newest, _health, key);
     }
 
-    public void Defragment()
-    {
-        lock (_defragmentLock)
-        {
-            if (_closing)
-            {
-                throw new IOException("the store is closed");
-            }
-
-            _shared.Compact(range: null, _health);
-        }
-    }
+    public void Defragment() => Compact(range: null);
 
     public IReadOnlyList<byte[]> FileStarts(byte kind) => FileRanges.FirstKeys(_shared, kind);
 
@@ -160,6 +149,7 @@ internal sealed class RocksEngine : IKeyValueEngine
         Action? beforeRange,
         CancellationToken cancellationToken)
     {
+        IReadOnlyList<StoredRange> chosen;
         lock (_defragmentLock)
         {
             IEngineView view;
@@ -168,7 +158,6 @@ internal sealed class RocksEngine : IKeyValueEngine
                 view = _closing ? throw new IOException("the store is closed") : OpenView().ForLongWalk();
             }
 
-            IReadOnlyList<StoredRange> chosen;
             using (view)
             {
                 chosen = choose(view, FileRanges.Of(_shared, kind, starts ?? FileRanges.FirstKeys(_shared, kind), _health));
@@ -186,16 +175,18 @@ internal sealed class RocksEngine : IKeyValueEngine
             }
 
             Flush();
-            foreach (StoredRange range in chosen)
-            {
-                beforeRange?.Invoke();
-                if (cancellationToken.IsCancellationRequested)
-                {
-                    return;
-                }
+        }
 
-                _shared.Compact(range, _health);
+        foreach (StoredRange range in chosen)
+        {
+            // Outside the lock: neither a defragmentation nor closing waits for a pause.
+            beforeRange?.Invoke();
+            if (cancellationToken.IsCancellationRequested)
+            {
+                return;
             }
+
+            Compact(range);
         }
     }
 
@@ -295,6 +286,19 @@ internal sealed class RocksEngine : IKeyValueEngine
         _files.Dispose();
         RocksNative.DestroyReadOptions(_newest);
         _shared.Release();
+    }
+
+    private void Compact(StoredRange? range)
+    {
+        lock (_defragmentLock)
+        {
+            if (_closing)
+            {
+                throw new IOException("the store is closed");
+            }
+
+            _shared.Compact(range, _health);
+        }
     }
 
     /// <summary>The next reader gets a new view. Under the lock of the view.</summary>

@@ -7,7 +7,7 @@ from pathlib import Path
 from unittest import mock
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "conformance"))
-from newer_debian import mirror
+from newer_debian import mirror  # noqa: E402
 
 
 class MirrorTests(unittest.TestCase):

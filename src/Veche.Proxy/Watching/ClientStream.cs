@@ -26,7 +26,7 @@ internal sealed class ClientStream
     /// <summary>Those that have missed something.</summary>
     public List<Watcher> Behind { get; } = [];
 
-    /// <summary>Grows whenever one of them is served by another watch at the cluster.</summary>
+    /// <summary>Grows whenever one of them is served by another watch at the cluster, or falls behind.</summary>
     public long Arrangement { get; set; }
 
     /// <summary>The client has asked for its progress when nobody could say.</summary>

@@ -228,6 +228,9 @@ internal sealed partial class WatchHub
             watcher.Next = Math.Max(watcher.Next, feed.Next);
             Leave(watcher);
             watcher.Stream.Behind.Add(watcher);
+
+            // The answer to an open progress request would pass the events that it has just missed.
+            watcher.Stream.Arrangement++;
             watcher.Stream.Wake();
         }
 
@@ -257,9 +260,10 @@ internal sealed partial class WatchHub
 
     private void Answer(Line line, WatchResponse response)
     {
-        // A member answers several questions at once.
-        while (line.Questions.TryDequeue(out ProgressQuestion? question))
+        // A member answers several questions at once, but not those that are asked again below.
+        for (int left = line.Questions.Count; left > 0; left--)
         {
+            ProgressQuestion question = line.Questions.Dequeue();
             question.Revision = Math.Min(question.Revision, response.Header.Revision);
             if (--question.Left > 0)
             {
@@ -269,7 +273,7 @@ internal sealed partial class WatchHub
             if (question.Arrangement != question.Stream.Arrangement)
             {
                 Ask(question.Stream);
-                return;
+                continue;
             }
 
             ResponseHeader header = response.Header.Clone();

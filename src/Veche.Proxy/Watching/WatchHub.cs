@@ -239,7 +239,8 @@ internal sealed partial class WatchHub(MemberPool members, KeySpace keys, TimePr
 
     private void Ask(ClientStream stream)
     {
-        Line?[] lines = [.. stream.Watchers.Values.Select(static watcher => watcher.Feed?.Line).Distinct()];
+        // An answer that is already under way says nothing of a watch that the member has not created yet.
+        Line?[] lines = [.. stream.Watchers.Values.Select(static watcher => watcher.Feed is { IsCreated: true } feed ? feed.Line : null).Distinct()];
         stream.AsksAgain = lines.Contains(null);
         if (!stream.AsksAgain)
         {

@@ -22,11 +22,17 @@ internal sealed class Upstream : IDisposable
     private int _hasAnswered = 1;
 
     public Upstream(IReadOnlyList<MemberAddress> members, MemberTls tls, IReadOnlyDictionary<string, MemberTls> users, CutoverLog log)
+        : this(members, NewInvoker(tls), users.ToDictionary(static user => user.Key, static user => NewInvoker(user.Value), StringComparer.Ordinal), log)
+    {
+    }
+
+    /// <summary>Takes ownership of the invokers. Tests pass their own, to decide when a member answers.</summary>
+    public Upstream(IReadOnlyList<MemberAddress> members, HttpMessageInvoker anonymous, Dictionary<string, HttpMessageInvoker> users, CutoverLog log)
     {
         _members = members;
         _log = log;
-        _anonymous = NewInvoker(tls);
-        _users = users.ToDictionary(static user => user.Key, static user => NewInvoker(user.Value), StringComparer.Ordinal);
+        _anonymous = anonymous;
+        _users = users;
     }
 
     public void Prefer(int member) => Volatile.Write(ref _current, member);

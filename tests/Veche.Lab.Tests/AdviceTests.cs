@@ -35,10 +35,11 @@ public sealed class AdviceTests
     public void The_search_finds_what_a_lesson_shows(string name)
     {
         Incident lesson = IncidentCatalogue.Find(name, Lessons);
-        Experiment shown = lesson.Experiment(lesson.Bad, lesson.FirstSeed());
+        ExperimentResult run = LessonTests.Shown(lesson);
+        Experiment shown = run.Experiment;
         var row = new ComparedSystem(shown.System, Variation.Of(name), shown.Settings) { Topology = new Topology(shown.Servers, shown.DataCentres) };
         string fault = lesson.Fault ?? name;
-        AssertRefuted(row, DataKind.All.Last(data => data.Faults.Contains(fault)).Name, FaultSummary.Of([shown.Run()]).Unbroken, fault);
+        AssertRefuted(row, DataKind.All.Last(data => data.Faults.Contains(fault)).Name, FaultSummary.Of([run]).Unbroken, fault);
     }
 
     [Theory]

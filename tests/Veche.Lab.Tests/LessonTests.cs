@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Veche.Lab.Incidents;
 using Veche.Lab.Incidents.Lessons;
 
@@ -6,6 +7,8 @@ namespace Veche.Lab.Tests;
 /// <summary>What a setting or a rule is for: without it, it happens within a few seeds; with it, not in ten times as many.</summary>
 public sealed class LessonTests
 {
+    private static readonly ConcurrentDictionary<string, Lazy<ExperimentResult>> ShownRuns = [];
+
     public static TheoryData<string> Names => [.. LessonCatalogue.All.Select(static lesson => lesson.Name)];
 
     [Theory]
@@ -13,12 +16,25 @@ public sealed class LessonTests
     public void Happens_without_it_and_not_with_it(string name)
     {
         Incident lesson = IncidentCatalogue.Find(name, LessonCatalogue.All);
-        ulong first = lesson.FirstSeed();
-        Assert.InRange(first, 1UL, (ulong)lesson.Seeds);
-        Assert.True(lesson.Happened(lesson.Experiment(lesson.Bad, first).Run()));
-        ulong[] happened = [.. Seeds(lesson.Seeds * 10).AsParallel().Where(seed => lesson.Happened(lesson.Experiment(lesson.Good, seed).Run()))];
-        Assert.Empty(happened);
+        ExperimentResult shown = Shown(lesson);
+        Assert.InRange(shown.Experiment.Seed, 1UL, (ulong)lesson.Seeds);
+        Assert.True(lesson.Happened(shown));
+        AssertCured(lesson, firstSeed: 1, lesson.Seeds);
     }
 
-    private static IEnumerable<ulong> Seeds(int count) => Enumerable.Range(1, count).Select(static seed => (ulong)seed);
+    [Theory]
+    [Trait("Category", "Slow")]
+    [MemberData(nameof(Names))]
+    public void Does_not_happen_with_it_in_ten_times_as_many_seeds(string name)
+    {
+        Incident lesson = IncidentCatalogue.Find(name, LessonCatalogue.All);
+        AssertCured(lesson, firstSeed: lesson.Seeds + 1, lesson.Seeds * 9);
+    }
+
+    /// <summary>The run that <c>veche lab lesson</c> shows without the setting, made once for all tests that look at it.</summary>
+    internal static ExperimentResult Shown(Incident lesson) =>
+        ShownRuns.GetOrAdd(lesson.Name, _ => new(() => lesson.Experiment(lesson.Bad, lesson.FirstSeed()).Run())).Value;
+
+    private static void AssertCured(Incident lesson, int firstSeed, int seeds) =>
+        Assert.DoesNotContain(Enumerable.Range(firstSeed, seeds), seed => lesson.Happened(lesson.Experiment(lesson.Good, (ulong)seed).Run()));
 }

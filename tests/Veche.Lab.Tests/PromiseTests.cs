@@ -3,11 +3,12 @@ using Veche.Lab.Systems;
 
 namespace Veche.Lab.Tests;
 
-/// <summary>What each setting loses under each fault: with the bad one it is found within a few seeds, with the good one it is not in any of more.</summary>
-public sealed class PromiseTests
+/// <summary>What each setting loses under each fault: with the bad one it is found within a few seeds, with the good one in none.</summary>
+public class PromiseTests
 {
-    private const int BadSeeds = 2;
-    private const int GoodSeeds = 10 * BadSeeds;
+    protected const int BadSeeds = 2;
+
+    protected virtual int GoodSeeds => BadSeeds;
 
     [Theory]
     [InlineData("raft", "dark", "unsafe-no-fsync=true")]
@@ -107,4 +108,11 @@ public sealed class PromiseTests
         return Enumerable.Range(1, seeds)
             .Select(seed => new Experiment { System = system, Settings = system.With(changes), Script = Script.Draw(fault, (ulong)seed), Seed = (ulong)seed });
     }
+}
+
+/// <summary>The same, with ten times as many seeds for the good settings.</summary>
+[Trait("Category", "Slow")]
+public sealed class PromiseSweepTests : PromiseTests
+{
+    protected override int GoodSeeds => 10 * BadSeeds;
 }

@@ -41,7 +41,7 @@ public sealed class MemoryEngineTests
             {
                 (IEngineView view, List<KeyValuePair<int, int>> was) = open[random.Next(open.Count)];
                 open.Remove((view, was));
-                Assert.Equal(was, Read(view));
+                Sequences.AssertEqual(was, Read(view));
 
                 // Twice is as good as once.
                 view.Dispose();
@@ -49,7 +49,7 @@ public sealed class MemoryEngineTests
             }
         }
 
-        Assert.Equal([.. now], Read(engine.OpenWriterView()));
+        Sequences.AssertEqual([.. now], Read(engine.OpenWriterView()));
     }
 
     [Fact]

@@ -51,7 +51,7 @@ public sealed class RocksEngineTests : IDisposable
                 {
                     (IEngineView view, List<KeyValuePair<string, int>> was) = open[random.Next(open.Count)];
                     open.Remove((view, was));
-                    Assert.Equal(was, Read(view));
+                    Sequences.AssertEqual(was, Read(view));
                     view.Dispose();
                 }
             }
@@ -62,7 +62,7 @@ public sealed class RocksEngineTests : IDisposable
 
         using var again = new RocksEngine(_directory);
         using IEngineView all = again.OpenView();
-        Assert.Equal([.. now], Read(all));
+        Sequences.AssertEqual([.. now], Read(all));
     }
 
     /// <summary>
@@ -107,7 +107,7 @@ public sealed class RocksEngineTests : IDisposable
                 if (random.Next(10) == 0)
                 {
                     using IEngineView view = engine.OpenView();
-                    Assert.Equal([.. now], Read(view));
+                    Sequences.AssertEqual([.. now], Read(view));
                     CheckPrevious(view, now, random);
                 }
 
@@ -120,7 +120,7 @@ public sealed class RocksEngineTests : IDisposable
                 }
             }
 
-            Assert.Equal(was, Read(old));
+            Sequences.AssertEqual(was, Read(old));
         }
     }
 
@@ -135,7 +135,7 @@ public sealed class RocksEngineTests : IDisposable
 
         using var again = new RocksEngine(_directory);
         using IEngineView all = again.OpenView();
-        Assert.Equal([.. now], Read(all));
+        Sequences.AssertEqual([.. now], Read(all));
 
         void Flush(string key)
         {

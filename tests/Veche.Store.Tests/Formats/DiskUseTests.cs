@@ -68,7 +68,7 @@ public sealed class DiskUseTests : IDisposable
         Assert.InRange(NoteTables() / DataBytes, 1, 1.35);
         Assert.InRange(_tables.Values.Sum() / (double)(_puts * ValueBytes), 1, 1.6);
         using var again = new StoreHarness(KeyValueStore.Open(options));
-        Assert.Equal(_lastSeeds.Select(ValueOf), again.Range("\0", "\0").Kvs.Select(static kv => kv.Value));
+        Sequences.AssertEqual([.. _lastSeeds.Select(ValueOf)], [.. again.Range("\0", "\0").Kvs.Select(static kv => kv.Value)]);
     }
 
     [Fact]

@@ -44,8 +44,8 @@ public sealed class SameStateTests : IDisposable
             }
 
             int batch = random.Next(1, 8);
-            Assert.Equal(Apply(expected, commands, batch), Apply(actual, commands, batch));
-            Assert.Equal(Observe(expected.Store), Observe(actual.Store));
+            Sequences.AssertEqual(Apply(expected, commands, batch), Apply(actual, commands, batch));
+            Sequences.AssertEqual(Observe(expected.Store), Observe(actual.Store));
             references += referring.References;
         }
 
@@ -64,7 +64,7 @@ public sealed class SameStateTests : IDisposable
 
         using KeyValueStore reopened = KeyValueStore.Open(new StoreOptions { DataDirectory = _directory });
         Assert.Equal(2, reopened.Format);
-        Assert.Equal(Observe(source.Store), Observe(reopened));
+        Sequences.AssertEqual(Observe(source.Store), Observe(reopened));
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class SameStateTests : IDisposable
         target.Store.ConvertToFormat1();
         target.Store.Restore(new MemoryStream(ImageOf(source.Store)), source.Store.Applied);
         Assert.Equal((2, 1), (source.Store.Format, target.Store.Format));
-        Assert.Equal(Observe(source.Store), Observe(target.Store));
+        Sequences.AssertEqual(Observe(source.Store), Observe(target.Store));
     }
 
     [Fact]

@@ -38,6 +38,9 @@ internal sealed class MultiPaxosNode(IReadOnlyList<int> servers, int number, Set
     private readonly State _state = new();
     private int _applied;
 
+    /// <summary>The slot after the last chosen one. A node that learns asks for a few, which are found without a walk over all.</summary>
+    private int _chosenEnd;
+
     // Proposer.
     private readonly SortedDictionary<int, IReadOnlyList<SlotVote>> _promises = [];
     private readonly SortedDictionary<int, (LogRecord Value, SortedSet<int> Votes)> _open = [];
@@ -63,6 +66,7 @@ internal sealed class MultiPaxosNode(IReadOnlyList<int> servers, int number, Set
                     break;
                 case SlotVote { IsChosen: true } chosen:
                     _chosen[chosen.Slot] = chosen.Value;
+                    _chosenEnd = Math.Max(_chosenEnd, chosen.Slot + 1);
                     break;
                 case SlotVote vote:
                     _votes[vote.Slot] = vote;
@@ -121,9 +125,9 @@ internal sealed class MultiPaxosNode(IReadOnlyList<int> servers, int number, Set
             case Learn learn: // MP6
                 Send(
                     from,
-                    new Chosen([.. _chosen
-                        .Where(slot => slot.Key >= learn.FromSlot)
-                        .Select(static slot => new SlotVote(slot.Key, 0, slot.Value, IsChosen: true))]));
+                    new Chosen([.. Enumerable.Range(learn.FromSlot, Math.Max(0, _chosenEnd - learn.FromSlot))
+                        .Where(_chosen.ContainsKey)
+                        .Select(slot => new SlotVote(slot, 0, _chosen[slot], IsChosen: true))]));
                 break;
             case Chosen chosen: // MP6
                 foreach (SlotVote slot in chosen.Slots)
@@ -307,6 +311,7 @@ internal sealed class MultiPaxosNode(IReadOnlyList<int> servers, int number, Set
     {
         if (_chosen.TryAdd(slot, value))
         {
+            _chosenEnd = Math.Max(_chosenEnd, slot + 1);
             Write(new SlotVote(slot, 0, value, IsChosen: true));
         }
     }

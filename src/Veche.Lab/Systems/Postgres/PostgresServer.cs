@@ -34,7 +34,7 @@ internal sealed class PostgresServer(int agent, SettingValues settings) : Shippi
     private const long ReportMs = 500;
     private const long CancelStepMs = 50;
 
-    private readonly List<(int Position, Request Request, long SinceNs)> _waiting = [];
+    private readonly List<Commit> _waiting = [];
 
     /// <summary>Rows that a commit under way has changed, each with those who wait to change it next.</summary>
     private readonly SortedDictionary<string, Queue<Request>> _locks = new(StringComparer.Ordinal);
@@ -79,9 +79,9 @@ internal sealed class PostgresServer(int agent, SettingValues settings) : Shippi
         }
         else if (!wanted.IsPrimary && (IsPrimary || Primary != wanted.Primary))
         {
-            foreach ((_, Request request, _) in _waiting)
+            foreach (Commit commit in _waiting)
             {
-                Answer(request, Clients.Answer.Unknown("the session was ended while the commit waited"));
+                Answer(commit.Request, Clients.Answer.Unknown("the session was ended while the commit waited"));
             }
 
             _waiting.Clear();
@@ -169,7 +169,7 @@ internal sealed class PostgresServer(int agent, SettingValues settings) : Shippi
                 return;
             }
 
-            _waiting.Add((position, request, NowNs));
+            _waiting.Add(new Commit(position, request, request.Settings[PostgresSystem.SynchronousCommit], NowNs));
             Release();
         });
     }
@@ -191,10 +191,18 @@ internal sealed class PostgresServer(int agent, SettingValues settings) : Shippi
 
     private void Release()
     {
-        foreach ((int position, Request request, long sinceNs) in _waiting.Where(IsReleased).ToArray())
+        // G2. Thousands of commits wait while a named standby is away, so the standbys are looked at once for all of them.
+        int written = _synchronous.Count == 0 && !_needsStandby ? int.MaxValue : -1;
+        int durable = written;
+        foreach ((_, Standby standby) in Standbys.Where(standby => _synchronous.Contains(standby.Key)))
         {
-            _waiting.Remove((position, request, sinceNs));
-            Finish(position, request, Clients.Answer.Done);
+            (written, durable) = (Math.Max(written, standby.Written), Math.Max(durable, standby.Durable));
+        }
+
+        foreach (Commit commit in _waiting.FindAll(one => one.Level == "local" || one.Position <= (one.Level == "remote_write" ? written : durable)))
+        {
+            _waiting.Remove(commit);
+            Finish(commit.Position, commit.Request, Clients.Answer.Done);
         }
     }
 
@@ -213,26 +221,14 @@ internal sealed class PostgresServer(int agent, SettingValues settings) : Shippi
         }
     }
 
-    /// <summary>G2.</summary>
-    private bool IsReleased((int Position, Request Request, long SinceNs) commit)
-    {
-        string level = commit.Request.Settings[PostgresSystem.SynchronousCommit];
-        return level == "local"
-            || (_synchronous.Count == 0 && !_needsStandby)
-            || Standbys.Any(standby =>
-                _synchronous.Contains(standby.Key) && (level == "remote_write" ? standby.Value.Written : standby.Value.Durable) >= commit.Position);
-    }
-
     /// <summary>G3. The wait ends with a warning, and the commit stands: the client hears success.</summary>
     private void CancelThoseWhoWait()
     {
         long limitMs = settings[PostgresSystem.CancelAfter];
-        foreach ((int position, Request request, long sinceNs) in _waiting
-            .Where(commit => limitMs > 0 && NowNs - commit.SinceNs > limitMs * Millisecond)
-            .ToArray())
+        foreach (Commit commit in _waiting.FindAll(one => limitMs > 0 && NowNs - one.SinceNs > limitMs * Millisecond))
         {
-            _waiting.Remove((position, request, sinceNs));
-            Finish(position, request, Clients.Answer.Done with { Reason = "committed locally, but might not have been replicated" });
+            _waiting.Remove(commit);
+            Finish(commit.Position, commit.Request, Clients.Answer.Done with { Reason = "committed locally, but might not have been replicated" });
         }
     }
 
@@ -242,4 +238,7 @@ internal sealed class PostgresServer(int agent, SettingValues settings) : Shippi
     private KeyValuePair<int, int>[] Streaming() =>
         [.. Standbys.Where(standby => NowNs - standby.Value.HeardNs < 5000 * Millisecond)
             .Select(static standby => new KeyValuePair<int, int>(standby.Key, standby.Value.Durable))];
+
+    /// <summary>A commit that waits for a standby, with its <c>synchronous_commit</c>.</summary>
+    private readonly record struct Commit(int Position, Request Request, string Level, long SinceNs);
 }

@@ -24,8 +24,8 @@ class Repository(unittest.TestCase):
         self.commit()
 
     def sources(self, root):
-        (root / "eng").mkdir(parents=True)
-        for file in ("Directory.Build.props", "eng/Version.proj"):
+        (root / "eng/build").mkdir(parents=True)
+        for file in ("Directory.Build.props", "eng/build/Version.proj"):
             shutil.copy(ROOT / file, root / file)
         return root
 
@@ -97,8 +97,8 @@ class RefusalTests(Repository):
         self.git("tag", "v1.2.3")
         self.git("config", "status.showUntrackedFiles", "no")
         (self.root / "New.cs").touch()
-        (self.root / "eng/Version.proj").write_text("")
-        self.refused("uncommitted changes.*eng/Version.proj.*New.cs")
+        (self.root / "eng/build/Version.proj").write_text("")
+        self.refused("uncommitted changes.*eng/build/Version.proj.*New.cs")
 
     def test_sources_outside_git_are_refused(self):
         shutil.rmtree(self.root / ".git")

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Veche.Hosting;
 
-/// <summary>The one clock of a running member: nanoseconds that never go back.</summary>
+/// <summary>The system's clock in nanoseconds that never go back, for measuring and pacing. Decisions use <see cref="MemberClock"/>.</summary>
 internal static class MonotonicClock
 {
     public static long Read() =>

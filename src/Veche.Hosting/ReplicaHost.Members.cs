@@ -43,7 +43,7 @@ public sealed partial class ReplicaHost
     /// <inheritdoc/>
     public TimeSpan? ConnectedFor(MemberId member) =>
         _links.Find(member)?.ConnectedSinceNs is > 0 and long since
-            ? TimeSpan.FromTicks((MonotonicClock.Read() - since) / 100)
+            ? TimeSpan.FromTicks((Clock.NowNs - since) / 100)
             : null;
 
     /// <inheritdoc/>

@@ -19,6 +19,9 @@ public sealed partial class ReplicaHost
     /// <summary>Touched by the alarm's thread alone.</summary>
     private readonly OwnAbsence _absence;
 
+    /// <summary>Keeps messages going while the member's clock stands still. Null with the system's clock, which does not.</summary>
+    private ITimer? _resends;
+
     /// <summary>Ended by the next turn; null while nobody waits for one.</summary>
     private TaskCompletionSource? _turnAwaited;
 
@@ -26,7 +29,7 @@ public sealed partial class ReplicaHost
     {
         try
         {
-            long nowNs = MonotonicClock.Read();
+            long nowNs = Clock.NowNs;
             foreach (ReplicaInput input in inputs)
             {
                 _replica.Step(input, nowNs, _output);
@@ -79,6 +82,12 @@ public sealed partial class ReplicaHost
         _links.Flush();
         if (_output.Install is { } install)
         {
+            if (_replica.Trust != StateTrust.Trusted)
+            {
+                // A command that is inside the other member's state is never applied here, and its caller would wait for the deadline.
+                _commands.FailAll(new OutcomeUnknownException("this member's state was replaced; the command may or may not take effect"));
+            }
+
             _state.Install(install);
         }
 
@@ -131,7 +140,7 @@ public sealed partial class ReplicaHost
 
     private void OnAlarm(long dueNs)
     {
-        long nowNs = MonotonicClock.Read();
+        long nowNs = Clock.NowNs;
         if (dueNs != 0 && _absence.Explains(dueNs, nowNs, _status.Current.Role == Role.Leader, _listener.HasUnread))
         {
             _alarm.Set(nowNs + OwnAbsence.ReadingNs);
@@ -141,6 +150,9 @@ public sealed partial class ReplicaHost
             _loop.Post(ReplicaInput.Tick.Instance);
         }
     }
+
+    /// <summary>With a tick, because the alarm sleeps in real time and does not see the member's clock jump.</summary>
+    private void Resend() => _loop.Post([new ReplicaInput.Resend(), ReplicaInput.Tick.Instance]);
 
     /// <summary>
     /// Has the loop take a turn, and ends when it has. While the loop stands still it does not end; whether there is a leader, or

@@ -31,7 +31,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     // Callers who wait.
     private readonly CommandTable _commands;
     private readonly ProposalBatcher? _batcher;
-    private readonly ReadRounds _reads = new();
+    private readonly ReadRounds _reads;
     private readonly AdministrationTable _administration;
     private readonly CallTable _calls;
     private readonly SweepTimer _sweeps;
@@ -52,6 +52,8 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     private readonly PeerListener _listener;
     private readonly SnapshotExchange _exchange;
     private readonly MemberProbes _probes;
+
+    private volatile bool _endsWaits;
 
     /// <summary>Null with a roster, which tells a removed member by itself.</summary>
     private readonly RemovalWatch? _removal;
@@ -86,17 +88,18 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
         _submit = new ReplicaInput.Submit(_submissions);
         _absence = new OwnAbsence(options.ElectionTimeoutMs * 1_000_000L);
-        _alarm = new Alarm("veche-clock", OnAlarm);
+        _alarm = new Alarm("veche-clock", Clock, OnAlarm);
         _loop = new ReplicaLoop(Turn, () => _alarm.Set(0));
         _sweeps = new SweepTimer(Sweep);
 
         // Numbers of commands, forwards and calls must never repeat across restarts.
         long firstNumber = storage.Incarnation.FirstNumber;
-        _commands = new CommandTable(firstNumber, _metrics);
+        _commands = new CommandTable(firstNumber, _metrics, Clock);
+        _reads = new ReadRounds(Clock);
         _batcher = options.ProposalLingerMs > 0 ? new ProposalBatcher(_loop, options.ProposalLingerMs) : null;
-        _administration = new AdministrationTable(_loop, _life, options.RequestTimeoutMs);
+        _administration = new AdministrationTable(_loop, _life, Clock, options.RequestTimeoutMs);
         var dialer = new PeerDialer(
-            options.Id, options.ClusterId, () => storage.Incarnation.Value, options.Tls, Math.Max(2 * options.ElectionTimeoutMs, 1000), _log, Expel);
+            options.Id, options.ClusterId, () => storage.Incarnation.Value, options.Tls, Math.Max(2 * options.ElectionTimeoutMs, 1000), Clock, _log, Expel);
         _addresses = new PeerAddresses(options, _replica.Core.Configuration);
         _links = new PeerLinks(options, _addresses, dialer, _loop, _metrics);
         _probes = new MemberProbes(this, options, dialer);
@@ -106,8 +109,8 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
             _removal = new RemovalWatch(this, options, _probes, _life, () => Expel(PeerVerdict.Removed));
         }
 
-        _calls = new CallTable(Id, calls, _links, _life, _sweeps, options.RequestTimeoutMs, firstNumber);
-        _status = new StatusBoard(_replica, _links, _metrics, _log, observer);
+        _calls = new CallTable(Id, calls, _links, _life, _sweeps, Clock, options.RequestTimeoutMs, firstNumber);
+        _status = new StatusBoard(_replica, Clock, _links, _metrics, _log, observer);
         _space = new DiskSpace(options, storage.Log, storage.Disk, _status, _life, _metrics, _log, HandOverAsync);
         _scrubber = new LogScrubber(storage.Log, options.ScrubBytesPerSecond, _metrics, _life);
         _logThread = new LogThread(storage.Log, _space, new CommitHintWriter(storage, _log), options.Rollbacks, _loop, _metrics, _life);
@@ -146,7 +149,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         storage.Start,
         options.StateIsLost ? storage.Start.Base.Position : stateMachine.Applied,
         storage.Incarnation.FirstNumber,
-        MonotonicClock.Read());
+        options.Clock.NowNs);
 
     /// <inheritdoc/>
     public MemberId Id => _options.Id;
@@ -206,6 +209,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         }
 
         host.Begin();
+        options.Started?.Invoke(host);
         return host;
     }
 
@@ -254,11 +258,12 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
         cancellationToken.ThrowIfCancellationRequested();
         long sequence = _commands.NextSequence();
-        long deadlineNs = MonotonicClock.Read() + (timeoutMs * 1_000_000L);
+        long deadlineNs = Clock.NowNs + (timeoutMs * 1_000_000L);
         ReadOnlyMemory<byte> data = command.Seal(Id, sequence);
         CommandWaiter waiter = CommandWaiter.Rent(data, deadlineNs, _status.Current.CommitIndex, progress, isBrief, _metrics);
         ValueTask<object?> task = waiter.Task;
         _commands.Add(sequence, waiter);
+        EndWaitsAgain();
         _sweeps.Soon();
         var submission = new Submission(sequence, deadlineNs, data, progress?.Rule);
         if (_batcher is null)
@@ -283,9 +288,10 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         ArgumentOutOfRangeException.ThrowIfNegative(barrier.MaxEntriesBehind);
         _life.ThrowIfOver();
         cancellationToken.ThrowIfCancellationRequested();
-        ReadWaiter waiter = ReadWaiter.Rent(MonotonicClock.Read() + (_options.RequestTimeoutMs * 1_000_000L));
+        ReadWaiter waiter = ReadWaiter.Rent(Clock.NowNs + (_options.RequestTimeoutMs * 1_000_000L));
         ValueTask<long> task = waiter.Task;
         bool canBegin = _reads.Add(waiter, barrier);
+        EndWaitsAgain();
         _sweeps.Soon();
         if (canBegin)
         {
@@ -302,6 +308,12 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     /// <exception cref="RefusedException">No leader confirmed what is committed before the deadline, or the member is stopping.</exception>
     public Task<CommandSearch> FindCommandAsync(CommandIdentity command, CancellationToken cancellationToken = default) =>
         new CommandFinder(this, _storage.Log, _life).FindAsync(command, cancellationToken);
+
+    internal ReplicaHostOptions Options => _options;
+
+    internal bool IsStopped => _life.IsStopping;
+
+    internal MemberClock Clock => _options.Clock;
 
     /// <summary>The number of the last command that was made here.</summary>
     internal long LastSequence => _commands.LastSequence;
@@ -329,17 +341,26 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         if (_replica.Core.Role == Role.Leader && _replica.Core.Configuration.Voters.Count > 1)
         {
             // A hand-over either succeeds within an election timeout or not at all; when everybody stops at once there is nobody to take it.
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            limit.CancelAfter(2 * _options.ElectionTimeoutMs);
+            using Deadline limit = Clock.Limit(2 * _options.ElectionTimeoutMs, cancellationToken);
             try
             {
-                await TransferLeadershipAsync(MemberId.None, limit.Token).ConfigureAwait(false);
+                await TransferLeadershipAsync(Successor(), limit.Token).ConfigureAwait(false);
             }
             catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException or OperationCanceledException)
             {
                 _log.HandOverFailed(exception.Message);
             }
         }
+    }
+
+    /// <summary>
+    /// None lets the protocol choose. It takes a member that has just stopped for active until the next quorum check, so then one that is connected is named.
+    /// </summary>
+    private MemberId Successor()
+    {
+        Configuration members = Status.Configuration;
+        MemberId[] others = [.. members.Voters.Where(voter => voter != Id && !members.IsWitness(voter) && members.PriorityOf(voter) > 0)];
+        return others.All(IsConnected) ? MemberId.None : others.Where(IsConnected).OrderByDescending(members.PriorityOf).FirstOrDefault(MemberId.None);
     }
 
     /// <summary>Closes everything at once, without handing leadership over. What was acknowledged is on disk.</summary>
@@ -352,6 +373,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
         _loop.Stop();
         _alarm.Dispose();
+        _resends?.Dispose();
         _batcher?.Dispose();
         await _sweeps.DisposeAsync().ConfigureAwait(false);
         await _listener.DisposeAsync().ConfigureAwait(false);
@@ -365,6 +387,25 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _exchange.Dispose();
         _space.Dispose();
         _life.Dispose();
+    }
+
+    /// <summary>
+    /// Ends the wait of every command and read, also of later ones. For an owner that stops its background work before the host: without a leader, that work
+    /// would wait for its deadlines.
+    /// </summary>
+    internal void EndWaits()
+    {
+        _endsWaits = true;
+        _commands.FailAll(new OutcomeUnknownException("the member is stopping"));
+        _reads.FailAll(new RefusedException(RefusalReason.Stopping, "the member is stopping"));
+    }
+
+    private void EndWaitsAgain()
+    {
+        if (_endsWaits)
+        {
+            EndWaits();
+        }
     }
 
     private void Begin()
@@ -383,6 +424,8 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         }
 
         _sweeps.Often();
+        TimeSpan heartbeat = TimeSpan.FromMilliseconds(_options.HeartbeatIntervalMs);
+        _resends = Clock.IsSystem ? null : TimeProvider.System.CreateTimer(_ => Resend(), null, heartbeat, heartbeat);
         _loop.Post(ReplicaInput.Tick.Instance);
     }
 

@@ -146,6 +146,19 @@ public sealed record ReplicaHostOptions
     /// <summary>TLS between members, both ways; null for plain TCP.</summary>
     public PeerTls? Tls { get; init; }
 
+    /// <summary>
+    /// The clock of deadlines and election timeouts. Default <see cref="TimeProvider.System"/>. For tests: while it stands still, no call times out and no
+    /// member starts an election, but heartbeats and retries go on.
+    /// </summary>
+    public TimeProvider TimeProvider
+    {
+        get => Clock.Time;
+        init => Clock = new MemberClock(value);
+    }
+
+    /// <summary><see cref="TimeProvider"/>, as it is read.</summary>
+    internal MemberClock Clock { get; init; } = MemberClock.System;
+
     /// <summary>Takes the place of <see cref="Judge"/>, and of the addresses in <see cref="InitialMembers"/> and in configurations. Default null.</summary>
     internal IPeerRoster? Roster { get; init; }
 
@@ -157,6 +170,9 @@ public sealed record ReplicaHostOptions
     /// Null hears everybody. For tests.
     /// </summary>
     internal Func<MemberId, bool>? Hears { get; init; }
+
+    /// <summary>Is given the host when it has started. For tests.</summary>
+    internal Action<ReplicaHost>? Started { get; init; }
 }
 
 /// <summary>TLS between members. Asked anew for each connection, so that certificates may be renewed while the member runs.</summary>

@@ -43,6 +43,9 @@ public abstract record RaftInput
     /// </summary>
     public sealed record Campaign : RaftInput;
 
+    /// <summary>Send heartbeats now, as if their interval had passed. Does nothing but at a leader.</summary>
+    public sealed record Beat : RaftInput;
+
     /// <summary>The log before and at this position is gone from disk: a snapshot covers it.</summary>
     public sealed record Compacted(LogPosition Through) : RaftInput;
 

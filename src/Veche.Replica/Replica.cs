@@ -104,6 +104,12 @@ public sealed partial class Replica
             case ReplicaInput.Campaign:
                 Advance(new RaftInput.Campaign(), output);
                 break;
+            case ReplicaInput.Resend:
+                _forwardPausedUntilNs = 0;
+                _askNs -= _state.NeedsState ? _options.Raft.HeartbeatIntervalMs * 1_000_000L : 0;
+                RetryReadsAtOnce();
+                Advance(new RaftInput.Beat(), output);
+                break;
             case ReplicaInput.Unreachable unreachable:
                 Advance(new RaftInput.Unreachable(unreachable.Member), output);
                 break;

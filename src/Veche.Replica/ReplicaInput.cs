@@ -53,6 +53,12 @@ public abstract record ReplicaInput
     /// <summary>Campaign at once.</summary>
     public sealed record Campaign : ReplicaInput;
 
+    /// <summary>
+    /// A heartbeat interval has passed, but only for what is sent again after a pause: heartbeats, unanswered reads, refused forwards, the request for a state.
+    /// No deadline passes by it. For a host whose clock stands still.
+    /// </summary>
+    public sealed record Resend : ReplicaInput;
+
     /// <summary>The connection to this member broke; messages were lost.</summary>
     public sealed record Unreachable(MemberId Member) : ReplicaInput;
 

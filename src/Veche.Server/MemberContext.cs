@@ -21,6 +21,8 @@ internal sealed class MemberContext(ServerOptions options, ClusterIdentity ident
 
     public ServerOptions Options => options;
 
+    public MemberClock Clock => options.Clock;
+
     public ClusterIdentity Identity => identity;
 
     public KeyValueStore Store => store;
@@ -29,7 +31,7 @@ internal sealed class MemberContext(ServerOptions options, ClusterIdentity ident
     public MemberRoster Roster { get; } = new(store);
 
     /// <summary>The cluster's role, and a standby's lag.</summary>
-    public StandbyMonitor Standby { get; } = new(store, identity.ClusterId);
+    public StandbyMonitor Standby { get; } = new(store, identity.ClusterId, options.Clock);
 
     public WatchHub Watches => watches;
 

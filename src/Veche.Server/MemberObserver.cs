@@ -8,7 +8,7 @@ using Veche.Store.Leases;
 namespace Veche.Server;
 
 /// <summary>Leadership decides who counts down the leases and follows the source; a member that cannot go on ends the process.</summary>
-internal sealed class MemberObserver(Lessor lessor, StateGuard guard, StandbyMonitor standby, int electionTimeoutMs) : IReplicaObserver
+internal sealed class MemberObserver(Lessor lessor, StateGuard guard, StandbyMonitor standby, MemberClock clock, int electionTimeoutMs) : IReplicaObserver
 {
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _termLed;
@@ -21,7 +21,7 @@ internal sealed class MemberObserver(Lessor lessor, StateGuard guard, StandbyMon
         long termLed = status.Role == Role.Leader ? status.Term : 0;
         if (termLed != 0 && termLed != _termLed)
         {
-            lessor.Promote(MonotonicClock.Read(), electionTimeoutMs * 1_000_000L, termLed);
+            lessor.Promote(clock.NowNs, electionTimeoutMs * 1_000_000L, termLed);
         }
         else if (termLed == 0 && _termLed != 0)
         {

@@ -46,8 +46,10 @@ public sealed class VecheServer : IAsyncDisposable
     /// <summary>See <see cref="ReplicaHost.TakeTurnAsync"/>.</summary>
     public Task TakeTurnAsync() => _member.Host.TakeTurnAsync();
 
-    /// <summary>See <see cref="ReplicaHost.Campaign"/>.</summary>
-    internal void Campaign() => _member.Host.Campaign();
+    internal ReplicaHost Host => _member.Host;
+
+    /// <summary>A new lease's time begins at the next sweep. This begins it now, for a test that is about to move the clock.</summary>
+    internal void StartLeases() => Member.Lessor.TakeExpired(Host.Clock.NowNs, max: 0, []);
 
     /// <summary>Closes the connections from a member; it may connect again where <see cref="ServerOptions.Hears"/> lets it.</summary>
     internal void Disconnect(MemberId member) => _member.Host.Disconnect(member);
@@ -87,6 +89,7 @@ public sealed class VecheServer : IAsyncDisposable
 
         await _member.Stop.CancelAsync().ConfigureAwait(false);
         await clients.EndAsync(cancellationToken).ConfigureAwait(false);
+        _member.Host.EndWaits();
         await _member.Parts.DisposeAsync().ConfigureAwait(false);
         _member.Store.Dispose();
         _member.Stop.Dispose();

@@ -1,4 +1,5 @@
 using Veche.Client;
+using Veche.Hosting;
 using Veche.Raft;
 using Veche.Server;
 using Veche.Server.Options;
@@ -16,30 +17,56 @@ public sealed class TestCluster : IAsyncDisposable
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(5);
 
-    private readonly Lazy<VecheClient> _client;
+    /// <summary>A timeout that no test lives to see.</summary>
+    private static readonly TimeSpan Never = TimeSpan.FromDays(1);
 
-    private TestCluster(TestClusterOptions options)
+    private readonly Lazy<VecheClient> _client;
+    private readonly Lazy<string> _directory = new(static () => System.IO.Directory.CreateTempSubdirectory("veche-").FullName);
+    private readonly int[] _ports;
+    private readonly int _founders;
+    private int _disposed;
+
+    /// <summary>Null without <see cref="TestClusterOptions.ManualTime"/>.</summary>
+    private readonly Elections? _elections;
+
+    /// <summary>Starts no member.</summary>
+    internal TestCluster(TestClusterOptions options)
     {
-        Uri[] urls = [.. TestPorts.Free(2 * options.Members).Select(static port => new Uri($"http://127.0.0.1:{port}"))];
-        (string Name, Uri Url)[] peers = [.. urls.Take(options.Members).Select(static (url, i) => ($"m{i + 1}", url))];
+        options.Validate();
+        _founders = options.Members;
+        int count = options.Members + options.Spares;
+        _ports = TestPorts.Free(2 * count);
+        static Uri UrlOf(int port, TlsFiles? tls) => new($"{(tls is null ? "http" : "https")}://127.0.0.1:{port}");
+        (string Name, Uri Url)[] peers = [.. _ports[..count].Select((port, i) => ($"m{i + options.FirstNumber}", UrlOf(port, options.Tls.Peer)))];
         int timeout = (int)options.ElectionTimeout.TotalMilliseconds;
-        Members = [.. peers.Select((peer, i) => new TestMember(
-            this,
-            options.Configure(new ServerOptions
+        try
+        {
+            Members = [.. peers.Select((peer, i) => new TestMember(this, options, new ServerOptions
             {
                 Name = peer.Name,
-                Memory = true,
-                ListenClientUrls = [urls[options.Members + i]],
-                AdvertiseClientUrls = [urls[options.Members + i]],
+                ListenClientUrls = [UrlOf(_ports[count + i], options.Tls.Client)],
+                AdvertiseClientUrls = [UrlOf(_ports[count + i], options.Tls.Client)],
                 ListenPeerUrls = [peer.Url],
                 AdvertisePeerUrls = [peer.Url],
-                InitialCluster = peers,
+                InitialCluster = peers[..Math.Max(_founders, i + 1)],
+                JoinExisting = i >= _founders,
                 ElectionTimeoutMs = timeout,
                 HeartbeatIntervalMs = timeout / 10,
-            }),
-            options.Loggers))];
+                PeerTls = options.Tls.Peer,
+                ClientTls = options.Tls.Client,
+            }))];
+        }
+        catch
+        {
+            TestPorts.Return(_ports);
+            throw;
+        }
+
         Endpoints = [.. Members.Select(static member => member.Endpoint)];
-        _client = new Lazy<VecheClient>(() => new VecheClient(Endpoints));
+        var client = new VecheClientOptions { Endpoints = Endpoints };
+        _client = new Lazy<VecheClient>(() => new VecheClient(options.ManualTime ? WithoutDeadlines(client) : client));
+        _elections = !options.ManualTime ? null : new Elections(
+            () => Members.Select(static member => member.Reachable?.Host).OfType<ReplicaHost>(), () => Members.Any(static member => member.IsStopping));
     }
 
     /// <summary>All members, also those that are stopped.</summary>
@@ -48,11 +75,16 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>Where clients reach the members, as <c>http://127.0.0.1:port</c>.</summary>
     public IReadOnlyList<string> Endpoints { get; }
 
-    /// <summary>A client of all members with default settings. It is disposed with the cluster.</summary>
+    /// <summary>
+    /// A client of all members with default settings, or without deadlines under <see cref="TestClusterOptions.ManualTime"/>. It is disposed with the cluster.
+    /// </summary>
     public VecheClient Client => _client.Value;
 
     /// <summary>The member that a majority follows; null while there is none.</summary>
     public TestMember? Leader => Members.FirstOrDefault(Leads);
+
+    /// <summary>For the members' data and other files of a test. It is deleted with the cluster.</summary>
+    internal string Directory => _directory.Value;
 
     /// <summary>Starts a cluster, and returns when it has a leader and all members serve.</summary>
     /// <param name="members">How many, from 1 to 7. Three keep serving when one is stopped.</param>
@@ -66,12 +98,10 @@ public sealed class TestCluster : IAsyncDisposable
     public static async Task<TestCluster> StartAsync(TestClusterOptions options, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(options);
-        options.Validate();
         var cluster = new TestCluster(options);
         try
         {
-            await Task.WhenAll(cluster.Members.Select(member => member.StartAsync(cancellationToken))).ConfigureAwait(false);
-            await cluster.ElectAsync(cancellationToken).ConfigureAwait(false);
+            await cluster.FoundAsync(cancellationToken).ConfigureAwait(false);
             return cluster;
         }
         catch
@@ -85,7 +115,7 @@ public sealed class TestCluster : IAsyncDisposable
     /// <exception cref="TimeoutException">No member leads after a minute.</exception>
     public async Task<TestMember> WaitForLeaderAsync(CancellationToken cancellationToken = default)
     {
-        using var limit = new CancellationTokenSource(Patience);
+        using Deadline limit = MemberClock.System.Limit(Patience);
         while (true)
         {
             if (Leader is { } leader)
@@ -95,10 +125,10 @@ public sealed class TestCluster : IAsyncDisposable
 
             if (limit.IsCancellationRequested)
             {
-                throw new TimeoutException($"no member leads: {string.Join(", ", Members)}. A majority must be running and connected.");
+                throw new TimeoutException($"no member leads: {this}. A majority must be running and connected.");
             }
 
-            await Task.Delay(LookEvery, cancellationToken).ConfigureAwait(false);
+            await Pause.ForAsync(LookEvery, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -120,6 +150,9 @@ public sealed class TestCluster : IAsyncDisposable
         return leader;
     }
 
+    /// <summary>The state of each member, for the message of a test that fails.</summary>
+    public override string ToString() => string.Join(", ", Members);
+
     /// <summary>Reconnects all members that are cut off.</summary>
     public void Heal()
     {
@@ -132,33 +165,48 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>Kills all members and discards their data.</summary>
     public async ValueTask DisposeAsync()
     {
+        if (Interlocked.Exchange(ref _disposed, 1) != 0)
+        {
+            return;
+        }
+
+        await (_elections?.DisposeAsync() ?? default).ConfigureAwait(false);
         if (_client.IsValueCreated)
         {
             await _client.Value.DisposeAsync().ConfigureAwait(false);
         }
 
-        await Task.WhenAll(Members.Select(static member => member.KillAsync())).ConfigureAwait(false);
+        await Task.WhenAll(Members.Select(static member => member.DisposeAsync())).ConfigureAwait(false);
+        TestPorts.Return(_ports);
+        if (_directory.IsValueCreated)
+        {
+            System.IO.Directory.Delete(Directory, recursive: true);
+        }
     }
+
+    internal static VecheClientOptions WithoutDeadlines(VecheClientOptions options) =>
+        options with { Timeout = Never, AttemptTimeout = Never, ConnectTimeout = Never };
 
     internal bool IsCutOff(MemberId id) => Members.Any(member => member.Id == id && member.IsCutOff);
 
     private bool Leads(TestMember member) =>
-        member.IsRunning && member.Server.Status is { Role: Role.Leader, Term: long term }
-        && Members.Count(other => other.IsRunning && other.Server.Status is { } status && status.Term == term && status.Leader == member.Id)
-            > Members.Count / 2;
+        member.Status is { Role: Role.Leader, Term: long term, Configuration: var members }
+        && members.HasCommitQuorum(id => Members.Any(other => other.Id == id && other.Status is { } status && status.Term == term && status.Leader == member.Id));
 
-    /// <summary>The first member asks for votes at once: waiting for an election timeout would be most of the start.</summary>
-    private async Task ElectAsync(CancellationToken cancellationToken)
+    /// <summary>Starts the founders, and returns when they serve. The first asks for votes at once: an election timeout would be most of the start.</summary>
+    internal async Task FoundAsync(CancellationToken cancellationToken = default)
     {
-        Task ready = Task.WhenAll(Members.Select(static member => member.Server.Published));
+        TestMember[] founders = [.. Members.Take(_founders)];
+        await Task.WhenAll(founders.Select(member => member.StartAsync(cancellationToken))).ConfigureAwait(false);
+        Task ready = Task.WhenAll(founders.Select(static member => member.Server.Published));
         for (TimeSpan wait = LookEvery; !ready.IsCompleted; wait *= 2)
         {
-            if (Members.All(static member => member.Server.Status.Leader.IsNone))
+            if (_elections is null && founders.All(static member => member.Server.Status.Leader.IsNone))
             {
-                Members[0].Server.Campaign();
+                Members[0].Server.Host.Campaign();
             }
 
-            await Task.WhenAny(ready, Task.Delay(wait, cancellationToken)).ConfigureAwait(false);
+            await Task.WhenAny(ready, Pause.ForAsync(wait, cancellationToken)).ConfigureAwait(false);
             cancellationToken.ThrowIfCancellationRequested();
         }
 

@@ -5,7 +5,7 @@ namespace Veche.Testing;
 
 /// <summary>
 /// Ports for members that tests start. Not those that the system hands out: between finding one free and listening on it, any connection of
-/// another test may have been given it. Each process has a range of its own below them, for as long as it lives.
+/// another test may have been given it. Each process claims ranges below them, and hands out a port again only after it was returned.
 /// </summary>
 internal static class TestPorts
 {
@@ -14,74 +14,92 @@ internal static class TestPorts
     private const int Ranges = 100;
 
     private static readonly Lock Lock = new();
-    private static readonly (int First, FileStream Claim) Range = ClaimRange();
-    private static int _next;
+    private static readonly Queue<int> Unused = [];
 
-    /// <summary>One that nobody listens on.</summary>
+    /// <summary>A socket on the first port of a range claims it, against processes of any user, until this process ends.</summary>
+    private static readonly List<Socket> Claims = [];
+
+    /// <summary>One that nothing listens on.</summary>
     public static int Free() => Free(1)[0];
 
-    /// <summary>Some that nobody listens on.</summary>
+    /// <summary>Some that nothing listens on.</summary>
     public static int[] Free(int count)
     {
-        int[] ports = new int[count];
         lock (Lock)
         {
-            for (int i = 0; i < count; i++)
+            return [.. Enumerable.Range(0, count).Select(static _ => Next())];
+        }
+    }
+
+    /// <summary>Takes back ports that are no longer in use. They are handed out last.</summary>
+    public static void Return(IEnumerable<int> ports)
+    {
+        lock (Lock)
+        {
+            foreach (int port in ports)
             {
-                ports[i] = Next();
+                Unused.Enqueue(port);
             }
         }
-
-        return ports;
     }
 
     private static int Next()
     {
-        for (int tried = 0; tried < PortsInRange; tried++)
+        while (true)
         {
-            int port = Range.First + (_next++ % PortsInRange);
+            // With half a range in reserve, a returned port rests until the last clients of its old member have given up.
+            if (Unused.Count < PortsInRange / 2)
+            {
+                ClaimRange();
+            }
+
+            int port = Unused.Dequeue();
             if (IsFree(port))
             {
                 return port;
             }
         }
-
-        throw new InvalidOperationException($"All ports from {Range.First} to {Range.First + PortsInRange - 1} are in use.");
     }
 
+    /// <summary>Binds without listening: a child process that is being started holds a copy of every socket for a moment.</summary>
     private static bool IsFree(int port)
     {
+        using Socket? socket = TryBind(port, listens: false);
+        return socket is not null;
+    }
+
+    private static void ClaimRange()
+    {
+        for (int first = First; first < First + (Ranges * PortsInRange); first += PortsInRange)
+        {
+            if (TryBind(first, listens: true) is { } claim)
+            {
+                Claims.Add(claim);
+                Return(Enumerable.Range(first + 1, PortsInRange - 1));
+                return;
+            }
+        }
+
+        throw new InvalidOperationException($"All ports from {First} to {First + (Ranges * PortsInRange) - 1} are taken. Dispose of each cluster after its test.");
+    }
+
+    private static Socket? TryBind(int port, bool listens)
+    {
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            using var listener = new TcpListener(IPAddress.Loopback, port);
-            listener.Start();
-            return true;
+            socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
+            if (listens)
+            {
+                socket.Listen(1);
+            }
+
+            return socket;
         }
         catch (SocketException exception) when (exception.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied)
         {
-            return false;
+            socket.Dispose();
+            return null;
         }
-    }
-
-    /// <summary>A file that stays open says that a range is taken; it is free again when the process ends, however it ends.</summary>
-    private static (int First, FileStream Claim) ClaimRange()
-    {
-        string directory = Path.Combine(Path.GetTempPath(), "veche-test-ports");
-        Directory.CreateDirectory(directory);
-        for (int range = 0; range < Ranges; range++)
-        {
-            try
-            {
-                int first = First + (range * PortsInRange);
-                return (first, new FileStream(Path.Combine(directory, $"{first}"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
-            }
-            catch (IOException)
-            {
-                // Another process has it.
-                continue;
-            }
-        }
-
-        throw new InvalidOperationException($"All ranges of ports are taken by other tests; see {directory}.");
     }
 }

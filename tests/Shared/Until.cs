@@ -1,20 +1,27 @@
+using System.Runtime.CompilerServices;
+
 namespace Veche.Tests;
 
-/// <summary>Waits for what others bring about, and not for ever.</summary>
+/// <summary>The one way to poll. It has no deadline of its own: <see cref="TimeLimit"/> ends a test that hangs, and names the condition.</summary>
 internal static class Until
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    /// <summary>For a timeout or a time to live that a test is not about. No test lives to see it.</summary>
+    public static readonly TimeSpan Never = TimeSpan.FromDays(1);
 
-    public static Task UntilAsync(Func<bool> holds) => UntilAsync(() => Task.FromResult(holds()));
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
 
-    /// <exception cref="OperationCanceledException">It did not hold in time.</exception>
-    public static async Task UntilAsync(Func<Task<bool>> holds)
+    public static Task UntilAsync(
+        Func<bool> holds, [CallerArgumentExpression(nameof(holds))] string condition = "", [CallerFilePath] string file = "", [CallerLineNumber] int line = 0) =>
+        UntilAsync(() => Task.FromResult(holds()), condition, file, line);
+
+    public static async Task UntilAsync(
+        Func<Task<bool>> holds, [CallerArgumentExpression(nameof(holds))] string condition = "", [CallerFilePath] string file = "", [CallerLineNumber] int line = 0)
     {
-        using var limit = new CancellationTokenSource(Patience);
-        using var ticks = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+        using IDisposable waiting = TimeLimit.Report(() => $"waits at {Path.GetFileName(file)}:{line} until {condition}");
+        using var ticks = new PeriodicTimer(Interval);
         while (!await holds())
         {
-            await ticks.WaitForNextTickAsync(limit.Token);
+            await ticks.WaitForNextTickAsync();
         }
     }
 }

@@ -14,6 +14,7 @@ public sealed class AppHostTests
     private readonly CancellationToken _patience = new CancellationTokenSource(TimeSpan.FromMinutes(2)).Token;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task One_member_starts_with_the_application_and_is_found_by_its_connection_string()
     {
         await using IDistributedApplicationTestingBuilder builder = AppHost();
@@ -28,6 +29,7 @@ public sealed class AppHostTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Three_members_go_on_without_one_which_comes_back_with_its_data()
     {
         DirectoryInfo data = Directory.CreateTempSubdirectory("veche-aspire-");
@@ -54,7 +56,7 @@ public sealed class AppHostTests
             Assert.True((await app.ResourceCommands.ExecuteCommandAsync("veche-m1", KnownResourceCommands.StartCommand, _patience)).Success);
             await app.ResourceNotifications.WaitForResourceAsync("veche-m1", KnownResourceStates.Running, _patience);
             string address = app.GetEndpoint("veche-m1", "client").ToString().TrimEnd('/');
-            await using var first = new VecheClient(new VecheClientOptions { Endpoints = [address], Timeout = TimeSpan.FromMinutes(1) });
+            await using var first = new VecheClient(Clusters.ClientOptions(address));
             Assert.Equal("v", (await first.GetAsync("k", cancellationToken: _patience))?.Value.ToString());
         }
         finally

@@ -8,6 +8,7 @@ using OpenTelemetry;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Trace;
 using Veche.Client;
+using Veche.Extensions;
 
 namespace Veche.Aspire.Tests;
 
@@ -17,9 +18,9 @@ public sealed class ClientTests
     [Fact]
     public async Task A_connection_string_brings_a_client_with_health_traces_and_metrics()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync();
+        await using TestCluster cluster = await Clusters.StartAsync();
         HostApplicationBuilder builder = Application("veche", string.Join(',', cluster.Endpoints));
-        builder.AddVecheClient("veche");
+        builder.AddVecheClient("veche", static aspire => aspire.ConfigureClient = WithoutDeadlines);
         using var seen = new Seen();
         seen.Watch(builder.Services);
         using IHost app = builder.Build();
@@ -36,11 +37,11 @@ public sealed class ClientTests
     [Fact]
     public async Task What_is_switched_off_is_off()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync();
+        await using TestCluster cluster = await Clusters.StartAsync();
         HostApplicationBuilder builder = Application("orders", string.Join(',', cluster.Endpoints));
         builder.Configuration["Aspire:Veche:orders:DisableTracing"] = "true";
         builder.Configuration["Aspire:Veche:orders:DisableHealthChecks"] = "true";
-        builder.AddKeyedVecheClient("orders", static settings => settings.DisableMetrics = true);
+        builder.AddKeyedVecheClient("orders", static settings => (settings.DisableMetrics, settings.ConfigureClient) = (true, WithoutDeadlines));
         using var seen = new Seen();
         seen.Watch(builder.Services);
         using IHost app = builder.Build();
@@ -80,6 +81,8 @@ public sealed class ClientTests
         Assert.Contains(reason, refusal.Message);
         Assert.DoesNotContain("secret", refusal.ToString());
     }
+
+    private static void WithoutDeadlines(VecheClientSettings client) => client.Change(Clusters.WithoutDeadlines);
 
     private static HostApplicationBuilder Application(string name, string? connectionString)
     {

@@ -9,8 +9,6 @@ internal sealed class ChildProcess : IDisposable
     private const int Kill = 9;
     private const int Terminate = 15;
     private const int Stop = 19;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
-
     private readonly Process _process;
 
     private ChildProcess(string program, IEnumerable<string> arguments)
@@ -32,8 +30,7 @@ internal sealed class ChildProcess : IDisposable
     /// <summary>Reads until a line has a text in it.</summary>
     public static async Task<string> LineWithAsync(StreamReader reader, string text)
     {
-        using var limit = new CancellationTokenSource(Patience);
-        while (await reader.ReadLineAsync(limit.Token) is { } line)
+        while (await reader.ReadLineAsync() is { } line)
         {
             if (line.Contains(text, StringComparison.Ordinal))
             {
@@ -47,8 +44,7 @@ internal sealed class ChildProcess : IDisposable
     /// <summary>Reads what is left, until nobody has it open for writing any more.</summary>
     public static async Task<string> RestOfAsync(StreamReader reader)
     {
-        using var limit = new CancellationTokenSource(Patience);
-        return await reader.ReadToEndAsync(limit.Token);
+        return await reader.ReadToEndAsync();
     }
 
     public static void KillNow(int process) => Assert.Equal(0, Signal(process, Kill));
@@ -58,8 +54,7 @@ internal sealed class ChildProcess : IDisposable
     public async Task<int> TerminateAsync()
     {
         Assert.Equal(0, Signal(_process.Id, Terminate));
-        using var limit = new CancellationTokenSource(Patience);
-        await _process.WaitForExitAsync(limit.Token);
+        await _process.WaitForExitAsync();
         return _process.ExitCode;
     }
 

@@ -40,6 +40,7 @@ public sealed class CompletionTests
         Assert.All(FlagHelp.Values.Keys, static name => Assert.Contains($"  {name} ", ServerOptionsParser.Help, StringComparison.Ordinal));
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Bash_completes_flags_and_values()
     {
         using var shell = ChildProcess.Shell(

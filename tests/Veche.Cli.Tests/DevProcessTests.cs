@@ -8,6 +8,7 @@ using Veche.Server;
 namespace Veche.Cli.Tests;
 
 /// <summary>What <c>veche dev</c> does with processes and files.</summary>
+[Trait("Category", "Slow")]
 public sealed class DevProcessTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("veche-dev-").FullName;

@@ -48,6 +48,7 @@ public sealed class ExitCodeTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Commands_with_a_parser_of_their_own_say_the_same()
     {
         using var shell = ChildProcess.Shell(

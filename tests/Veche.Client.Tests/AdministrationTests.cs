@@ -51,7 +51,7 @@ public sealed class AdministrationTests
         await using FakeMember member = await FakeMember.StartAsync();
         byte[] checksum = SHA256.HashData(fate == "damaged" ? "other"u8 : "data"u8);
         member.Maintenance.Pieces = ["da"u8.ToArray(), "ta"u8.ToArray(), fate == "cut" ? null : checksum];
-        using var client = new VecheClient(OneCluster.OptionsOf(member.Address));
+        using var client = new VecheClient(Clusters.ClientOptions(member.Address));
         using var saved = new MemoryStream();
 
         Exception? failure = await Record.ExceptionAsync(() => client.Maintenance.SaveSnapshotAsync(saved));
@@ -63,9 +63,9 @@ public sealed class AdministrationTests
     [Fact]
     public async Task Leadership_is_moved_whichever_member_is_asked_first()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(new TestClusterOptions { Members = 3, ElectionTimeout = TimeSpan.FromSeconds(20) });
+        await using TestCluster cluster = await Clusters.StartAsync(3);
         string[] leaderLast = [.. cluster.Members.OrderBy(member => member == cluster.Leader).Select(static member => member.Endpoint)];
-        using var client = new VecheClient(OneCluster.OptionsOf(leaderLast) with { PreferLeader = false });
+        using var client = new VecheClient(Clusters.ClientOptions(leaderLast) with { PreferLeader = false });
         VecheMemberStatus follower = await client.Maintenance.GetStatusAsync(leaderLast[0]);
         Assert.False(follower.IsLeader);
 
@@ -83,7 +83,7 @@ public sealed class AdministrationTests
     {
         List<int> ports = [];
         using var client = new VecheClient(
-            OneCluster.OptionsOf(Urls) with { RetryBudget = 1, PreferLeader = false, CreateHandler = _ => new Unavailable(ports, text) });
+            Clusters.ClientOptions(Urls) with { RetryBudget = 1, PreferLeader = false, CreateHandler = _ => new Unavailable(ports, text) });
         await Assert.ThrowsAsync<TException>(() => call(client));
         return ports;
     }

@@ -9,7 +9,7 @@ public sealed class LeaseDeadlineTests : IAsyncLifetime
     private readonly FakeTimeProvider _time = new();
     private FakeMember _member = null!;
 
-    private VecheClientOptions Options => OneCluster.OptionsOf(_member.Address) with { TimeProvider = _time, RetryBudget = 0 };
+    private VecheClientOptions Options => Clusters.ClientOptions(_member.Address) with { TimeProvider = _time, RetryBudget = 0 };
 
     public async ValueTask InitializeAsync()
     {
@@ -51,11 +51,11 @@ public sealed class LeaseDeadlineTests : IAsyncLifetime
         using var client = new VecheClient(Options);
         VecheLease lease = await client.GrantLeaseAsync(TimeSpan.FromSeconds(FakeLeases.TimeToLiveSeconds));
         var disposed = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        lease.Lost.Register(() => disposed.SetResult(lease.DisposeAsync().AsTask().Wait(OneCluster.Patience)));
+        lease.Lost.Register(() => disposed.SetResult(lease.DisposeAsync().AsTask().Wait(Never)));
         lease.Lost.Register(static () => throw new InvalidOperationException("a bug of the application"));
 
         _time.Advance(TimeSpan.FromSeconds(FakeLeases.TimeToLiveSeconds));
-        Assert.True(await disposed.Task.WaitAsync(2 * OneCluster.Patience));
+        Assert.True(await disposed.Task);
         await lease.DisposeAsync();
     }
 }

@@ -3,7 +3,6 @@ namespace Veche.Client.Tests;
 /// <summary>Who is in a lock's queue, who may hold it, and how a holder learns that it no longer does.</summary>
 public sealed class LockTests(OneCluster one) : IClassFixture<OneCluster>
 {
-    private static readonly TimeSpan Patience = OneCluster.Patience;
     private readonly VecheClient _client = one.Client;
 
     [Fact]
@@ -98,9 +97,9 @@ public sealed class LockTests(OneCluster one) : IClassFixture<OneCluster>
     [Fact]
     public async Task A_release_that_fails_is_retried_while_the_lease_lives()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync();
-        using var client = new VecheClient(OneCluster.OptionsOf(cluster.Endpoints) with { RetryBudget = 0, BreakMinimumCalls = 1000 });
-        using var other = new VecheClient(OneCluster.OptionsOf(cluster.Endpoints));
+        await using TestCluster cluster = await Clusters.StartAsync();
+        using var client = new VecheClient(Clusters.ClientOptions(cluster.Endpoints) with { RetryBudget = 0, BreakMinimumCalls = 1000 });
+        using var other = new VecheClient(Clusters.ClientOptions(cluster.Endpoints));
         await using VecheLease lease = await client.GrantLeaseAsync(TimeSpan.FromHours(1));
         VecheLock held = await client.LockAsync("lock", lease);
         await cluster.Members[0].KillAsync();
@@ -121,10 +120,10 @@ public sealed class LockTests(OneCluster one) : IClassFixture<OneCluster>
         Task<VecheLock> fourth = await QueuedAsync("pool", d, _client.AcquireSemaphoreAsync("pool", 2, d));
 
         await first.DisposeAsync();
-        VecheLock admitted = await third.WaitAsync(Patience);
+        VecheLock admitted = await third;
         Assert.False(fourth.IsCompleted);
         await admitted.DisposeAsync();
-        await fourth.WaitAsync(Patience);
+        await fourth;
         Assert.False(second.Lost.IsCancellationRequested);
     }
 
@@ -139,19 +138,18 @@ public sealed class LockTests(OneCluster one) : IClassFixture<OneCluster>
         Assert.False(writer.IsCompleted);
 
         await first.DisposeAsync();
-        VecheLock writing = await writer.WaitAsync(Patience);
+        VecheLock writing = await writer;
         Task<VecheLock> reader = await QueuedAsync("rw", d, _client.LockSharedAsync("rw", d));
         Assert.False(reader.IsCompleted);
         await writing.DisposeAsync();
-        await reader.WaitAsync(Patience);
+        await reader;
     }
 
     [Fact]
     public async Task An_observer_sees_every_leader_and_value_in_order()
     {
         await using VecheLease a = await LeaseAsync(), b = await LeaseAsync();
-        using var limit = new CancellationTokenSource(Patience);
-        await using IAsyncEnumerator<Item?> leaders = _client.ObserveElectionAsync("seen", limit.Token).GetAsyncEnumerator();
+        await using IAsyncEnumerator<Item?> leaders = _client.ObserveElectionAsync("seen").GetAsyncEnumerator();
         Assert.True(await leaders.MoveNextAsync());
         Assert.Null(leaders.Current);
 

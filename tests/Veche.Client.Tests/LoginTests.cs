@@ -7,11 +7,10 @@ namespace Veche.Client.Tests;
 public sealed class LoginTests : IAsyncLifetime
 {
     private const string Denied = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private FakeMember _member = null!;
 
     private VecheClientOptions Options =>
-        new() { Endpoints = [_member.Address], Timeout = Patience, AttemptTimeout = Patience, ConnectTimeout = Patience, User = "ann", Password = "pw" };
+        new() { Endpoints = [_member.Address], Timeout = Never, AttemptTimeout = Never, ConnectTimeout = Never, User = "ann", Password = "pw" };
 
     public async ValueTask InitializeAsync() => _member = await FakeMember.StartAsync();
 

@@ -15,9 +15,8 @@ public sealed class MetadataTests
             context.ResponseTrailers.Add("veche-warning", "no quorum");
             return Task.CompletedTask;
         });
-        await using var client = new VecheClient(new VecheClientOptions
+        await using var client = new VecheClient(Clusters.ClientOptions(member.Address) with
         {
-            Endpoints = [member.Address],
             Defaults = new CallSettings { ReadConcern = ReadConcern.Session }
         });
         PutResult put = await client.PutAsync(
@@ -37,7 +36,7 @@ public sealed class MetadataTests
     public async Task Who_asks_for_nothing_says_nothing()
     {
         await using FakeMember member = await FakeMember.StartAsync();
-        await using var client = new VecheClient(member.Address);
+        await using var client = new VecheClient(Clusters.ClientOptions(member.Address));
         await client.PutAsync("a", "1");
         Assert.DoesNotContain(member.Calls[0].Keys, static name => name.StartsWith("veche-", StringComparison.Ordinal));
     }

@@ -5,14 +5,13 @@ namespace Veche.Client.Tests;
 /// <summary>Against one real member.</summary>
 public sealed partial class OneMemberTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private TestCluster _cluster = null!;
     private VecheClient _client = null!;
 
     public async ValueTask InitializeAsync()
     {
-        _cluster = await TestCluster.StartAsync();
-        _client = new VecheClient(new VecheClientOptions { Endpoints = _cluster.Endpoints, Timeout = Patience });
+        _cluster = await Clusters.StartAsync();
+        _client = new VecheClient(Clusters.ClientOptions(_cluster.Endpoints));
     }
 
     public async ValueTask DisposeAsync()
@@ -129,7 +128,7 @@ public sealed partial class OneMemberTests : IAsyncLifetime
     [Fact]
     public async Task A_lease_takes_its_keys_with_it_when_it_is_disposed()
     {
-        VecheLease lease = await _client.GrantLeaseAsync(TimeSpan.FromSeconds(60));
+        VecheLease lease = await _client.GrantLeaseAsync(Never);
         await _client.PutAsync("l", "1", lease);
         Assert.Equal(lease.Id, (await _client.GetAsync("l"))!.Lease);
         await lease.DisposeAsync();
@@ -145,15 +144,15 @@ public sealed partial class OneMemberTests : IAsyncLifetime
         await using CancellationTokenRegistration registration = lease.Lost.Register(lost.SetResult);
         using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(_cluster.Endpoints[0]);
         await new Veche.Api.Lease.LeaseClient(channel).LeaseRevokeAsync(new Veche.Api.LeaseRevokeRequest { ID = lease.Id });
-        await lost.Task.WaitAsync(Patience);
+        await lost.Task;
         await Assert.ThrowsAsync<LeaseLostException>(() => _client.LockAsync("x", lease));
     }
 
     [Fact]
     public async Task A_lock_is_handed_on_with_a_larger_token()
     {
-        await using VecheLease one = await _client.GrantLeaseAsync(TimeSpan.FromSeconds(60));
-        await using VecheLease two = await _client.GrantLeaseAsync(TimeSpan.FromSeconds(60));
+        await using VecheLease one = await _client.GrantLeaseAsync(Never);
+        await using VecheLease two = await _client.GrantLeaseAsync(Never);
         VecheLock first = await _client.LockAsync("lock", one);
         await Assert.ThrowsAsync<TimeoutException>(() => _client.LockAsync("lock", two, TimeSpan.FromMilliseconds(50)));
 
@@ -163,7 +162,7 @@ public sealed partial class OneMemberTests : IAsyncLifetime
         Assert.True((await _client.CommitAsync(new Transaction().When(first.IsHeld()).Then(Operation.Put("guarded", "one")))).Succeeded);
         Assert.False(waiting.IsCompleted);
         await first.DisposeAsync();
-        await using VecheLock second = await waiting.WaitAsync(Patience);
+        await using VecheLock second = await waiting;
         Assert.True(second.FencingToken > first.FencingToken);
         Assert.False((await _client.CommitAsync(new Transaction().When(first.IsHeld()).Then(Operation.Put("guarded", "one again")))).Succeeded);
         Assert.True((await _client.CommitAsync(new Transaction().When(second.IsHeld()).Then(Operation.Put("guarded", "two")))).Succeeded);
@@ -172,15 +171,15 @@ public sealed partial class OneMemberTests : IAsyncLifetime
     [Fact]
     public async Task A_leader_is_seen_proclaims_and_resigns()
     {
-        await using VecheLease one = await _client.GrantLeaseAsync(TimeSpan.FromSeconds(60));
-        await using VecheLease two = await _client.GrantLeaseAsync(TimeSpan.FromSeconds(60));
+        await using VecheLease one = await _client.GrantLeaseAsync(Never);
+        await using VecheLease two = await _client.GrantLeaseAsync(Never);
         VecheLeadership first = await _client.CampaignAsync("election", "one", one);
         Task<VecheLeadership> waiting = _client.CampaignAsync("election", "two", two);
         await first.ProclaimAsync("one, again");
         Item leader = (await _client.GetElectedAsync("election"))!;
         Assert.Equal(("one, again", first.FencingToken), (leader.Value.ToString(), leader.CreateRevision));
         await first.DisposeAsync();
-        await using VecheLeadership second = await waiting.WaitAsync(Patience);
+        await using VecheLeadership second = await waiting;
         Assert.Equal("two", (await _client.GetElectedAsync("election"))?.Value.ToString());
         await Assert.ThrowsAsync<LeaseLostException>(() => first.ProclaimAsync("still"));
     }

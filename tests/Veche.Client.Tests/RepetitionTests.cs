@@ -204,9 +204,9 @@ public sealed class RepetitionTests : IAsyncLifetime
         Endpoints = [_one.Address, _two.Address],
         RetryDelay = TimeSpan.FromMilliseconds(1),
         MaxRetryDelay = TimeSpan.FromMilliseconds(5),
-        Timeout = TimeSpan.FromSeconds(60),
-        AttemptTimeout = TimeSpan.FromSeconds(60),
-        ConnectTimeout = TimeSpan.FromSeconds(60),
+        Timeout = Never,
+        AttemptTimeout = Never,
+        ConnectTimeout = Never,
         PreferLeader = false,
     };
 }

@@ -5,8 +5,6 @@ namespace Veche.Client.Tests;
 /// <summary>Watches, leases and locks at a member that lags, answers late, or breaks off at the worst moment.</summary>
 public sealed class StalenessTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     [Theory]
     [InlineData(3, 0, 3)]
     [InlineData(0, 0, 9)]
@@ -37,7 +35,7 @@ public sealed class StalenessTests
         using var client = new VecheClient(OptionsOf(member) with { TimeProvider = clock });
 
         await using VecheLease lease = await client.GrantLeaseAsync(TimeSpan.FromSeconds(FakeLeases.TimeToLiveSeconds));
-        await Task.Delay(Patience, lease.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await Task.Delay(Never, lease.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         Assert.True(lease.IsLost);
     }
 
@@ -46,13 +44,13 @@ public sealed class StalenessTests
     {
         await using FakeMember member = await FakeMember.StartAsync();
         using var client = new VecheClient(OptionsOf(member) with { Defaults = new CallSettings { ReadConcern = ReadConcern.Stale } });
-        await using var lease = new VecheLease(1, Patience);
+        await using var lease = new VecheLease(1, Never);
 
         await Assert.ThrowsAsync<LeaseLostException>(() => client.LockAsync("lock", lease));
         Assert.Equal("linearizable", member.Calls[1]["veche-read-concern"]);
     }
 
-    private static VecheClientOptions OptionsOf(FakeMember member) => new() { Endpoints = [member.Address], Timeout = Patience, AttemptTimeout = Patience };
+    private static VecheClientOptions OptionsOf(FakeMember member) => new() { Endpoints = [member.Address], Timeout = Never, AttemptTimeout = Never };
 
     /// <summary>Stands still unless it is advanced. Timers run as usual.</summary>
     private sealed class ManualClock : TimeProvider

@@ -29,7 +29,7 @@ public sealed class TelemetryTests
             },
         };
         ActivitySource.AddActivityListener(listener);
-        await using TestCluster cluster = await TestCluster.StartAsync();
+        await using TestCluster cluster = await Clusters.StartAsync();
         int port = new Uri(cluster.Endpoints[0]).Port;
         using var meters = new MeterListener
         {
@@ -74,9 +74,9 @@ public sealed class TelemetryTests
     [Fact]
     public async Task A_channel_or_handler_of_ones_own_is_used_and_repetitions_are_logged()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync();
+        await using TestCluster cluster = await Clusters.StartAsync();
         using GrpcChannel channel = GrpcChannel.ForAddress(cluster.Endpoints[0]);
-        await using (var client = new VecheClient(new VecheClientOptions { Endpoints = ["http://nowhere.invalid"], CreateChannel = _ => channel }))
+        await using (var client = new VecheClient(Clusters.ClientOptions("http://nowhere.invalid") with { CreateChannel = _ => channel }))
         {
             await client.PutAsync("own", "channel");
         }
@@ -90,7 +90,7 @@ public sealed class TelemetryTests
             return new SocketsHttpHandler();
         }
 
-        await using (var client = new VecheClient(new VecheClientOptions { Endpoints = endpoints, CreateHandler = Make, Loggers = log, PreferLeader = false }))
+        await using (var client = new VecheClient(Clusters.ClientOptions(endpoints) with { CreateHandler = Make, Loggers = log, PreferLeader = false }))
         {
             // The channel that was lent is still good, and the first member is not there.
             Assert.Equal("channel", (await client.GetAsync("own"))?.Value.ToString());
@@ -103,9 +103,9 @@ public sealed class TelemetryTests
     [Fact]
     public async Task A_lock_that_is_free_is_had_without_waiting()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync();
-        await using VecheLease first = await cluster.Client.GrantLeaseAsync(TimeSpan.FromSeconds(30));
-        await using VecheLease second = await cluster.Client.GrantLeaseAsync(TimeSpan.FromSeconds(30));
+        await using TestCluster cluster = await Clusters.StartAsync();
+        await using VecheLease first = await cluster.Client.GrantLeaseAsync(Never);
+        await using VecheLease second = await cluster.Client.GrantLeaseAsync(Never);
         await using VecheLock held = await cluster.Client.LockAsync("free", first, TimeSpan.Zero);
         await Assert.ThrowsAsync<TimeoutException>(() => cluster.Client.LockAsync("free", second, TimeSpan.Zero));
     }

@@ -3,14 +3,12 @@ namespace Veche.Client.Tests;
 /// <summary>Against three real members, of which one goes away.</summary>
 public sealed class ThreeMemberTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     [Fact]
     public async Task A_watch_a_lease_and_a_lock_outlive_the_member_they_were_at()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(new TestClusterOptions { Members = 3, ElectionTimeout = TimeSpan.FromSeconds(1) });
-        await using var client = new VecheClient(new VecheClientOptions { Endpoints = cluster.Endpoints, Timeout = Patience });
-        await using VecheLease lease = await client.GrantLeaseAsync(TimeSpan.FromSeconds(30));
+        await using TestCluster cluster = await Clusters.StartAsync(3);
+        await using var client = new VecheClient(Clusters.ClientOptions(cluster.Endpoints));
+        await using VecheLease lease = await client.GrantLeaseAsync(Never);
         await using VecheLock held = await client.LockAsync("lock", lease);
         long revision = (await client.PutAsync("w", "0")).Info.Revision;
         await using IAsyncEnumerator<WatchBatch> watch = client.WatchAsync("w", new WatchOptions { FromRevision = revision }).GetAsyncEnumerator();
@@ -36,7 +34,7 @@ public sealed class ThreeMemberTests
 
     private static async Task<string> NextAsync(IAsyncEnumerator<WatchBatch> watch)
     {
-        Assert.True(await watch.MoveNextAsync().AsTask().WaitAsync(Patience));
+        Assert.True(await watch.MoveNextAsync().AsTask());
         return Assert.Single(watch.Current.Changes).Item.Value.ToString();
     }
 }

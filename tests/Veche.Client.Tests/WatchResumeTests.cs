@@ -3,8 +3,6 @@ namespace Veche.Client.Tests;
 /// <summary>A watch whose member comes back, with the same history or with another.</summary>
 public sealed class WatchResumeTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     [Theory]
     [InlineData("the cluster id changed", "second", "k/a=1", "k/b=2", "k/c=3")]
     [InlineData("the revision went back from 3 to 2", "first", "k/a=1")]
@@ -67,9 +65,8 @@ public sealed class WatchResumeTests
     {
         await using RestorableMember member = await RestorableMember.StartAsync("first", "k=1");
         using VecheClient client = ClientOf(member);
-        using var limit = new CancellationTokenSource(2 * Patience);
         var options = new WatchOptions { WantsCreated = true, WantsProgress = true, ProgressInterval = TimeSpan.FromMilliseconds(50) };
-        await using IAsyncEnumerator<WatchBatch> watch = client.WatchAsync("k", options, limit.Token).GetAsyncEnumerator();
+        await using IAsyncEnumerator<WatchBatch> watch = client.WatchAsync("k", options).GetAsyncEnumerator();
         Assert.Empty(await NextKeysAsync(watch));
 
         // The watch is not read meanwhile, so it resumes only after the compaction.
@@ -97,10 +94,10 @@ public sealed class WatchResumeTests
         Assert.Equal("3", Assert.Single(watch.Current.Changes).Item.Value.ToString());
     }
 
-    private static VecheClient ClientOf(RestorableMember member) => new(new VecheClientOptions { Endpoints = [member.Endpoint], Timeout = Patience });
+    private static VecheClient ClientOf(RestorableMember member) => new(Clusters.ClientOptions(member.Endpoint));
 
     private static IAsyncEnumerator<WatchBatch> Watch(VecheClient client, WatchOptions options) =>
-        client.WatchAsync(KeyRange.Prefix("k/"), options, new CancellationTokenSource(2 * Patience).Token).GetAsyncEnumerator();
+        client.WatchAsync(KeyRange.Prefix("k/"), options).GetAsyncEnumerator();
 
     private static async Task<string[]> NextKeysAsync(IAsyncEnumerator<WatchBatch> watch)
     {

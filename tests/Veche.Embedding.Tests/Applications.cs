@@ -11,6 +11,9 @@ internal sealed class Applications : ILoggerProvider, ILogger
 {
     private readonly ConcurrentQueue<string> _logged = new();
 
+    /// <summary>The members of these applications.</summary>
+    public ManualHosts Hosts { get; } = new();
+
     /// <summary>Each with the whole exception.</summary>
     public IEnumerable<string> Logged => _logged;
 
@@ -22,7 +25,6 @@ internal sealed class Applications : ILoggerProvider, ILogger
         settings[$"{section}:Id"] = "1";
         settings[$"{section}:ClusterId"] = "42";
         settings[$"{section}:InMemory"] = "true";
-        settings[$"{section}:RequestTimeout"] = "00:01:00";
         return settings;
     }
 
@@ -31,6 +33,7 @@ internal sealed class Applications : ILoggerProvider, ILogger
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.Configuration.AddInMemoryCollection(settings);
         builder.Logging.AddProvider(this);
+        builder.Services.ConfigureAll<ReplicaSettings>(replica => replica.Change(Hosts.Include));
         configure(builder.Services);
         return builder.Build();
     }

@@ -38,8 +38,7 @@ internal sealed class Cluster<TStateMachine>(int size) : IAsyncDisposable
                 services.AddReplica<TStateMachine>(replica =>
                 {
                     (replica.Id, replica.ClusterId, replica.Join, replica.DataDirectory) = ((ulong)id, 42, id > size, DirectoryOf(id));
-                    (replica.ElectionTimeout, replica.RequestTimeout) = (TimeSpan.FromMilliseconds(500), TimeSpan.FromMinutes(1));
-                    replica.Change(options => Options(options with { LogSegmentBytes = 1 << 20, LeaderStallMs = 0 }));
+                    replica.Change(options => Options(options with { LogSegmentBytes = 1 << 20 }));
                 });
                 services.AddHealthChecks().AddReplica();
                 Services(id, services);
@@ -77,6 +76,7 @@ internal sealed class Cluster<TStateMachine>(int size) : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await CrashAsync([.. _hosts.Keys]);
+        await Applications.Hosts.DisposeAsync();
         Directory.Delete(_directory, recursive: true);
     }
 }

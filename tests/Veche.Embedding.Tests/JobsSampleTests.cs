@@ -29,6 +29,7 @@ public sealed class JobsSampleTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Three_members_in_one_command_keep_their_jobs_when_the_leader_is_killed()
     {
         Start();
@@ -64,6 +65,7 @@ public sealed class JobsSampleTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task The_snapshot_and_the_log_of_its_untyped_version_are_read()
     {
         var options = new ReplicaHostOptions

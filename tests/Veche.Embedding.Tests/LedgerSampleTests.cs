@@ -92,6 +92,7 @@ public sealed class LedgerSampleTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Each_transfer_counts_once_when_the_process_is_killed_under_load()
     {
         int[] ports = TestPorts.Free(2);

@@ -103,14 +103,14 @@ public sealed class MembershipTests
     [Fact]
     public async Task A_member_that_does_not_answer_at_its_address_is_not_added()
     {
-        await using var cluster = new Cluster<Tally>(1) { Options = static options => options with { RequestTimeoutMs = 500 } };
+        await using var cluster = new Cluster<Tally>(1);
         await cluster.StartAsync(1, 3);
         await cluster[1].WaitForLeadershipAsync();
 
         // Nothing listens at the first, and another member at the second.
         foreach (string address in (string[])[cluster.AddressOf(2), cluster.AddressOf(3)])
         {
-            Assert.Equal(RefusalReason.Unreachable, (await Assert.ThrowsAsync<RefusedException>(() => cluster[1].AddMemberAsync(2, address))).Reason);
+            Assert.Equal(RefusalReason.Unreachable, (await GivenUpAsync(cluster[1], address)).Reason);
         }
 
         Assert.Single(cluster[1].Host.Status.Configuration.AllMembers);
@@ -143,13 +143,13 @@ public sealed class MembershipTests
         await cluster[1].AddMemberAsync(2, cluster.AddressOf(2));
         await cluster[1].RemoveMemberAsync(2);
         Assert.Contains("needs a new id", await RefusalAsync(() => cluster[1].AddMemberAsync(2, cluster.AddressOf(2))), StringComparison.Ordinal);
-        await UntilAsync(() => cluster[2].Failure is MemberExpelledException);
+        await ManualHosts.AdvanceUntilAsync(cluster[2].Host, () => cluster[2].Failure is MemberExpelledException);
 
         // After a restart the leader does not remember the removal.
         await cluster.CrashAsync(1);
-        cluster.Options = static options => options with { RequestTimeoutMs = 500 };
         await cluster.StartAsync(1);
-        await UntilRefusedAsync(() => cluster[1].AddMemberAsync(2, cluster.AddressOf(2)), "needs a new id");
+        await cluster[1].WaitForLeadershipAsync();
+        await UntilAsync(async () => (await GivenUpAsync(cluster[1], cluster.AddressOf(2))).Message.Contains("needs a new id", StringComparison.Ordinal));
         Assert.Single(cluster[1].Host.Status.Configuration.AllMembers);
         Assert.Null(cluster[1].Failure);
     }
@@ -157,17 +157,22 @@ public sealed class MembershipTests
     [Fact]
     public async Task A_member_of_another_cluster_is_refused_with_the_name_of_the_setting()
     {
-        await using var cluster = new Cluster<Tally>(1) { Options = static options => options with { RequestTimeoutMs = 500 } };
+        await using var cluster = new Cluster<Tally>(1);
         await cluster.StartAsync(1);
         cluster.Options = static options => options with { ClusterId = 43 };
         await cluster.StartAsync(2);
-        await UntilRefusedAsync(() => cluster[1].AddMemberAsync(2, cluster.AddressOf(2)), "whose ClusterId is 42");
+        await cluster[1].WaitForLeadershipAsync();
+        await UntilAsync(async () => (await GivenUpAsync(cluster[1], cluster.AddressOf(2))).Message.Contains("whose ClusterId is 42", StringComparison.Ordinal));
         Assert.Single(cluster[1].Host.Status.Configuration.AllMembers);
     }
 
-    /// <summary>A short request timeout may end before there is a leader.</summary>
-    private static async Task UntilRefusedAsync(Func<Task> change, string reason) =>
-        await UntilAsync(async () => (await RefusalAsync(change)).Contains(reason, StringComparison.Ordinal));
+    /// <summary>Adds member 2, and lets time pass until the leader gives up.</summary>
+    private static async Task<RefusedException> GivenUpAsync(IReplica<Tally> leader, string address)
+    {
+        Task adding = leader.AddMemberAsync(2, address);
+        await ManualHosts.AdvanceUntilAsync(leader.Host, () => adding.IsCompleted);
+        return await Assert.ThrowsAsync<RefusedException>(() => adding);
+    }
 
     private static async Task<string> RefusalAsync(Func<Task> change) => (await Assert.ThrowsAsync<RefusedException>(change)).Message;
 

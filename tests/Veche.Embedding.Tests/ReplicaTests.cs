@@ -10,9 +10,11 @@ using Veche.Replica;
 namespace Veche.Embedding.Tests;
 
 /// <summary>State machines as services of an application.</summary>
-public sealed class ReplicaTests
+public sealed class ReplicaTests : IAsyncDisposable
 {
     private readonly Applications _applications = new();
+
+    public ValueTask DisposeAsync() => _applications.Hosts.DisposeAsync();
 
     [Fact]
     public async Task Applications_share_a_state_and_one_that_stops_hands_leadership_over()

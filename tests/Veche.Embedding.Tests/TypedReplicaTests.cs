@@ -86,7 +86,7 @@ public sealed class TypedReplicaTests
         await cluster.CrashAsync(3 - first);
 
         // Without a majority the leader steps down.
-        await UntilAsync(() => cluster[first].LeadershipToken.IsCancellationRequested);
+        await ManualHosts.AdvanceUntilAsync(cluster[first].Host, () => cluster[first].LeadershipToken.IsCancellationRequested);
         while (runs.Reader.TryRead(out (int Id, long Total, CancellationToken Token) ended))
         {
             await UntilAsync(() => ended.Token.IsCancellationRequested);

@@ -83,7 +83,7 @@ public sealed class CacheTests(OneCluster one)
     [Fact]
     public async Task A_read_keeps_the_lease_of_its_entry_alive_and_writes_nothing()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync();
+        await using TestCluster cluster = await Clusters.StartAsync();
         await using ServiceProvider application = Application("", cluster.Client);
         IDistributedCache cache = application.GetRequiredService<IDistributedCache>();
         await cache.SetStringAsync("k", "old");
@@ -114,7 +114,7 @@ public sealed class CacheTests(OneCluster one)
     [Fact]
     public async Task Entries_of_this_release_and_the_first_are_read_while_the_store_is_full()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync();
+        await using TestCluster cluster = await Clusters.StartAsync();
         await using ServiceProvider application = Application("", cluster.Client);
         IDistributedCache cache = application.GetRequiredService<IDistributedCache>();
         await cache.SetStringAsync("new", "1");

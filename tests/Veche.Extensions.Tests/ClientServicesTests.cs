@@ -16,15 +16,16 @@ public sealed class ClientServicesTests(OneCluster one)
         HostApplicationBuilder builder = Application(new()
         {
             ["Veche:Endpoints:0"] = one.Cluster.Endpoints[0],
-            ["Veche:Timeout"] = "00:00:07",
+            ["Veche:Timeout"] = "07:00:00",
             ["Veche:orders:Endpoints:0"] = one.Cluster.Endpoints[0],
         });
-        builder.Services.AddVecheClient(static settings => settings.Change(static options => options with { MaxRetryDelay = TimeSpan.FromSeconds(3) }));
-        builder.Services.AddKeyedVecheClient("orders");
+        builder.Services.AddVecheClient(static settings => settings.Change(static options =>
+            Clusters.WithoutDeadlines(options) with { Timeout = options.Timeout, MaxRetryDelay = TimeSpan.FromSeconds(3) }));
+        builder.Services.AddKeyedVecheClient("orders", static settings => settings.Change(Clusters.WithoutDeadlines));
         using IHost host = builder.Build();
         await host.StartAsync();
         VecheClient client = host.Services.GetRequiredService<VecheClient>();
-        Assert.Equal((TimeSpan.FromSeconds(7), TimeSpan.FromSeconds(3)), (client.Options.Timeout, client.Options.MaxRetryDelay));
+        Assert.Equal((TimeSpan.FromHours(7), TimeSpan.FromSeconds(3)), (client.Options.Timeout, client.Options.MaxRetryDelay));
         Assert.Same(client, host.Services.GetRequiredService<IVecheClient>());
         IVecheClient orders = host.Services.GetRequiredKeyedService<IVecheClient>("orders");
         Assert.NotSame(client, orders);
@@ -49,14 +50,11 @@ public sealed class ClientServicesTests(OneCluster one)
     [Fact]
     public async Task Health_is_that_of_the_cluster()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync();
+        await using TestCluster cluster = await Clusters.StartAsync();
         var services = new ServiceCollection();
         services.AddLogging();
         services.AddVecheClient(settings =>
-        {
-            settings.Endpoints = [cluster.Endpoints[0]];
-            settings.Timeout = TimeSpan.FromSeconds(30);
-        });
+            settings.Change(static options => Clusters.WithoutDeadlines(options) with { RetryBudget = 0 }).Endpoints = [cluster.Endpoints[0]]);
         services.AddHealthChecks().AddVeche(tags: ["ready"]);
         await using ServiceProvider provider = services.BuildServiceProvider();
         HealthCheckService health = provider.GetRequiredService<HealthCheckService>();

@@ -6,8 +6,6 @@ namespace Veche.Extensions.Tests;
 /// <summary>Settings out of a cluster.</summary>
 public sealed class ConfigurationTests(OneCluster one)
 {
-    private static readonly TimeSpan Patience = OneCluster.Patience;
-
     [Fact]
     public async Task Keys_are_settings_and_changes_are_taken_while_the_application_runs()
     {
@@ -16,31 +14,31 @@ public sealed class ConfigurationTests(OneCluster one)
         await client.PutAsync("application", "of somebody else");
         using var configuration = new ConfigurationManager();
         configuration.AddInMemoryCollection([new("Veche:Endpoints:0", one.Cluster.Endpoints[0]), new("Logging:LogLevel:Default", "Debug")]);
-        configuration.AddVeche("app/");
+        configuration.AddVeche("app/", static source => source.Client.Change(Clusters.WithoutDeadlines));
         Assert.Equal("Warning", configuration["Logging:LogLevel:Default"]);
         Assert.DoesNotContain(configuration.AsEnumerable(), static setting => setting.Value == "of somebody else");
 
         Task changed = NextChange(configuration);
         await client.CommitAsync(new Transaction().Then(Operation.Put("app/Logging/LogLevel/Default", "Error"), Operation.Put("app/New", "yes")));
-        await changed.WaitAsync(Patience);
+        await changed;
         Assert.Equal(("Error", "yes"), (configuration["logging:loglevel:default"], configuration["New"]));
 
         changed = NextChange(configuration);
         await client.DeleteAsync("app/Logging/LogLevel/Default");
-        await changed.WaitAsync(Patience);
+        await changed;
         Assert.Equal("Debug", configuration["Logging:LogLevel:Default"]);
     }
 
     [Fact]
     public async Task Without_a_cluster_the_application_does_not_start_unless_it_may()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync();
+        await using TestCluster cluster = await Clusters.StartAsync();
         await cluster.Client.PutAsync("late/Key", "value");
         await cluster.Members[0].StopAsync();
         void Reach(VecheConfigurationSource source)
         {
             source.Client.Endpoints = [cluster.Endpoints[0]];
-            source.Client.Timeout = TimeSpan.FromMilliseconds(200);
+            source.Client.Change(static options => Clusters.WithoutDeadlines(options) with { RetryBudget = 0 });
         }
 
         Exception refused = Assert.Throws<InvalidOperationException>(() => new ConfigurationBuilder().AddVeche("late/", Reach).Build());
@@ -54,7 +52,7 @@ public sealed class ConfigurationTests(OneCluster one)
         Assert.Null(configuration["Key"]);
         Task changed = NextChange(configuration);
         await cluster.Members[0].StartAsync();
-        await changed.WaitAsync(Patience);
+        await changed;
         Assert.Equal("value", configuration["Key"]);
     }
 
@@ -66,8 +64,8 @@ public sealed class ConfigurationTests(OneCluster one)
     {
         await using RestorableMember member = await RestorableMember.StartAsync("first", "app/Mode=old", "other=1", "app/Mode=new", "app/Added=yes");
         using var configuration = new ConfigurationManager();
-        configuration.AddInMemoryCollection([new("Veche:Endpoints:0", member.Endpoint), new("Veche:Timeout", "00:01:00")]);
-        configuration.AddVeche("app/");
+        configuration.AddInMemoryCollection([new("Veche:Endpoints:0", member.Endpoint)]);
+        configuration.AddVeche("app/", static source => source.Client.Change(Clusters.WithoutDeadlines));
 
         // A change that arrives shows that the provider watches. It is the same in both histories, so no resumed watch could tell them apart.
         await member.PutAsync("app/Ready=yes");

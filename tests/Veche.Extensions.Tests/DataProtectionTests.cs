@@ -25,7 +25,7 @@ public sealed class DataProtectionTests(OneCluster one)
     {
         var services = new ServiceCollection();
         services.AddLogging();
-        services.AddVecheClient(settings => settings.Endpoints = [one.Cluster.Endpoints[0]]);
+        services.AddVecheClient(settings => settings.Change(Clusters.WithoutDeadlines).Endpoints = [one.Cluster.Endpoints[0]]);
         services.AddDataProtection().SetApplicationName("test").PersistKeysToVeche(prefix);
         return services.BuildServiceProvider();
     }

@@ -33,7 +33,7 @@ public sealed class DistributedLockTests(OneCluster one)
         VecheDistributedLockHandle first = await contested.AcquireAsync();
         Task<VecheDistributedLockHandle> second = contested.AcquireAsync().AsTask();
         await first.DisposeAsync();
-        await using VecheDistributedLockHandle held = await second.WaitAsync(OneCluster.Patience);
+        await using VecheDistributedLockHandle held = await second;
         Assert.True(held.FencingToken > first.FencingToken);
     }
 
@@ -64,7 +64,7 @@ public sealed class DistributedLockTests(OneCluster one)
         });
         await one.Cluster.Client.Leases.RevokeAsync((await one.Cluster.Client.GetElectedAsync("callback"))!.Lease);
 
-        await disposed.Task.WaitAsync(OneCluster.Patience);
+        await disposed.Task;
         await handle.DisposeAsync();
     }
 
@@ -80,7 +80,7 @@ public sealed class DistributedLockTests(OneCluster one)
             return lost.IsCancellationRequested;
         });
 
-        await using VecheDistributedLockHandle next = await abandoned.AcquireAsync(OneCluster.Patience);
+        await using VecheDistributedLockHandle next = await abandoned.AcquireAsync(Never);
     }
 
     [Fact]
@@ -117,13 +117,13 @@ public sealed class DistributedLockTests(OneCluster one)
     [Fact]
     public async Task The_holder_is_told_when_the_cluster_has_forgotten_it()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync();
+        await using TestCluster cluster = await Clusters.StartAsync();
         await using VecheDistributedLockHandle held = await new VecheDistributedLock("lost", cluster.Client, TimeSpan.FromSeconds(1)).AcquireAsync();
         var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using CancellationTokenRegistration registration = held.HandleLostToken.Register(lost.SetResult);
         Assert.False(lost.Task.IsCompleted);
         await cluster.Members[0].StopAsync();
-        await lost.Task.WaitAsync(OneCluster.Patience);
+        await lost.Task;
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -42,7 +42,7 @@ public sealed class ElectionTests(OneCluster one)
     }
 
     private static async Task<(string Name, long Token)> NextAsync(ChannelReader<(string Name, long Token)> leaders) =>
-        await leaders.ReadAsync().AsTask().WaitAsync(OneCluster.Patience);
+        await leaders.ReadAsync().AsTask();
 
     private async Task<IHost> StartAsync(string name, ChannelWriter<(string, long)> leaders)
     {
@@ -58,7 +58,7 @@ public sealed class ElectionTests(OneCluster one)
     private HostApplicationBuilder Application()
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Services.AddVecheClient(settings => settings.Endpoints = [one.Cluster.Endpoints[0]]);
+        builder.Services.AddVecheClient(settings => settings.Change(Clusters.WithoutDeadlines).Endpoints = [one.Cluster.Endpoints[0]]);
         return builder;
     }
 

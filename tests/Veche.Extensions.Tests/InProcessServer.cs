@@ -1,4 +1,4 @@
-using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Veche.Server;
 using Veche.Server.Options;
 using Veche.Server.Snapshots;
@@ -8,6 +8,7 @@ namespace Veche.Extensions.Tests;
 /// <summary>A member of Veche in the process of the tests. tests/Veche.Conformance runs the same suites against programs, etcd among them.</summary>
 public sealed class InProcessServer : ServerUnderTest, IAsyncLifetime
 {
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
     private VecheServer? _server;
 
     private ServerOptions Options => new()
@@ -21,18 +22,23 @@ public sealed class InProcessServer : ServerUnderTest, IAsyncLifetime
         ListenPeerUrls = [new Uri(PeerUrl)],
         AdvertisePeerUrls = [new Uri(PeerUrl)],
         ElectionTimeoutMs = 100,
-        HeartbeatIntervalMs = 10,
+        HeartbeatIntervalMs = 20,
+        TimeProvider = _time,
         BcryptCost = 4,
         AuthTokenTtl = TimeSpan.FromSeconds(TokenSeconds),
     };
+
+    public override TimeSpan AttemptTimeout => Never;
 
     public ValueTask InitializeAsync() => new(StartAsync());
 
     public override async Task StartAsync()
     {
-        _server = await VecheServer.StartAsync(Options, NullLoggerFactory.Instance);
+        _server = await QuickServer.StartAsync(Options);
         await _server.Published;
     }
+
+    public override void LetTimePass() => _time.Advance(TimeSpan.FromSeconds(1));
 
     protected override Task KillAsync() => Interlocked.Exchange(ref _server, null)?.StopAsync(new CancellationToken(canceled: true)) ?? Task.CompletedTask;
 

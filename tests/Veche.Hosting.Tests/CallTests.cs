@@ -30,11 +30,7 @@ public sealed class CallTests : IPeerReceiver, IPeerLog
         asked.Bind();
         asked.Start();
         await using ReplicaHost host = ReplicaHost.Start(Options(Asking, members), new Nothing());
-        while (!host.IsConnected(Asked))
-        {
-            await Task.Yield();
-        }
-
+        await UntilAsync(() => host.IsConnected(Asked));
         Task<ReadOnlyMemory<byte>> answer = host.CallAsync(Asked, "?"u8.ToArray(), cancelled).AsTask();
         long id = await _call.Task.WaitAsync(cancelled);
 
@@ -54,7 +50,7 @@ public sealed class CallTests : IPeerReceiver, IPeerLog
         }
 
         await right.Stream.WriteAsync(Reply(id, "right"), cancelled);
-        Assert.Equal("right", Encoding.UTF8.GetString((await answer.WaitAsync(TimeSpan.FromSeconds(30), cancelled)).Span));
+        Assert.Equal("right", Encoding.UTF8.GetString((await answer).Span));
     }
 
     void IPeerReceiver.ReceiveFrame(MemberId from, FrameKind kind, ReadOnlySpan<byte> body, List<ReplicaInput> batch)
@@ -79,7 +75,8 @@ public sealed class CallTests : IPeerReceiver, IPeerLog
     void IPeerLog.PeerRefused(string remote, string reason) => Assert.Fail(reason);
 
     private Task<PeerConnection> DialAsync(MemberId from, DnsEndPoint to, CancellationToken cancelled) =>
-        new PeerDialer(from, 42, static () => 1, null, 2000, this, static _ => { }).DialAsync(Asking, to, ConnectionPurpose.Messages, cancelled);
+        new PeerDialer(from, 42, static () => 1, null, 2000, HostCluster.StillClock, this, static _ => { })
+            .DialAsync(Asking, to, ConnectionPurpose.Messages, cancelled);
 
     private static byte[] Reply(long id, string text)
     {
@@ -115,7 +112,7 @@ public sealed class CallTests : IPeerReceiver, IPeerLog
         ClusterId = 42,
         InitialMembers = members,
         Listen = [new IPEndPoint(IPAddress.Loopback, members[id].Port)],
-        RequestTimeoutMs = 60_000,
+        Clock = HostCluster.StillClock,
     };
 
     private sealed class Nothing : InMemoryStateMachine

@@ -10,7 +10,7 @@ public sealed class CommandTableTests
     [Fact]
     public async Task A_command_that_is_under_way_at_its_deadline_has_an_unknown_outcome()
     {
-        var table = new CommandTable(100, new ReplicaMetrics());
+        var table = new CommandTable(100, new ReplicaMetrics(), MemberClock.System);
         ValueTask<object?> due = Add(table, deadlineNs: 10);
         ValueTask<object?> later = Add(table, deadlineNs: 30);
         table.Sweep(20, 20);
@@ -25,7 +25,7 @@ public sealed class CommandTableTests
     [Fact]
     public async Task A_command_that_went_to_the_new_leader_is_not_lost_with_the_old_one()
     {
-        var table = new CommandTable(100, new ReplicaMetrics());
+        var table = new CommandTable(100, new ReplicaMetrics(), MemberClock.System);
         ValueTask<object?> toOld = Add(table, long.MaxValue);
         ValueTask<object?> toNew = Add(table, long.MaxValue);
         table.NoteDispatched([(101, 1)]);
@@ -55,7 +55,7 @@ public sealed class CommandTableTests
     [Fact]
     public async Task A_caller_who_asks_for_more_than_a_commit_waits_for_both()
     {
-        var table = new CommandTable(100, new ReplicaMetrics());
+        var table = new CommandTable(100, new ReplicaMetrics(), MemberClock.System);
         var terms = new ProposalTerms { Rule = AckRule.All(AckStage.Durable) };
         ValueTask<object?> applied = Add(table, deadlineNs: 10, new RuleProgress(terms));
         ValueTask<object?> acknowledged = Add(table, deadlineNs: 10, new RuleProgress(terms));

@@ -51,11 +51,11 @@ public sealed class DamagedLogRepairTests : IDisposable
         }
 
         // Member 3 has never had the writes. With member 2's vote it could lead, and they would be lost.
-        cluster.Configure = static member => member with { ElectionTimeoutMs = 1000 };
         var state = new Adder();
         cluster.Start(3);
         cluster.Start(2, state);
         cluster.Start(1);
+        cluster.Hosts.HoldsElections = true;
         await UntilAsync(() => !cluster[2].Status.IsRecovering);
         await cluster[2].ReadBarrierAsync();
         Assert.Equal(Amount + 1, state.Total);

@@ -47,17 +47,19 @@ public sealed class ExactlyOnceTests
     [Fact]
     public async Task A_command_fails_when_its_leader_is_gone_and_no_other_is_elected()
     {
-        await using var cluster = new HostCluster(2) { Configure = static options => options with { ElectionTimeoutMs = 300, HeartbeatIntervalMs = 30 } };
+        await using var cluster = new HostCluster(2);
         using var mayApply = new ManualResetEventSlim();
         var isCommitted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        // Holding the state machine keeps the command unanswered, whichever member leads.
+        // Holding the state machine keeps the command unanswered.
         cluster.Start(1, new Adder { Applying = _ => mayApply.Wait() });
         cluster.Start(2, new Adder { Applying = _ => isCommitted.TrySetResult() });
-        await cluster[1].ReadBarrierAsync();
+        await cluster.ElectAsync();
         Task<object?> proposal = cluster[1].ProposeAsync(Adder.Add(1)).AsTask();
         await Task.WhenAny(isCommitted.Task, proposal);
         await cluster.StopAsync(2);
+        await ManualHosts.AdvanceUntilAsync(cluster[1], () => cluster[1].Status.Leader.IsNone);
+        await ManualHosts.AdvanceAsync(cluster[1], TimeSpan.FromSeconds(1));
         OutcomeUnknownException unknown = await Assert.ThrowsAsync<OutcomeUnknownException>(() => proposal);
         mayApply.Set();
         Assert.StartsWith("the leader was lost", unknown.Message, StringComparison.Ordinal);

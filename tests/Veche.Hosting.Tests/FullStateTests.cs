@@ -9,7 +9,7 @@ namespace Veche.Hosting.Tests;
 public sealed class FullStateTests : IAsyncLifetime
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("veche-full-state-").FullName;
-    private readonly List<ReplicaHost> _hosts = [];
+    private readonly ManualHosts _hosts = new();
 
     [Flags]
     private enum Calls
@@ -25,11 +25,7 @@ public sealed class FullStateTests : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        foreach (ReplicaHost host in _hosts)
-        {
-            await host.DisposeAsync();
-        }
-
+        await _hosts.DisposeAsync();
         Directory.Delete(_directory, recursive: true);
     }
 
@@ -153,10 +149,8 @@ public sealed class FullStateTests : IAsyncLifetime
             LogSegmentBytes = 1 << 20,
             SnapshotEntries = 20,
             TrailingEntries = 5,
-            RequestTimeoutMs = 120_000,
         };
-        _hosts.Add(ReplicaHost.Start(options, state));
-        return _hosts[^1];
+        return ReplicaHost.Start(_hosts.Include(options), state);
     }
 
     /// <summary>A durable sum whose calls find no space on command.</summary>

@@ -1,11 +1,12 @@
 using System.Buffers.Binary;
 using System.Net;
+using Microsoft.Extensions.Time.Testing;
 using Veche.Raft;
 using Veche.Replica;
 
 namespace Veche.Hosting.Tests;
 
-/// <summary>Hosts numbered from 1, on real sockets. Their timeouts are so long that only the test causes elections, however busy the machine is.</summary>
+/// <summary>Hosts numbered from 1, on real sockets. Their clocks stand still, so only the test causes elections and timeouts.</summary>
 /// <param name="size">Voters.</param>
 /// <param name="directory">Gets a directory for each, named by its number; null keeps them in memory.</param>
 internal sealed class HostCluster(int size, string? directory = null) : IAsyncDisposable
@@ -14,11 +15,16 @@ internal sealed class HostCluster(int size, string? directory = null) : IAsyncDi
     private readonly Dictionary<MemberId, DnsEndPoint> _members = Enumerable.Range(1, size)
         .ToDictionary(static number => new MemberId((ulong)number), static _ => new DnsEndPoint("127.0.0.1", TestPorts.Free()));
 
+    /// <summary>For parts of a host. No test moves it.</summary>
+    public static MemberClock StillClock { get; } = new(new FakeTimeProvider());
+
+    public ManualHosts Hosts { get; } = new() { HoldsElections = false };
+
     public Func<ReplicaHostOptions, ReplicaHostOptions> Configure { get; set; } = static options => options;
 
     public ReplicaHost this[int number] => _hosts[number];
 
-    public ReplicaHostOptions OptionsOf(int number) => Configure(new ReplicaHostOptions
+    public ReplicaHostOptions OptionsOf(int number) => Configure(Hosts.Include(new ReplicaHostOptions
     {
         Id = new MemberId((ulong)number),
         ClusterId = 42,
@@ -26,9 +32,7 @@ internal sealed class HostCluster(int size, string? directory = null) : IAsyncDi
         Listen = [new IPEndPoint(IPAddress.Loopback, _members[new MemberId((ulong)number)].Port)],
         DataDirectory = directory is null ? null : Path.Combine(directory, $"{number}"),
         LogSegmentBytes = 1 << 20,
-        ElectionTimeoutMs = 120_000,
-        RequestTimeoutMs = 60_000,
-    });
+    }));
 
     public ReplicaHost Start(int number, IStateMachine? stateMachine = null) =>
         _hosts[number] = ReplicaHost.Start(OptionsOf(number), stateMachine ?? new Adder());
@@ -64,13 +68,7 @@ internal sealed class HostCluster(int size, string? directory = null) : IAsyncDi
         await _hosts[number].TakeTurnAsync();
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        foreach (ReplicaHost host in _hosts.Values)
-        {
-            await host.DisposeAsync();
-        }
-    }
+    public ValueTask DisposeAsync() => Hosts.DisposeAsync();
 }
 
 /// <summary>Adds up its commands, and answers with the total.</summary>

@@ -10,13 +10,14 @@ public sealed class PeerAddressTests : IAsyncLifetime
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("veche-addresses-").FullName;
     private readonly Dictionary<int, ReplicaHost> _hosts = [];
+    private readonly ManualHosts _manual = new();
     private readonly int[] _ports = [.. TestPorts.Free(5)];
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     public async ValueTask DisposeAsync()
     {
-        await StopAsync([.. _hosts.Keys]);
+        await _manual.DisposeAsync();
         Directory.Delete(_directory, recursive: true);
     }
 
@@ -78,7 +79,7 @@ public sealed class PeerAddressTests : IAsyncLifetime
     private DnsEndPoint AddressOf(int number) => new("127.0.0.1", _ports[number]);
 
     private void Start(int number, int[] known, bool joins = false, int snapshotEntries = 1_000_000) => _hosts[number] = ReplicaHost.Start(
-        new ReplicaHostOptions
+        _manual.Include(new ReplicaHostOptions
         {
             Id = Id(number),
             ClusterId = 42,
@@ -89,7 +90,7 @@ public sealed class PeerAddressTests : IAsyncLifetime
             LogSegmentBytes = 1 << 20,
             SnapshotEntries = snapshotEntries,
             TrailingEntries = 0,
-        },
+        }),
         new Nothing());
 
     private async Task StopAsync(params int[] numbers)

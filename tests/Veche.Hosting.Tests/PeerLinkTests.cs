@@ -20,10 +20,10 @@ public sealed class PeerLinkTests : IPeerLog
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var tls = new PeerTls(static () => throw new InvalidOperationException("Nobody connects to it."), _ => ReadCertificate());
-        var dialer = new PeerDialer(new MemberId(1), 42, static () => 1, tls, 2000, this, static _ => { });
+        var dialer = new PeerDialer(new MemberId(1), 42, static () => 1, tls, 2000, HostCluster.StillClock, this, static _ => { });
         var address = new DnsEndPoint("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port);
         var link = new PeerLink(new MemberId(2), dialer, new AddressBook<DnsEndPoint>(_ => [address]), new PeerMetrics(new MemberId(2)), static _ => { });
-        await _triedAgain.Task.WaitAsync(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+        await _triedAgain.Task;
 
         // As when a member is disconnected while the host stops.
         await Task.WhenAll(link.DisposeAsync().AsTask(), link.DisposeAsync().AsTask());

@@ -116,9 +116,10 @@ public sealed class ReadBarrierTests : IAsyncLifetime
     [Fact]
     public async Task A_read_that_no_quorum_confirms_is_refused_at_its_deadline()
     {
-        await using var cluster = new HostCluster(3) { Configure = static options => options with { RequestTimeoutMs = 100 } };
+        await using var cluster = new HostCluster(3);
         cluster.Start(1);
         Task[] reads = [.. Enumerable.Range(0, 5).Select(i => cluster[1].ReadBarrierAsync(new ReadBarrier(i % 2 == 0, i / 2)).AsTask())];
+        await ManualHosts.AdvanceUntilAsync(cluster[1], () => reads.All(static read => read.IsCompleted));
         foreach (Task read in reads)
         {
             Assert.Equal(RefusalReason.NoLeader, (await Assert.ThrowsAsync<RefusedException>(() => read)).Reason);
@@ -131,16 +132,9 @@ public sealed class ReadBarrierTests : IAsyncLifetime
         // Member 3 does not run, so the transfer never ends, and commands wait behind it.
         Task transfer = Leader.TransferLeadershipAsync(new Raft.MemberId(3));
         await Leader.TakeTurnAsync();
-        Exception? failure = null;
-        await UntilAsync(async () =>
-        {
-            // On a busy machine the sweep may come first, and call the outcome unknown.
-            Task command = Leader.ProposeAsync(Adder.Add(1), new ProposalTerms { TimeoutMs = 1 }).AsTask();
-            await UntilAsync(async () => await Task.WhenAny(command, Leader.TakeTurnAsync()) == command);
-            failure = await Record.ExceptionAsync(() => command);
-            return failure is not OutcomeUnknownException;
-        });
-        Assert.Equal(RefusalReason.TimedOut, Assert.IsType<RefusedException>(failure).Reason);
+        Task command = Leader.ProposeAsync(Adder.Add(1), new ProposalTerms { TimeoutMs = 1 }).AsTask();
+        await ManualHosts.AdvanceAsync(Leader, TimeSpan.FromMilliseconds(1));
+        Assert.Equal(RefusalReason.TimedOut, (await Assert.ThrowsAsync<RefusedException>(() => command)).Reason);
         Assert.False(transfer.IsCompleted);
     }
 

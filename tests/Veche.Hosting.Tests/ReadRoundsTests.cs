@@ -10,7 +10,7 @@ public sealed class ReadRoundsTests
     private static readonly MemberId Leader = new(1);
     private static readonly MemberId Self = new(2);
 
-    private readonly ReadRounds _rounds = new();
+    private readonly ReadRounds _rounds = new(MemberClock.System);
     private readonly ReplicaOutput _output = new();
     private readonly List<ReadIndexRequest> _sent = [];
     private readonly Veche.Replica.Replica _replica = new(

@@ -9,18 +9,14 @@ namespace Veche.Hosting.Tests;
 public sealed class ReplicaHostTests : IAsyncLifetime
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("veche-host-").FullName;
-    private readonly List<ReplicaHost> _hosts = [];
+    private readonly ManualHosts _hosts = new();
     private Dictionary<MemberId, DnsEndPoint> _members = [];
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     public async ValueTask DisposeAsync()
     {
-        foreach (ReplicaHost host in _hosts)
-        {
-            await host.DisposeAsync();
-        }
-
+        await _hosts.DisposeAsync();
         Directory.Delete(_directory, recursive: true);
     }
 
@@ -43,7 +39,6 @@ public sealed class ReplicaHostTests : IAsyncLifetime
         var counter = new Counter();
         ReplicaHost host = ReplicaHost.Start(
             Options(1, new Dictionary<MemberId, DnsEndPoint> { [new MemberId(1)] = new("127.0.0.1", TestPorts.Free()) }), counter);
-        _hosts.Add(host);
         await host.ProposeAsync(Add(1));
 
         // In turn: a waiter is used again, and must not keep what its last caller allowed.
@@ -109,7 +104,6 @@ public sealed class ReplicaHostTests : IAsyncLifetime
         await hosts[0].ProposeAsync(Add(1));
         ReplicaHost late = hosts.First(static host => host.Status.Role != Role.Leader);
         await late.DisposeAsync();
-        _hosts.Remove(late);
         ReplicaHost working = hosts.First(host => host != late);
         for (int i = 0; i < 300; i++)
         {
@@ -117,7 +111,6 @@ public sealed class ReplicaHostTests : IAsyncLifetime
         }
 
         ReplicaHost again = Start((int)late.Id.Value, alone: false);
-        _hosts.Add(again);
 
         // First what it missed: the answer to a command that reaches it inside a snapshot is not in there.
         await again.ReadBarrierAsync();
@@ -180,7 +173,6 @@ public sealed class ReplicaHostTests : IAsyncLifetime
         ReplicaHostOptions options = Options(1, _members) with { SnapshotEntries = 100_000 };
         var observer = new FailureObserver();
         ReplicaHost host = ReplicaHost.Start(options, new Counter(), observer: observer);
-        _hosts.Add(host);
         for (int i = 0; i < 20; i++)
         {
             await host.ProposeAsync(Add(0x1122334455667788));
@@ -196,7 +188,7 @@ public sealed class ReplicaHostTests : IAsyncLifetime
             file.WriteByte(0x89);
         }
 
-        Exception failure = await observer.Failure.Task.WaitAsync(TimeSpan.FromSeconds(60));
+        Exception failure = await observer.Failure.Task;
         Assert.Contains("is not what was written there", failure.Message, StringComparison.Ordinal);
         await host.DisposeAsync();
         HostStartException refused = Assert.Throws<HostStartException>(() => ReplicaHost.Start(options, new Counter()));
@@ -234,12 +226,10 @@ public sealed class ReplicaHostTests : IAsyncLifetime
             _members = new Dictionary<MemberId, DnsEndPoint> { [new MemberId((ulong)number)] = new("127.0.0.1", TestPorts.Free()) };
         }
 
-        ReplicaHost host = ReplicaHost.Start(Options(number, _members), new Counter());
-        _hosts.Add(host);
-        return host;
+        return ReplicaHost.Start(Options(number, _members), new Counter());
     }
 
-    private ReplicaHostOptions Options(int number, Dictionary<MemberId, DnsEndPoint> members) => new()
+    private ReplicaHostOptions Options(int number, Dictionary<MemberId, DnsEndPoint> members) => _hosts.Include(new()
     {
         Id = new MemberId((ulong)number),
         ClusterId = 42,
@@ -250,7 +240,7 @@ public sealed class ReplicaHostTests : IAsyncLifetime
         SnapshotEntries = 50,
         TrailingEntries = 10,
         EntryCacheBytes = 1000,
-    };
+    });
 
     private sealed class FailureObserver : IReplicaObserver
     {

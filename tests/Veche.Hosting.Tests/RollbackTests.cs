@@ -7,11 +7,16 @@ using Veche.Replica;
 namespace Veche.Hosting.Tests;
 
 /// <summary>What leaves a real log is kept first, also when this process has never seen it: it may be from before a crash.</summary>
-public sealed class RollbackTests : IDisposable
+public sealed class RollbackTests : IAsyncDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("veche-rollback-").FullName;
+    private readonly ManualHosts _hosts = new();
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public async ValueTask DisposeAsync()
+    {
+        await _hosts.DisposeAsync();
+        Directory.Delete(_directory, recursive: true);
+    }
 
     [Theory]
     [InlineData(0)]
@@ -29,29 +34,16 @@ public sealed class RollbackTests : IDisposable
         Prepare(3, members, new HardState(2, new MemberId(2)), [.. common, new(3, 2, EntryKind.NoOp, default)]);
 
         var keeper = new Keeper(Path.Combine(_directory, "1"), attemptsWithoutSpace);
-        List<ReplicaHost> hosts = [];
-        try
-        {
-            foreach (int number in (int[])[1, 2, 3])
-            {
-                hosts.Add(ReplicaHost.Start(Options(number, members) with { Rollbacks = number == 1 ? keeper : null }, new Sum()));
-            }
-
-            (Rollback rollback, IReadOnlyList<Entry> entries, bool wasStillThere) = await keeper.Kept.Task;
-            Assert.Equal(lost.Position, Assert.Single(entries).Position);
-            Assert.Equal(lost.Data.ToArray(), entries[0].Data.ToArray());
-            Assert.True(wasStillThere);
-            Assert.Equal((Acknowledgement.Unknown, true), (rollback.AcknowledgementOf(lost.Position), rollback.IsCertain(lost.Position)));
-            await UntilAsync(() => hosts[0].HasRoom);
-            Assert.Equal(6L, await hosts[0].ProposeAsync(BitConverter.GetBytes(1L)));
-        }
-        finally
-        {
-            foreach (ReplicaHost host in hosts)
-            {
-                await host.DisposeAsync();
-            }
-        }
+        ReplicaHost[] others = [ReplicaHost.Start(Options(2, members), new Sum()), ReplicaHost.Start(Options(3, members), new Sum())];
+        await others[0].ReadBarrierAsync();
+        ReplicaHost host = ReplicaHost.Start(Options(1, members) with { Rollbacks = keeper }, new Sum());
+        (Rollback rollback, IReadOnlyList<Entry> entries, bool wasStillThere) = await keeper.Kept.Task;
+        Assert.Equal(lost.Position, Assert.Single(entries).Position);
+        Assert.Equal(lost.Data.ToArray(), entries[0].Data.ToArray());
+        Assert.True(wasStillThere);
+        Assert.Equal((Acknowledgement.Unknown, true), (rollback.AcknowledgementOf(lost.Position), rollback.IsCertain(lost.Position)));
+        await UntilAsync(() => host.HasRoom);
+        Assert.Equal(6L, await host.ProposeAsync(BitConverter.GetBytes(1L)));
     }
 
     [Fact]
@@ -67,8 +59,10 @@ public sealed class RollbackTests : IDisposable
         Assert.Equal(4L, await host.ProposeAsync(BitConverter.GetBytes(1L)));
 
         // What can never be reached is given up, and what was reached is told.
-        RuleNotReachedException given = await Assert.ThrowsAsync<RuleNotReachedException>(async () => await host.ProposeAsync(
-            BitConverter.GetBytes(1L), new ProposalTerms { Rule = AckRule.Members(2, AckStage.Durable), TimeoutMs = 2000 }));
+        Task unreachable = host.ProposeAsync(BitConverter.GetBytes(1L), new ProposalTerms { Rule = AckRule.Members(2, AckStage.Durable), TimeoutMs = 2000 }).AsTask();
+        await host.ProposeAsync(BitConverter.GetBytes(0L));
+        await ManualHosts.AdvanceUntilAsync(host, () => unreachable.IsCompleted);
+        RuleNotReachedException given = await Assert.ThrowsAsync<RuleNotReachedException>(() => unreachable);
         Assert.Equal((true, false, 5L), (given.Outcome.IsApplied, given.Outcome.IsAcknowledged, (long)given.Outcome.Result!));
     }
 
@@ -85,7 +79,7 @@ public sealed class RollbackTests : IDisposable
         log.Sync();
     }
 
-    private ReplicaHostOptions Options(int number, Dictionary<MemberId, DnsEndPoint> members) => new()
+    private ReplicaHostOptions Options(int number, Dictionary<MemberId, DnsEndPoint> members) => _hosts.Include(new()
     {
         Id = new MemberId((ulong)number),
         ClusterId = 42,
@@ -93,10 +87,7 @@ public sealed class RollbackTests : IDisposable
         Listen = [new IPEndPoint(IPAddress.Loopback, members[new MemberId((ulong)number)].Port)],
         DataDirectory = Path.Combine(_directory, number.ToString(System.Globalization.CultureInfo.InvariantCulture)),
         LogSegmentBytes = 1 << 20,
-        ElectionTimeoutMs = 300,
-        HeartbeatIntervalMs = 30,
-    };
-
+    });
 
     private sealed class Keeper(string directory, int attemptsWithoutSpace) : IRollbackKeeper
     {

@@ -36,6 +36,7 @@ public sealed class SnapshotFileTests : IDisposable
                 LogSegmentBytes = 1 << 20,
                 SnapshotEntries = 20,
                 TrailingEntries = 5,
+                Clock = HostCluster.StillClock,
             },
             new Durable());
         for (int i = 0; File.Exists(file); i++)

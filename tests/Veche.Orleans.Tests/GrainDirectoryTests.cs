@@ -12,7 +12,7 @@ public sealed class GrainDirectoryTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _cluster = await TestCluster.StartAsync();
+        _cluster = await Clusters.StartAsync();
         _directory = Directory("a");
     }
 

@@ -15,7 +15,7 @@ public sealed class MembershipTableTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _cluster = await TestCluster.StartAsync();
+        _cluster = await Clusters.StartAsync();
         _table = Table("a");
         await _table.InitializeMembershipTableAsync(true);
     }

@@ -10,7 +10,7 @@ public sealed class ReminderTableTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _cluster = await TestCluster.StartAsync();
+        _cluster = await Clusters.StartAsync();
         _table = Table("a");
         await _table.StartAsync();
     }

@@ -8,25 +8,22 @@ using Veche.Samples.Silo;
 namespace Veche.Orleans.Tests;
 
 /// <summary>A silo in a process of its own, which is killed. It is the sample that docs/client.md shows.</summary>
+[Trait("Category", "Slow")]
 public sealed class SiloDeathTests
 {
     private const int Alarms = 12;
 
-    /// <summary>For whoever waits for what does not come.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
-
     [Fact]
     public async Task Reminders_of_a_killed_silo_fire_on_and_its_grains_are_found_elsewhere()
     {
-        using var patience = new CancellationTokenSource(Patience);
-        await using TestCluster cluster = await TestCluster.StartAsync(3);
+        await using TestCluster cluster = await Clusters.StartAsync(3);
         string[] names = [.. Enumerable.Range(0, Alarms).Select(static i => $"alarm{i}")];
         using Process first = StartSample(cluster, "first", names);
         try
         {
-            await UntilAllRingOnAsync("first", cluster, 1, patience.Token);
+            await UntilAllRingOnAsync("first", cluster, 1);
             using IHost second = Silo(cluster, "second");
-            await second.StartAsync(patience.Token);
+            await second.StartAsync();
 
             // The directory in the cluster says where each grain is, so the new silo finds them instead of making them again.
             IGrainFactory grains = second.Services.GetRequiredService<IGrainFactory>();
@@ -37,9 +34,9 @@ public sealed class SiloDeathTests
 
             long revision = (await cluster.Client.PutAsync("killed", "first")).Info.Revision;
             first.Kill();
-            await UntilAllRingOnAsync("second", cluster, revision, patience.Token);
+            await UntilAllRingOnAsync("second", cluster, revision);
             Assert.Equal("second", await grains.GetGrain<IAlarm>(names[0]).SetAsync(TimeSpan.FromSeconds(1)));
-            await second.StopAsync(patience.Token);
+            await second.StopAsync();
         }
         finally
         {
@@ -48,11 +45,11 @@ public sealed class SiloDeathTests
         }
     }
 
-    private static async Task UntilAllRingOnAsync(string silo, TestCluster cluster, long revision, CancellationToken cancellationToken)
+    private static async Task UntilAllRingOnAsync(string silo, TestCluster cluster, long revision)
     {
         var ringing = new HashSet<string>();
         await foreach (WatchBatch batch in cluster.Client.WatchAsync(
-            KeyRange.Prefix("alarms/"), new WatchOptions { FromRevision = revision }, cancellationToken))
+            KeyRange.Prefix("alarms/"), new WatchOptions { FromRevision = revision }))
         {
             ringing.UnionWith(batch.Changes.Where(change => change.Item.Value.ToString() == silo).Select(static change => change.Item.Key.ToString()));
             if (ringing.Count == Alarms)
@@ -85,7 +82,7 @@ public sealed class SiloDeathTests
     {
         int[] ports = TestPorts.Free(2);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Services.AddVecheClient(settings => settings.Endpoints = [.. cluster.Endpoints]);
+        builder.Services.AddVecheClient(settings => settings.Change(Clusters.WithoutDeadlines).Endpoints = [.. cluster.Endpoints]);
         builder.UseOrleans(silo => silo
             .UseVecheClustering()
             .UseVecheReminderService()

@@ -12,7 +12,7 @@ public sealed class SiloTests
     [Fact]
     public async Task A_grain_moves_to_the_other_silo_when_its_own_stops()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(3);
+        await using TestCluster cluster = await Clusters.StartAsync(3);
         using IHost first = Silo(cluster, "first");
         await first.StartAsync();
         IWhere grain = first.Services.GetRequiredService<IGrainFactory>().GetGrain<IWhere>(1);
@@ -32,7 +32,7 @@ public sealed class SiloTests
     [Fact]
     public async Task Configuration_alone_may_choose_it()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync();
+        await using TestCluster cluster = await Clusters.StartAsync();
         int[] ports = TestPorts.Free(2);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?>
@@ -48,8 +48,8 @@ public sealed class SiloTests
             ["Orleans:Endpoints:SiloPort"] = $"{ports[0]}",
             ["Orleans:Endpoints:GatewayPort"] = $"{ports[1]}",
         });
-        builder.Services.AddKeyedVecheClient("store", settings => settings.Endpoints = [.. cluster.Endpoints]);
-        builder.UseOrleans();
+        builder.Services.AddKeyedVecheClient("store", settings => settings.Change(Clusters.WithoutDeadlines).Endpoints = [.. cluster.Endpoints]);
+        builder.UseOrleans(WithoutDeadlines);
         using IHost silo = builder.Build();
         await silo.StartAsync();
         Assert.Equal("configured", await silo.Services.GetRequiredService<IGrainFactory>().GetGrain<IWhere>(1).AskAsync());
@@ -75,13 +75,19 @@ public sealed class SiloTests
         }
     }
 
+    /// <summary>No call times out, and no silo takes another for dead.</summary>
+    private static void WithoutDeadlines(ISiloBuilder silo) => silo
+        .Configure<SiloMessagingOptions>(static options => options.ResponseTimeout = options.SystemResponseTimeout = TimeSpan.FromHours(1))
+        .Configure<ConnectionOptions>(static options => options.OpenConnectionTimeout = TimeSpan.FromHours(1))
+        .Configure<ClusterMembershipOptions>(static options => options.NumMissedProbesLimit = 1000);
+
     /// <remarks>Orleans' own directory may start a grain twice while silos come and go; the one in the cluster does not.</remarks>
     private static IHost Silo(TestCluster cluster, string name)
     {
         int[] ports = TestPorts.Free(2);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Services.AddVecheClient(settings => settings.Endpoints = [.. cluster.Endpoints]);
-        builder.UseOrleans(silo => silo
+        builder.Services.AddVecheClient(settings => settings.Change(Clusters.WithoutDeadlines).Endpoints = [.. cluster.Endpoints]);
+        builder.UseOrleans(WithoutDeadlines).UseOrleans(silo => silo
             .UseVecheClustering()
             .UseVecheGrainDirectoryAsDefault()
             .Configure<SiloOptions>(options => options.SiloName = name)

@@ -43,12 +43,8 @@ public sealed class LeaseAndMemberTests
         var registered = new GrpcProxyOptions { ResolverPrefix = "proxies", ResolverTtlSeconds = 60 };
         await cluster.ProxyAsync(registered with { AdvertiseClientUrl = "a:1" });
         var second = new Cluster.ClusterClient(await cluster.ProxyAsync(registered with { AdvertiseClientUrl = "b:1" }));
-        MemberListResponse list;
-        do
-        {
-            list = await second.MemberListAsync(new MemberListRequest());
-        }
-        while (list.Members.Count < 2);
+        MemberListResponse list = null!;
+        await UntilAsync(async () => (list = await second.MemberListAsync(new MemberListRequest())).Members.Count >= 2);
         Assert.Equal(["a:1", "b:1"], list.Members.Select(static member => member.ClientURLs[0]));
         Assert.Equal(Environment.MachineName, list.Members[0].Name);
     }

@@ -65,15 +65,14 @@ public sealed class NamedByDnsTests : IDisposable
         string keyFile = Path.Combine(_directory, "member.key");
         File.WriteAllText(certificateFile, certificate.ExportCertificatePem());
         File.WriteAllText(keyFile, key.ExportPkcs8PrivateKeyPem());
-        await using VecheServer member = await VecheServer.StartAsync(
+        await using VecheServer member = await QuickServer.StartAsync(
             new ServerOptions
             {
                 Memory = true,
                 ListenClientUrls = [new Uri("https://127.0.0.1:0")],
                 ListenPeerUrls = [new Uri("http://127.0.0.1:0")],
                 ClientTls = new TlsFiles(certificateFile, keyFile, null, RequireClientCertificate: false)
-            },
-            NullLoggerFactory.Instance);
+            });
         var url = new Uri(member.ClientAddresses[0]);
         await using var names = new NameServer(new()
         {

@@ -53,13 +53,9 @@ public sealed class PassingOnTests
         Assert.Equal(StatusCode.DeadlineExceeded, late.StatusCode);
 
         // Whoever gives up leaves no key in the queue behind.
-        RangeResponse queue;
-        do
-        {
-            queue = await new KV.KVClient(cluster.Direct()).RangeAsync(
-                new RangeRequest { Key = Key, RangeEnd = ByteString.CopyFromUtf8("l"), CountOnly = true });
-        }
-        while (queue.Count != 1);
+        var queue = new RangeRequest { Key = Key, RangeEnd = ByteString.CopyFromUtf8("l"), CountOnly = true };
+        var direct = new KV.KVClient(cluster.Direct());
+        await UntilAsync(async () => (await direct.RangeAsync(queue)).Count == 1);
     }
 
     [Fact]
@@ -70,7 +66,7 @@ public sealed class PassingOnTests
         var kv = new KV.KVClient(proxied);
         await kv.PutAsync(new PutRequest { Key = Key, Value = ByteString.CopyFromUtf8("before") });
         ulong serving = (await new Maintenance.MaintenanceClient(proxied).StatusAsync(new StatusRequest())).Header.MemberId;
-        await cluster.Members.Single(member => member.MemberId.Value == serving).DisposeAsync();
+        await cluster.StopAsync(serving);
         Assert.Equal("before", (await kv.RangeAsync(new RangeRequest { Key = Key })).Kvs[0].Value.ToStringUtf8());
         Assert.NotEqual(serving, (await new Maintenance.MaintenanceClient(proxied).StatusAsync(new StatusRequest())).Header.MemberId);
     }

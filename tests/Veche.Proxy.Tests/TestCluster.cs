@@ -18,11 +18,14 @@ internal sealed class TestCluster : IAsyncDisposable
     {
         var cluster = new TestCluster
         {
-            _cluster = await Veche.Testing.TestCluster.StartAsync(new TestClusterOptions { Members = count, ElectionTimeout = TimeSpan.FromSeconds(1) }),
+            _cluster = await Clusters.StartAsync(count),
         };
         cluster.Members = [.. cluster._cluster.Members.Select(static member => member.Server)];
         return cluster;
     }
+
+    /// <summary>Shuts a member down. Returns when the others no longer take it for their leader.</summary>
+    public Task StopAsync(ulong id) => _cluster.StopAsync(_cluster.Members.Single(member => member.Id.Value == id));
 
     /// <summary>A client of a member, past all proxies.</summary>
     public CallInvoker Direct(int member = 0) => Client(Members[member].ClientAddresses[0]);
@@ -60,13 +63,7 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Waits until it says so.</summary>
-    public async Task UntilAsync(string name, long value)
-    {
-        while (await MeterAsync(name) != value)
-        {
-            await Task.Yield();
-        }
-    }
+    public Task UntilAsync(string name, long value) => Until.UntilAsync(async () => await MeterAsync(name) == value, $"{name} is {value}");
 
     public async ValueTask DisposeAsync()
     {

@@ -26,7 +26,7 @@ public sealed class DefragmentationTests
     public async Task A_start_says_when_there_is_too_little_to_free()
     {
         using var log = new EventLog();
-        await using VecheServer server = await VecheServer.StartAsync(QuickServer.Options with { BootstrapDefragThresholdMegabytes = 1000 }, log);
+        await using VecheServer server = await QuickServer.StartAsync(QuickServer.Options with { BootstrapDefragThresholdMegabytes = 1000 }, log);
         Assert.StartsWith("Skipping defragmentation", await log.Said(265), StringComparison.Ordinal);
     }
 }

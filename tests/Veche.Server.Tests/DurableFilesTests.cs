@@ -1,5 +1,4 @@
 using System.Security.Cryptography.X509Certificates;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Hosting;
 using Veche.Log;
 using Veche.Raft;
@@ -90,7 +89,7 @@ public sealed class DurableFilesTests
     {
         using var directory = new SyncedDirectory();
         ServerOptions options = OptionsIn(directory) with { WalDirectory = directory.PathOf("wal") };
-        await using (VecheServer server = await VecheServer.StartAsync(options, NullLoggerFactory.Instance))
+        await using (VecheServer server = await QuickServer.StartAsync(options))
         {
             await UntilAsync(() => server.Status is { Role: Role.Leader, AppliedIndex: > 0 });
         }

@@ -23,7 +23,7 @@ public sealed class EtcdLogLinesTests : IDisposable
         using var log = new EventLog();
         var leads = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         log.Saying = (id, text) => _ = id == 100 && text.Contains("became leader", StringComparison.Ordinal) && leads.TrySetResult(text);
-        await using VecheServer server = await VecheServer.StartAsync(
+        await using VecheServer server = await QuickServer.StartAsync(
             QuickServer.Options with { CompactHashCheckEnabled = true, CompactHashCheckTime = TimeSpan.FromMilliseconds(50) }, log);
         using GrpcChannel channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
         var keys = new KV.KVClient(channel);
@@ -45,7 +45,7 @@ public sealed class EtcdLogLinesTests : IDisposable
         using X509Certificate2 own = Issue("CN=server", root, purpose: ForServers, hosts: "localhost");
         (string certificate, string key) = Write(_directory, "server", own);
         using var log = new EventLog();
-        await using VecheServer server = await VecheServer.StartAsync(
+        await using VecheServer server = await QuickServer.StartAsync(
             QuickServer.Options with
             {
                 ListenClientUrls = [new Uri("https://127.0.0.1:0")],
@@ -75,7 +75,7 @@ public sealed class EtcdLogLinesTests : IDisposable
     {
         using var log = new EventLog();
         ServerOptions options = ServerOptionsParser.Parse(["--enable-v2", "--max-wals", "5"], static _ => null);
-        await using VecheServer server = await VecheServer.StartAsync(QuickServer.Options with { Ignored = options.Ignored }, log);
+        await using VecheServer server = await QuickServer.StartAsync(QuickServer.Options with { Ignored = options.Ignored }, log);
         Assert.Equal(
             "accepted settings that have no effect here: enable-v2 (--enable-v2 is deprecated in 3.5 and will be decommissioned in 3.6.), max-wals",
             await log.Said(205));

@@ -55,9 +55,9 @@ public sealed class EtcdVersionTests : SocketClusterTests
     {
         (string Name, Uri Url)[] cluster = Places(2);
         await Task.WhenAll(Start("m0", "3.7.1"), Start("m1", "3.6.5"));
-        await Task.WhenAll(Servers.Values.Select(static server => server.Published)).WaitAsync(Patience);
+        await Task.WhenAll(Servers.Values.Select(static server => server.Published));
         using var http = new HttpClient { BaseAddress = new Uri(Servers["m0"].ClientAddresses[0]) };
-        await UntilAsync(async () => await http.GetStringAsync("/version") == "{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"3.6.0\"}");
+        await Member("m0").AdvanceUntilAsync(async () => await http.GetStringAsync("/version") == "{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"3.6.0\"}");
         string metrics = await http.GetStringAsync("/metrics");
         Assert.Contains("etcd_server_version{server_version=\"3.7.1\"} 1", metrics, StringComparison.Ordinal);
         Assert.Contains("etcd_cluster_version{cluster_version=\"3.6\"} 1", metrics, StringComparison.Ordinal);
@@ -66,8 +66,8 @@ public sealed class EtcdVersionTests : SocketClusterTests
 
         // etcd refuses to start below its cluster's version. Here nothing of it is stored.
         await StopAsync("m1");
-        await (await Start("m1", "3.4.31")).Published.WaitAsync(Patience);
-        await UntilAsync(async () => await http.GetStringAsync("/version") == "{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"3.4.0\"}");
+        await (await Start("m1", "3.4.31")).Published;
+        await Member("m0").AdvanceUntilAsync(async () => await http.GetStringAsync("/version") == "{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"3.4.0\"}");
 
         Task<VecheServer> Start(string name, string version) => StartAsync(name, cluster, options => options with { ReportedEtcdVersion = version });
     }
@@ -80,7 +80,7 @@ public sealed class EtcdVersionTests : SocketClusterTests
         using var http = new HttpClient();
         foreach (VecheServer server in Servers.Values)
         {
-            await server.Published.WaitAsync(Patience);
+            await server.Published;
             Assert.Equal("{\"etcdserver\":\"3.5.30\",\"etcdcluster\":\"3.5.0\"}", await http.GetStringAsync(server.ClientAddresses[0] + "/version"));
         }
 

@@ -16,7 +16,7 @@ public sealed class FirstStartTests : IDisposable
     public async Task Its_data_is_for_its_owner_alone()
     {
         ServerOptions options = Options();
-        await using (VecheServer server = await VecheServer.StartAsync(options, NullLoggerFactory.Instance))
+        await using (VecheServer server = await QuickServer.StartAsync(options))
         {
             await server.Published;
         }
@@ -40,13 +40,13 @@ public sealed class FirstStartTests : IDisposable
         other.Start();
         var inUse = new Uri($"http://{other.LocalEndpoint}");
         ServerOptions first = Founding(new Uri("http://127.0.0.1:1"));
-        ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() => VecheServer.StartAsync(
-            isForPeers ? first with { ListenPeerUrls = [inUse] } : first with { ListenClientUrls = [inUse] }, NullLoggerFactory.Instance));
+        ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() => QuickServer.StartAsync(
+            isForPeers ? first with { ListenPeerUrls = [inUse] } : first with { ListenClientUrls = [inUse] }));
         Assert.Contains($"cannot listen for {(isForPeers ? "peers" : "clients")} on http://{other.LocalEndpoint}: ", refused.Message, StringComparison.Ordinal);
 
         // As the message says: another address, here and in what the others are told.
         ServerOptions second = Founding(new Uri("http://127.0.0.1:2"));
-        await using VecheServer server = await VecheServer.StartAsync(second, NullLoggerFactory.Instance);
+        await using VecheServer server = await QuickServer.StartAsync(second);
         Assert.Equal(ClusterIdentity.Of(second).Self, server.MemberId);
     }
 
@@ -55,7 +55,7 @@ public sealed class FirstStartTests : IDisposable
     {
         ServerOptions options = Options();
         Directory.CreateDirectory(Path.Combine(options.DataDirectory, "member", "snap"));
-        ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() => VecheServer.StartAsync(options, NullLoggerFactory.Instance));
+        ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() => QuickServer.StartAsync(options));
         Assert.Contains("veche restore", refused.Message, StringComparison.Ordinal);
         Assert.Equal(["member"], Directory.EnumerateFileSystemEntries(options.DataDirectory).Select(Path.GetFileName));
     }

@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Net.WebSockets;
 using System.Text;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Veche.Server.Tests;
 
@@ -15,9 +14,7 @@ public sealed class GatewayTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await VecheServer.StartAsync(
-            QuickServer.Options,
-            NullLoggerFactory.Instance);
+        _server = await QuickServer.StartAsync();
         _http = new HttpClient { BaseAddress = new Uri(_server.ClientAddresses[0]), DefaultRequestVersion = HttpVersion.Version11 };
     }
 

@@ -16,7 +16,7 @@ public sealed class LearnerTests : SocketClusterTests
         await voter.PutAsync(new PutRequest { Key = B("a") });
         await new Cluster.ClusterClient(ChannelTo("m0")).MemberAddAsync(new MemberAddRequest { PeerURLs = { Urls.Plain(cluster[1].Url) }, IsLearner = true });
         await StartAsync("m1", cluster, static options => options with { JoinExisting = true });
-        await Servers["m1"].Published.WaitAsync(Patience);
+        await Servers["m1"].Published;
         KV.KVClient learner = new(ChannelTo("m1"));
         Assert.Equal(1, (await learner.RangeAsync(new RangeRequest { Key = B("a"), Serializable = true })).Count);
         await RefusedAsync(learner.RangeAsync(new RangeRequest { Key = B("a") }).ResponseAsync);

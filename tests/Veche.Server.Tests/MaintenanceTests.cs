@@ -2,7 +2,6 @@ using System.Globalization;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Server.Options;
 using Veche.Server.Tests.Auth;
@@ -19,7 +18,7 @@ public sealed class MaintenanceTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await VecheServer.StartAsync(Options(), NullLoggerFactory.Instance);
+        _server = await QuickServer.StartAsync(Options());
         _channel = GrpcChannel.ForAddress(_server.ClientAddresses[0]);
     }
 

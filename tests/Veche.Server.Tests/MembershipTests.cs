@@ -34,7 +34,8 @@ public sealed class MembershipTests : SocketClusterTests
         // Asked of the member itself, which passes it on to the leader.
         MemberRemoveResponse removed = await new Cluster.ClusterClient(ChannelTo("m1")).MemberRemoveAsync(new MemberRemoveRequest { ID = added.Member.ID });
         Assert.Single(removed.Members);
-        var reason = Assert.IsType<MemberExpelledException>(await joined.Failure.WaitAsync(Patience));
+        await Member("m0").AdvanceUntilAsync(() => joined.Failure.IsCompleted);
+        var reason = Assert.IsType<MemberExpelledException>(await joined.Failure);
         Assert.Equal(PeerVerdict.Removed, reason.Verdict);
         await new KV.KVClient(ChannelTo("m0")).PutAsync(new PutRequest { Key = B("a"), Value = B("3") });
     }
@@ -52,9 +53,9 @@ public sealed class MembershipTests : SocketClusterTests
         var members = new Api.Members.Members.MembersClient(ChannelTo("m1"));
         DescribeReply tuned = await members.TuneAsync(new TuneRequest { Priority = new PriorityChange { Id = id, Priority = 5 } });
         Assert.Equal(5, tuned.Members.Single(member => member.Id == id).Priority);
-        await UntilAsync(() => Task.FromResult(Servers[chosen].Status.Role == Raft.Role.Leader));
+        await Member(await LeaderAsync()).AdvanceUntilAsync(() => Servers[chosen].Status.Role == Raft.Role.Leader);
         await members.TuneAsync(new TuneRequest { Priority = new PriorityChange { Id = id, Priority = 0 } });
-        await UntilAsync(() => Task.FromResult(Servers.Values.Any(server => server.Status.Role == Raft.Role.Leader && server.MemberId.Value != id)));
+        await Member(chosen).AdvanceUntilAsync(() => Servers.Values.Any(server => server.Status.Role == Raft.Role.Leader && server.MemberId.Value != id));
         await RefusedAsync(
             members.TuneAsync(new TuneRequest { Priority = new PriorityChange { Id = 77, Priority = 1 } }),
             StatusCode.NotFound,
@@ -68,9 +69,8 @@ public sealed class MembershipTests : SocketClusterTests
         foreach (VecheServer server in Servers.Values.Where(server => server.MemberId.Value != id).Take(1))
         {
             await members.TuneAsync(new TuneRequest { Priority = new PriorityChange { Id = server.MemberId.Value, Priority = 0 } });
-            await UntilAsync(() =>
-                Task.FromResult(
-                    Servers.Values.Any(other => other.Status.Role == Raft.Role.Leader && other.Status.Configuration.PriorityOf(other.MemberId) == 1)));
+            await Member(await LeaderAsync()).AdvanceUntilAsync(() =>
+                Servers.Values.Any(other => other.Status.Role == Raft.Role.Leader && other.Status.Configuration.PriorityOf(other.MemberId) == 1));
         }
     }
 
@@ -169,7 +169,7 @@ public sealed class MembershipTests : SocketClusterTests
         MemberAddResponse added = await members.MemberAddAsync(new MemberAddRequest { PeerURLs = { Urls.Plain(cluster[2].Url) } });
         VecheServer back = await StartAsync("m2", cluster, static options => options with { JoinExisting = true });
         Assert.Equal(added.Member.ID, back.MemberId.Value);
-        await back.Published.WaitAsync(Patience);
+        await back.Published;
     }
 
     [Fact]
@@ -180,7 +180,7 @@ public sealed class MembershipTests : SocketClusterTests
         await UntilAsync(() => Task.FromResult(Servers.Values.All(static server => server.IsPublished)));
         await StopAsync("m2");
         VecheServer back = await StartAsync("m2", cluster, static options => options with { Memory = true });
-        var reason = Assert.IsType<MemberExpelledException>(await back.Failure.WaitAsync(Patience));
+        var reason = Assert.IsType<MemberExpelledException>(await back.Failure);
         Assert.Equal(PeerVerdict.LostItsDisk, reason.Verdict);
         Assert.Contains("add it anew", reason.Message, StringComparison.Ordinal);
         await new KV.KVClient(ChannelTo("m0")).PutAsync(new PutRequest { Key = B("a"), Value = B("1") });
@@ -205,20 +205,9 @@ public sealed class MembershipTests : SocketClusterTests
         Assert.Equal(2, (await members.MemberRemoveAsync(new MemberRemoveRequest { ID = third })).Members.Count);
 
         // The two that are left have to have been connected for five seconds.
-        ulong added = 0;
-        await UntilAsync(async () =>
-        {
-            try
-            {
-                added = (await members.MemberAddAsync(more)).Member.ID;
-                return true;
-            }
-            catch (RpcException refused)
-            {
-                Assert.Equal((StatusCode.Unavailable, "etcdserver: unhealthy cluster"), (refused.StatusCode, refused.Status.Detail));
-                return false;
-            }
-        });
+        await RefusedAsync(members.MemberAddAsync(more), StatusCode.Unavailable, "etcdserver: unhealthy cluster");
+        await Member(await LeaderAsync()).AdvanceAsync(TimeSpan.FromSeconds(5));
+        ulong added = (await members.MemberAddAsync(more)).Member.ID;
 
         // That one has not started: of four it would take three, of two it would take both.
         await RefusedAsync(
@@ -270,10 +259,10 @@ public sealed class MembershipTests : SocketClusterTests
 
         // Those that were left out are told when they come back, and stop.
         VecheServer other = await StartAsync("m2", cluster);
-        Assert.Equal(PeerVerdict.Removed, Assert.IsType<MemberExpelledException>(await other.Failure.WaitAsync(Patience)).Verdict);
+        Assert.Equal(PeerVerdict.Removed, Assert.IsType<MemberExpelledException>(await other.Failure).Verdict);
 
         // Whoever waits for such a member to be ready hears why it will not be.
-        ServerStartException never = await Assert.ThrowsAsync<ServerStartException>(() => other.Published.WaitAsync(Patience));
+        ServerStartException never = await Assert.ThrowsAsync<ServerStartException>(() => other.Published);
         Assert.Same(await other.Failure, never.InnerException);
         Assert.False(other.IsPublished);
     }

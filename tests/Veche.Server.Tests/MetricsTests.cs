@@ -64,14 +64,14 @@ public sealed class MetricsTests : SocketClusterTests
     {
         (string Name, Uri Url)[] cluster = Places(2);
         await Task.WhenAll(cluster.Select(member => StartAsync(member.Name, cluster, static options => options with { ExtensiveMetrics = true })));
-        await Task.WhenAll(Servers.Values.Select(static server => server.Published)).WaitAsync(Patience);
+        await Task.WhenAll(Servers.Values.Select(static server => server.Published));
         await new KV.KVClient(ChannelTo("m0")).PutAsync(new PutRequest { Key = B("a") });
         await Assert.ThrowsAsync<RpcException>(async () => await new Lease.LeaseClient(ChannelTo("m0")).LeaseRevokeAsync(new LeaseRevokeRequest { ID = 7 }));
         using var http = new HttpClient { BaseAddress = new Uri(Servers["m0"].ClientAddresses[0]) };
         await http.GetStringAsync("/readyz");
 
         // Members ask each other for a sign of life only every few seconds.
-        await UntilAsync(async () => Value(await http.GetStringAsync("/metrics"), "etcd_network_peer_round_trip_time_seconds_count") > 0);
+        await Member("m0").AdvanceUntilAsync(async () => Value(await http.GetStringAsync("/metrics"), "etcd_network_peer_round_trip_time_seconds_count") > 0);
         string text = await http.GetStringAsync("/metrics");
         Assert.DoesNotContain([.. OfDashboardAndAlerts, .. Others], name => !(name[0] == '+' ? Value(text, name[1..]) > 0 : Value(text, name) >= 0));
     }
@@ -81,14 +81,15 @@ public sealed class MetricsTests : SocketClusterTests
     public async Task A_proposal_that_failed_is_counted()
     {
         (string Name, Uri Url)[] cluster = Places(2);
-        await StartAsync("m0", cluster, static options => options with { ElectionTimeoutMs = 100, HeartbeatIntervalMs = 10 });
+        await StartAsync("m0", cluster);
         using var http = new HttpClient { BaseAddress = new Uri(Servers["m0"].ClientAddresses[0]) };
         Assert.Equal(0, Value(await http.GetStringAsync("/metrics"), "etcd_server_proposals_failed_total"));
-        RpcException refused = await Assert.ThrowsAsync<RpcException>(async () =>
-            await new KV.KVClient(ChannelTo("m0")).PutAsync(new PutRequest { Key = B("a") }));
+        RpcException refused = await Assert.ThrowsAsync<RpcException>(() =>
+            Member("m0").TimeOutAsync(new KV.KVClient(ChannelTo("m0")).PutAsync(new PutRequest { Key = B("a") }).ResponseAsync));
         Assert.Equal(StatusCode.Unavailable, refused.StatusCode);
         Assert.Equal(1, Value(await http.GetStringAsync("/metrics"), "etcd_server_proposals_failed_total"));
-        await Assert.ThrowsAsync<RpcException>(async () => await new KV.KVClient(ChannelTo("m0")).RangeAsync(new RangeRequest { Key = B("a") }));
+        await Assert.ThrowsAsync<RpcException>(() =>
+            Member("m0").TimeOutAsync(new KV.KVClient(ChannelTo("m0")).RangeAsync(new RangeRequest { Key = B("a") }).ResponseAsync));
         string text = await http.GetStringAsync("/metrics");
         Assert.Equal(1, Value(text, "etcd_server_request_duration_seconds_count{success=\"false\",type=\"Put\"}"));
         Assert.Equal(1, Value(text, "etcd_server_request_duration_seconds_count{success=\"false\",type=\"Range\"}"));

@@ -22,7 +22,7 @@ public sealed class PutCostTests : IDisposable
     [Fact]
     public async Task A_put_allocates_little_on_the_leader()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync(new TestClusterOptions
+        await using TestCluster cluster = await Clusters.StartAsync(new TestClusterOptions
         {
             Configure = member => member with { Memory = false, DataDirectory = _directory }
         });
@@ -35,7 +35,7 @@ public sealed class PutCostTests : IDisposable
     [Fact]
     public async Task The_client_that_measures_sees_errors()
     {
-        await using TestCluster cluster = await TestCluster.StartAsync();
+        await using TestCluster cluster = await Clusters.StartAsync();
         using var connection = new Connection(new Uri(cluster.Endpoints[0]), []);
         Assert.Equal(0, Ask(connection, "/etcdserverpb.KV/Put", new PutRequest { Key = ByteString.CopyFromUtf8("a") }.ToByteArray()));
         Assert.Equal((int)Grpc.Core.StatusCode.InvalidArgument, Ask(connection, "/etcdserverpb.KV/Put", []));

@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Server.Options;
 using Veche.Server.Snapshots;
@@ -34,8 +33,8 @@ public sealed class SnapshotRestoreTests : IDisposable
             Directory.EnumerateFileSystemEntries(restored.DataDirectory).Select(Path.GetFileName).Order(StringComparer.Ordinal));
 
         var moved = new Uri("http://127.0.0.1:2");
-        await using VecheServer server = await VecheServer.StartAsync(
-            restored with { AdvertisePeerUrls = [moved], InitialCluster = [("default", moved)] }, NullLoggerFactory.Instance);
+        await using VecheServer server = await QuickServer.StartAsync(
+            restored with { AdvertisePeerUrls = [moved], InitialCluster = [("default", moved)] });
         Assert.Equal(ClusterIdentity.Of(restored).Self, server.MemberId);
         using GrpcChannel channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
         Assert.Equal(1, (await new KV.KVClient(channel).RangeAsync(new RangeRequest { Key = ByteString.CopyFromUtf8("a") })).Count);
@@ -44,7 +43,7 @@ public sealed class SnapshotRestoreTests : IDisposable
     private async Task<string> SaveAsync()
     {
         string path = Path.Combine(_directory, "snapshot.db");
-        await using VecheServer server = await VecheServer.StartAsync(QuickServer.Options, NullLoggerFactory.Instance);
+        await using VecheServer server = await QuickServer.StartAsync();
         using GrpcChannel channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
         await new KV.KVClient(channel).PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8("a") });
         using AsyncServerStreamingCall<SnapshotResponse> call = new Maintenance.MaintenanceClient(channel).Snapshot(new SnapshotRequest());

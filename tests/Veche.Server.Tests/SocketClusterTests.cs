@@ -5,39 +5,29 @@ using Veche.Server.Options;
 
 namespace Veche.Server.Tests;
 
-/// <summary>Tests with several members in this process, over real sockets and files.</summary>
+/// <summary>Tests that start the members of a <see cref="TestCluster"/> one by one, by name, on real files, and choose each one's --initial-cluster.</summary>
 public abstract class SocketClusterTests : IAsyncLifetime
 {
-    private readonly Dictionary<string, VecheServer> _servers = [];
-    private readonly List<GrpcChannel> _channels = [];
-
-    protected static TimeSpan Patience { get; } = TimeSpan.FromSeconds(60);
+    private readonly TestCluster _cluster = Clusters.Create(
+        new TestClusterOptions { Members = 5, FirstNumber = 0, OnDisk = true, ElectionTimeout = TimeSpan.FromSeconds(1) });
 
     /// <summary>Each member has a directory of its own in it, by its name.</summary>
-    protected string DataDirectory { get; } = Directory.CreateTempSubdirectory("veche-cluster-").FullName;
+    protected string DataDirectory => _cluster.Directory;
 
     /// <summary>Those that run, by name.</summary>
-    protected IReadOnlyDictionary<string, VecheServer> Servers => _servers;
+    protected IReadOnlyDictionary<string, VecheServer> Servers =>
+        _cluster.Members.Where(static member => member.IsRunning).ToDictionary(static member => member.Name, static member => member.Server);
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
-        _channels.ForEach(static channel => channel.Dispose());
-        foreach (VecheServer server in _servers.Values)
-        {
-            await server.DisposeAsync();
-        }
-
-        Directory.Delete(DataDirectory, recursive: true);
+        return _cluster.DisposeAsync();
     }
 
-    /// <summary>Names and free addresses for so many members: m0, m1 and so on.</summary>
-    protected static (string Name, Uri Url)[] Places(int count)
-    {
-        return [.. TestPorts.Free(count).Select(static (port, i) => ("m" + i, new Uri($"http://127.0.0.1:{port}")))];
-    }
+    /// <summary>Names and peer addresses of so many members: m0, m1 and so on.</summary>
+    protected (string Name, Uri Url)[] Places(int count) => [.. _cluster.Members.Take(count).Select(static member => (member.Name, new Uri(member.PeerUrl)))];
 
     /// <summary>What all members of these tests have beside. Default nothing.</summary>
     protected virtual ServerOptions Usual(ServerOptions options) => options;
@@ -45,51 +35,20 @@ public abstract class SocketClusterTests : IAsyncLifetime
     /// <summary>Where a member logs. Default nowhere.</summary>
     protected virtual ILoggerFactory LoggersOf(string name) => NullLoggerFactory.Instance;
 
-    protected async Task<VecheServer> StartAsync(string name, (string Name, Uri Url)[] cluster, Func<ServerOptions, ServerOptions>? more = null)
+    protected TestMember Member(string name) => _cluster.Members.Single(member => member.Name == name);
+
+    protected Task<VecheServer> StartAsync(string name, (string Name, Uri Url)[] cluster, Func<ServerOptions, ServerOptions>? more = null)
     {
         Uri peer = cluster.First(member => member.Name == name).Url;
-        var options = new ServerOptions
-        {
-            Name = name,
-            DataDirectory = Path.Combine(DataDirectory, name),
-            ListenClientUrls = [new Uri("http://127.0.0.1:0")],
-            ListenPeerUrls = [peer],
-            AdvertisePeerUrls = [peer],
-            InitialCluster = cluster,
-            ElectionTimeoutMs = 1000,
-            HeartbeatIntervalMs = 100,
-        };
-        options = Usual(options);
-        VecheServer server = await VecheServer.StartAsync(more?.Invoke(options) ?? options, LoggersOf(name));
-        lock (_servers)
-        {
-            _servers[name] = server;
-        }
-
-        return server;
+        more ??= static options => options;
+        Member(name).Loggers = LoggersOf(name);
+        return Member(name).StartAsync(options => more(Usual(options with { ListenPeerUrls = [peer], AdvertisePeerUrls = [peer], InitialCluster = cluster })));
     }
 
-    protected async Task StopAsync(string name)
-    {
-        await _servers[name].DisposeAsync();
-        _servers.Remove(name);
-    }
+    protected Task StopAsync(string name) => _cluster.StopAsync(Member(name));
 
-    /// <summary>Who leads. Leadership may just be on its way to somebody else, and is waited for.</summary>
-    protected async Task<string> LeaderAsync()
-    {
-        string? leader = null;
-        await UntilAsync(() =>
-            (leader = _servers.Where(static pair => pair.Value.Status.Role == Raft.Role.Leader)
-                .OrderBy(static pair => pair.Value.Status.Term)
-                .LastOrDefault().Key) is not null);
-        return leader!;
-    }
+    /// <summary>Who leads. Leadership may just be on its way to another member, and is waited for.</summary>
+    protected async Task<string> LeaderAsync() => (await _cluster.LeaderAsync()).Name;
 
-    protected GrpcChannel ChannelTo(string name)
-    {
-        var channel = GrpcChannel.ForAddress(_servers[name].ClientAddresses[0]);
-        _channels.Add(channel);
-        return channel;
-    }
+    protected GrpcChannel ChannelTo(string name) => Member(name).Connect();
 }

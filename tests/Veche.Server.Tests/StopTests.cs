@@ -2,9 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Health.V1;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
-using Veche.Server.Options;
 
 namespace Veche.Server.Tests;
 
@@ -14,8 +12,7 @@ public sealed class StopTests
     [Fact]
     public async Task Whoever_waits_for_a_lock_an_election_or_health_is_told_at_once()
     {
-        VecheServer server = await VecheServer.StartAsync(
-            QuickServer.Options, NullLoggerFactory.Instance);
+        VecheServer server = await QuickServer.StartAsync();
         using GrpcChannel channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
         var elections = new Election.ElectionClient(channel);
         var name = ByteString.CopyFromUtf8("e");
@@ -53,8 +50,7 @@ public sealed class StopTests
     [Fact]
     public async Task Whoever_comes_again_at_once_is_not_taken_again_and_again()
     {
-        VecheServer server = await VecheServer.StartAsync(
-            QuickServer.Options, NullLoggerFactory.Instance);
+        VecheServer server = await QuickServer.StartAsync();
         using GrpcChannel channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
         var watching = new TaskCompletionSource();
         Task<int> coming = ComeAgainAsync(new Watch.WatchClient(channel), watching);
@@ -97,25 +93,12 @@ public sealed class StopTests
     [Fact]
     public async Task Without_a_leader_it_stops_all_the_same()
     {
-        int[] ports = TestPorts.Free(2);
-        List<(string, Uri)> cluster = [.. ports.Select(static (port, i) => ("m" + i, new Uri($"http://127.0.0.1:{port}")))];
-        VecheServer server = await VecheServer.StartAsync(
-            new ServerOptions
-            {
-                Name = "m0",
-                Memory = true,
-                ListenClientUrls = [new Uri("http://127.0.0.1:0")],
-                ListenPeerUrls = [cluster[0].Item2],
-                AdvertisePeerUrls = [cluster[0].Item2],
-                InitialCluster = cluster,
-
-                // Requests wait for a leader for two of these and five seconds.
-                ElectionTimeoutMs = 50_000,
-            },
-            NullLoggerFactory.Instance);
+        await using TestCluster cluster = Clusters.Create(new TestClusterOptions { Members = 2 });
+        await cluster.Members[0].StartAsync();
+        VecheServer server = cluster.Members[0].Server;
         using var http = new HttpClient();
         await http.GetStringAsync(server.ClientAddresses[0] + "/version");
         Assert.False(server.Published.IsCompleted);
-        await server.StopAsync().WaitAsync(TimeSpan.FromSeconds(60));
+        await server.StopAsync();
     }
 }

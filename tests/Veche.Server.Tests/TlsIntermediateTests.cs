@@ -5,7 +5,6 @@ using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Server.Options;
 using Veche.Server.Tls;
@@ -26,10 +25,8 @@ public sealed class TlsIntermediateTests : IDisposable
         using X509Certificate2 intermediate = Issue("intermediate", root, isAuthority: true);
         using X509Certificate2 leaf = Issue("leaf", intermediate, isAuthority: false);
         TlsFiles files = Write(root, intermediate, leaf);
-        int[] ports = TestPorts.Free(2);
-        List<(string, Uri)> cluster = [.. ports.Select(static (port, i) => ("m" + i, new Uri($"https://127.0.0.1:{port}")))];
-        await using VecheServer first = await StartAsync(cluster, 0, files);
-        await using VecheServer second = await StartAsync(cluster, 1, files);
+        await using TestCluster cluster = await Clusters.StartAsync(new TestClusterOptions { Members = 2, Tls = (files, files) });
+        VecheServer first = cluster.Members[0].Server;
 
         // Of two members, nothing is written unless they talk to each other.
         using GrpcChannel channel = Connect(first, leaf, intermediate);
@@ -64,22 +61,6 @@ public sealed class TlsIntermediateTests : IDisposable
         File.WriteAllText(PathOf("leaf.key"), leaf.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem());
         return new TlsFiles(PathOf("leaf.crt"), PathOf("leaf.key"), PathOf("ca.crt"), RequireClientCertificate: true);
     }
-
-    private static Task<VecheServer> StartAsync(List<(string Name, Uri Url)> cluster, int member, TlsFiles files) => VecheServer.StartAsync(
-        new ServerOptions
-        {
-            Name = cluster[member].Name,
-            Memory = true,
-            ListenClientUrls = [new Uri("https://127.0.0.1:0")],
-            ListenPeerUrls = [cluster[member].Url],
-            AdvertisePeerUrls = [cluster[member].Url],
-            InitialCluster = cluster,
-            ElectionTimeoutMs = 300,
-            HeartbeatIntervalMs = 30,
-            ClientTls = files,
-            PeerTls = files,
-        },
-        NullLoggerFactory.Instance);
 
     private static GrpcChannel Connect(VecheServer server, X509Certificate2 certificate, params X509Certificate2[] between)
     {

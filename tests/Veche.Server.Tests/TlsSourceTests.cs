@@ -41,7 +41,7 @@ public sealed class TlsSourceTests : IDisposable
     public async Task Clients_that_are_served_without_tls_in_spite_of_a_certificate_are_told_of_in_the_log()
     {
         using var log = new EventLog();
-        await using VecheServer server = await VecheServer.StartAsync(
+        await using VecheServer server = await QuickServer.StartAsync(
             QuickServer.Options with { ClientTls = Make() }, log);
         Assert.Contains("http://127.0.0.1:0", await log.Said(281), StringComparison.Ordinal);
     }

@@ -5,7 +5,6 @@ using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Server.Options;
 
@@ -15,7 +14,7 @@ namespace Veche.Server.Tests;
 public sealed class TlsTests : IAsyncLifetime
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("veche-tls-").FullName;
-    private readonly List<VecheServer> _servers = [];
+    private TestCluster _cluster = null!;
     private X509Certificate2 _ca = null!;
 
     public async ValueTask InitializeAsync()
@@ -24,35 +23,12 @@ public sealed class TlsTests : IAsyncLifetime
         Issue("member");
         Issue("client");
         TlsFiles files = new(PathOf("member.crt"), PathOf("member.key"), PathOf("ca.crt"), RequireClientCertificate: true);
-        int[] ports = TestPorts.Free(3);
-        List<(string, Uri)> cluster = [.. ports.Select(static (port, i) => ("m" + i, new Uri($"https://127.0.0.1:{port}")))];
-        for (int i = 0; i < 3; i++)
-        {
-            _servers.Add(await VecheServer.StartAsync(
-                new ServerOptions
-                {
-                    Name = "m" + i,
-                    Memory = true,
-                    ListenClientUrls = [new Uri("https://127.0.0.1:0")],
-                    ListenPeerUrls = [cluster[i].Item2],
-                    AdvertisePeerUrls = [cluster[i].Item2],
-                    InitialCluster = cluster,
-                    ElectionTimeoutMs = 1000,
-                    HeartbeatIntervalMs = 100,
-                    ClientTls = files,
-                    PeerTls = files,
-                },
-                NullLoggerFactory.Instance));
-        }
+        _cluster = await Clusters.StartAsync(new TestClusterOptions { Members = 3, Tls = (files, files) });
     }
 
     public async ValueTask DisposeAsync()
     {
-        foreach (VecheServer server in _servers)
-        {
-            await server.DisposeAsync();
-        }
-
+        await _cluster.DisposeAsync();
         _ca.Dispose();
         Directory.Delete(_directory, recursive: true);
     }
@@ -61,7 +37,7 @@ public sealed class TlsTests : IAsyncLifetime
     public async Task Who_has_a_certificate_is_served_over_grpc_and_http()
     {
         using X509Certificate2 certificate = X509Certificate2.CreateFromPemFile(PathOf("client.crt"), PathOf("client.key"));
-        foreach (VecheServer server in _servers)
+        foreach (VecheServer server in _cluster.Members.Select(static member => member.Server))
         {
             using GrpcChannel channel = Connect(server, certificate);
             await new KV.KVClient(channel).PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8("a"), Value = ByteString.CopyFromUtf8("1") });
@@ -73,10 +49,10 @@ public sealed class TlsTests : IAsyncLifetime
     [Fact]
     public async Task Who_has_none_or_one_of_another_authority_is_not()
     {
-        using GrpcChannel without = Connect(_servers[0], null);
+        using GrpcChannel without = Connect(_cluster.Members[0].Server, null);
         await Assert.ThrowsAsync<RpcException>(async () => await new KV.KVClient(without).RangeAsync(new RangeRequest { Key = ByteString.CopyFromUtf8("a") }));
         using X509Certificate2 stranger = MakeAuthority("stranger");
-        using GrpcChannel other = Connect(_servers[0], stranger);
+        using GrpcChannel other = Connect(_cluster.Members[0].Server, stranger);
         await Assert.ThrowsAsync<RpcException>(async () => await new KV.KVClient(other).RangeAsync(new RangeRequest { Key = ByteString.CopyFromUtf8("a") }));
     }
 
@@ -129,7 +105,7 @@ public sealed class TlsTests : IAsyncLifetime
         Assert.Equal(shown, await ShownByAsync(again));
     }
 
-    private Task<string> ShownAsync() => ShownByAsync(_servers[0]);
+    private Task<string> ShownAsync() => ShownByAsync(_cluster.Members[0].Server);
 
     /// <summary>The certificate that a server shows.</summary>
     private static async Task<string> ShownByAsync(VecheServer server)
@@ -147,20 +123,18 @@ public sealed class TlsTests : IAsyncLifetime
         return shown;
     }
 
-    private Task<VecheServer> AloneAsync(TlsFiles files) => VecheServer.StartAsync(
-        QuickServer.Options with { DataDirectory = PathOf("alone"), ListenClientUrls = [new Uri("https://127.0.0.1:0")], ClientTls = files },
-        NullLoggerFactory.Instance);
+    private Task<VecheServer> AloneAsync(TlsFiles files) => QuickServer.StartAsync(
+        QuickServer.Options with { DataDirectory = PathOf("alone"), ListenClientUrls = [new Uri("https://127.0.0.1:0")], ClientTls = files });
 
     [Fact]
     public async Task A_certificate_that_cannot_be_read_is_said_in_one_line()
     {
-        ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() => VecheServer.StartAsync(
+        ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() => QuickServer.StartAsync(
             QuickServer.Options with
             {
                 ListenClientUrls = [new Uri("https://127.0.0.1:0")],
                 ClientTls = new TlsFiles("/nowhere.crt", "/nowhere.key", null, RequireClientCertificate: false)
-            },
-            NullLoggerFactory.Instance));
+            }));
         Assert.Contains("/nowhere.crt", refused.Message, StringComparison.Ordinal);
     }
 

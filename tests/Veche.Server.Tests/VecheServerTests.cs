@@ -2,7 +2,6 @@ using System.Net;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Store;
 
@@ -17,7 +16,7 @@ public sealed class VecheServerTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await VecheServer.StartAsync(QuickServer.Options, NullLoggerFactory.Instance);
+        _server = await QuickServer.StartAsync();
         _address = _server.ClientAddresses[0];
         _channel = GrpcChannel.ForAddress(_address);
     }
@@ -146,6 +145,8 @@ public sealed class VecheServerTests : IAsyncLifetime
         LeaseGrantResponse granted = await new Lease.LeaseClient(_channel).LeaseGrantAsync(new LeaseGrantRequest { TTL = 3 });
         await new KV.KVClient(_channel).PutAsync(new PutRequest { Key = B("e"), Lease = granted.ID });
         await call.ResponseStream.MoveNext(default);
+        _server.StartLeases();
+        _server.Member.Options.Advance(TimeSpan.FromSeconds(4));
         Assert.True(await call.ResponseStream.MoveNext(default));
         Assert.Equal(Event.Types.EventType.Delete, call.ResponseStream.Current.Events[0].Type);
     }
@@ -276,8 +277,8 @@ public sealed class VecheServerTests : IAsyncLifetime
     [Fact]
     public async Task A_port_for_metrics_serves_no_data()
     {
-        await using VecheServer server = await VecheServer.StartAsync(
-            QuickServer.Options with { ListenMetricsUrls = [new Uri("http://127.0.0.2:0")] }, NullLoggerFactory.Instance);
+        await using VecheServer server = await QuickServer.StartAsync(
+            QuickServer.Options with { ListenMetricsUrls = [new Uri("http://127.0.0.2:0")] });
         string metrics = server.ClientAddresses.Single(static address => address.Contains("127.0.0.2", StringComparison.Ordinal));
         string clients = server.ClientAddresses.Single(address => address != metrics);
         using GrpcChannel allowed = GrpcChannel.ForAddress(clients);
@@ -295,7 +296,7 @@ public sealed class VecheServerTests : IAsyncLifetime
     public async Task A_port_in_use_is_said_in_one_line()
     {
         ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() =>
-            VecheServer.StartAsync(QuickServer.Options with { ListenClientUrls = [new Uri(_address)] }, NullLoggerFactory.Instance));
+            QuickServer.StartAsync(QuickServer.Options with { ListenClientUrls = [new Uri(_address)] }));
         Assert.Contains("Choose another --listen-client-urls", refused.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("\n", refused.Message, StringComparison.Ordinal);
     }

@@ -36,8 +36,10 @@ public sealed class WitnessTests : SocketClusterTests
         Assert.Equal("majority", reached);
 
         // Copies are asked for by number, and there are none to be had.
-        RpcException late = await Assert.ThrowsAsync<RpcException>(() =>
-            PutAsync(left, "two", new Metadata { { "veche-write-concern", "2" }, { "veche-write-timeout-ms", "3000" } }));
+        long revision = Servers[left].Member.Store.CurrentRevision;
+        Task<string?> two = PutAsync(left, "two", new Metadata { { "veche-write-concern", "2" }, { "veche-write-timeout-ms", "3000" } });
+        await UntilAsync(() => Servers[left].Member.Store.CurrentRevision > revision);
+        RpcException late = await Assert.ThrowsAsync<RpcException>(() => Member(left).TimeOutAsync(two));
         Assert.Equal(("majority", StatusCode.Unavailable), (late.Trailers.GetValue("veche-reached"), late.StatusCode));
 
         // It catches up, and what the witness stood in for is there twice again.

@@ -5,7 +5,7 @@ using Veche.Replica;
 namespace Veche.Hosting;
 
 /// <summary>Hand-overs and membership changes whose callers wait. Any thread may ask; the loop completes them.</summary>
-internal sealed class AdministrationTable(ReplicaLoop loop, Lifetime life, int timeoutMs)
+internal sealed class AdministrationTable(ReplicaLoop loop, Lifetime life, MemberClock clock, int timeoutMs)
 {
     private readonly ConcurrentDictionary<long, TaskCompletionSource> _waiting = [];
     private long _lastToken;
@@ -30,7 +30,7 @@ internal sealed class AdministrationTable(ReplicaLoop loop, Lifetime life, int t
         loop.Post(input);
         try
         {
-            await done.Task.WaitAsync(TimeSpan.FromMilliseconds(timeoutMs), cancellationToken).ConfigureAwait(false);
+            await done.Task.WaitAsync(TimeSpan.FromMilliseconds(timeoutMs), clock.Time, cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

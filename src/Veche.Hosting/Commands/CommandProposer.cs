@@ -14,6 +14,7 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
     /// <summary>An id from the future would outlast all others, and when it expired, so would every id with the correct time.</summary>
     private static readonly TimeSpan MaxClockLead = TimeSpan.FromMinutes(5);
 
+    private readonly MemberClock _clock = (host as ReplicaHost)?.Clock ?? MemberClock.System;
     private ProposerSession _session = new(Guid.CreateVersion7());
 
     /// <summary>Has a command committed and applied once, and returns its result.</summary>
@@ -49,7 +50,7 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
             }
 
             // The only copy of the command was rejected, so it is safe to propose it in the new session.
-            if (MonotonicClock.Read() >= deadlineNs)
+            if (_clock.NowNs >= deadlineNs)
             {
                 throw new RefusedException(RefusalReason.TooBusy, "sessions expire faster than they can be used; raise the state machine's ResultRetention");
             }
@@ -84,7 +85,7 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
     private static Guid SessionAfter(Guid expired) =>
         Guid.CreateVersion7(DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), RequestId.UnixMsOf(expired) + 1)));
 
-    private long Deadline() => MonotonicClock.Read() + (long)timeout.TotalNanoseconds;
+    private long Deadline() => _clock.NowNs + (long)timeout.TotalNanoseconds;
 
     private async ValueTask<(CommandOutcome Outcome, bool WasRetried)> ProposeUntilKnownAsync(
         ICommand command, RequestId id, long deadlineNs, CancellationToken cancellationToken)
@@ -103,7 +104,7 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
     private async Task<CommandOutcome> RetryAsync(
         ReadOnlyMemory<byte> encoded, OutcomeUnknownException unknown, long deadlineNs, CancellationToken cancellationToken)
     {
-        while (!cancellationToken.IsCancellationRequested && (deadlineNs - MonotonicClock.Read()) / 1_000_000 is > 0 and long remainingMs)
+        while (!cancellationToken.IsCancellationRequested && (deadlineNs - _clock.NowNs) / 1_000_000 is > 0 and long remainingMs)
         {
             try
             {

@@ -6,7 +6,7 @@ namespace Veche.Hosting;
 /// The commands that somebody at this member waits for, by number. Callers add them from any thread; the loop, the thread of the state machine and the sweep
 /// take them out. Whoever removes a waiter completes it, so no waiter is completed twice. <see cref="_waiters"/> is guarded by the lock.
 /// </summary>
-internal sealed class CommandTable(long firstNumber, ReplicaMetrics metrics)
+internal sealed class CommandTable(long firstNumber, ReplicaMetrics metrics, MemberClock clock)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<long, CommandWaiter> _waiters = [];
@@ -52,7 +52,7 @@ internal sealed class CommandTable(long firstNumber, ReplicaMetrics metrics)
             return;
         }
 
-        long nowNs = MonotonicClock.Read();
+        long nowNs = clock.NowNs;
         lock (_lock)
         {
             foreach ((long sequence, long term) in dispatched)

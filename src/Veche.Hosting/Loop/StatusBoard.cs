@@ -8,6 +8,7 @@ namespace Veche.Hosting;
 internal sealed class StatusBoard
 {
     private readonly Veche.Replica.Replica _replica;
+    private readonly MemberClock _clock;
     private readonly PeerLinks _links;
     private readonly ReplicaMetrics _metrics;
     private readonly HostLog _log;
@@ -15,11 +16,13 @@ internal sealed class StatusBoard
     private volatile MemberStatus _current;
 
     /// <summary>Since when this member has known no leader; 0 while it knows one.</summary>
-    private long _leaderlessSinceNs = MonotonicClock.Read();
+    private long _leaderlessSinceNs;
 
-    public StatusBoard(Veche.Replica.Replica replica, PeerLinks links, ReplicaMetrics metrics, HostLog log, IReplicaObserver? observer)
+    public StatusBoard(Veche.Replica.Replica replica, MemberClock clock, PeerLinks links, ReplicaMetrics metrics, HostLog log, IReplicaObserver? observer)
     {
         _replica = replica;
+        _clock = clock;
+        _leaderlessSinceNs = clock.NowNs;
         _links = links;
         _metrics = metrics;
         _log = log;
@@ -33,7 +36,7 @@ internal sealed class StatusBoard
     public long? LeaderlessSinceNs => Interlocked.Read(ref _leaderlessSinceNs) is not 0 and var since ? since : null;
 
     /// <summary>True when no leader has been known for so long.</summary>
-    public bool IsLeaderlessFor(long nanoseconds) => LeaderlessSinceNs is { } since && MonotonicClock.Read() - since >= nanoseconds;
+    public bool IsLeaderlessFor(long nanoseconds) => LeaderlessSinceNs is { } since && _clock.NowNs - since >= nanoseconds;
 
     /// <summary>Shows what a turn has changed. Called by the loop.</summary>
     public void Update(ReplicaOutput output)
@@ -88,7 +91,7 @@ internal sealed class StatusBoard
         }
         else if (Interlocked.Read(ref _leaderlessSinceNs) == 0)
         {
-            Interlocked.Exchange(ref _leaderlessSinceNs, MonotonicClock.Read());
+            Interlocked.Exchange(ref _leaderlessSinceNs, _clock.NowNs);
         }
     }
 
@@ -118,7 +121,7 @@ internal sealed class StatusBoard
         };
     }
 
-    private static long? Since(bool waits, long? before) => waits ? before ?? MonotonicClock.Read() : null;
+    private long? Since(bool waits, long? before) => waits ? before ?? _clock.NowNs : null;
 
     private static List<FollowerStatus> BuildFollowers(RaftCore core)
     {

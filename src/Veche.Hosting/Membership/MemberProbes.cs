@@ -38,8 +38,7 @@ internal sealed class MemberProbes(IReplicaHost host, ReplicaHostOptions options
     /// <summary>Null when the member does not answer within an election timeout.</summary>
     public async Task<MembershipView?> ViewOfAsync(MemberId member, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(options.ElectionTimeoutMs);
+        using Deadline limit = options.Clock.Limit(options.ElectionTimeoutMs, cancellationToken);
         try
         {
             return MembershipCalls.ReadView(await host.CallAsync(member, MembershipCalls.ViewRequest, limit.Token).ConfigureAwait(false));
@@ -81,15 +80,15 @@ internal sealed class MemberProbes(IReplicaHost host, ReplicaHostOptions options
     private async Task<bool> IsLoadingAsync(MemberId learner, CancellationToken cancellationToken)
     {
         long commitIndex = host.Status.CommitIndex;
-        long deadlineNs = MonotonicClock.Read() + (Math.Min(options.ElectionTimeoutMs, options.RequestTimeoutMs) * 1_000_000L);
+        long deadlineNs = options.Clock.NowNs + (Math.Min(options.ElectionTimeoutMs, options.RequestTimeoutMs) * 1_000_000L);
         while (await ViewOfAsync(learner, cancellationToken).ConfigureAwait(false) is { } view && view.AppliedIndex < commitIndex)
         {
-            if (MonotonicClock.Read() >= deadlineNs)
+            if (options.Clock.NowNs >= deadlineNs)
             {
                 return true;
             }
 
-            await Task.Delay(options.HeartbeatIntervalMs, cancellationToken).ConfigureAwait(false);
+            await Pause.ForAsync(options.HeartbeatIntervalMs, cancellationToken).ConfigureAwait(false);
         }
 
         return false;

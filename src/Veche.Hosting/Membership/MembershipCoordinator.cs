@@ -12,7 +12,7 @@ internal sealed class MembershipCoordinator(IReplicaHost host, ReplicaHostOption
     public async Task ReachAsync(MembershipGoal goal, CancellationToken cancellationToken)
     {
         bool mayHaveBegun = false;
-        long progressAtNs = MonotonicClock.Read();
+        long progressAtNs = options.Clock.NowNs;
         while (true)
         {
             StepResult result = await AskLeaderAsync(goal, mayHaveBegun, cancellationToken).ConfigureAwait(false);
@@ -25,18 +25,18 @@ internal sealed class MembershipCoordinator(IReplicaHost host, ReplicaHostOption
             if (result.Status == StepStatus.Progress)
             {
                 log.MembershipProgress(result.Detail);
-                progressAtNs = MonotonicClock.Read();
+                progressAtNs = options.Clock.NowNs;
             }
 
             bool hasStopped = life.IsStopping || life.Failure is not null;
-            if (result.Status == StepStatus.Refused || hasStopped || MonotonicClock.Read() - progressAtNs > options.RequestTimeoutMs * 1_000_000L)
+            if (result.Status == StepStatus.Refused || hasStopped || options.Clock.NowNs - progressAtNs > options.RequestTimeoutMs * 1_000_000L)
             {
                 throw mayHaveBegun
                     ? new OutcomeUnknownException($"the membership change is incomplete: {result.Detail.TrimEnd('.')}. Call again to continue it.")
                     : new RefusedException(ReasonOf(result, hasStopped), result.Detail);
             }
 
-            await Task.Delay(options.HeartbeatIntervalMs, cancellationToken).ConfigureAwait(false);
+            await Pause.ForAsync(options.HeartbeatIntervalMs, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -55,8 +55,7 @@ internal sealed class MembershipCoordinator(IReplicaHost host, ReplicaHostOption
             return new StepResult(StepStatus.Blocked, "no leader is known");
         }
 
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(TimeSpan.FromMilliseconds(Math.Max((long)StepElectionTimeouts * options.ElectionTimeoutMs, 5000)));
+        using Deadline limit = options.Clock.Limit(Math.Max((long)StepElectionTimeouts * options.ElectionTimeoutMs, 5000), cancellationToken);
         try
         {
             byte[] request = MembershipCalls.StepRequest(goal, mayHaveBegun);

@@ -8,7 +8,8 @@ namespace Veche.Hosting.Peers;
 /// <summary>
 /// Questions between members outside the log: those that this member asked and that have no answer yet, and answers to those of others. Used from any thread.
 /// </summary>
-internal sealed class CallTable(MemberId self, ICallHandler? handler, PeerLinks links, Lifetime life, SweepTimer sweeps, int timeoutMs, long firstNumber)
+internal sealed class CallTable(
+    MemberId self, ICallHandler? handler, PeerLinks links, Lifetime life, SweepTimer sweeps, MemberClock clock, int timeoutMs, long firstNumber)
 {
     private const int MaxAtOnce = 16 << 10;
 
@@ -40,18 +41,22 @@ internal sealed class CallTable(MemberId self, ICallHandler? handler, PeerLinks 
         var call = new PendingCall(
             to,
             new TaskCompletionSource<ReadOnlyMemory<byte>>(TaskCreationOptions.RunContinuationsAsynchronously),
-            MonotonicClock.Read() + (timeoutMs * 1_000_000L));
+            clock.NowNs + (timeoutMs * 1_000_000L));
         _pending[id] = call;
         sweeps.Soon();
         try
         {
+            Task closed = link.Closed;
             if (!link.Write((id, request), static (buffer, state) => WriteCall(buffer, state.id, state.request.Span)))
             {
                 throw new RefusedException(RefusalReason.Unreachable, $"member {to} is not connected");
             }
 
             link.Flush();
-            return await call.Done.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+            await Task.WhenAny(call.Done.Task, closed).WaitAsync(cancellationToken).ConfigureAwait(false);
+            return call.Done.Task.IsCompleted
+                ? await call.Done.Task.ConfigureAwait(false)
+                : throw new RefusedException(RefusalReason.TimedOut, $"the connection to member {to} ended before it answered");
         }
         finally
         {
@@ -118,16 +123,18 @@ internal sealed class CallTable(MemberId self, ICallHandler? handler, PeerLinks 
         {
             answer = Encoding.UTF8.GetBytes(exception.Message);
         }
-        finally
+
+        if (links.Find(from) is { } link)
         {
-            Interlocked.Decrement(ref _beingAnswered);
+            // A member that has just started may call before this one has connected to it in turn.
+            await link.Opened.WaitAsync(TimeSpan.FromMilliseconds(timeoutMs), clock.Time, life.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (link.Write((id, succeeded, answer), static (buffer, state) => WriteReply(buffer, state.id, state.succeeded, state.answer.Span)))
+            {
+                link.Flush();
+            }
         }
 
-        if (links.Find(from) is { } link
-            && link.Write((id, succeeded, answer), static (buffer, state) => WriteReply(buffer, state.id, state.succeeded, state.answer.Span)))
-        {
-            link.Flush();
-        }
+        Interlocked.Decrement(ref _beingAnswered);
     }
 
     /// <summary>Another member has answered.</summary>

@@ -13,9 +13,12 @@ public static class ClusterQuery
 
     /// <summary>Asks the member that listens for peers at an address; returns what its <see cref="ReplicaHostOptions.Describe"/> says.</summary>
     /// <exception cref="IOException">It is not reachable, or no member of this kind.</exception>
-    public static async Task<ReadOnlyMemory<byte>> DescribeAsync(DnsEndPoint address, PeerTls? tls, CancellationToken cancellationToken = default)
+    public static Task<ReadOnlyMemory<byte>> DescribeAsync(DnsEndPoint address, PeerTls? tls, CancellationToken cancellationToken = default) =>
+        DescribeAsync(address, tls, MemberClock.System, cancellationToken);
+
+    internal static async Task<ReadOnlyMemory<byte>> DescribeAsync(DnsEndPoint address, PeerTls? tls, MemberClock clock, CancellationToken cancellationToken)
     {
-        var dialer = new PeerDialer(MemberId.None, 0, static () => 0, tls, stuckAfterMs: 5000, new HostLog(null, MemberId.None), static _ => { });
+        var dialer = new PeerDialer(MemberId.None, 0, static () => 0, tls, stuckAfterMs: 5000, clock, new HostLog(null, MemberId.None), static _ => { });
         try
         {
             using PeerConnection connection = await dialer.DialAsync(

@@ -9,7 +9,7 @@ namespace Veche.Hosting.Peers;
 
 /// <summary>Opens connections to other members and greets them.</summary>
 internal sealed class PeerDialer(
-    MemberId self, ulong clusterId, Func<ulong> incarnation, PeerTls? tls, int stuckAfterMs, IPeerLog log, Action<PeerVerdict> expelled)
+    MemberId self, ulong clusterId, Func<ulong> incarnation, PeerTls? tls, int stuckAfterMs, MemberClock clock, IPeerLog log, Action<PeerVerdict> expelled)
 {
     private const int SnapshotStuckAfterMs = 30_000;
 
@@ -19,11 +19,12 @@ internal sealed class PeerDialer(
 
     public MemberId Self => self;
 
+    public MemberClock Clock => clock;
+
     /// <exception cref="IOException">Not reachable, or it answered that it is not who we look for.</exception>
     public async Task<PeerConnection> DialAsync(MemberId peer, DnsEndPoint address, ConnectionPurpose purpose, CancellationToken cancellationToken)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(DialTimeout);
+        using Deadline timeout = clock.Limit(DialTimeout, cancellationToken);
         var file = address as SocketFileEndPoint;
         Socket socket = file is null
             ? new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }
@@ -108,7 +109,7 @@ internal sealed class PeerDialer(
             return;
         }
 
-        if (_outages.LevelOf(peer, exception, MonotonicClock.Read()) is { } level)
+        if (_outages.LevelOf(peer, exception, clock.NowNs) is { } level)
         {
             log.PeerUnreachable(level, peer, exception.Message);
         }

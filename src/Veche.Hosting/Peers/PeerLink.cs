@@ -37,6 +37,8 @@ internal sealed class PeerLink : IAsyncDisposable
     private WorkQueue<(PeerConnection Connection, int AlreadySent)>? _sender;
     private volatile DnsEndPoint? _address;
     private long _connectedSinceNs;
+    private volatile TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _disposed;
 
     public PeerLink(MemberId peer, PeerDialer dialer, AddressBook<DnsEndPoint> addresses, PeerMetrics metrics, Action<MemberId> lost)
@@ -52,6 +54,12 @@ internal sealed class PeerLink : IAsyncDisposable
     public MemberId Peer { get; }
 
     public bool IsConnected => Volatile.Read(ref _connection) is not null;
+
+    /// <summary>Ends when there is a connection.</summary>
+    public Task Opened => _opened.Task;
+
+    /// <summary>Ends when the present connection does, or the next one if there is none.</summary>
+    public Task Closed => _closed.Task;
 
     /// <summary>Where the peer answered; null while there is no connection.</summary>
     public DnsEndPoint? Address => IsConnected ? _address : null;
@@ -257,19 +265,22 @@ internal sealed class PeerLink : IAsyncDisposable
         }
 
         Flush();
-        Interlocked.Exchange(ref _connectedSinceNs, MonotonicClock.Read());
+        Interlocked.Exchange(ref _connectedSinceNs, _dialer.Clock.NowNs);
+        _opened.SetResult();
     }
 
     private void Close(PeerConnection connection)
     {
         connection.Abort();
         Interlocked.Exchange(ref _connectedSinceNs, 0);
+        _opened = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_lock)
         {
             _connection = null;
             _buffer = new SendBuffer();
         }
 
+        Interlocked.Exchange(ref _closed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
         if (!_stop.IsCancellationRequested)
         {
             _lost(Peer);

@@ -22,6 +22,7 @@ internal sealed class PeerListener : IAsyncDisposable
 
     private readonly ReplicaHostOptions _options;
     private readonly PeerTls? _tls;
+    private readonly MemberClock _clock;
     private readonly IPeerLog _log;
     private readonly IPeerReceiver _receiver;
     private readonly CancellationTokenSource _stop = new();
@@ -36,6 +37,7 @@ internal sealed class PeerListener : IAsyncDisposable
     {
         _options = options;
         _tls = options.Tls;
+        _clock = options.Clock;
         _log = log;
         _receiver = receiver;
     }
@@ -120,7 +122,7 @@ internal sealed class PeerListener : IAsyncDisposable
                 if (hasFailed)
                 {
                     // A process that has no file descriptors left is refused at once each time, as long as somebody wants to connect.
-                    await Task.Delay(RestAfterFailure, _stop.Token).ConfigureAwait(false);
+                    await Pause.ForAsync(RestAfterFailure, _stop.Token).ConfigureAwait(false);
                 }
 
                 socket = await listening.AcceptAsync(_stop.Token).ConfigureAwait(false);
@@ -246,8 +248,7 @@ internal sealed class PeerListener : IAsyncDisposable
 
     private async Task<(Stream Stream, Handshake Hello)?> GreetAsync(Stream stream, string remote)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        timeout.CancelAfter(HandshakeTimeout);
+        using Deadline timeout = _clock.Limit(HandshakeTimeout, _stop.Token);
         if (_tls is not null)
         {
             var secured = new SslStream(stream, leaveInnerStreamOpen: false);
@@ -303,8 +304,7 @@ internal sealed class PeerListener : IAsyncDisposable
 
     private async Task AnswerAsync(Stream stream, byte[] answer)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        timeout.CancelAfter(HandshakeTimeout);
+        using Deadline timeout = _clock.Limit(HandshakeTimeout, _stop.Token);
         await stream.WriteAsync(answer, timeout.Token).ConfigureAwait(false);
         await stream.FlushAsync(timeout.Token).ConfigureAwait(false);
 

@@ -33,21 +33,37 @@ public static class PresenceQuery
     /// <param name="tls">As in <see cref="ReplicaHostOptions.Tls"/>.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>Where the other process was noticed; null when nobody knows of one.</returns>
-    public static async Task<string?> FindAsync(
+    public static Task<string?> FindAsync(
         MemberId self,
         ulong clusterId,
         IReadOnlyList<DnsEndPoint> own,
         IReadOnlyDictionary<MemberId, DnsEndPoint> others,
         PeerTls? tls,
-        CancellationToken cancellationToken = default)
+        CancellationToken cancellationToken = default) => FindAsync(self, clusterId, own, others, tls, MemberClock.System, cancellationToken);
+
+    internal static async Task<string?> FindAsync(
+        MemberId self, ulong clusterId, IReadOnlyList<DnsEndPoint> own, IReadOnlyDictionary<MemberId, DnsEndPoint> others, PeerTls? tls, MemberClock clock,
+        CancellationToken cancellationToken)
     {
-        var dialer = new PeerDialer(self, clusterId, static () => 0, tls, stuckAfterMs: 5000, new HostLog(null, self), static _ => { });
+        var dialer = new PeerDialer(self, clusterId, static () => 0, tls, stuckAfterMs: 5000, clock, new HostLog(null, self), static _ => { });
+        using var found = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         List<Task<string?>> asking =
         [
-            .. own.Select(address => IsAtAsync(dialer, self, address, cancellationToken)),
-            .. others.Select(other => IsConnectedWithAsync(dialer, other.Key, other.Value, cancellationToken))
+            .. own.Select(address => IsAtAsync(dialer, self, address, found.Token)),
+            .. others.Select(other => IsConnectedWithAsync(dialer, other.Key, other.Value, found.Token))
         ];
-        return (await Task.WhenAll(asking).ConfigureAwait(false)).FirstOrDefault(static found => found is not null);
+
+        // In this order, since its own address is the best evidence. A follower that has a connection from it may hear nothing on it for seconds.
+        foreach (Task<string?> answer in asking)
+        {
+            if (await answer.ConfigureAwait(false) is { } evidence)
+            {
+                await found.CancelAsync().ConfigureAwait(false);
+                return evidence;
+            }
+        }
+
+        return null;
     }
 
     private static async Task<string?> IsAtAsync(PeerDialer dialer, MemberId self, DnsEndPoint address, CancellationToken cancellationToken) =>
@@ -57,17 +73,17 @@ public static class PresenceQuery
 
     private static async Task<string?> IsConnectedWithAsync(PeerDialer dialer, MemberId other, DnsEndPoint address, CancellationToken cancellationToken)
     {
-        long startedNs = MonotonicClock.Read();
+        long startedNs = dialer.Clock.NowNs;
         long? first = null;
         while (await AskAsync(dialer, other, address, cancellationToken).ConfigureAwait(false) is { Received: >= 0 and long received })
         {
             first ??= received;
-            if (received != first || MonotonicClock.Read() - startedNs > GoneAfter.TotalNanoseconds)
+            if (received != first || dialer.Clock.NowNs - startedNs > GoneAfter.TotalNanoseconds)
             {
                 return $"it is connected with member {other} at {SocketFileEndPoint.NameOf(address)}";
             }
 
-            await Task.Delay(Interval, cancellationToken).ConfigureAwait(false);
+            await Pause.ForAsync(Interval, cancellationToken).ConfigureAwait(false);
         }
 
         return null;
@@ -76,8 +92,7 @@ public static class PresenceQuery
     /// <summary>Null when nobody answers there, or somebody who does not know the question.</summary>
     private static async Task<Presence?> AskAsync(PeerDialer dialer, MemberId asked, DnsEndPoint address, CancellationToken cancellationToken)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(Patience);
+        using Deadline timeout = dialer.Clock.Limit(Patience, cancellationToken);
         try
         {
             using PeerConnection connection = await dialer.DialAsync(asked, address, ConnectionPurpose.Presence, timeout.Token).ConfigureAwait(false);

@@ -64,7 +64,7 @@ internal sealed class SnapshotExchange(
         if (wasConnected && !delivered)
         {
             // The protocol retries at the next heartbeat. A receiver with a full disk would be sent the whole state over and over.
-            await Task.Delay(options.ElectionTimeoutMs, life.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Pause.ForAsync(options.ElectionTimeoutMs, life.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         loop.Post(new ReplicaInput.SnapshotSent(send.To, delivered, index));

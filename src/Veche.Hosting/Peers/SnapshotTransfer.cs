@@ -70,8 +70,7 @@ internal static class SnapshotTransfer
     /// <exception cref="IOException">They did not come in time, or the connection ended.</exception>
     internal static async Task ReadWithinAsync(TimeSpan limit, Stream stream, Memory<byte> into, CancellationToken cancellationToken)
     {
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(limit);
+        using Deadline timeout = MemberClock.System.Limit(limit, cancellationToken);
         try
         {
             await stream.ReadExactlyAsync(into, timeout.Token).ConfigureAwait(false);

@@ -11,6 +11,7 @@ internal sealed class ReadRounds
     /// <summary>Confirmations under way at once: one to be confirmed by the leader, one to be reached by the state machine.</summary>
     private const int MaxUnderWay = 2;
 
+    private readonly MemberClock _clock;
     private readonly Lock _lock = new();
     private readonly Dictionary<long, (ReadGroup Group, List<ReadWaiter> Waiters)> _underWay = [];
     private readonly Stack<List<ReadWaiter>> _spare = [];
@@ -20,7 +21,11 @@ internal sealed class ReadRounds
     private readonly ReadGroup[] _groups;
     private long _lastRead;
 
-    public ReadRounds() => _groups = [_strict, _lease, _lagging];
+    public ReadRounds(MemberClock clock)
+    {
+        _clock = clock;
+        _groups = [_strict, _lease, _lagging];
+    }
 
     /// <summary>True while a read waits.</summary>
     public bool AnyWaiting
@@ -72,7 +77,7 @@ internal sealed class ReadRounds
         }
 
         // Some may have come after the turn had begun, and a lease must hold when a read is asked for, not only before.
-        replica.Step(new ReplicaInput.Read(readId, group.AllowLease, maxEntriesBehind), MonotonicClock.Read(), output);
+        replica.Step(new ReplicaInput.Read(readId, group.AllowLease, maxEntriesBehind), _clock.NowNs, output);
     }
 
     /// <summary>Answers the reads of confirmations that are through. Called by the loop.</summary>

@@ -8,6 +8,7 @@ internal sealed class Alarm : IDisposable
 {
     /// <summary>Left to the collector: who sets an alarm that is being stopped must not fail for it.</summary>
     private readonly AutoResetEvent _earlier = new(false);
+    private readonly MemberClock _clock;
     private readonly Action<long> _ring;
     private readonly Thread _thread;
     private long _dueNs = long.MaxValue;
@@ -17,9 +18,11 @@ internal sealed class Alarm : IDisposable
     private volatile bool _stopping;
 
     /// <param name="name">Of its thread.</param>
+    /// <param name="clock">Of the times that are set.</param>
     /// <param name="ring">Called with the time that was set, never before it. To ring again, it is set again.</param>
-    public Alarm(string name, Action<long> ring)
+    public Alarm(string name, MemberClock clock, Action<long> ring)
     {
+        _clock = clock;
         _ring = ring;
         _thread = UrgentThread.Start(name, Run);
     }
@@ -50,7 +53,7 @@ internal sealed class Alarm : IDisposable
         while (!_stopping)
         {
             long dueNs = Interlocked.Read(ref _dueNs);
-            long leftNs = dueNs - MonotonicClock.Read();
+            long leftNs = dueNs - _clock.NowNs;
             if (leftNs <= 0)
             {
                 // Forgotten before it rings: what is set from then on is the next time, even if it is the same.

@@ -219,6 +219,13 @@ public sealed partial class RaftCore
                 }
 
                 break;
+            case RaftInput.Beat:
+                if (_state is LeaderState leader)
+                {
+                    BeginRound(leader);
+                }
+
+                break;
             case RaftInput.Compacted compacted:
                 OnCompacted(compacted.Through);
                 break;

@@ -12,7 +12,7 @@ public static class ArchiveLocation
     /// <summary>The storage at a place. A call that makes no progress for 30 seconds fails.</summary>
     /// <param name="location">A directory, or s3://BUCKET/FOLDER.</param>
     /// <exception cref="IOException">It cannot be used.</exception>
-    public static IArchiveStorage Open(string location) => new BoundedStorage(OpenUnbounded(location), BoundedStorage.DefaultTimeout);
+    public static IArchiveStorage Open(string location) => new BoundedStorage(OpenUnbounded(location), BoundedStorage.DefaultTimeout, TimeProvider.System);
 
     /// <summary>The same, for a caller that puts its own <see cref="BoundedStorage"/> around it.</summary>
     internal static IArchiveStorage OpenUnbounded(string location) =>

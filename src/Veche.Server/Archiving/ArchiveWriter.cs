@@ -73,7 +73,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         _log = log;
         _time = TimeProvider.System;
         _archiveLog = new ArchiveLog(loggers.CreateLogger("veche"));
-        _storage = new BoundedStorage(storage, member.Options.ArchiveTimeout);
+        _storage = new BoundedStorage(storage, member.Options.ArchiveTimeout, member.Clock.Time);
         _key = key;
         _policy = member.Options.ArchivePolicy with { RetentionMs = (long)member.Options.ArchiveRetention.TotalMilliseconds };
         _plan = new ArchivePlan(_policy, _writer);
@@ -145,7 +145,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         await _running.ConfigureAwait(false);
         if (_host is not null)
         {
-            using var last = new CancellationTokenSource(LastMoments);
+            using Deadline last = _member.Clock.Limit(LastMoments);
             await WriteAsync(stops: true, last.Token).ConfigureAwait(false);
         }
 
@@ -157,7 +157,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
 
     private async Task MarkAsync()
     {
-        using var timer = new PeriodicTimer(BetweenMarks);
+        using var timer = new PeriodicTimer(BetweenMarks, _time);
         do
         {
             _times.Note(_host!.Status.AppliedIndex, WallMs);
@@ -171,7 +171,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
 
     private async Task RunAsync()
     {
-        using var timer = new PeriodicTimer(_member.Options.ArchiveInterval);
+        using var timer = new PeriodicTimer(_member.Options.ArchiveInterval, _time);
         do
         {
             await WriteAsync(stops: false, _stop.Token).ConfigureAwait(false);

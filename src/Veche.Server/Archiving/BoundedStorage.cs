@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 
@@ -17,7 +16,8 @@ internal interface IReportsProgress
 /// </summary>
 /// <param name="storage">The real one; disposed with this.</param>
 /// <param name="timeout">How long a call may go without progress.</param>
-internal sealed class BoundedStorage(IArchiveStorage storage, TimeSpan timeout) : IArchiveStorage
+/// <param name="time">The clock of the timeout.</param>
+internal sealed class BoundedStorage(IArchiveStorage storage, TimeSpan timeout, TimeProvider time) : IArchiveStorage
 {
     /// <summary>With so many calls given up and still running, further calls fail at once.</summary>
     public const int MaxAbandonedCalls = 3;
@@ -84,13 +84,13 @@ internal sealed class BoundedStorage(IArchiveStorage storage, TimeSpan timeout) 
     /// <returns>False when the call made no progress for the whole timeout, or the caller gave up.</returns>
     private async Task<bool> CompletesAsync(Task call, CancellationToken cancellationToken)
     {
-        (long progress, long progressAt) = (Progress, Stopwatch.GetTimestamp());
-        while (!call.IsCompleted && !cancellationToken.IsCancellationRequested && Stopwatch.GetElapsedTime(progressAt) < timeout)
+        (long progress, long progressAt) = (Progress, time.GetTimestamp());
+        while (!call.IsCompleted && !cancellationToken.IsCancellationRequested && time.GetElapsedTime(progressAt) < timeout)
         {
-            await call.WaitAsync(timeout / 10, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await call.WaitAsync(timeout / 10, TimeProvider.System, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (Progress != progress)
             {
-                (progress, progressAt) = (Progress, Stopwatch.GetTimestamp());
+                (progress, progressAt) = (Progress, time.GetTimestamp());
             }
         }
 

@@ -122,7 +122,7 @@ internal sealed class AuditWriter : IAsyncDisposable
 
     private async Task RunAsync()
     {
-        using var timer = new PeriodicTimer(Interval);
+        using var timer = new PeriodicTimer(Interval, TimeProvider.System);
         try
         {
             while (_writes && await timer.WaitForNextTickAsync(_stop.Token).ConfigureAwait(false))

@@ -18,11 +18,11 @@ internal sealed class AuthSetup
         TokenSettings settings = TokenSettings.Parse(options.AuthToken);
         if (settings.Kind == TokenSettings.Jwt)
         {
-            _jwt = new JwtTokens(member, JwtSettings.Parse(settings.Settings), TimeProvider.System);
+            _jwt = new JwtTokens(member, JwtSettings.Parse(settings.Settings), options.TimeProvider);
         }
         else
         {
-            _table = new SimpleTokenTable(options.AuthTokenTtl, TimeProvider.System);
+            _table = new SimpleTokenTable(options.AuthTokenTtl, options.TimeProvider);
             member.Store.AuthObserver = _table;
         }
 

@@ -18,7 +18,7 @@ internal sealed class Authenticator(MemberContext member, ITokens tokens, Passwo
     /// <summary>How long a local login waits for the leader. Well below the timeouts of clients.</summary>
     private static readonly TimeSpan CatchUpLimit = TimeSpan.FromSeconds(1);
 
-    private readonly LocalTokens _local = new(TimeProvider.System);
+    private readonly LocalTokens _local = new(member.Clock.Time);
 
     /// <summary>The token that came with a call, if any.</summary>
     public static string? TokenOf(ServerCallContext context) => context.RequestHeaders.GetValue("token") ?? context.RequestHeaders.GetValue("authorization");

@@ -43,8 +43,7 @@ internal sealed class OtherReports(MemberContext member, MemberSamples samples)
             return samples.Report(sinceMs);
         }
 
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(Patience);
+        using Deadline limit = member.Clock.Limit(Patience, cancellationToken);
         try
         {
             ReadOnlyMemory<byte> answer = await member.Host.CallAsync(id, Question(sinceMs), limit.Token).ConfigureAwait(false);

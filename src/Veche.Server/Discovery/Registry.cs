@@ -79,7 +79,7 @@ internal sealed class Registry : IAsyncDisposable
                 _log.WaitsForMembers(told, size);
             }
 
-            await (present.Count < size ? Task.Delay(Pause, cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
+            await (present.Count < size ? Task.Delay(Pause, TimeProvider.System, cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
         }
 
         List<(string Name, Uri PeerUrl)> members = [.. present.SelectMany(Parse)];
@@ -147,7 +147,7 @@ internal sealed class Registry : IAsyncDisposable
                 }
             }
 
-            await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(Pause, TimeProvider.System, cancellationToken).ConfigureAwait(false);
         }
     }
 

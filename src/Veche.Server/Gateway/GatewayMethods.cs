@@ -5,6 +5,7 @@ using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Veche.Hosting;
 using Veche.Server.Services;
 
 namespace Veche.Server.Gateway;
@@ -138,7 +139,7 @@ internal sealed class GatewayMethods(CallGuards guards, GatewayLimits limits) : 
 
             if (staysOpen)
             {
-                await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(false);
+                await Pause.ForAsync(Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
             }
 
             return false;

@@ -3,6 +3,7 @@ using System.Net.WebSockets;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Veche.Hosting;
 using Veche.Server.Limits;
 
 namespace Veche.Server.Gateway;
@@ -111,9 +112,9 @@ internal sealed class SocketWire : GatewayWire
     private async Task SendAsync(ReadOnlyMemory<byte> text, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        using var limit = new CancellationTokenSource();
+        using Deadline limit = MemberClock.System.Limit(Timeout.InfiniteTimeSpan);
         using CancellationTokenRegistration registration =
-            cancellationToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).CancelAfter(LastSendLimit), limit);
+            cancellationToken.UnsafeRegister(static source => ((Deadline)source!).Restart(LastSendLimit), limit);
         await _socket.SendAsync(text, WebSocketMessageType.Text, endOfMessage: true, limit.Token).ConfigureAwait(false);
     }
 }

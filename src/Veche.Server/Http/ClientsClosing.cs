@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Veche.Hosting;
 using Veche.Server.Http2;
 
 namespace Veche.Server.Http;
@@ -52,7 +53,7 @@ internal sealed class ClientsClosing(CallMetrics calls) : IDisposable
         // Kestrel tells connections once all listeners are closed. Where there is no connection, it is done then.
         if (await Task.WhenAny(_told.Task, _stopped).ConfigureAwait(false) != _stopped)
         {
-            await Task.WhenAny(_stopped, Task.Delay(TellingTime)).ConfigureAwait(false);
+            await Task.WhenAny(_stopped, Pause.ForAsync(TellingTime)).ConfigureAwait(false);
         }
     }
 
@@ -63,10 +64,10 @@ internal sealed class ClientsClosing(CallMetrics calls) : IDisposable
         long began = Stopwatch.GetTimestamp();
         while (!_stopped.IsCompleted && calls.Open > 0 && Stopwatch.GetElapsedTime(began) < DrainTime)
         {
-            await Task.WhenAny(_stopped, Task.Delay(LookEvery, CancellationToken.None)).ConfigureAwait(false);
+            await Task.WhenAny(_stopped, Pause.ForAsync(LookEvery, CancellationToken.None)).ConfigureAwait(false);
         }
 
-        await Task.WhenAny(_stopped, Task.Delay(_hadCalls ? LingerAfterCalls : Linger, CancellationToken.None)).ConfigureAwait(false);
+        await Task.WhenAny(_stopped, Pause.ForAsync(_hadCalls ? LingerAfterCalls : Linger, CancellationToken.None)).ConfigureAwait(false);
         await _abort.CancelAsync().ConfigureAwait(false);
         await _stopped.ConfigureAwait(false);
     }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
+using Veche.Hosting;
 
 namespace Veche.Server.Http;
 
@@ -16,10 +17,10 @@ internal static class FirstBytes
     public static async Task<bool> JudgeAsync(ConnectionContext connection, TimeSpan patience, Func<ReadOnlySequence<byte>, bool?> judge)
     {
         PipeReader input = connection.Transport.Input;
-        using var silent = CancellationTokenSource.CreateLinkedTokenSource(
+        using Deadline silent = MemberClock.System.Limit(
+            patience,
             connection.ConnectionClosed,
             connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None);
-        silent.CancelAfter(patience);
         try
         {
             while (true)

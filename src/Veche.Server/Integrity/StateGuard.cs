@@ -202,7 +202,7 @@ internal sealed class StateGuard : IAsyncDisposable
         var everything = new StateHash { Check = new StateHash.Types.Check { MaxBytes = long.MaxValue } };
         while (!_stop.IsCancellationRequested && !await TryProposeAsync(everything, _stop.Token).ConfigureAwait(false))
         {
-            await Task.Delay(_options.ElectionTimeoutMs, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Pause.ForAsync(_options.ElectionTimeoutMs, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

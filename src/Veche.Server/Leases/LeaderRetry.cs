@@ -12,14 +12,15 @@ internal static class LeaderRetry
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     /// <param name="host">This member.</param>
+    /// <param name="clock">Of the timeout.</param>
     /// <param name="timeoutMs">No attempt begins later than this.</param>
     /// <param name="ask">Asks the given leader, which may be this member. Null or a refusal means that it could not answer.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="Grpc.Core.RpcException">No leader answered in time, or this member is stopping.</exception>
     public static async ValueTask<long> RunAsync(
-        IReplicaHost host, long timeoutMs, Func<MemberId, CancellationToken, ValueTask<long?>> ask, CancellationToken cancellationToken)
+        IReplicaHost host, MemberClock clock, long timeoutMs, Func<MemberId, CancellationToken, ValueTask<long?>> ask, CancellationToken cancellationToken)
     {
-        long deadlineNs = MonotonicClock.Read() + (timeoutMs * 1_000_000L);
+        long deadlineNs = clock.NowNs + (timeoutMs * 1_000_000L);
         while (true)
         {
             MemberStatus asked = host.Status;
@@ -42,14 +43,14 @@ internal static class LeaderRetry
             }
 
             MemberStatus now = host.Status;
-            if (MonotonicClock.Read() >= deadlineNs)
+            if (clock.NowNs >= deadlineNs)
             {
                 throw now.Leader.IsNone ? Errors.NoLeader() : Errors.Of(new RefusedException(RefusalReason.TimedOut, "the leader did not answer in time"));
             }
 
             if (!IsReplaced(asked, now))
             {
-                await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
+                await Pause.ForAsync(PollInterval, cancellationToken).ConfigureAwait(false);
             }
         }
     }
@@ -61,7 +62,7 @@ internal static class LeaderRetry
         Task<long?> call = ask(asked.Leader, abandon.Token).AsTask();
         while (!call.IsCompleted && !IsReplaced(asked, host.Status))
         {
-            await ((Task)call).WaitAsync(PollInterval, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)call).WaitAsync(PollInterval, TimeProvider.System, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         if (!call.IsCompleted)

@@ -155,19 +155,19 @@ internal sealed class LeaseKeeper(MemberContext member) : IAsyncDisposable
     }
 
     private LeaseRenewalStep Next(LeaseRenewal renewal) =>
-        renewal.Next(MonotonicClock.Read(), member.Host.Status is { Role: Raft.Role.Leader } status ? status.Term : null);
+        renewal.Next(member.Clock.NowNs, member.Host.Status is { Role: Raft.Role.Leader } status ? status.Term : null);
 
     /// <summary>What a leader's lessor does not know yet may have been acknowledged to a client: then it is asked again by everything that was.</summary>
     private async ValueTask<long?> RemainingHereAsync(long id, CancellationToken cancellationToken)
     {
-        long? seconds = member.Lessor.RemainingSeconds(id, MonotonicClock.Read());
+        long? seconds = member.Lessor.RemainingSeconds(id, member.Clock.NowNs);
         if (seconds is >= 0 || !member.Lessor.IsPrimary)
         {
             return seconds;
         }
 
         await member.Host.ReadBarrierAsync(cancellationToken).ConfigureAwait(false);
-        return member.Lessor.RemainingSeconds(id, MonotonicClock.Read());
+        return member.Lessor.RemainingSeconds(id, member.Clock.NowNs);
     }
 
     /// <summary>Has a checkpoint committed; true when it counts. It is in the order of the log when this returns its task.</summary>
@@ -193,6 +193,7 @@ internal sealed class LeaseKeeper(MemberContext member) : IAsyncDisposable
     /// <summary>Neither renewing nor asking changes anything twice, so both are retried until a leader answers.</summary>
     private ValueTask<long> AskAsync(byte call, long id, Caller? caller, CancellationToken cancellationToken) => LeaderRetry.RunAsync(
         member.Host,
+        member.Clock,
         Math.Max(7000, 5000 + (2L * member.Options.ElectionTimeoutMs)),
         (leader, token) => leader == member.Identity.Self ? AnswerAsync(call, id, caller, token) : ForwardAsync(leader, call, id, caller, token),
         cancellationToken);
@@ -211,7 +212,7 @@ internal sealed class LeaseKeeper(MemberContext member) : IAsyncDisposable
 
     private async Task SweepAsync()
     {
-        using var timer = new PeriodicTimer(SweepInterval);
+        using var timer = new PeriodicTimer(SweepInterval, TimeProvider.System);
         List<long> expired = [];
         try
         {
@@ -224,7 +225,7 @@ internal sealed class LeaseKeeper(MemberContext member) : IAsyncDisposable
                 }
 
                 int room = Math.Min(MaxRevocationsPerSweep, MaxRevocationsInFlight - Volatile.Read(ref _inFlight));
-                long term = member.Lessor.TakeExpired(MonotonicClock.Read(), Math.Max(0, room), expired);
+                long term = member.Lessor.TakeExpired(member.Clock.NowNs, Math.Max(0, room), expired);
                 foreach (long id in expired)
                 {
                     Interlocked.Increment(ref _inFlight);
@@ -233,7 +234,7 @@ internal sealed class LeaseKeeper(MemberContext member) : IAsyncDisposable
 
                 lock (_checkpointOrder)
                 {
-                    if (member.Lessor.TakeCheckpoint(MonotonicClock.Read()) is { } checkpoint)
+                    if (member.Lessor.TakeCheckpoint(member.Clock.NowNs) is { } checkpoint)
                     {
                         _ = CheckpointAsync(checkpoint).AsTask();
                     }

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Commands;
+using Veche.Hosting;
 using Veche.Server.Leases;
 using Veche.Server.Services;
 using Veche.Store.Watching;
@@ -87,7 +88,7 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
         }
         catch (OperationCanceledException)
         {
-            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+            using Deadline limit = member.Clock.Limit(TimeSpan.FromSeconds(5));
             await LeaveAsync(place.Key, place.Revision, new DetachedCallContext(context, limit.Token)).ConfigureAwait(false);
             member.ThrowIfStopping();
             throw;
@@ -184,7 +185,7 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
                     return;
                 }
 
-                await Task.Delay(TimeSpan.FromSeconds(Math.Max(1, ttl / 3)), cancellationToken).ConfigureAwait(false);
+                await Task.Delay(TimeSpan.FromSeconds(Math.Max(1, ttl / 3)), member.Clock.Time, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (Exception exception) when (exception is OperationCanceledException or RpcException)

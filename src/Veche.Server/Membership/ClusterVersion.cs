@@ -60,8 +60,7 @@ internal sealed class ClusterVersion(MemberContext member, MemberDirectory direc
 
     private async Task<bool[]> TryAskAsync(List<MemberId> others, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(Patience);
+        using Deadline limit = member.Clock.Limit(Patience, cancellationToken);
         return await Task.WhenAll(others.Select(other => TryAskAsync(other, limit.Token))).ConfigureAwait(false);
     }
 

@@ -27,8 +27,7 @@ internal static class Joining
                 "--initial-cluster-state existing needs the running members in --initial-cluster, as 'etcdctl member add' prints them");
         }
 
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(AskFor);
+        using Deadline limit = options.Clock.Limit(AskFor, cancellationToken);
         string trouble = "no member answered";
         while (true)
         {
@@ -36,7 +35,7 @@ internal static class Joining
             {
                 try
                 {
-                    ReadOnlyMemory<byte> answer = await ClusterQuery.DescribeAsync(Urls.ToPeer(url), tls, limit.Token).ConfigureAwait(false);
+                    ReadOnlyMemory<byte> answer = await ClusterQuery.DescribeAsync(Urls.ToPeer(url), tls, options.Clock, limit.Token).ConfigureAwait(false);
                     return Find(ClusterDescription.Parser.ParseFrom(answer.Span), own, options);
                 }
                 catch (Exception exception) when (exception is IOException or InvalidProtocolBufferException)
@@ -51,7 +50,7 @@ internal static class Joining
 
             try
             {
-                await Task.Delay(200, limit.Token).ConfigureAwait(false);
+                await Pause.ForAsync(200, limit.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {

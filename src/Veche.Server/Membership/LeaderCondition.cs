@@ -12,8 +12,8 @@ internal static class LeaderCondition
         Of(
             member.Host.Status,
             member.Identity.Self,
-            member.Options.StallReportMs ?? (member.Options.LeaderStallMs is > 0 and int bound ? bound : 4 * member.Options.ElectionTimeoutMs),
-            MonotonicClock.Read());
+            member.Options.LeaderStallMs is > 0 and int bound ? bound : 4 * member.Options.ElectionTimeoutMs,
+            member.Clock.NowNs);
 
     public static string? Of(MemberStatus status, MemberId self, int boundMs, long nowNs) =>
         status.Leader.IsNone ? NoLeader(status.Configuration, self)

@@ -49,7 +49,7 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
     /// <exception cref="RpcException">It was refused, or nobody knows whether it happened.</exception>
     public async Task<MembershipReply> ChangeAsync(MembershipRequest request, CancellationToken cancellationToken)
     {
-        long deadlineNs = MonotonicClock.Read() + ((5000 + (2L * member.Options.ElectionTimeoutMs)) * 1_000_000L);
+        long deadlineNs = member.Clock.NowNs + ((5000 + (2L * member.Options.ElectionTimeoutMs)) * 1_000_000L);
         byte[] call = [CallKind, .. request.ToByteArray()];
         while (true)
         {
@@ -59,14 +59,14 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
                 return reply.Code == 0 ? reply : throw new RpcException(Explain(new Status((StatusCode)reply.Code, reply.Text)));
             }
 
-            if (MonotonicClock.Read() >= deadlineNs)
+            if (member.Clock.NowNs >= deadlineNs)
             {
                 throw member.Host.Status.Leader.IsNone
                     ? Errors.NoLeader()
                     : Errors.Of(new RefusedException(RefusalReason.TimedOut, "the leader could not be reached in time"));
             }
 
-            await Task.Delay(LookIntervalMs, cancellationToken).ConfigureAwait(false);
+            await Pause.ForAsync(LookIntervalMs, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -344,7 +344,7 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
 
     private async Task PromoteThoseWhoCaughtUpAsync()
     {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(LookIntervalMs));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(LookIntervalMs), TimeProvider.System);
         try
         {
             while (await timer.WaitForNextTickAsync(_stop.Token).ConfigureAwait(false))

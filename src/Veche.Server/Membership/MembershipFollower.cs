@@ -76,9 +76,10 @@ internal sealed class MembershipFollower(MemberContext member, MemberDirectory d
     private async Task LeaveAsync(ReplicaHost host, MemberId removed)
     {
         // The caller who asked for the removal, and the removed member, hear of it first. A voter is needed until the joint configuration has ended.
+        var grace = TimeSpan.FromMilliseconds(member.Options.ElectionTimeoutMs + member.Options.HeartbeatIntervalMs);
         do
         {
-            await Task.Delay(member.Options.ElectionTimeoutMs, _stopping).ConfigureAwait(false);
+            await Task.Delay(grace, member.Clock.Time, _stopping).ConfigureAwait(false);
         }
         while (!IsRemoved(removed));
 

@@ -22,7 +22,7 @@ internal static class OtherMembers
         }
 
         bool IsOurs(ClusterDescription cluster) => cluster.ClusterId == identity.ClusterId;
-        if (await FindAsync(others, IsOurs, tls, cancellationToken).ConfigureAwait(false) is ({ } running, _))
+        if (await FindAsync(others, IsOurs, tls, options.Clock, cancellationToken).ConfigureAwait(false) is ({ } running, _))
         {
             throw new ServerStartException("--force-new-cluster makes a single-member cluster, for when the others are permanently lost, "
                 + $"and one of them answers at {running}. Nothing was changed. Start without the flag to stay in the same cluster. "
@@ -49,7 +49,7 @@ internal static class OtherMembers
             cluster.ClusterId == identity.ClusterId ? cluster.Members.FirstOrDefault(known => known.ID == identity.Self.Value) : null;
         bool HasLostItsDisk(ClusterDescription cluster) => Self(cluster) is { } self && HadData(options, self);
         (string? running, ClusterDescription? cluster) = await FindAsync(
-            others, cluster => IsAnother(cluster) || HasLostItsDisk(cluster), tls, cancellationToken).ConfigureAwait(false);
+            others, cluster => IsAnother(cluster) || HasLostItsDisk(cluster), tls, options.Clock, cancellationToken).ConfigureAwait(false);
         if (cluster is not null && Self(cluster) is { } lost)
         {
             throw LostItsDisk(options, lost);
@@ -82,15 +82,14 @@ internal static class OtherMembers
 
     /// <summary>The first that answers as asked for, as people write it, with its answer; nulls when nobody does.</summary>
     private static async Task<(string? Url, ClusterDescription? Cluster)> FindAsync(
-        IEnumerable<Uri> urls, Func<ClusterDescription, bool> isMeant, PeerTls? tls, CancellationToken cancellationToken)
+        IEnumerable<Uri> urls, Func<ClusterDescription, bool> isMeant, PeerTls? tls, MemberClock clock, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(Patience);
+        using Deadline limit = clock.Limit(Patience, cancellationToken);
         (string? Url, ClusterDescription? Cluster)[] answers = await Task.WhenAll(urls.Select(async url =>
         {
             try
             {
-                ReadOnlyMemory<byte> answer = await ClusterQuery.DescribeAsync(Urls.ToPeer(url), tls, limit.Token).ConfigureAwait(false);
+                ReadOnlyMemory<byte> answer = await ClusterQuery.DescribeAsync(Urls.ToPeer(url), tls, clock, limit.Token).ConfigureAwait(false);
                 var cluster = ClusterDescription.Parser.ParseFrom(answer.Span);
                 return isMeant(cluster) ? (Urls.Plain(url), cluster) : default((string? Url, ClusterDescription? Cluster));
             }

@@ -31,7 +31,7 @@ internal sealed class RoundTrips(MemberContext member, MemberSamples samples, Cl
 
     private async Task AskAsync()
     {
-        using var timer = new PeriodicTimer(Interval);
+        using var timer = new PeriodicTimer(Interval, member.Clock.Time);
         Task measuring = Task.CompletedTask;
         try
         {

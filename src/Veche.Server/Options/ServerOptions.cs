@@ -119,8 +119,18 @@ public sealed record ServerOptions
     /// <summary>With <see cref="Memory"/>, what the log is kept on; null for a new one. For tests that start a member again.</summary>
     internal MemoryDisk? MemoryDisk { get; init; }
 
-    /// <summary>How long commits may stall before the member reports it; null for the bound after which a leader hands over. Less in tests.</summary>
-    internal int? StallReportMs { get; init; }
+    /// <summary>
+    /// The clock of deadlines, election timeouts, leases and tokens. Default <see cref="TimeProvider.System"/>. For tests: while it stands still, nothing
+    /// times out or expires and no member starts an election, but heartbeats and retries go on.
+    /// </summary>
+    public TimeProvider TimeProvider
+    {
+        get => Clock.Time;
+        init => Clock = new Hosting.MemberClock(value);
+    }
+
+    /// <summary><see cref="TimeProvider"/>, as it is read.</summary>
+    internal Hosting.MemberClock Clock { get; private init; } = Hosting.MemberClock.System;
 
     /// <summary>Whether this member hears another; null hears everybody. For tests that cut the network.</summary>
     internal Func<Raft.MemberId, bool>? Hears { get; init; }

@@ -7,7 +7,7 @@ using Veche.Server.Http;
 namespace Veche.Server.Reads;
 
 /// <summary>Has the leader confirm that this member may serve a linearizable read.</summary>
-internal sealed class ReadConfirmation(IReplicaHost host, Meters meters)
+internal sealed class ReadConfirmation(IReplicaHost host, Meters meters, TimeProvider time)
 {
     /// <summary>A read barrier that takes longer counts as slow; etcd's bound.</summary>
     private static readonly TimeSpan SlowRead = TimeSpan.FromMilliseconds(500);
@@ -22,7 +22,7 @@ internal sealed class ReadConfirmation(IReplicaHost host, Meters meters)
         try
         {
             // The barrier looks at its token only before it begins.
-            await ConfirmAsync(cancellationToken).AsTask().WaitAsync(limit, cancellationToken).ConfigureAwait(false);
+            await ConfirmAsync(cancellationToken).AsTask().WaitAsync(limit, time, cancellationToken).ConfigureAwait(false);
             return true;
         }
         catch (Exception exception) when (exception is RpcException or TimeoutException)

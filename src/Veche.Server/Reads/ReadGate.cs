@@ -152,7 +152,7 @@ internal sealed class ReadGate(MemberContext member, ReadConfirmation confirmati
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<long> ConfirmAsync(ReadBarrier barrier, CancellationToken cancellationToken)
     {
-        long askedNs = MonotonicClock.Read();
+        long askedNs = member.Clock.NowNs;
         long applied = await confirmation.ConfirmAsync(barrier, cancellationToken).ConfigureAwait(false);
         if (!member.Standby.IsPrimary)
         {
@@ -178,7 +178,7 @@ internal sealed class ReadGate(MemberContext member, ReadConfirmation confirmati
         long maxEntriesBehind = concern.MaxRevisions ?? 0;
         if (concern.MaxAgeMs is { } maxAgeMs
             && _freshness.AsOfNs(member.Host.Status.AppliedIndex, maxEntriesBehind) is { } asOfNs
-            && MonotonicClock.Read() - asOfNs <= maxAgeMs * 1_000_000)
+            && member.Clock.NowNs - asOfNs <= maxAgeMs * 1_000_000)
         {
             return new Pass(speaks, asOfNs, NoLeader());
         }
@@ -187,7 +187,7 @@ internal sealed class ReadGate(MemberContext member, ReadConfirmation confirmati
         Task<long> confirming = ConfirmAsync(new ReadBarrier(MaxEntriesBehind: maxEntriesBehind), cancellationToken).AsTask();
         try
         {
-            return new Pass(speaks, await confirming.WaitAsync(PatienceOf(concern), cancellationToken).ConfigureAwait(false), null);
+            return new Pass(speaks, await confirming.WaitAsync(PatienceOf(concern), member.Clock.Time, cancellationToken).ConfigureAwait(false), null);
         }
         catch (Exception exception) when (exception is TimeoutException or RpcException { StatusCode: StatusCode.Unavailable })
         {
@@ -233,8 +233,7 @@ internal sealed class ReadGate(MemberContext member, ReadConfirmation confirmati
             return;
         }
 
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
-        limit.CancelAfter(member.Options.RequestTimeoutMs);
+        using Deadline limit = member.Clock.Limit(member.Options.RequestTimeoutMs, context.CancellationToken, member.Stopping);
         Task shown = waiters.WaitAsync(token, limit.Token);
         Task<bool> gone = IsGoneAsync(token);
         await Task.WhenAny(shown, gone).ConfigureAwait(false);
@@ -304,7 +303,7 @@ internal sealed class ReadGate(MemberContext member, ReadConfirmation confirmati
 
     private string? NoLeader() => member.Host.Status.Leader.IsNone ? "this member knows no leader: other members may have newer data" : null;
 
-    private static long AgeMs(long asOfNs) => (MonotonicClock.Read() - asOfNs + 999_999) / 1_000_000;
+    private long AgeMs(long asOfNs) => (member.Clock.NowNs - asOfNs + 999_999) / 1_000_000;
 
     private void SayToken(ResponseHeader header, ServerCallContext context)
     {

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Grpc.Health.V1;
+using Veche.Hosting;
 
 namespace Veche.Server.Services;
 
@@ -35,7 +36,7 @@ internal sealed class HealthService(MemberContext member) : Health.HealthBase
             cancellationToken, member.Guard.Reason is null ? member.Stopping : CancellationToken.None);
         try
         {
-            await Task.Delay(LookEvery, ended.Token).ConfigureAwait(false);
+            await Pause.ForAsync(LookEvery, ended.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

@@ -122,7 +122,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
                 }
 
                 Task write = responseStream.WriteAsync(new RangeStreamResponse { RangeResponse = piece }, ended.Token);
-                await StallTimeout.WaitAsync(write, member.Options.ResponseStallTimeout, ended, call).ConfigureAwait(false);
+                await StallTimeout.WaitAsync(write, member.Options.ResponseStallTimeout, member.Clock.Time, ended, call).ConfigureAwait(false);
             }
         }
         catch (StoreException exception)

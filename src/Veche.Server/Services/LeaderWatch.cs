@@ -8,7 +8,7 @@ internal sealed class LeaderWatch : IDisposable
     private const int Patience = 3;
     private readonly MemberContext _member;
     private readonly CancellationTokenSource _stream;
-    private readonly Timer? _timer;
+    private readonly ITimer? _timer;
     private int _without;
     private volatile bool _lost;
 
@@ -23,8 +23,8 @@ internal sealed class LeaderWatch : IDisposable
                 throw Errors.NoLeader();
             }
 
-            int interval = member.Options.ElectionTimeoutMs;
-            _timer = new Timer(_ => Look(), null, interval, interval);
+            var interval = TimeSpan.FromMilliseconds(member.Options.ElectionTimeoutMs);
+            _timer = member.Clock.Time.CreateTimer(_ => Look(), null, interval, interval);
         }
     }
 

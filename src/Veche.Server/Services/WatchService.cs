@@ -36,10 +36,11 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         Channel<byte> signal = Channel.CreateBounded<byte>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
         using WatchStream stream = member.Watches.OpenStream(() => signal.Writer.TryWrite(0), member.Options.MaxRequestBytes + ResponseOverheadBytes);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
-        await using var idle = new Timer(_ => stream.NotifyIdle(), null, member.Options.WatchProgressInterval, member.Options.WatchProgressInterval);
+        TimeSpan interval = member.Options.WatchProgressInterval;
+        await using ITimer idle = member.Clock.Time.CreateTimer(_ => stream.NotifyIdle(), null, interval, interval);
         using var leader = new LeaderWatch(member, context, ended);
         CallMemory? call = CallMemory.Of(context);
-        using var lastWrite = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
+        using Deadline lastWrite = member.Clock.Limit(Timeout.InfiniteTimeSpan, context.CancellationToken);
         Task sending = SendAsync(stream, signal.Reader, responseStream, call, lastWrite.Token, ended.Token);
         Task receiving = ReceiveAsync(stream, requestStream, call, context, ended.Token);
 
@@ -47,7 +48,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         await Task.WhenAny(sending, receiving, hidden).ConfigureAwait(false);
         bool isOver = ended.IsCancellationRequested;
         await ended.CancelAsync().ConfigureAwait(false);
-        lastWrite.CancelAfter(LastWriteLimit);
+        lastWrite.Restart(LastWriteLimit);
         await Task.WhenAll(sending, receiving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         leader.ThrowIfLost();
         member.ThrowIfStopping();
@@ -102,7 +103,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
             }
         }
 
-        await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(false);
+        await Pause.ForAsync(Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Veche.Api.Replication;
+using Veche.Hosting;
 
 namespace Veche.Server.Standby;
 
@@ -30,8 +31,7 @@ internal sealed class GatewaysService(MemberContext member, StandbyCommands comm
             await commands.ProposeAsync(new StandbyCommand { SetGateway = set }, context.CancellationToken).ConfigureAwait(false);
         }
 
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
-        limit.CancelAfter(Math.Clamp(request.WaitMs, 0, MaxWaitMs));
+        using Deadline limit = MemberClock.System.Limit(Math.Clamp(request.WaitMs, 0, MaxWaitMs), context.CancellationToken, member.Stopping);
         for (Task changed = member.Standby.Changed;
             member.Store.Standby.Generation == request.KnownGeneration && !limit.IsCancellationRequested;
             changed = member.Standby.Changed)

@@ -14,7 +14,7 @@ internal sealed class HistoryHold : IAsyncDisposable
     private readonly Action _released;
     private readonly Lock _lock = new();
     private readonly Dictionary<string, (long After, long AtMs)> _readers = [];
-    private readonly Timer _timer;
+    private readonly ITimer _timer;
     private long? _holdsSinceMs;
 
     /// <param name="member">Whose store it is.</param>
@@ -23,7 +23,7 @@ internal sealed class HistoryHold : IAsyncDisposable
     {
         _member = member;
         _released = released;
-        _timer = new Timer(_ => Update());
+        _timer = member.Clock.Time.CreateTimer(_ => Update(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>A standby has everything through a revision.</summary>
@@ -33,7 +33,7 @@ internal sealed class HistoryHold : IAsyncDisposable
         {
             if (_readers.Count < MaxReaders || _readers.ContainsKey(reader))
             {
-                _readers[reader] = (after, StandbyMonitor.NowMs());
+                _readers[reader] = (after, _member.Clock.NowMs);
             }
         }
 
@@ -46,7 +46,7 @@ internal sealed class HistoryHold : IAsyncDisposable
     {
         lock (_lock)
         {
-            long nowMs = StandbyMonitor.NowMs();
+            long nowMs = _member.Clock.NowMs;
             foreach (string silent in _readers.Where(reader => nowMs - reader.Value.AtMs > MaxSilenceMs).Select(static reader => reader.Key).ToList())
             {
                 _readers.Remove(silent);

@@ -1,4 +1,5 @@
 using Veche.Api.Replication;
+using Veche.Hosting;
 using Veche.Store;
 using Veche.Store.Standby;
 using Outcome = Veche.Api.Replication.PromoteReply.Types.Outcome;
@@ -90,7 +91,7 @@ internal sealed class Promotion(MemberContext member, Sources sources, StandbyCo
             return reply;
         }
 
-        long beganMs = StandbyMonitor.NowMs();
+        long beganMs = member.Clock.NowMs;
         if (state.Takeover is null)
         {
             var begin = new StandbyCommand.Types.BeginTakeover
@@ -104,12 +105,12 @@ internal sealed class Promotion(MemberContext member, Sources sources, StandbyCo
         // An abort is final, though its fence may take long to lift while the source is down.
         await UntilAsync(static now => now.Takeover is null or { IsAborting: true }, Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
         await UntilAsync(static now => now.Takeover is null, MaxCatchUp, cancellationToken).ConfigureAwait(false);
-        reply.PauseMs = StandbyMonitor.NowMs() - beganMs;
+        reply.PauseMs = member.Clock.NowMs - beganMs;
         reply.Outcome = member.Store.Standby.History.Count > state.History.Count ? Outcome.Promoted : Outcome.Aborted;
         for (int tries = 0; reply is { Outcome: Outcome.Aborted, IsSourceWritable: false } && tries < 3; tries++)
         {
             // A Veche source resumes when it next asks.
-            await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
+            await Pause.ForAsync(PollInterval, cancellationToken).ConfigureAwait(false);
             await ProbeAsync(remote, reply, cancellationToken).ConfigureAwait(false);
         }
 
@@ -165,16 +166,16 @@ internal sealed class Promotion(MemberContext member, Sources sources, StandbyCo
     private async Task CatchUpAsync(ISource source, CancellationToken cancellationToken)
     {
         long revision = (await source.FetchAsync(new FetchRequest(), cancellationToken).ConfigureAwait(false)).Revision;
-        long deadlineMs = StandbyMonitor.NowMs() + (long)MaxCatchUp.TotalMilliseconds;
+        long deadlineMs = member.Clock.NowMs + (long)MaxCatchUp.TotalMilliseconds;
         while (member.Store.CurrentRevision < revision)
         {
-            if (StandbyMonitor.NowMs() > deadlineMs)
+            if (member.Clock.NowMs > deadlineMs)
             {
                 string cause = member.Standby.Status().WhyNotFollowing() ?? "wait until it has caught up";
                 throw new SourceException($"the standby is {StandbyHealth.Revisions(revision - member.Store.CurrentRevision)} behind; {cause}");
             }
 
-            await member.Standby.Contacted.WithinAsync(PollInterval, cancellationToken).ConfigureAwait(false);
+            await member.Standby.Contacted.WithinAsync(PollInterval, TimeProvider.System, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -183,7 +184,7 @@ internal sealed class Promotion(MemberContext member, Sources sources, StandbyCo
         for (int tries = 1; ; tries++)
         {
             long revision = member.Store.CurrentRevision;
-            long beganMs = StandbyMonitor.NowMs();
+            long beganMs = member.Clock.NowMs;
             Task<(uint Hash, long Compacted)> hashing = Task.Run(() => (member.Store.HashHistory(revision, out _, out long compacted), compacted), cancellationToken);
             Task<(uint Hash, long CompactRevision)> asking = source.HashAsync(revision, cancellationToken);
             string problem = "the source is compacted at another revision than this cluster";
@@ -193,7 +194,7 @@ internal sealed class Promotion(MemberContext member, Sources sources, StandbyCo
                 ((uint own, long compacted), (uint theirs, long theirCompacted)) = (await hashing.ConfigureAwait(false), await asking.ConfigureAwait(false));
                 if (compacted == Math.Max(0, theirCompacted))
                 {
-                    long ms = StandbyMonitor.NowMs() - beganMs;
+                    long ms = member.Clock.NowMs - beganMs;
                     return new Comparison { Revision = revision, CompactRevision = compacted, OwnHash = own, SourceHash = theirs, HashMs = ms };
                 }
             }
@@ -207,15 +208,14 @@ internal sealed class Promotion(MemberContext member, Sources sources, StandbyCo
                 throw new SourceException($"cannot compare the hashes: {member.Standby.Status().WhyNotFollowing() ?? problem}");
             }
 
-            await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
+            await Pause.ForAsync(PollInterval, cancellationToken).ConfigureAwait(false);
         }
     }
 
     /// <summary>Finds out whether the source accepts writes now.</summary>
     private async Task ProbeAsync(RemoteCluster remote, PromoteReply reply, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(ProbeTimeout);
+        using Deadline limit = member.Clock.Limit(ProbeTimeout, cancellationToken);
         try
         {
             if (remote.Kind == RemoteCluster.Types.Kind.Archive)
@@ -238,8 +238,7 @@ internal sealed class Promotion(MemberContext member, Sources sources, StandbyCo
 
     private async Task UntilAsync(Func<StandbyState, bool> holds, TimeSpan time, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(time);
+        using Deadline limit = member.Clock.Limit(time, cancellationToken);
         for (Task changed = member.Standby.Changed; !holds(member.Store.Standby) && !limit.IsCancellationRequested; changed = member.Standby.Changed)
         {
             await changed.WaitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

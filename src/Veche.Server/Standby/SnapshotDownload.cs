@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Veche.Api;
+using Veche.Hosting;
 
 namespace Veche.Server.Standby;
 
@@ -14,13 +15,13 @@ internal static class SnapshotDownload
     /// <exception cref="SourceException">The file cannot be written.</exception>
     public static async Task<long> RunAsync(CallInvoker member, CallOptions options, Stream destination, Action<long, long> progress)
     {
-        using var silence = CancellationTokenSource.CreateLinkedTokenSource(options.CancellationToken);
+        using Deadline silence = MemberClock.System.Limit(MaxSilence, options.CancellationToken);
         using AsyncServerStreamingCall<SnapshotResponse> call =
             new Maintenance.MaintenanceClient(member).Snapshot(new SnapshotRequest(), options.WithCancellationToken(silence.Token));
         try
         {
             destination.SetLength(0);
-            for (silence.CancelAfter(MaxSilence); await call.ResponseStream.MoveNext(silence.Token).ConfigureAwait(false); silence.CancelAfter(MaxSilence))
+            for (; await call.ResponseStream.MoveNext(silence.Token).ConfigureAwait(false); silence.Restart(MaxSilence))
             {
                 await destination.WriteAsync(call.ResponseStream.Current.Blob.Memory, silence.Token).ConfigureAwait(false);
                 progress(destination.Position, destination.Position + (long)call.ResponseStream.Current.RemainingBytes);

@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Veche.Api;
+using Veche.Hosting;
 using Veche.Server.Options;
 using Veche.Store.Auth;
 
@@ -29,6 +30,9 @@ internal sealed class SourceChannels(IReadOnlyList<string> endpoints, SourceOpti
     public string LoginAdvice { get; init; } =
         "start every member with --veche-source-user and --veche-source-password-file of a user with the role root there";
 
+    /// <summary>Of the calls' deadlines.</summary>
+    public MemberClock Clock { get; init; } = MemberClock.System;
+
     /// <summary>Which of the endpoints is in use.</summary>
     public int Current => Volatile.Read(ref _current);
 
@@ -45,8 +49,7 @@ internal sealed class SourceChannels(IReadOnlyList<string> endpoints, SourceOpti
         {
             int index = (first + i) % endpoints.Count;
             Volatile.Write(ref _current, index);
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            limit.CancelAfter(timeout);
+            using Deadline limit = Clock.Limit(timeout, cancellationToken);
             try
             {
                 return await CallAsync(LinkTo(index), call, limit.Token).ConfigureAwait(false);
@@ -75,9 +78,9 @@ internal sealed class SourceChannels(IReadOnlyList<string> endpoints, SourceOpti
     /// <exception cref="SourceException">A TLS file cannot be read.</exception>
     public SocketsHttpHandler NewHandler(string endpoint) => new()
     {
-        ConnectTimeout = TimeSpan.FromSeconds(3),
+        ConnectTimeout = Clock.InRealTime(TimeSpan.FromSeconds(3)),
         KeepAlivePingDelay = TimeSpan.FromSeconds(10),
-        KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
+        KeepAlivePingTimeout = Clock.InRealTime(TimeSpan.FromSeconds(5)),
 
         // etcd closes a connection that pings without a call.
         KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,

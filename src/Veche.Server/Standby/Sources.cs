@@ -20,7 +20,7 @@ internal sealed class Sources(MemberContext member)
     /// <param name="restoring">Told the progress while an archive is restored: the bytes read, and of what.</param>
     public ISource Open(RemoteCluster remote, Action<long, string>? restoring = null) => remote.Kind switch
     {
-        Kind.Veche => new VecheSource(remote, new SourceChannels(remote.Endpoints, Credentials), member.Identity.ClusterId),
+        Kind.Veche => new VecheSource(remote, new SourceChannels(remote.Endpoints, Credentials) { Clock = member.Clock }, member.Identity.ClusterId),
         Kind.Archive => new ArchiveSource(remote, member.Options, restoring),
         Kind.Etcd => new EtcdSource(
             remote.Endpoints, Credentials,

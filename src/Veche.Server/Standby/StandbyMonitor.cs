@@ -11,7 +11,7 @@ namespace Veche.Server.Standby;
 /// What one member knows of its cluster's role and lag. The leader hears from the source, and the other members ask the leader. Ages are differences of one
 /// member's clock, so the clocks of the sites need not agree.
 /// </summary>
-internal sealed class StandbyMonitor(KeyValueStore store, ulong clusterId)
+internal sealed class StandbyMonitor(KeyValueStore store, ulong clusterId, MemberClock clock)
 {
     /// <summary>First byte of another member's question for <see cref="Answer"/>.</summary>
     public const byte CallKind = 92;
@@ -42,8 +42,6 @@ internal sealed class StandbyMonitor(KeyValueStore store, ulong clusterId)
 
     /// <summary>Completes when the keys are next hidden, to be replaced. Take it before looking at <see cref="WhyNoKeys"/>.</summary>
     public Task Hidden => Volatile.Read(ref _hidden).Task;
-
-    public static long NowMs() => MonotonicClock.Read() / NsPerMs;
 
     /// <summary>Called when the store's standby state or the leader has changed. Returns at once.</summary>
     public void Look()
@@ -158,9 +156,9 @@ internal sealed class StandbyMonitor(KeyValueStore store, ulong clusterId)
         return status;
     }
 
-    private static Lag LagOf(SourceContact contact, long revision, long? asOfMs)
+    private Lag LagOf(SourceContact contact, long revision, long? asOfMs)
     {
-        long nowMs = NowMs();
+        long nowMs = clock.NowMs;
         var lag = new Lag { SourceRevision = contact.Revision, Revisions = Math.Max(0, contact.Revision - revision), ContactMs = nowMs - contact.AtMs };
         if (asOfMs is { } known)
         {

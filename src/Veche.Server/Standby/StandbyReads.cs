@@ -1,4 +1,3 @@
-using Veche.Hosting;
 using Veche.Server.Semantics;
 
 namespace Veche.Server.Standby;
@@ -17,9 +16,9 @@ internal static class StandbyReads
         }
 
         // Without a bound on the age, only a report that was asked for after this read shows how many revisions are missing.
-        long oldestNs = MonotonicClock.Read() - ((concern.MaxAgeMs ?? 0) * 1_000_000);
-        long deadlineMs = StandbyMonitor.NowMs() + ((concern.Degrades ? 1 : 2) * member.Options.ElectionTimeoutMs);
-        for (long leftMs = 1; leftMs > 0; leftMs = deadlineMs - StandbyMonitor.NowMs())
+        long oldestNs = member.Clock.MarkNs() - ((concern.MaxAgeMs ?? 0) * 1_000_000);
+        long deadlineMs = member.Clock.NowMs + ((concern.Degrades ? 1 : 2) * member.Options.ElectionTimeoutMs);
+        for (long leftMs = 1; leftMs > 0; leftMs = deadlineMs - member.Clock.NowMs)
         {
             Task contacted = standby.Contacted;
             if (standby.AsOfNs(concern.MaxRevisions ?? 0) is { } asOfNs && asOfNs >= oldestNs)
@@ -27,7 +26,7 @@ internal static class StandbyReads
                 return (asOfNs, null);
             }
 
-            await contacted.WithinAsync(TimeSpan.FromMilliseconds(leftMs), cancellationToken).ConfigureAwait(false);
+            await contacted.WithinAsync(TimeSpan.FromMilliseconds(leftMs), member.Clock.Time, cancellationToken).ConfigureAwait(false);
         }
 
         string how = $"this standby is not within {concern} of its source: {standby.Status().Lag.Describe()}";

@@ -25,7 +25,7 @@ internal sealed class StandbyRunner(MemberContext member, Sources sources, Stand
         StandbyState state = member.Store.Standby;
         if (state.Role == ClusterRole.Primary)
         {
-            using var limit = new CancellationTokenSource(MaxWaitAtStart);
+            using Deadline limit = member.Clock.Limit(MaxWaitAtStart);
             await Task.WhenAll(state.Standbys.Select(standby => AskStandbyAsync(state, standby, limit.Token))).ConfigureAwait(false);
         }
     }
@@ -97,7 +97,7 @@ internal sealed class StandbyRunner(MemberContext member, Sources sources, Stand
                 pause = AskIntervalAtPrimary;
             }
 
-            await changed.WaitAsync(pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await changed.WaitAsync(pause, TimeProvider.System, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -105,7 +105,7 @@ internal sealed class StandbyRunner(MemberContext member, Sources sources, Stand
 
     private async Task AskLeaderAsync(MemberStatus status)
     {
-        long askedMs = StandbyMonitor.NowMs();
+        long askedMs = member.Clock.NowMs;
         ReadOnlyMemory<byte> answer = await member.Host.CallAsync(status.Leader, new[] { StandbyMonitor.CallKind }, _stop.Token).ConfigureAwait(false);
         member.Standby.Record(answer.Span, askedMs);
     }
@@ -117,7 +117,7 @@ internal sealed class StandbyRunner(MemberContext member, Sources sources, Stand
         {
             Term = term,
             Self = commands.Self,
-            NowMs = StandbyMonitor.NowMs,
+            NowMs = () => member.Clock.NowMs,
             NewEpochId = StandbyCommands.NewEpochId,
             Contacted = member.Standby.Record,
             MaxCommandBytes = Math.Min(member.Options.MaxRequestBytes, 1 << 20),

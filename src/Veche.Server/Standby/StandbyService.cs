@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Veche.Api.Replication;
+using Veche.Hosting;
 using Veche.Server.Reads;
 using Veche.Server.Semantics;
 using Veche.Store.Standby;
@@ -91,7 +92,7 @@ internal sealed class StandbyService(
     public override async Task<SourceReport> Fetch(FetchRequest request, ServerCallContext context)
     {
         long? asOfNs = member.Standby.IsPrimary ? null : member.Standby.AsOfNs();
-        long arrivedMs = StandbyMonitor.NowMs();
+        long arrivedMs = member.Clock.NowMs;
         bool isPrimary = member.Standby.IsPrimary;
         request.MaxBytes = Math.Clamp(request.MaxBytes, 0, MaxFetchBytes);
         if (request.After > 0)
@@ -101,8 +102,7 @@ internal sealed class StandbyService(
 
         if (request.WaitMs > 0 && request.After == member.Store.CurrentRevision)
         {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
-            limit.CancelAfter(Math.Min(request.WaitMs, MaxFetchWaitMs));
+            using Deadline limit = MemberClock.System.Limit(Math.Min(request.WaitMs, MaxFetchWaitMs), context.CancellationToken, member.Stopping);
             await waiters.WaitAsync(new CausalToken(0, request.After + 1, 0, 0), limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             member.ThrowIfStopping();
         }

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Veche.Api.Replication;
+using Veche.Hosting;
 using Veche.Store.Backups;
 using Veche.Store.Standby;
 
@@ -19,15 +20,15 @@ internal sealed class StandbySteps(MemberContext member, Sources sources, Standb
     /// <summary>Sets the step's result or its error.</summary>
     public async Task RunAsync(StandbyStep step, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using Deadline limit = member.Clock.Limit(Timeout.InfiniteTimeSpan, cancellationToken);
         if (step is StandbyStep.Fence fence)
         {
-            limit.CancelAfter(TimeSpan.FromMilliseconds(Math.Max(1, fence.TimeoutMs)));
+            limit.Restart(TimeSpan.FromMilliseconds(Math.Max(1, fence.TimeoutMs)));
         }
         else if (step is StandbyStep.Fetch or StandbyStep.Hash && member.Store.Standby.Takeover is { } takeover)
         {
             // Clients wait meanwhile.
-            limit.CancelAfter(TimeSpan.FromMilliseconds(takeover.TimeoutMs));
+            limit.Restart(TimeSpan.FromMilliseconds(takeover.TimeoutMs));
         }
 
         try
@@ -98,7 +99,7 @@ internal sealed class StandbySteps(MemberContext member, Sources sources, Standb
     {
         Task changed = member.Standby.Changed;
         TimeSpan time = wait.Ms == long.MaxValue ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(wait.Ms);
-        return ReferenceEquals(member.Store.Standby, wait.Seen) ? changed.WithinAsync(time, cancellationToken) : Task.CompletedTask;
+        return ReferenceEquals(member.Store.Standby, wait.Seen) ? changed.WithinAsync(time, TimeProvider.System, cancellationToken) : Task.CompletedTask;
     }
 
     private async Task<BackupFile> DownloadAsync(ISource source, CancellationToken cancellationToken)

@@ -46,6 +46,7 @@ internal static class HostSettings
             TrailingEntries = options.SnapshotCatchUpEntries,
             EntryCacheBytes = 4 << 20,
             MemoryDisk = options.MemoryDisk,
+            Clock = options.Clock,
             Hears = options.Hears,
         };
     }

@@ -71,7 +71,7 @@ internal sealed class PartsStart
         _leases = new LeaseKeeper(_member);
         _changes = new MembershipChanges(_member, _directory, _versions);
         _follower = new MembershipFollower(_member, _directory);
-        _observer = new MemberObserver(lessor, _guard, _member.Standby, options.ElectionTimeoutMs);
+        _observer = new MemberObserver(lessor, _guard, _member.Standby, options.Clock, options.ElectionTimeoutMs);
         _reclaims = new ReclaimWaiters(store);
         _waiters = new StateWaiters(store);
         _collector = new StoreCollector(store, log);
@@ -111,7 +111,7 @@ internal sealed class PartsStart
             _follower.Begin(host, _stop.Token);
             await Replay.WaitAsync(host).ConfigureAwait(false);
 
-            var confirmation = new ReadConfirmation(host, _member.Meters);
+            var confirmation = new ReadConfirmation(host, _member.Meters, _member.Clock.Time);
             var proposals = new Proposals(_member, host, new WriteGate(_member, _writes, _directory), admission);
             var canaries = new CanaryWriter(_member, _log, TimeProvider.System, proposals, confirmation);
             var metrics = new ServerMetrics(_member, _versions, samples, admission, _writes, canaries, audit, archive);

@@ -14,10 +14,10 @@ internal static class Replay
     public static async Task WaitAsync(ReplicaHost host)
     {
         long committed = host.Status.CommitIndex;
-        long deadlineNs = MonotonicClock.Read() + (MaxWait.Ticks * TimeSpan.NanosecondsPerTick);
-        while (host is { Failure: null, Status: { Trust: StateTrust.Trusted } status } && status.AppliedIndex < committed && MonotonicClock.Read() < deadlineNs)
+        long deadlineNs = host.Clock.NowNs + (MaxWait.Ticks * TimeSpan.NanosecondsPerTick);
+        while (host is { Failure: null, Status: { Trust: StateTrust.Trusted } status } && status.AppliedIndex < committed && host.Clock.NowNs < deadlineNs)
         {
-            await Task.Delay(PollInterval).ConfigureAwait(false);
+            await Pause.ForAsync(PollInterval).ConfigureAwait(false);
         }
     }
 }

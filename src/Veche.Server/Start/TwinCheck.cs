@@ -37,6 +37,7 @@ internal static class TwinCheck
             members.Where(static member => member.Value.PeerUrls.Count > 0)
                 .ToDictionary(static member => member.Key, static member => PeerUrls.EndpointOf(member.Value.PeerUrls[0])),
             tls,
+            options.Clock,
             cancellationToken).ConfigureAwait(false);
         if (found is not null)
         {

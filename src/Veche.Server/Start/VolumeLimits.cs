@@ -19,7 +19,7 @@ internal sealed record VolumeLimits(long MinFreeBytes, long LogSegmentBytes, lon
     {
         VolumeLimits limits = OfVolume(new DriveInfo(Path.GetFullPath(directory)).TotalSize);
 
-        // Set by eng/Test.targets: test processes start hundreds of members, and each fills two segments with zeros.
+        // Set by eng/build/Test.targets: test processes start hundreds of members, and each fills two segments with zeros.
         bool small = AppContext.TryGetSwitch("Veche.Server.SmallLogSegments", out bool isSet) && isSet;
         return small ? limits with { LogSegmentBytes = MinLogSegmentBytes } : limits;
     }

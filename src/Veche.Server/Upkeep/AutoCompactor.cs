@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Commands;
@@ -15,10 +14,10 @@ internal sealed class AutoCompactor(MemberContext member, ServerLog log, Proposa
 
     public void Start()
     {
-        long started = Stopwatch.GetTimestamp();
+        long started = member.Clock.Time.GetTimestamp();
         if (CompactionSchedule.Of(member.Options.AutoCompaction, TimeSpan.Zero) is { } schedule)
         {
-            _running = Task.Run(() => RunAsync(schedule, () => Stopwatch.GetElapsedTime(started)));
+            _running = Task.Run(() => RunAsync(schedule, () => member.Clock.Time.GetElapsedTime(started)));
         }
     }
 
@@ -31,7 +30,7 @@ internal sealed class AutoCompactor(MemberContext member, ServerLog log, Proposa
 
     private async Task RunAsync(CompactionSchedule schedule, Func<TimeSpan> clock)
     {
-        using var timer = new PeriodicTimer(schedule.Interval);
+        using var timer = new PeriodicTimer(schedule.Interval, member.Clock.Time);
         try
         {
             while (await timer.WaitForNextTickAsync(_stop.Token).ConfigureAwait(false))

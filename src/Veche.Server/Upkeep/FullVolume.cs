@@ -1,3 +1,4 @@
+using Veche.Hosting;
 using Veche.Server.Options;
 using Veche.Server.Start;
 using Veche.Store;
@@ -25,7 +26,7 @@ public static class FullVolume
     public static async Task WaitForSpaceAsync(ServerOptions options, CancellationToken cancellationToken)
     {
         // A start may need more than is tested here, to install a snapshot. Without the pause it would be repeated in a tight loop.
-        await Task.Delay(Interval, cancellationToken).ConfigureAwait(false);
+        await Pause.ForAsync(Interval, cancellationToken).ConfigureAwait(false);
         await UsedUpQuota.WaitForRoomAsync(options.DataDirectory, cancellationToken).ConfigureAwait(false);
         if (DataDirectory.LogOf(options) is var log && Directory.Exists(log))
         {

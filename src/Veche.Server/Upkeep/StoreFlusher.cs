@@ -62,7 +62,7 @@ internal sealed class StoreFlusher(KeyValueStore store, ServerLog log, ReplicaHo
                 await FlushIfMuchAsync().ConfigureAwait(false);
 
                 // After a failure every commit says that a flush is due, and each attempt would fill the volume again.
-                await (_failure is null ? _isDue.WaitAsync(Interval, _stop.Token) : Task.Delay(Interval, _stop.Token)).ConfigureAwait(false);
+                await (_failure is null ? _isDue.WaitAsync(Interval, _stop.Token) : Pause.ForAsync(Interval, _stop.Token)).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)

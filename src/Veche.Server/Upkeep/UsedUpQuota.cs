@@ -31,7 +31,7 @@ public static class UsedUpQuota
     /// <param name="cancellationToken">Gives up.</param>
     public static async Task WaitForRoomAsync(string directory, CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(Interval);
+        using var timer = new PeriodicTimer(Interval, TimeProvider.System);
         while (!HasRoom(directory))
         {
             await timer.WaitForNextTickAsync(cancellationToken).ConfigureAwait(false);

@@ -52,9 +52,6 @@ internal sealed partial class BrokenCluster
                 await SetAlarmAsync(AlarmRequest.Types.AlarmAction.Activate);
                 break;
             case BrokenState.DataWasDamaged:
-                // The repair may wait for a request of m3 to time out, which takes two election timeouts.
-                await RestartAsync(2, static options => options with { ElectionTimeoutMs = 3000 });
-                await ElectFirstAsync();
                 this[2].Member.Guard.Suspect("a test says so");
                 await UntilAsync(() => this[2].Member.Guard is { Repairs: > 0, Reason: null } && Running.All(static one => one.Member.Store.Alarms.Count == 0));
                 break;
@@ -83,7 +80,7 @@ internal sealed partial class BrokenCluster
     /// <summary>Makes the cluster healthy again, with nothing left of the state.</summary>
     public async Task RepairAsync()
     {
-        _isLastVoterCutOff = false;
+        _cluster.Heal();
         Certificates?.Issue(Certificates.Client);
         Certificates?.Issue(Certificates.Peer);
         await SetFreeBytesAsync(long.MaxValue, 1, 2);
@@ -120,10 +117,10 @@ internal sealed partial class BrokenCluster
 
     private async Task AddLearnerAsync()
     {
-        var request = new MemberAddRequest { IsLearner = true, PeerURLs = { _options[Learner].AdvertisePeerUrls[0].GetLeftPart(UriPartial.Authority) } };
+        var request = new MemberAddRequest { IsLearner = true, PeerURLs = { Members[Learner].PeerUrl } };
         await CallAsync(async (channel, root) => _learnerId = (await new Cluster.ClusterClient(channel).MemberAddAsync(request, root)).Member.ID);
         await SettleAsync();
-        _options[Learner] = _options[Learner] with { Memory = false, MemoryDisk = null, DataDirectory = Path.Combine(_directory, $"{_learnerId}") };
+        Members[Learner].Options = Members[Learner].Options with { Memory = false, MemoryDisk = null, DataDirectory = Path.Combine(_directory, $"{_learnerId}") };
         await RestartAsync(Learner);
         await this[Learner].Published;
         await SettleAsync();
@@ -133,21 +130,21 @@ internal sealed partial class BrokenCluster
     {
         foreach (int member in members)
         {
-            MemoryDisk disk = _options[member].MemoryDisk!;
+            MemoryDisk disk = Members[member].Options.MemoryDisk!;
             disk.FreeBytes = bytes;
         }
 
-        await UntilAsync(() => members.All(member => _servers[member] is not { } server || server.Member.Host.HasRoom == (bytes == long.MaxValue)));
+        await UntilAsync(() => members.All(member => !Members[member].IsRunning || this[member].Member.Host.HasRoom == (bytes == long.MaxValue)));
     }
 
     private async Task StallWritesAsync()
     {
-        await RestartAsync(0, static options => options with { StallReportMs = 100 });
-        await ElectFirstAsync();
         await SetFreeBytesAsync(1 << 20, 1, 2);
         var put = new Command { Put = new PutRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8("stuck") }, Caller = new Caller { IsMember = true } };
         Task stuck = this[0].Member.Host.ProposeAsync(put.ToBuffer()).AsTask();
-        await UntilAsync(() => LeaderCondition.Of(this[0].Member) is not null);
+        await UntilAsync(() => this[0].Status.UncommittedSinceNs is not null);
+        await Members[0].AdvanceAsync(TimeSpan.FromSeconds(5));
+        Assert.NotNull(LeaderCondition.Of(this[0].Member));
         Assert.False(stuck.IsCompletedSuccessfully);
     }
 

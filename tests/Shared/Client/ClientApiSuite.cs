@@ -140,8 +140,7 @@ public abstract class ClientApiSuite(ServerUnderTest server) : IDisposable
         await PutAsync("w/b=1");
         await _client.DeleteAsync("w/b");
         await _client.DeleteAsync("w/a");
-        using var limit = new CancellationTokenSource(ServerUnderTest.Patience);
-        Change[] changes = await _client.WatchAsync(KeyRange.Prefix("w/"), new WatchOptions { FromRevision = first, Filter = filter }, limit.Token)
+        Change[] changes = await _client.WatchAsync(KeyRange.Prefix("w/"), new WatchOptions { FromRevision = first, Filter = filter })
             .SelectMany(static batch => batch.Changes).Take(2).ToArrayAsync();
 
         Assert.Equal(expected, Names(changes.Select(static change => change.Item)));

@@ -5,8 +5,6 @@ namespace Veche.Tests;
 /// <summary>A cluster of one member at a fixed address, for the client's tests that run both in process and against real programs.</summary>
 public abstract class ServerUnderTest : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     private readonly string _directory = Directory.CreateTempSubdirectory("veche-client-").FullName;
     private readonly int[] _ports = TestPorts.Free(2);
     private int _restores;
@@ -15,7 +13,8 @@ public abstract class ServerUnderTest : IAsyncDisposable
 
     public int TokenSeconds { get; set; } = 300;
 
-    public TimeSpan AttemptTimeout { get; set; } = Patience;
+    /// <summary>Finite only for a server that may leave a call unanswered.</summary>
+    public virtual TimeSpan AttemptTimeout { get; set; } = Never;
 
     protected string PeerUrl => $"http://127.0.0.1:{_ports[1]}";
 
@@ -29,9 +28,14 @@ public abstract class ServerUnderTest : IAsyncDisposable
     public VecheClient ClientOf(string? user = null) => new(Patient(new VecheClientOptions { Endpoints = [Endpoint], User = user, Password = user }));
 
     public VecheClientOptions Patient(VecheClientOptions options) =>
-        options with { Timeout = Patience, AttemptTimeout = AttemptTimeout, ConnectTimeout = Patience, RetryBudget = 1000 };
+        options with { Timeout = Never, AttemptTimeout = AttemptTimeout, ConnectTimeout = Never, RetryBudget = 1000 };
 
     public abstract Task StartAsync();
+
+    /// <summary>For a member whose clock stands still otherwise.</summary>
+    public virtual void LetTimePass()
+    {
+    }
 
     public async Task RestartAsync()
     {

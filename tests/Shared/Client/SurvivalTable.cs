@@ -7,7 +7,6 @@ namespace Veche.Tests;
 /// <summary>An application's watch, lease, lock, waiter, election observer and configuration, through each event in the life of a cluster.</summary>
 public abstract class SurvivalTable
 {
-    private static readonly TimeSpan Patience = ServerUnderTest.Patience;
     private static readonly TimeSpan LongLease = TimeSpan.FromMinutes(30);
 
     public enum Disruption
@@ -41,7 +40,7 @@ public abstract class SurvivalTable
         await app.PutAsync("app/settings/Color", "red");
         await (disruption == Disruption.RestoreWithoutTheLock ? server.SaveSnapshotAsync(root) : Task.CompletedTask);
 
-        using var end = new CancellationTokenSource(4 * Patience);
+        using var end = new CancellationTokenSource();
         using ConfigurationManager configuration = ConfigurationOf(server);
         var options = new WatchOptions { WantsCreated = true, WantsProgress = true, ProgressInterval = TimeSpan.FromMilliseconds(200) };
         ChannelReader<WatchBatch> watch = Pump(app.WatchAsync(KeyRange.Prefix("app/settings/"), options, end.Token));
@@ -105,7 +104,12 @@ public abstract class SurvivalTable
             case Disruption.TokenExpiry:
                 // Any use of a token renews it. So the server's own clock says when they are all old: a lease that lives twice as long has expired.
                 VecheLease clock = await root.GrantLeaseAsync(TimeSpan.FromSeconds(2 * server.TokenSeconds), keepAlive: false);
-                await UntilAsync(async () => await root.Leases.GetAsync(clock.Id) is null);
+                await UntilAsync(async () =>
+                {
+                    bool hasExpired = await root.Leases.GetAsync(clock.Id) is null;
+                    server.LetTimePass();
+                    return hasExpired;
+                });
                 return;
             case Disruption.AuthEnable:
                 await root.Auth.EnableAsync();

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Client;
 using Veche.Server;
 using Veche.Server.Options;
@@ -27,16 +26,8 @@ internal sealed class RestorableMember : IAsyncDisposable
     /// <summary>The new history is complete before any client can connect.</summary>
     public async Task RestoreAsync(string token, params string[] puts)
     {
-        _options = new ServerOptions
-        {
-            DataDirectory = Path.Combine(_directory, $"life-{_lives++}"),
-            InitialClusterToken = token,
-            ListenClientUrls = [new Uri("http://127.0.0.1:0")],
-            ListenPeerUrls = [new Uri("http://127.0.0.1:0")],
-            ElectionTimeoutMs = 100,
-            HeartbeatIntervalMs = 10,
-        };
-        await using (VecheServer aside = await VecheServer.StartAsync(_options, NullLoggerFactory.Instance))
+        _options = QuickServer.Options with { Memory = false, DataDirectory = Path.Combine(_directory, $"life-{_lives++}"), InitialClusterToken = token };
+        await using (VecheServer aside = await QuickServer.StartAsync(_options))
         {
             await WriteAsync(aside.ClientAddresses[0], puts);
         }
@@ -47,7 +38,7 @@ internal sealed class RestorableMember : IAsyncDisposable
     public async Task RestartAsync()
     {
         await StopAsync();
-        _server = await VecheServer.StartAsync(_options with { ListenClientUrls = [new Uri(Endpoint)] }, NullLoggerFactory.Instance);
+        _server = await QuickServer.StartAsync(_options with { ListenClientUrls = [new Uri(Endpoint)] });
     }
 
     public Task PutAsync(params string[] puts) => WriteAsync(Endpoint, puts);
@@ -60,7 +51,7 @@ internal sealed class RestorableMember : IAsyncDisposable
 
     private static async Task WriteAsync(string endpoint, string[] puts)
     {
-        using var client = new VecheClient(new VecheClientOptions { Endpoints = [endpoint], Timeout = TimeSpan.FromMinutes(1) });
+        using var client = new VecheClient(Clusters.ClientOptions(endpoint));
         foreach (string[] put in puts.Select(static put => put.Split('=')))
         {
             await (put.Length == 1 ? (Task)client.DeleteAsync(put[0]) : client.PutAsync(put[0], put[1]));

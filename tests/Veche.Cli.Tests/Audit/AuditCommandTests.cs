@@ -17,7 +17,7 @@ public sealed class AuditCommandTests : IAsyncLifetime
             options with { Memory = false, DataDirectory = Path.Combine(_directory, "data"), AuditDirectory = Trail });
         foreach (string[] command in (string[][])[["put", "a/1", "secret"], ["put", "b/1", "secret"], ["del", "a", "b"], ["put", "c", "x", "--lease", "77"]])
         {
-            await Run.CommandAsync([.. command, "--endpoints", server.ClientAddresses[0], "--timeout", "120s"]);
+            await Run.CommandAsync([.. command, "--endpoints", server.ClientAddresses[0]]);
         }
     }
 

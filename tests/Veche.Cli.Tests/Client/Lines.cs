@@ -5,8 +5,6 @@ namespace Veche.Cli.Tests.Client;
 /// <summary>Lines as they come, for whoever waits for some number of them.</summary>
 internal sealed class Lines : TextWriter
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
-
     private readonly Lock _lock = new();
     private readonly List<string> _lines = [];
     private readonly StringBuilder _line = new();
@@ -32,7 +30,7 @@ internal sealed class Lines : TextWriter
             var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             _waiting.Add((count, reached));
             Tell();
-            return reached.Task.WaitAsync(Patience);
+            return reached.Task;
         }
     }
 

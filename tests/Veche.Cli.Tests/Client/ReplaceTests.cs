@@ -1,40 +1,21 @@
-using System.Collections.Concurrent;
-using Microsoft.Extensions.Logging.Abstractions;
-using Veche.Server;
-using Veche.Server.Options;
 
 namespace Veche.Cli.Tests.Client;
 
 /// <summary><c>veche member replace</c>, with members in this process.</summary>
-public sealed class ReplaceTests : IAsyncLifetime
+public sealed class ReplaceTests
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("veche-replace-").FullName;
-    private readonly int[] _ports = TestPorts.Free(6);
-    private readonly ConcurrentBag<VecheServer> _servers = [];
-
-    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
-
-    public async ValueTask DisposeAsync()
-    {
-        foreach (VecheServer server in _servers)
-        {
-            await server.DisposeAsync();
-        }
-
-        Directory.Delete(_directory, recursive: true);
-    }
-
     [Fact]
     public async Task The_only_member_is_replaced_and_an_interrupted_run_goes_on()
     {
-        await StartAsync(0, 1);
-        Assert.Equal("OK\n", (await VecheAsync(0, "put", "k", "v")).Output);
-        Ended refused = await ReplaceAsync("nobody", "10s");
+        await using TestCluster cluster = await StartAsync(members: 1);
+        string Peer(int member) => cluster.Members[member].PeerUrl;
+        Assert.Equal("OK\n", (await VecheAsync(cluster.Members[0], "put", "k", "v")).Output);
+        Ended refused = await ReplaceAsync(cluster, "nobody", "1h");
         Assert.Equal(1, refused.Code);
         Assert.Contains("no member has the id or name 'nobody'", refused.Error, StringComparison.Ordinal);
-        Assert.Contains("nothing was changed", (await ReplaceAsync("m0", "10s", name: "m0")).Error, StringComparison.Ordinal);
+        Assert.Contains("nothing was changed", (await ReplaceAsync(cluster, "m0", "1h", name: "m0")).Error, StringComparison.Ordinal);
 
-        Ended first = await ReplaceAsync("m0", "300ms");
+        Ended first = await ReplaceAsync(cluster, "m0", "300ms");
         Assert.Equal(1, first.Code);
         Assert.Contains("m1 is added as a learner", first.Error, StringComparison.Ordinal);
 
@@ -47,60 +28,45 @@ public sealed class ReplaceTests : IAsyncLifetime
         Assert.EndsWith($" --initial-advertise-peer-urls={Peer(1)} --initial-cluster-state=existing", start, StringComparison.Ordinal);
         Assert.Contains("Where it stands: m1 is a learner", first.Error, StringComparison.Ordinal);
 
-        await StartAsync(1, 2);
-        Ended second = await ReplaceAsync("m0", "60s");
+        await cluster.Members[1].StartAsync();
+        Ended second = await ReplaceAsync(cluster, "m0", "1h");
         Assert.True(second.Code == 0, second.Error);
         Assert.Contains("m1 has caught up, and votes", second.Error, StringComparison.Ordinal);
         Assert.Contains("done: m1 votes, and m0 is no member any more", second.Error, StringComparison.Ordinal);
-        Assert.Equal("k\nv\n", (await VecheAsync(1, "get", "k")).Output);
-        string member = Assert.Single((await VecheAsync(1, "member", "list")).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
-        Assert.Contains($", started, m1, {Peer(1)}, {Client(1)}, false", member, StringComparison.Ordinal);
+        Assert.Equal("k\nv\n", (await VecheAsync(cluster.Members[1], "get", "k")).Output);
+        string member = Assert.Single((await VecheAsync(cluster.Members[1], "member", "list")).Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        Assert.Contains($", started, m1, {Peer(1)}, {cluster.Endpoints[1]}, false", member, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_member_that_lost_its_disk_is_replaced_under_its_name_and_URL()
     {
-        await Task.WhenAll(StartAsync(0, 3, founds: true), StartAsync(2, 3, founds: true), StartAsync(1, 3, founds: true));
-        await Task.WhenAll(_servers.Select(static server => server.Published));
-        VecheServer lost = _servers.Single(server => server.ClientAddresses[0].TrimEnd('/') == Client(1));
-        await lost.StopAsync();
-        Directory.Delete(Path.Combine(_directory, "m1"), recursive: true);
-        await UntilAsync(async () => (await VecheAsync(0, "put", "k", "v")).Code == 0);
+        await using TestCluster cluster = await StartAsync(members: 3);
+        TestMember lost = cluster.Members[1];
+        await cluster.StopAsync(lost);
+        Directory.Delete(lost.Options.DataDirectory, recursive: true);
 
-        Task<Ended> replacing = ReplaceAsync("m1", "120s");
-        await UntilAsync(() => replacing.IsCompleted || _servers.Count(server => server != lost && server.Status.Configuration.Learners.Count == 1) == 2);
+        Task<Ended> replacing = ReplaceAsync(cluster, "m1", "1h");
+        await UntilAsync(() => replacing.IsCompleted || cluster.Members.Count(static member => member.Status?.Configuration.Learners.Count == 1) == 2);
         Assert.False(replacing.IsCompleted);
-        await StartAsync(1, 3);
+        await lost.StartAsync(static options => options with { JoinExisting = true });
         Ended ended = await replacing;
         Assert.True(ended.Code == 0, ended.Error);
         Assert.Contains("done: m1 votes", ended.Error, StringComparison.Ordinal);
     }
 
-    private Task<Ended> ReplaceAsync(string old, string wait, string name = "m1") =>
-        Run.CommandAsync("member", "replace", old, "--name", name, "--peer-urls", Peer(1), "--wait", wait, "--endpoints", $"{Client(0)},{Client(1)}");
+    private static Task<Ended> ReplaceAsync(TestCluster cluster, string old, string wait, string name = "m1") => Run.CommandAsync(
+        "member", "replace", old, "--name", name, "--peer-urls", cluster.Members[1].PeerUrl, "--wait", wait, "--endpoints", string.Join(',', cluster.Endpoints.Take(2)));
 
-    private Task<Ended> VecheAsync(int member, params string[] args) => Run.CommandAsync([.. args, "--endpoints", Client(member)]);
+    private static Task<Ended> VecheAsync(TestMember member, params string[] args) => Run.CommandAsync([.. args, "--endpoints", member.Endpoint]);
 
-    private string Peer(int member) => $"http://127.0.0.1:{_ports[member]}";
-
-    private string Client(int member) => $"http://127.0.0.1:{_ports[member + 3]}";
-
-    private async Task StartAsync(int member, int members, bool founds = false) => _servers.Add(await VecheServer.StartAsync(
-        new ServerOptions
-        {
-            Name = $"m{member}",
-            DataDirectory = Path.Combine(_directory, $"m{member}"),
-            ListenClientUrls = [new Uri(Client(member))],
-            AdvertiseClientUrls = [new Uri(Client(member))],
-            ListenPeerUrls = [new Uri(Peer(member))],
-            AdvertisePeerUrls = [new Uri(Peer(member))],
-            InitialCluster = [.. Enumerable.Range(0, members).Select(i => ($"m{i}", new Uri(Peer(i))))],
-            JoinExisting = members > 1 && !founds,
-            ElectionTimeoutMs = 300,
-            HeartbeatIntervalMs = 30,
-
-            // The check would want five seconds of health before the removal; it has tests of its own.
-            StrictReconfigCheck = false,
-        },
-        NullLoggerFactory.Instance));
+    /// <summary>The check would want five seconds of health before the removal; it has tests of its own.</summary>
+    private static Task<TestCluster> StartAsync(int members) => Clusters.StartAsync(new TestClusterOptions
+    {
+        Members = members,
+        Spares = 1,
+        FirstNumber = 0,
+        OnDisk = true,
+        Configure = static member => member with { StrictReconfigCheck = false },
+    });
 }

@@ -10,8 +10,6 @@ namespace Veche.Cli.Tests.Client;
 /// <summary>Restores from an archive, and what they do to the clients of the old cluster.</summary>
 public sealed partial class RestoreTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     private readonly string _directory = Directory.CreateTempSubdirectory("veche-restore-").FullName;
 
     private string Archive => Path.Combine(_directory, "archive");
@@ -87,7 +85,7 @@ public sealed partial class RestoreTests : IDisposable
     public async Task A_watch_ends_with_an_error_when_its_cluster_is_restored(string token, string reason)
     {
         await using RestorableMember member = await RestorableMember.StartAsync("first", "k=1", "k=2");
-        using var stop = new CancellationTokenSource(2 * Patience);
+        using var stop = new CancellationTokenSource();
         var seen = new Lines();
         using var error = new StringWriter();
         Task<int> watching = CommandLine.RunAsync(
@@ -105,9 +103,9 @@ public sealed partial class RestoreTests : IDisposable
         await using RestorableMember source = await RestorableMember.StartAsync("first", "a=1");
         await using VecheServer destination = await Run.MemberAsync();
         using VecheClient client = ClientOf(destination.ClientAddresses[0]);
-        using var stop = new CancellationTokenSource(2 * Patience);
+        using var stop = new CancellationTokenSource();
         Task<Ended> mirroring = Run.CommandAsync(
-            stop.Token, "make-mirror", destination.ClientAddresses[0], "--endpoints", source.Endpoint, "--command-timeout", "60s");
+            stop.Token, "make-mirror", destination.ClientAddresses[0], "--endpoints", source.Endpoint);
         await UntilAsync(async () => await client.GetAsync("a") is not null);
         await source.PutAsync("b=2");
         await UntilAsync(async () => await client.GetAsync("b") is not null);
@@ -120,7 +118,7 @@ public sealed partial class RestoreTests : IDisposable
     [GeneratedRegex(@"use (--to-revision \d+)\.")]
     private static partial Regex Advice();
 
-    private static VecheClient ClientOf(string endpoint) => new(new VecheClientOptions { Endpoints = [endpoint], Timeout = Patience });
+    private static VecheClient ClientOf(string endpoint) => new(Clusters.ClientOptions(endpoint));
 
     [Fact]
     public async Task A_second_restore_does_not_bump_to_the_revisions_of_the_first()

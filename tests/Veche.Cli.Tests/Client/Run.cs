@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Server;
 using Veche.Server.Options;
 
@@ -17,18 +16,20 @@ internal static class Run
     {
         using var output = new StringWriter();
         using var error = new StringWriter();
-        int code = await CommandLine.RunAsync(args, new InvocationConfiguration { Output = output, Error = error }, cancellationToken);
+        int code = await CommandLine.RunAsync(WithoutDeadline(args), new InvocationConfiguration { Output = output, Error = error }, cancellationToken);
         return new Ended(code, output.ToString().ReplaceLineEndings("\n"), error.ToString().ReplaceLineEndings("\n"));
     }
 
     /// <summary>For commands that go on until they are interrupted.</summary>
     public static Task<int> InvokeAsync(TextWriter output, CancellationToken cancellationToken, params string[] args) =>
-        CommandLine.RunAsync(args, new InvocationConfiguration { Output = output, Error = TextWriter.Null }, cancellationToken);
+        CommandLine.RunAsync(WithoutDeadline(args), new InvocationConfiguration { Output = output, Error = TextWriter.Null }, cancellationToken);
 
     /// <summary>One member in memory, on any port.</summary>
-    public static async Task<VecheServer> MemberAsync(Func<ServerOptions, ServerOptions>? change = null)
-    {
-        ServerOptions options = QuickServer.Options;
-        return await VecheServer.StartAsync(change is null ? options : change(options), NullLoggerFactory.Instance);
-    }
+    public static Task<VecheServer> MemberAsync(Func<ServerOptions, ServerOptions>? change = null) => QuickServer.StartAsync(change?.Invoke(QuickServer.Options));
+
+    /// <summary>A command for a cluster has a timeout only where the test gives one. This one is beyond the time limit of any test.</summary>
+    public static string[] WithoutDeadline(params string[] args) =>
+        Array.IndexOf(args, "--endpoints") is >= 0 and int at && !args.Contains("--timeout") && !args.Contains("--command-timeout")
+            ? [.. args[..at], "--command-timeout", "24h", .. args[at..]]
+            : args;
 }

@@ -1,57 +1,45 @@
 using System.CommandLine;
 using System.Text.Json;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Hosting;
 using Veche.Raft;
 using Veche.Server;
-using Veche.Server.Options;
 
 namespace Veche.Cli.Tests.Client;
 
 /// <summary>What the command does when members come and go, with three of them in this process.</summary>
 public sealed class ThreeMembersTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    private TestCluster _cluster = null!;
 
-    private readonly string _directory = Directory.CreateTempSubdirectory("veche-three-").FullName;
-    private readonly int[] _ports = TestPorts.Free(8);
-    private readonly Dictionary<int, VecheServer> _servers = [];
-
-    public async ValueTask InitializeAsync()
+    /// <summary>The check would want five seconds of health before each change; it has tests of its own.</summary>
+    public async ValueTask InitializeAsync() => _cluster = await Clusters.StartAsync(new TestClusterOptions
     {
-        for (int member = 0; member < 3; member++)
-        {
-            await StartAsync(member, members: 3);
-        }
+        Members = 3,
+        Spares = 1,
+        FirstNumber = 0,
+        OnDisk = true,
+        Configure = static member => member with { StrictReconfigCheck = false },
+    });
 
-        await UntilAsync(() => _servers.Values.All(static server => server.IsPublished));
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        foreach (VecheServer server in _servers.Values)
-        {
-            await server.DisposeAsync();
-        }
-
-        Directory.Delete(_directory, recursive: true);
-    }
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task A_watch_goes_on_at_another_member_when_its_own_leads_and_stops()
     {
         int leader = Leader();
         string everybody = string.Join(',', new[] { leader }.Concat(Enumerable.Range(0, 3).Where(member => member != leader)).Select(Client));
-        using var stop = new CancellationTokenSource(Patience);
+        using var stop = new CancellationTokenSource();
         var seen = new Lines();
         using var notes = new StringWriter();
         Task<int> watching = CommandLine.RunAsync(
-            ["watch", "--prefix", "w/", "--rev", "1", "--endpoints", everybody], new InvocationConfiguration { Output = seen, Error = notes }, stop.Token);
+            Run.WithoutDeadline("watch", "--prefix", "w/", "--rev", "1", "--endpoints", everybody),
+            new InvocationConfiguration { Output = seen, Error = notes },
+            stop.Token);
 
         // It watches at the first of its members: there what is written next is seen.
         await PutAsync(everybody, 0);
         await seen.HasAsync(3);
-        await _servers[leader].StopAsync();
+        await _cluster.StopAsync(_cluster.Members[leader]);
         for (int i = 1; i < 20; i++)
         {
             await PutAsync(everybody, i);
@@ -62,7 +50,6 @@ public sealed class ThreeMembersTests : IAsyncLifetime
         Assert.Equal(0, await watching);
         Assert.Equal(Enumerable.Range(0, 20).SelectMany(static i => (string[])["PUT", "w/" + i, "v" + i]), seen.All);
         Assert.Contains($"{Client(leader)} is unavailable", notes.ToString(), StringComparison.Ordinal);
-        _servers.Remove(leader);
     }
 
     [Theory]
@@ -79,12 +66,18 @@ public sealed class ThreeMembersTests : IAsyncLifetime
         Ended first = await ReplaceAsync(old, "1s", everybody);
         Assert.Equal(1, first.Code);
         Assert.Contains("m3 is a learner", first.Error, StringComparison.Ordinal);
-        await StartAsync(3, members: 4);
-        Ended second = await ReplaceAsync(old, "100s", everybody);
+        await _cluster.Members[3].StartAsync();
+        Ended second = await ReplaceAsync(old, "1h", everybody);
         Assert.True(second.Code == 0, second.Error);
         Assert.Contains($"done: m3 votes, and m{old} is no member any more", second.Error, StringComparison.Ordinal);
 
-        var reason = Assert.IsType<MemberExpelledException>(await _servers[old].Failure.WaitAsync(Patience));
+        // The others wait a moment before they tell it, and so does a leader that has removed itself.
+        await UntilAsync(async () =>
+        {
+            await Task.WhenAll(new[] { leader, old }.Distinct().Select(member => _cluster.Members[member].AdvanceAsync(TimeSpan.FromSeconds(1))));
+            return Server(old).Failure.IsCompleted;
+        });
+        var reason = Assert.IsType<MemberExpelledException>(await Server(old).Failure);
         Assert.Equal(PeerVerdict.Removed, reason.Verdict);
         await PutAsync(Client(3), 1);
         Assert.Equal("w/0\nv0\nw/1\nv1\n", (await Run.CommandAsync("get", "--prefix", "w/", "--endpoints", Client(3))).Output);
@@ -101,8 +94,8 @@ public sealed class ThreeMembersTests : IAsyncLifetime
     {
         string everybody = string.Join(',', Enumerable.Range(0, 4).Select(Client));
         Assert.Equal(0, (await Run.CommandAsync("member", "add", "m3", "--learner", "--peer-urls", Peer(3), "--endpoints", everybody)).Code);
-        await StartAsync(3, members: 4);
-        await UntilAsync(() => _servers[3].IsPublished && !_servers[3].Status.Leader.IsNone);
+        await _cluster.Members[3].StartAsync();
+        await UntilAsync(() => Server(3).IsPublished && !Server(3).Status.Leader.IsNone);
         Ended status = await Run.CommandAsync("status", "-o", "json", "--endpoints", everybody);
         Assert.Equal(0, status.Code);
         JsonElement learner = JsonDocument.Parse(status.Output).RootElement[3];
@@ -119,7 +112,7 @@ public sealed class ThreeMembersTests : IAsyncLifetime
         Assert.Equal(0, table.Code);
         Assert.Contains("3 of 3 healthy, quorum 2: 1 more may fail", table.Output, StringComparison.Ordinal);
         int away = (leader + 1) % 3;
-        await _servers[away].StopAsync();
+        await _cluster.StopAsync(_cluster.Members[away]);
         Ended status = await Run.CommandAsync("status", "-o", "json", "--endpoints", Client(leader));
         Assert.Equal(0, status.Code);
         JsonElement[] rows = [.. JsonDocument.Parse(status.Output).RootElement.EnumerateArray()];
@@ -133,19 +126,18 @@ public sealed class ThreeMembersTests : IAsyncLifetime
             "2 of 3 healthy, quorum 2: not one more may fail",
             (await Run.CommandAsync("status", "--endpoints", $"{Client(away)},{Client(leader)}")).Output,
             StringComparison.Ordinal);
-        _servers.Remove(away);
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Without_a_majority_a_person_is_told_that_nobody_leads_and_what_to_do()
     {
         foreach (int down in (int[])[0, 1])
         {
-            await _servers[down].StopAsync();
-            _servers.Remove(down);
+            await _cluster.StopAsync(_cluster.Members[down]);
         }
 
-        await UntilAsync(() => _servers[2].Status.Leader.IsNone);
+        await _cluster.Members[2].AdvanceUntilAsync(() => Server(2).Status.Leader.IsNone);
         string everybody = string.Join(',', Enumerable.Range(0, 3).Select(Client));
         Ended read = await Run.CommandAsync("get", "a", "--timeout", "2s", "--endpoints", everybody);
         Assert.Equal(4, read.Code);
@@ -163,7 +155,7 @@ public sealed class ThreeMembersTests : IAsyncLifetime
         Ended moved = await Run.CommandAsync("move-leader", $"m{next}", "--endpoints", Client((leader + 2) % 3));
         Assert.True(moved.Code == 0, moved.Error);
         Assert.StartsWith("Leadership transferred from ", moved.Output, StringComparison.Ordinal);
-        await UntilAsync(() => _servers[next].Status.Role == Role.Leader);
+        await UntilAsync(() => Server(next).Status.Role == Role.Leader);
         Assert.Equal(1, (await Run.CommandAsync("move-leader", "abc", "--endpoints", Client(next))).Code);
         Assert.Equal(
             3,
@@ -180,28 +172,11 @@ public sealed class ThreeMembersTests : IAsyncLifetime
     private Task<Ended> ReplaceAsync(int old, string wait, string endpoints) =>
         Run.CommandAsync("member", "replace", $"m{old}", "--name", "m3", "--peer-urls", Peer(3), "--wait", wait, "--endpoints", endpoints);
 
-    private int Leader() => _servers.Single(static server => server.Value.Status.Role == Role.Leader).Key;
+    private int Leader() => _cluster.Members.ToList().IndexOf(_cluster.Leader!);
 
-    private string Peer(int member) => $"http://127.0.0.1:{_ports[member]}";
+    private VecheServer Server(int member) => _cluster.Members[member].Server;
 
-    private string Client(int member) => $"http://127.0.0.1:{_ports[member + 4]}";
+    private string Peer(int member) => _cluster.Members[member].PeerUrl;
 
-    private async Task StartAsync(int member, int members) => _servers.Add(member, await VecheServer.StartAsync(
-        new ServerOptions
-        {
-            Name = $"m{member}",
-            DataDirectory = Path.Combine(_directory, $"m{member}"),
-            ListenClientUrls = [new Uri(Client(member))],
-            AdvertiseClientUrls = [new Uri(Client(member))],
-            ListenPeerUrls = [new Uri(Peer(member))],
-            AdvertisePeerUrls = [new Uri(Peer(member))],
-            InitialCluster = [.. Enumerable.Range(0, members).Select(i => ($"m{i}", new Uri(Peer(i))))],
-            JoinExisting = members > 3,
-            ElectionTimeoutMs = 1000,
-            HeartbeatIntervalMs = 100,
-
-            // The check would want five seconds of health before each change; it has tests of its own.
-            StrictReconfigCheck = false,
-        },
-        NullLoggerFactory.Instance));
+    private string Client(int member) => _cluster.Endpoints[member];
 }

@@ -8,8 +8,6 @@ namespace Veche.Cli.Tests.Client;
 /// <summary>What a guide about looking after a cluster needs, against a member in this process.</summary>
 public sealed class UpkeepCommandTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
-
     private VecheServer _server = null!;
     private string _endpoint = string.Empty;
 
@@ -82,6 +80,7 @@ public sealed class UpkeepCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_lock_is_held_while_a_command_runs()
     {
         using var shell = ChildProcess.Shell(
@@ -103,7 +102,7 @@ public sealed class UpkeepCommandTests : IAsyncLifetime
     [Fact]
     public async Task Locks_and_elections_go_from_one_to_the_next()
     {
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource();
         foreach ((string command, string second) in ((string, string)[])[("lock", "--ttl=5"), ("elect", "b")])
         {
             using var first = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
@@ -126,7 +125,7 @@ public sealed class UpkeepCommandTests : IAsyncLifetime
     [Fact]
     public async Task Who_leads_is_told_to_listeners()
     {
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource();
         using var leading = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
         var seen = new Lines();
         Task<int> listening = RunAsync(seen, limit.Token, "elect", "--listen", "name");
@@ -146,7 +145,7 @@ public sealed class UpkeepCommandTests : IAsyncLifetime
     public async Task A_mirror_has_what_there_is_and_what_comes()
     {
         await using VecheServer other = await Run.MemberAsync();
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource();
         for (int i = 0; i < 3; i++)
         {
             await VecheAsync("put", $"a/{i}", $"v{i}");

@@ -37,6 +37,7 @@ public sealed class UserCommandTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_password_stands_behind_the_name_or_comes_through_a_pipe()
     {
         await using VecheServer server = await Run.MemberAsync();

@@ -30,6 +30,7 @@ public sealed class BytesTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_process_stores_what_it_is_given()
     {
         await using VecheServer server = await Run.MemberAsync();

@@ -133,6 +133,7 @@ public sealed class PlayServerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_port_that_is_taken_is_named_and_the_command_ends_when_it_is_told_to()
     {
         using ChildProcess play = ChildProcess.Veche("lab", "play", "raft", "--port", "0");

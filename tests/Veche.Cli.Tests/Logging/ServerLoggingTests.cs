@@ -63,6 +63,7 @@ public sealed class ServerLoggingTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Nothing_comes_before_the_first_line_on_a_terminal()
     {
         // A directory that cannot be there ends it with its first line.

@@ -1,9 +1,9 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Server;
 
 namespace Veche.Cli.Tests.Serve;
 
 /// <summary>A start on a full volume. The first write of a start goes to <c>/dev/full</c>, and the next start finds space.</summary>
+[Trait("Category", "Slow")]
 public sealed class FullVolumeTests : IDisposable
 {
     private const string Waits = "The member waits for space";
@@ -17,8 +17,8 @@ public sealed class FullVolumeTests : IDisposable
     [InlineData(false)]
     public async Task A_restart_waits_for_space_and_can_be_shut_down(bool goesOn)
     {
-        await using (VecheServer first = await VecheServer.StartAsync(
-            QuickServer.Options with { Memory = false, DataDirectory = _directory }, NullLoggerFactory.Instance))
+        await using (VecheServer first = await QuickServer.StartAsync(
+            QuickServer.Options with { Memory = false, DataDirectory = _directory }))
         {
             await first.Published;
         }

@@ -5,6 +5,7 @@ using System.Net.Sockets;
 namespace Veche.Cli.Tests.Serve;
 
 /// <summary>A member that could open no more files would be ended by the runtime, so clients cannot take all of them.</summary>
+[Trait("Category", "Slow")]
 public sealed class OpenFilesTests
 {
     private const int Limit = 1024;

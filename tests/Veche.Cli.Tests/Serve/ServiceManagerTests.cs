@@ -4,10 +4,9 @@ using System.Text;
 namespace Veche.Cli.Tests.Serve;
 
 /// <summary>What systemd hears from a member that it has started.</summary>
+[Trait("Category", "Slow")]
 public sealed class ServiceManagerTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
-
     private readonly string _directory = Directory.CreateTempSubdirectory("veche-notify-").FullName;
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
@@ -40,8 +39,7 @@ public sealed class ServiceManagerTests : IDisposable
 
     private static async Task<string> HearAsync(Socket manager)
     {
-        using var limit = new CancellationTokenSource(Patience);
         byte[] bytes = new byte[256];
-        return Encoding.ASCII.GetString(bytes, 0, await manager.ReceiveAsync(bytes, SocketFlags.None, limit.Token));
+        return Encoding.ASCII.GetString(bytes, 0, await manager.ReceiveAsync(bytes, SocketFlags.None));
     }
 }

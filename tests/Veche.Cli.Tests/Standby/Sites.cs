@@ -11,8 +11,7 @@ internal sealed class Sites(TestCluster a, TestCluster b) : IAsyncDisposable
 
     public static async Task<Sites> StartAsync()
     {
-        var options = new TestClusterOptions { ElectionTimeout = TimeSpan.FromSeconds(10) };
-        var sites = new Sites(await TestCluster.StartAsync(options), await TestCluster.StartAsync(options));
+        var sites = new Sites(await Clusters.StartAsync(), await Clusters.StartAsync());
         await MustAsync(sites.A, "put k v");
         return sites;
     }
@@ -28,7 +27,7 @@ internal sealed class Sites(TestCluster a, TestCluster b) : IAsyncDisposable
     public static Task<Ended> RunAsync(TestCluster site, string command) => RunAsync(site.Endpoints[0], command);
 
     public static Task<Ended> RunAsync(string endpoints, string command) =>
-        Run.CommandAsync([.. command.Split(' '), "--endpoints", endpoints, "--command-timeout", "60s"]);
+        Run.CommandAsync([.. command.Split(' '), "--endpoints", endpoints]);
 
     public static async Task<string> MustAsync(TestCluster site, string command)
     {

@@ -49,7 +49,7 @@ public sealed class StandbyCommandTests
         await using Sites sites = await FollowingAsync();
         using var stop = new CancellationTokenSource();
         await using var lines = new Lines();
-        Task<int> watch = Run.InvokeAsync(lines, stop.Token, "standby", "status", "--watch", "--endpoints", sites.B.Endpoints[0], "--timeout", "60s");
+        Task<int> watch = Run.InvokeAsync(lines, stop.Token, "standby", "status", "--watch", "--endpoints", sites.B.Endpoints[0]);
         await UntilAsync(() => lines.All.Count(static line => line.StartsWith("standby at revision 2, 0 revisions", StringComparison.Ordinal)) >= 2);
         await stop.CancelAsync();
         Assert.Equal(0, await watch);
@@ -60,11 +60,11 @@ public sealed class StandbyCommandTests
     {
         await using Sites sites = await FollowingAsync();
         await ExpectAsync(sites.B, "standby promote --dry-run", 0, "equal at revision 2", "The source is writable", "nothing was changed");
-        await ExpectAsync(sites.B, "standby promote --timeout 60s", 0, "is the primary", "Nothing was lost");
+        await ExpectAsync(sites.B, "standby promote", 0, "is the primary", "Nothing was lost");
         await ExpectAsync(sites.B, "standby promote -w json", 0, "\"outcome\":\"was-primary\",\"writable\":\"this\"");
         await MustAsync(sites.B, "put k at-b");
         await UntilAsync(async () => (await RunAsync(sites.A, "get k --serializable")).Output == "k\nat-b\n");
-        await ExpectAsync(sites.A, "standby promote --timeout 60s", 0, "is the primary");
+        await ExpectAsync(sites.A, "standby promote", 0, "is the primary");
         Assert.Equal("k\nat-b\n", await MustAsync(sites.A, "get k"));
     }
 
@@ -83,10 +83,11 @@ public sealed class StandbyCommandTests
     [Fact]
     public async Task A_bounded_read_that_a_standby_refuses_says_why()
     {
-        await using var sites = new Sites(await TestCluster.StartAsync(), await TestCluster.StartAsync());
-        await sites.FollowAsync();
+        await using var sites = await FollowingAsync();
         await sites.LoseAAsync();
-        await ExpectAsync(sites.B, "get k --consistency bounded:revisions=0", 4, "veche: this standby is not within", "raise the bound");
+        Task read = ExpectAsync(sites.B, "get k --consistency bounded:revisions=0", 4, "veche: this standby is not within", "raise the bound");
+        await sites.B.Members[0].AdvanceUntilAsync(() => read.IsCompleted);
+        await read;
     }
 
     [Fact]

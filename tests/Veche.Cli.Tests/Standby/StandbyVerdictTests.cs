@@ -56,13 +56,13 @@ public sealed class StandbyVerdictTests
         CancellationToken cancellationToken = TestContext.Current.CancellationToken;
         await using Sites sites = await FollowingAsync();
         await using var client = new VecheClient(
-            new VecheClientOptions { Endpoints = [sites.B.Endpoints[0], sites.A.Endpoints[0]], Timeout = TimeSpan.FromSeconds(60) });
+            Clusters.ClientOptions(sites.B.Endpoints[0], sites.A.Endpoints[0]));
         for (int i = 0; i < 20; i++)
         {
             await client.PutAsync("k", $"{i}", cancellationToken: cancellationToken);
         }
 
-        await MustAsync(sites.B, "standby promote --timeout 60s");
+        await MustAsync(sites.B, "standby promote");
         await client.PutAsync("k", "after", cancellationToken: cancellationToken);
         Assert.Equal("k\nafter\n", await MustAsync(sites.B, "get k"));
     }
@@ -71,7 +71,7 @@ public sealed class StandbyVerdictTests
     public async Task A_write_that_a_standby_refuses_has_a_known_outcome()
     {
         await using Sites sites = await FollowingAsync();
-        await using var client = new VecheClient(new VecheClientOptions { Endpoints = sites.B.Endpoints, Timeout = TimeSpan.FromSeconds(60) });
+        await using var client = new VecheClient(Clusters.ClientOptions(sites.B.Endpoints) with { RetryBudget = 2 });
         VecheException refused = await Assert.ThrowsAsync<VecheUnavailableException>(
             () => client.PutAsync("k", "refused", cancellationToken: TestContext.Current.CancellationToken));
         Assert.Contains("standby", refused.Message, StringComparison.Ordinal);

@@ -18,7 +18,7 @@ public sealed class AdviceTests : IDisposable
     public async Task Compact_is_not_advised_about_an_option_that_it_does_not_have()
     {
         await using VecheServer member = await Run.MemberAsync();
-        string[] options = ["--endpoints", member.ClientAddresses[0], "--timeout", "1m"];
+        string[] options = ["--endpoints", member.ClientAddresses[0]];
         await Run.CommandAsync(["put", "a", "1", .. options]);
         await Run.CommandAsync(["compact", "2", .. options]);
         Assert.Contains("`veche compact current`", (await Run.CommandAsync(["compact", "99", .. options])).Error, StringComparison.Ordinal);
@@ -64,7 +64,7 @@ public sealed class AdviceTests : IDisposable
     public async Task A_member_without_a_client_URL_is_not_said_to_have_never_started()
     {
         await using VecheServer member = await Run.MemberAsync();
-        string[] options = ["--endpoints", member.ClientAddresses[0], "--timeout", "1m"];
+        string[] options = ["--endpoints", member.ClientAddresses[0]];
         await Run.CommandAsync(["member", "add", "m2", "--learner", "--peer-urls", $"http://127.0.0.1:{TestPorts.Free()}", .. options]);
         Assert.Contains("not started yet, or stopped before it had joined", (await Run.CommandAsync(["status", .. options])).Output, StringComparison.Ordinal);
     }
@@ -80,11 +80,11 @@ public sealed class AdviceTests : IDisposable
             ClusterSummary.Of(statuses));
     }
 
-    /// <summary>A busy machine may exceed the limit for connecting, which is another failure than the one that is tested.</summary>
+    /// <summary>The command tries until its timeout. If that comes before its first handshake, it reports another failure than the one that is tested.</summary>
     private static async Task<string> FailureOfAsync(params string[] options)
     {
         Ended? ended = null;
-        await UntilAsync(async () => !(ended = await Run.CommandAsync(["get", "a", .. options])).Error.Contains("in time", StringComparison.Ordinal));
+        await UntilAsync(async () => !(ended = await Run.CommandAsync(["get", "a", "--timeout", "1s", .. options])).Error.Contains("in time", StringComparison.Ordinal));
         Assert.Equal(ExitCode.Unreachable, ended!.Code);
         return ended.Error;
     }

@@ -11,7 +11,7 @@ public sealed class OutageTests
     {
         await using BrokenCluster cluster = await BrokenCluster.StartAsync(tls: false, users: false);
         string stale = $"http://127.0.0.1:{TestPorts.Free()}";
-        string[] options = ["--endpoints", $"{stale},{cluster.Endpoint}", "--timeout", "1m"];
+        string[] options = ["--endpoints", $"{stale},{cluster.Endpoint}"];
         Ended doctor = await Run.CommandAsync(["doctor", "-o", "plain", .. options]);
         Assert.Contains("fine: members: all 3 answer", doctor.Output, StringComparison.Ordinal);
         Assert.Contains("fine: size: 3 members vote, 1 may fail", doctor.Output, StringComparison.Ordinal);

@@ -11,7 +11,7 @@ public sealed class AlarmTests
     public async Task It_rings_at_the_time_that_was_set_last_and_once()
     {
         var rung = System.Threading.Channels.Channel.CreateUnbounded<(long Due, long Now)>();
-        using var alarm = new Alarm("test", due => rung.Writer.TryWrite((due, MonotonicClock.Read())));
+        using var alarm = new Alarm("test", MemberClock.System, due => rung.Writer.TryWrite((due, MonotonicClock.Read())));
         long first = MonotonicClock.Read() + 1_000_000;
         alarm.Set(MonotonicClock.Read() + HourNs);
         alarm.Set(first);
@@ -31,7 +31,7 @@ public sealed class AlarmTests
         var rung = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         int left = 100;
         Alarm? alarm = null;
-        alarm = new Alarm("test", _ =>
+        alarm = new Alarm("test", MemberClock.System, _ =>
         {
             if (--left == 0)
             {

@@ -35,7 +35,7 @@ public sealed class PeerThreadTests : IPeerLog, IPeerReceiver
         await using var listener = new PeerListener(options, this, this);
         IPEndPoint bound = listener.Bind()[0];
         listener.Start();
-        var dialer = new PeerDialer(new MemberId(2), 42, static () => 1, tls, 2000, this, static _ => { });
+        var dialer = new PeerDialer(new MemberId(2), 42, static () => 1, tls, 2000, HostCluster.StillClock, this, static _ => { });
         using PeerConnection connection = await dialer.DialAsync(
             new MemberId(1), new DnsEndPoint("127.0.0.1", bound.Port), ConnectionPurpose.Messages, TestContext.Current.CancellationToken);
         await connection.Stream.WriteAsync(new byte[] { 0, 0, 0, 0, (byte)FrameKind.Message }, TestContext.Current.CancellationToken);

@@ -51,7 +51,13 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
             await PutAsync("m0", "k");
             return server.Status.FirstIndex > 10;
         });
-        Assert.Null(await Record.ExceptionAsync(() => StopAsync("m0").WaitAsync(Patience)));
+        Task stopping = StopAsync("m0");
+        await UntilAsync(() =>
+        {
+            Member("m0").Options.Advance(TimeSpan.FromSeconds(1));
+            return stopping.IsCompleted;
+        });
+        Assert.Null(await Record.ExceptionAsync(() => stopping));
     }
 
     [Theory]
@@ -62,12 +68,22 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
     {
         using var broken = new ManualResetEventSlim();
         Task Before(string call, CancellationToken token) => !broken.IsSet || call != kind ? Task.CompletedTask
-            : hangs ? Task.Delay(Timeout.Infinite, token)
+            : hangs ? HangAsync(token)
             : throw new NotSupportedException("no library documents this");
+
+        // Time passes only while a call hangs, so no other call times out.
+        int hanging = 0;
+        async Task HangAsync(CancellationToken token)
+        {
+            Interlocked.Increment(ref hanging);
+            using CancellationTokenRegistration ended = token.Register(() => Interlocked.Decrement(ref hanging));
+            await Task.Delay(Timeout.Infinite, token);
+        }
+
         await StartAsync("m0", Places(1), options => options with
         {
             OpenArchive = path => new InterceptedStorage(new DirectoryStorage(path), Before),
-            ArchiveTimeout = TimeSpan.FromSeconds(hangs ? 1 : 60),
+            ArchiveTimeout = TimeSpan.FromSeconds(1),
 
             // Another reader of the log, which keeps up.
             AuditDirectory = Path.Combine(DataDirectory, "audit"),
@@ -77,13 +93,18 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
         await UntilAsync(async () =>
         {
             await PutAsync("m0", "k");
+            await Member("m0").AdvanceAsync(Volatile.Read(ref hanging) > 0 ? TimeSpan.FromSeconds(1) : TimeSpan.Zero);
             return LogOf("m0").Said(CannotBeWritten).IsCompleted;
         });
 
         // More than a snapshot's worth, which the log would drop if it were not kept for the archive.
         long revision = await PutAsync("m0", [.. Enumerable.Repeat("k", 120)]);
         broken.Reset();
-        await LogOf("m0").Said(WrittenAgain).WaitAsync(Patience);
+        await UntilAsync(async () =>
+        {
+            await Member("m0").AdvanceAsync(Volatile.Read(ref hanging) > 0 ? TimeSpan.FromSeconds(1) : TimeSpan.Zero);
+            return LogOf("m0").Said(WrittenAgain).IsCompleted;
+        });
         await ArchivedAsync("m0");
         await StopAsync("m0");
         Assert.Contains(hangs ? "has not answered" : "no library", await LogOf("m0").Said(CannotBeWritten), StringComparison.Ordinal);
@@ -160,7 +181,7 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
         });
         await PutAsync("m0", [.. Enumerable.Repeat("new", writesBeforeItLooks)]);
         looks.SetResult();
-        string said = await LogOf("m0").Said(HasMore).WaitAsync(Patience);
+        string said = await LogOf("m0").Said(HasMore);
         await StopAsync("m0");
 
         using ArchiveReader archive = ArchiveReader.Open(Archive, null);
@@ -185,7 +206,7 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
         Assert.Contains(Verify(Archive + noticing).Findings, static finding => finding.Contains("did not share", StringComparison.Ordinal));
 
         Copy(Archive + (noticing == "m0" ? "m1" : "m0"), Archive + noticing);
-        await LogOf(noticing).Said(Shared).WaitAsync(Patience);
+        await LogOf(noticing).Said(Shared);
         Assert.DoesNotContain(Verify(Archive + noticing).Findings, static finding => finding.Contains("did not share", StringComparison.Ordinal));
     }
 

@@ -22,7 +22,8 @@ public sealed class BoundedStorageTests
                 token.Register(cancelled.SetResult);
                 return Task.Delay(Timeout.Infinite, token);
             }),
-            Short);
+            Short,
+            TimeProvider.System);
         IOException failure = await Assert.ThrowsAsync<IOException>(() => kind switch
         {
             "folders" => storage.ListFoldersAsync(default),
@@ -46,7 +47,8 @@ public sealed class BoundedStorageTests
                 Interlocked.Increment(ref calls);
                 return answer.Task;
             }),
-            Short);
+            Short,
+            TimeProvider.System);
         for (int i = 0; i < 3 * BoundedStorage.MaxAbandonedCalls; i++)
         {
             await Assert.ThrowsAsync<IOException>(() => storage.DeleteAsync("a", default));

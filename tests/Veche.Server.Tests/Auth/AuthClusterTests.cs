@@ -1,7 +1,6 @@
 using System.Text;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Server.Options;
 using static Veche.Server.Tests.Auth.AuthServer;
@@ -18,60 +17,43 @@ public sealed class AuthClusterTests : IDisposable
     [Fact]
     public async Task A_token_of_one_member_is_good_on_all_at_once()
     {
-        List<VecheServer> servers = await StartThreeAsync();
-        try
+        await using TestCluster cluster = await Clusters.StartAsync(3);
+        List<GrpcChannel> channels = [.. cluster.Members.Select(static member => member.Connect())];
+        await FillAsync(new Api.Auth.AuthClient(channels[0]));
+        for (int i = 0; i < 30; i++)
         {
-            List<GrpcChannel> channels = [.. servers.Select(static server => GrpcChannel.ForAddress(server.ClientAddresses[0]))];
-            await FillAsync(new Api.Auth.AuthClient(channels[0]));
-            for (int i = 0; i < 30; i++)
-            {
-                Metadata alice = With(
-                    (await new Api.Auth.AuthClient(channels[i % 3]).AuthenticateAsync(new AuthenticateRequest
-                    {
-                        Name = "alice",
-                        Password = AlicePassword
-                    })).Token);
-                await new KV.KVClient(channels[(i + 1) % 3]).PutAsync(new PutRequest { Key = B("a") }, alice);
-                await new KV.KVClient(channels[(i + 2) % 3]).RangeAsync(new RangeRequest { Key = B("a"), Serializable = true }, alice);
-            }
-
-            foreach (GrpcChannel channel in channels)
-            {
-                Assert.Equal(
-                    (StatusCode.InvalidArgument, "etcdserver: user name is empty"),
-                    await RefusedAsync(new KV.KVClient(channel).RangeAsync(new RangeRequest { Key = B("a") })));
-                channel.Dispose();
-            }
+            Metadata alice = With(
+                (await new Api.Auth.AuthClient(channels[i % 3]).AuthenticateAsync(new AuthenticateRequest
+                {
+                    Name = "alice",
+                    Password = AlicePassword
+                })).Token);
+            await new KV.KVClient(channels[(i + 1) % 3]).PutAsync(new PutRequest { Key = B("a") }, alice);
+            await new KV.KVClient(channels[(i + 2) % 3]).RangeAsync(new RangeRequest { Key = B("a"), Serializable = true }, alice);
         }
-        finally
+
+        foreach (GrpcChannel channel in channels)
         {
-            await StopAsync(servers);
+            Assert.Equal(
+                (StatusCode.InvalidArgument, "etcdserver: user name is empty"),
+                await RefusedAsync(new KV.KVClient(channel).RangeAsync(new RangeRequest { Key = B("a") })));
         }
     }
 
     [Fact]
     public async Task Once_authentication_is_off_no_member_asks_for_a_user()
     {
-        List<VecheServer> servers = await StartThreeAsync();
-        try
+        await using TestCluster cluster = await Clusters.StartAsync(3);
+        List<GrpcChannel> channels = [.. cluster.Members.Select(static member => member.Connect())];
+        await FillAsync(new Api.Auth.AuthClient(channels[0]));
+        for (int i = 0; i < 50; i++)
         {
-            List<GrpcChannel> channels = [.. servers.Select(static server => GrpcChannel.ForAddress(server.ClientAddresses[0]))];
-            await FillAsync(new Api.Auth.AuthClient(channels[0]));
-            for (int i = 0; i < 50; i++)
-            {
-                // The members that did not answer this may not have heard of it yet.
-                var asked = new Api.Auth.AuthClient(channels[i % 3]);
-                Metadata root = With((await asked.AuthenticateAsync(new AuthenticateRequest { Name = "root", Password = RootPassword })).Token);
-                await asked.AuthDisableAsync(new AuthDisableRequest(), root);
-                await Task.WhenAll(channels.Select(static async channel => await new KV.KVClient(channel).RangeAsync(new RangeRequest { Key = B("a") })));
-                await asked.AuthEnableAsync(new AuthEnableRequest());
-            }
-
-            channels.ForEach(static channel => channel.Dispose());
-        }
-        finally
-        {
-            await StopAsync(servers);
+            // The members that did not answer this may not have heard of it yet.
+            var asked = new Api.Auth.AuthClient(channels[i % 3]);
+            Metadata root = With((await asked.AuthenticateAsync(new AuthenticateRequest { Name = "root", Password = RootPassword })).Token);
+            await asked.AuthDisableAsync(new AuthDisableRequest(), root);
+            await Task.WhenAll(channels.Select(static async channel => await new KV.KVClient(channel).RangeAsync(new RangeRequest { Key = B("a") })));
+            await asked.AuthEnableAsync(new AuthEnableRequest());
         }
     }
 
@@ -111,36 +93,6 @@ public sealed class AuthClusterTests : IDisposable
         {
             Assert.DoesNotContain(files, file => file.AsSpan().IndexOf(Encoding.UTF8.GetBytes(password)) >= 0);
             Assert.DoesNotContain(files, file => file.AsSpan().IndexOf(Encoding.UTF8.GetBytes(Convert.ToBase64String(Encoding.UTF8.GetBytes(password)))) >= 0);
-        }
-    }
-
-    private static async Task<List<VecheServer>> StartThreeAsync()
-    {
-        List<(string, Uri)> cluster = [.. TestPorts.Free(3).Select(static (port, i) => ("m" + i, new Uri($"http://127.0.0.1:{port}")))];
-        List<VecheServer> servers = [];
-        foreach ((string name, Uri url) in cluster)
-        {
-            servers.Add(await VecheServer.StartAsync(
-                QuickServer.Options with
-                {
-                    Name = name,
-                    ListenPeerUrls = [url],
-                    AdvertisePeerUrls = [url],
-                    InitialCluster = cluster,
-                    ElectionTimeoutMs = 1000,
-                    HeartbeatIntervalMs = 100
-                },
-                NullLoggerFactory.Instance));
-        }
-
-        return servers;
-    }
-
-    private static async Task StopAsync(List<VecheServer> servers)
-    {
-        foreach (VecheServer server in servers)
-        {
-            await server.DisposeAsync();
         }
     }
 }

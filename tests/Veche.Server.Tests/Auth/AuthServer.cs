@@ -1,6 +1,5 @@
 using Grpc.Core;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Server.Options;
 
@@ -28,7 +27,7 @@ internal sealed class AuthServer : IAsyncDisposable
 
     /// <summary>A member without users.</summary>
     public static async Task<AuthServer> StartAsync(ServerOptions? options = null) =>
-        new(await VecheServer.StartAsync(options ?? QuickServer.Options, NullLoggerFactory.Instance));
+        new(await QuickServer.StartAsync(options ?? QuickServer.Options));
 
     /// <summary>A member with users, and authentication on.</summary>
     public static async Task<AuthServer> StartEnabledAsync(ServerOptions? options = null)

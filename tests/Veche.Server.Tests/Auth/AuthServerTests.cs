@@ -176,6 +176,8 @@ public sealed class AuthServerTests
         long lease = (await new Lease.LeaseClient(server.Channel).LeaseGrantAsync(new LeaseGrantRequest { TTL = 3 }, root)).ID;
         await server.Keys.PutAsync(new PutRequest { Key = B("e"), Lease = lease }, root);
         Assert.True(await watch.ResponseStream.MoveNext(default));
+        server.Server.StartLeases();
+        server.Server.Member.Options.Advance(TimeSpan.FromSeconds(4));
         Assert.True(await watch.ResponseStream.MoveNext(default));
         Assert.Equal(Event.Types.EventType.Delete, watch.ResponseStream.Current.Events.Single().Type);
     }

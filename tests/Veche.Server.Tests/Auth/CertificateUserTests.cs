@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Server.Options;
 using static Veche.Server.Tests.Auth.AuthServer;
@@ -95,7 +94,7 @@ public sealed class CertificateUserTests : IAsyncLifetime
 
     private async Task<VecheServer> StartAsync(bool useNames)
     {
-        VecheServer server = await VecheServer.StartAsync(
+        VecheServer server = await QuickServer.StartAsync(
             QuickServer.Options with
             {
                 ListenClientUrls = [new Uri("https://127.0.0.1:0")],
@@ -105,8 +104,7 @@ public sealed class CertificateUserTests : IAsyncLifetime
                     Path.Combine(_directory, "ca.crt"),
                     RequireClientCertificate: true),
                 ClientCertificateAuth = useNames,
-            },
-            NullLoggerFactory.Instance);
+            });
         _servers.Add(server);
         return server;
     }

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 using Veche.Api;
@@ -95,7 +94,7 @@ public sealed class JwtTests : IDisposable
             Make(key, "RS384", claims, later),
             Make(key, "PS256", claims, later),
             Make(new RsaSecurityKey(OtherRsa), "RS256", claims, later),
-            Make(key, "RS256", claims, DateTime.UtcNow.AddSeconds(-1)),
+            Make(key, "RS256", claims, server.Server.Member.Clock.Time.GetUtcNow().UtcDateTime.AddSeconds(-1)),
             Make(key, "RS256", new() { ["username"] = "root" }, later),
             Make(key, "RS256", new() { ["revision"] = 7L }, later),
             Make(key, "RS256", new() { ["username"] = "root", ["revision"] = 0L }, later),
@@ -179,7 +178,7 @@ public sealed class JwtTests : IDisposable
             .Replace("EDWARDS", Write("ed.pub.pem", Ed25519PublicPem), StringComparison.Ordinal)
             .Replace("SHORT", Write("short", "short"), StringComparison.Ordinal);
         ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() =>
-            VecheServer.StartAsync(QuickServer.Options with { AuthToken = setting }, NullLoggerFactory.Instance));
+            QuickServer.StartAsync(QuickServer.Options with { AuthToken = setting }));
         Assert.Contains(expected, refused.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("\n", refused.Message, StringComparison.Ordinal);
     }

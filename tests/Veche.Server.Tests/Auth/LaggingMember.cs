@@ -55,12 +55,12 @@ internal sealed class LaggingMember : IReplicaHost, IDisposable
         var guard = new StateGuard(options, identity, _store, new ServerLog(NullLogger.Instance), _stop);
         _member = new MemberContext(options, identity, _store, watches, _lessor, guard) { Host = this };
         guard.Begin(this);
-        _lessor.Promote(MonotonicClock.Read(), 0, term: 1);
+        _lessor.Promote(_member.Clock.NowNs, 0, term: 1);
         var table = new SimpleTokenTable(TimeSpan.FromHours(1), TimeProvider.System);
         _store.AuthObserver = table;
         Admission = new WriteAdmission(options.WriteDelayBoundMs);
         var directory = new MemberDirectory(_member);
-        var confirmation = new ReadConfirmation(this, _member.Meters);
+        var confirmation = new ReadConfirmation(this, _member.Meters, _member.Clock.Time);
         var proposals = new Proposals(_member, this, new WriteGate(_member, new WriteMetrics(), directory), Admission);
         _reads = new ReadGate(_member, confirmation, new StateWaiters(_store));
         _authenticator = new Authenticator(
@@ -116,7 +116,7 @@ internal sealed class LaggingMember : IReplicaHost, IDisposable
     /// <summary>The time of every lease runs out, as the leader counts.</summary>
     public void LetLeasesRunOut()
     {
-        long nowNs = MonotonicClock.Read();
+        long nowNs = _member.Clock.NowNs;
         for (int times = 1; times <= 2; times++)
         {
             // The first time, their time begins.

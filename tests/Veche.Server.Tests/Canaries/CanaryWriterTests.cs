@@ -35,18 +35,8 @@ public sealed class CanaryWriterTests : SocketClusterTests
     [Fact]
     public async Task A_client_that_writes_there_is_named_and_nothing_is_taken_for_damage()
     {
-        (string Name, Uri Url)[] places = Places(1);
         var told = new EventLog();
-        await using VecheServer server = await VecheServer.StartAsync(
-            Usual(new ServerOptions
-            {
-                DataDirectory = Path.Combine(DataDirectory, "m0"),
-                ListenClientUrls = [new Uri("http://127.0.0.1:0")],
-                ListenPeerUrls = [places[0].Url],
-                AdvertisePeerUrls = [places[0].Url],
-                InitialCluster = [("default", places[0].Url)]
-            }),
-            told);
+        await using VecheServer server = await QuickServer.StartAsync(Usual(QuickServer.Options), told);
         using var channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
         var kv = new KV.KVClient(channel);
         var key = B("veche/canary/" + server.MemberId);

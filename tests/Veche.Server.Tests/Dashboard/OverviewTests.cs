@@ -17,13 +17,16 @@ public sealed class OverviewTests : SocketClusterTests
     public async Task Any_member_tells_of_all_and_says_who_is_silent()
     {
         (string Name, Uri Url)[] cluster = Places(3);
-        await Task.WhenAll(cluster.Select(member => StartAsync(member.Name, cluster)));
+        await Task.WhenAll(cluster.Select(member => StartAsync(member.Name, cluster, static options => options with { ElectionTimeoutMs = 10_000 })));
         await UntilAsync(() => Servers.Values.All(static server => server.IsPublished));
         string leader = await LeaderAsync();
         string asked = Servers.Keys.First(name => name != leader);
         await new KV.KVClient(ChannelTo(asked)).PutAsync(new PutRequest { Key = B("a"), Value = B("1") });
 
         // The first samples are taken five seconds after the start.
+        long commit = Servers[leader].Status.LastIndex;
+        await UntilAsync(() => Servers.Values.All(server => server.Status.AppliedIndex >= commit));
+        await Task.WhenAll(cluster.Select(member => Member(member.Name).AdvanceAsync(TimeSpan.FromSeconds(5))));
         var members = new Members.MembersClient(ChannelTo(asked));
         OverviewReply reply = null!;
         await UntilAsync(async () => (reply = await members.OverviewAsync(new OverviewRequest())).Members.All(static member => member.Samples.Count > 0)

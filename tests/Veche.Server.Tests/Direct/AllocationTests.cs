@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 
 namespace Veche.Server.Tests.Direct;
@@ -22,7 +21,7 @@ public sealed class AllocationTests
     [Fact]
     public async Task A_put_and_a_range_make_few_objects()
     {
-        await using VecheServer server = await VecheServer.StartAsync(QuickServer.Options, NullLoggerFactory.Instance);
+        await using VecheServer server = await QuickServer.StartAsync();
         long put = BytesOf(server, "Put", new PutRequest { Key = B("a"), Value = ByteString.CopyFrom(new byte[256]) });
         long read = BytesOf(server, "Range", new RangeRequest { Key = B("a"), Serializable = true });
         Assert.True(put < MostForPut && read < MostForRead, $"a put makes {put} bytes of objects, a read {read}");

@@ -1,7 +1,6 @@
 using System.IO.Compression;
 using Google.Protobuf;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Server.Semantics;
 using static Veche.Server.Tests.Auth.AuthServer;
@@ -56,7 +55,7 @@ public sealed class DirectCallTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await VecheServer.StartAsync(QuickServer.Options with { ExtensiveMetrics = true }, NullLoggerFactory.Instance);
+        _server = await QuickServer.StartAsync(QuickServer.Options with { ExtensiveMetrics = true });
         _ways = new TwoWays(_server.ClientAddresses[0]);
         await _ways.AnswerAsync(TwoWays.Ordinary, "Put", TwoWays.Framed(new PutRequest { Key = B("b"), Value = ByteString.CopyFrom(new byte[700 << 10]) }));
     }

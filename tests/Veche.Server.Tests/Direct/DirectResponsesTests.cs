@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Google.Protobuf;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Server.Direct;
 using Veche.Server.Http2;
@@ -22,7 +21,7 @@ public sealed class DirectResponsesTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await VecheServer.StartAsync(QuickServer.Options, NullLoggerFactory.Instance);
+        _server = await QuickServer.StartAsync();
         using var ways = new TwoWays(_server.ClientAddresses[0]);
         foreach (int length in Lengths)
         {
@@ -108,7 +107,11 @@ public sealed class DirectResponsesTests : IAsyncLifetime
         ReadUntil(client, () => watch.Window == 0);
         byte[] unreadable = [0, 0, 0, 0, 1, 0xff];
         client.Write(FrameType.Data, 0, 1, unreadable);
-        await UntilAsync(async () => await MemberMetrics.SumAsync(_server, "grpc_server_handled_total", "grpc_method=\"Watch\"") == 1);
+        await UntilAsync(async () =>
+        {
+            _server.Member.Options.Advance(TimeSpan.FromSeconds(1));
+            return await MemberMetrics.SumAsync(_server, "grpc_server_handled_total", "grpc_method=\"Watch\"") == 1;
+        });
 
         // Kestrel answers this after it has ended the watch.
         FramedClient.Answer version = client.Open(3, FramedClient.Get("/version"), isLast: true);

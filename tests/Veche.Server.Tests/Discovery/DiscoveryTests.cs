@@ -67,7 +67,7 @@ public sealed class DiscoveryTests : SocketClusterTests
 
     private async Task ExpectOneClusterAsync((string Name, Uri Url)[] places)
     {
-        await Task.WhenAll(places.Select(place => Servers[place.Name].Published.WaitAsync(Patience)));
+        await Task.WhenAll(places.Select(place => Servers[place.Name].Published));
         MemberListResponse listed = await new Cluster.ClusterClient(ChannelTo(places[0].Name)).MemberListAsync(new MemberListRequest { Linearizable = true });
         Assert.Equal(places.Select(static place => place.Name), listed.Members.Select(static member => member.Name).Order(StringComparer.Ordinal));
     }

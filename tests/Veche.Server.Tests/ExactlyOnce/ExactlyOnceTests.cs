@@ -18,7 +18,7 @@ public sealed class ExactlyOnceTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _cluster = await TestCluster.StartAsync(new TestClusterOptions { Members = 3, ElectionTimeout = TimeSpan.FromSeconds(1) });
+        _cluster = await Clusters.StartAsync(3);
         _servers = [.. _cluster.Members.Select(static member => member.Server)];
         _channels.AddRange(_cluster.Endpoints.Select(GrpcChannel.ForAddress));
         OpenSessionResponse opened = await new Sessions.SessionsClient(_channels[0]).OpenAsync(new OpenSessionRequest());
@@ -123,21 +123,16 @@ public sealed class ExactlyOnceTests : IAsyncLifetime
     [Fact]
     public async Task A_write_that_times_out_names_itself_and_can_be_asked_about()
     {
-        // Only one is left: what it takes is proposed by nobody, or by it alone and never committed.
+        // Only one is left: what it takes is in its own log, and never committed.
         int leader = await LeaderAsync();
         Task[] stops = [.. Enumerable.Range(0, 3).Where(i => i != leader).Select(i => _servers[i].DisposeAsync().AsTask())];
         await Task.WhenAll(stops);
+        long last = _servers[leader].Status.LastIndex;
         using AsyncUnaryCall<PutResponse> put = Keys(leader).PutAsync(new PutRequest { Key = B("u") });
-        RpcException failed = await Assert.ThrowsAsync<RpcException>(async () => await put);
-        Assert.Equal(StatusCode.Unavailable, failed.StatusCode);
-        if (failed.Status.Detail == "etcdserver: request timed out")
-        {
-            Assert.StartsWith("c1-", failed.Trailers.GetValue(MetadataNames.Outcome), StringComparison.Ordinal);
-        }
-        else
-        {
-            Assert.Equal("etcdserver: no leader", failed.Status.Detail);
-        }
+        await UntilAsync(() => _servers[leader].Status.LastIndex > last);
+        RpcException failed = await Assert.ThrowsAsync<RpcException>(() => _cluster.Members[leader].TimeOutAsync(put.ResponseAsync));
+        Assert.Equal((StatusCode.Unavailable, "etcdserver: request timed out"), (failed.StatusCode, failed.Status.Detail));
+        Assert.StartsWith("c1-", failed.Trailers.GetValue(MetadataNames.Outcome), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using System.Text;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Veche.Server.Tests.Http;
 
@@ -21,8 +20,7 @@ public sealed class AuthorityTests : IAsyncLifetime
 
     private VecheServer _server = null!;
 
-    public async ValueTask InitializeAsync() => _server = await VecheServer.StartAsync(
-        QuickServer.Options, NullLoggerFactory.Instance);
+    public async ValueTask InitializeAsync() => _server = await QuickServer.StartAsync();
 
     public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 
 namespace Veche.Server.Tests.Http;
@@ -14,13 +13,12 @@ public sealed class GoneClientTests
     [Fact]
     public async Task A_client_that_fell_silent_loses_its_place_in_an_election()
     {
-        await using VecheServer server = await VecheServer.StartAsync(
+        await using VecheServer server = await QuickServer.StartAsync(
             QuickServer.Options with
             {
                 GrpcKeepAliveInterval = TimeSpan.FromSeconds(1),
                 GrpcKeepAliveTimeout = TimeSpan.FromSeconds(1),
-            },
-            NullLoggerFactory.Instance);
+            });
         using GrpcChannel channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
         var name = ByteString.CopyFromUtf8("e");
         await new Election.ElectionClient(channel).CampaignAsync(new CampaignRequest { Name = name, Value = name });

@@ -2,7 +2,6 @@ using System.Net;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Server.Options;
 
@@ -15,7 +14,7 @@ public sealed class OfferTests
     public async Task With_addresses_for_http_the_others_are_for_grpc_alone()
     {
         string[] urls = [.. TestPorts.Free(2).Select(static port => $"http://127.0.0.1:{port}")];
-        await using VecheServer server = await VecheServer.StartAsync(Options(urls[0], urls[1]), NullLoggerFactory.Instance);
+        await using VecheServer server = await QuickServer.StartAsync(Options(urls[0], urls[1]));
         using GrpcChannel grpc = GrpcChannel.ForAddress(urls[0]), other = GrpcChannel.ForAddress(urls[1]);
         await new KV.KVClient(grpc).PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8("a") });
         RpcException refused = await Assert.ThrowsAsync<RpcException>(async () =>
@@ -40,7 +39,7 @@ public sealed class OfferTests
     public async Task No_content_type_reaches_what_an_address_does_not_serve(int address, string version, string path, string contentType)
     {
         string[] urls = [.. TestPorts.Free(2).Select(static port => $"http://127.0.0.1:{port}")];
-        await using VecheServer server = await VecheServer.StartAsync(Options(urls[0], urls[1]), NullLoggerFactory.Instance);
+        await using VecheServer server = await QuickServer.StartAsync(Options(urls[0], urls[1]));
         using var http = new HttpClient();
         using var request = new HttpRequestMessage(HttpMethod.Post, urls[address] + path)
         {
@@ -56,7 +55,7 @@ public sealed class OfferTests
     {
         string url = $"http://127.0.0.1:{TestPorts.Free()}";
         ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() =>
-            VecheServer.StartAsync(Options(url, url), NullLoggerFactory.Instance));
+            QuickServer.StartAsync(Options(url, url)));
         Assert.Equal($"cannot bind both --listen-client-urls and --listen-client-http-urls on the same url {url}", refused.Message);
     }
 

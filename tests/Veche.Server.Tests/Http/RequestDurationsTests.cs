@@ -16,7 +16,7 @@ public sealed class RequestDurationsTests : SocketClusterTests
     public async Task Requests_are_counted_by_etcds_types_and_outcomes()
     {
         VecheServer server = await StartAsync("m0", Places(1));
-        await server.Published.WaitAsync(Patience);
+        await server.Published;
         var keys = new KV.KVClient(ChannelTo("m0"));
         var put = new PutRequest { Key = B("a") };
         var future = new RangeRequest { Key = B("a"), Revision = 99 };
@@ -49,6 +49,7 @@ public sealed class RequestDurationsTests : SocketClusterTests
         Assert.Equal(expected, Series(await http.GetStringAsync("/metrics"), "_count").Where(static line => !line.EndsWith(" 0", StringComparison.Ordinal)));
 
         await new Api.Lease.LeaseClient(ChannelTo("m0")).LeaseGrantAsync(new LeaseGrantRequest { TTL = 1 });
+        await Member("m0").AdvanceAsync(TimeSpan.FromSeconds(3));
         await UntilAsync(async () => Series(await http.GetStringAsync("/metrics"), "_count").Contains("{success=\"true\",type=\"LeaseRevoke\"} 1"));
     }
 

@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Google.Protobuf;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Server.Options;
 
@@ -20,15 +19,13 @@ public sealed class SocketFileTests : IDisposable
         // As etcd writes them: what stands after the slashes is a file in the working directory, colon and all.
         string relative = Path.GetFileName(_directory);
         List<(string Name, Uri Url)> cluster = [("m0", Urls.Parse($"unix://{relative}:m10")), ("m1", new Uri($"unix://{_directory}/m1.sock"))];
-        await using (VecheServer first = await StartAsync(cluster, 0))
-        await using (VecheServer second = await StartAsync(cluster, 1))
+        await using (await Clusters.StartAsync(new TestClusterOptions { Members = 2, FirstNumber = 0, Configure = member => AtFiles(member, cluster) }))
         {
             Assert.True(File.Exists($"{relative}:m10"));
 
             // Of two members, nothing is written unless they talk to each other.
             using GrpcChannel channel = Connect("c0");
             await new KV.KVClient(channel).PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8("a") });
-            await Task.WhenAll(first.Published, second.Published);
             MemberListResponse members = await new Cluster.ClusterClient(channel).MemberListAsync(new MemberListRequest());
             Assert.Equal(
                 cluster.Select(static member => (member.Name, Urls.Plain(member.Url))),
@@ -48,10 +45,10 @@ public sealed class SocketFileTests : IDisposable
     {
         List<(string Name, Uri Url)> cluster = [("m0", new Uri($"unix://{_directory}/m0.sock"))];
         File.WriteAllText(Path.Combine(_directory, "c0"), string.Empty);
-        await using VecheServer server = await StartAsync(cluster, 0);
-        ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() => StartAsync(cluster, 0));
+        await using VecheServer server = await StartAsync(cluster);
+        ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() => StartAsync(cluster));
         Assert.Contains($"{_directory}/m0.sock", refused.Message, StringComparison.Ordinal);
-        refused = await Assert.ThrowsAsync<ServerStartException>(() => StartAsync([("m0", new Uri($"unix://{_directory}/other.sock"))], 0));
+        refused = await Assert.ThrowsAsync<ServerStartException>(() => StartAsync([("m0", new Uri($"unix://{_directory}/other.sock"))]));
         Assert.Contains($"cannot listen for clients on unix://{_directory}/c0", refused.Message, StringComparison.Ordinal);
         using GrpcChannel channel = Connect("c0");
         await new KV.KVClient(channel).PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8("a") });
@@ -62,21 +59,21 @@ public sealed class SocketFileTests : IDisposable
         Assert.Equal("mine", File.ReadAllText(notes));
     }
 
-    private Task<VecheServer> StartAsync(List<(string Name, Uri Url)> cluster, int member) => VecheServer.StartAsync(
-        new ServerOptions
+    private Task<VecheServer> StartAsync(List<(string Name, Uri Url)> cluster) => QuickServer.StartAsync(AtFiles(QuickServer.Options with { Name = "m0" }, cluster));
+
+    private ServerOptions AtFiles(ServerOptions options, List<(string Name, Uri Url)> cluster)
+    {
+        int member = cluster.FindIndex(one => one.Name == options.Name);
+        return options with
         {
-            Name = cluster[member].Name,
-            Memory = true,
             ListenClientUrls = [new Uri($"unix://{_directory}/c{member}")],
             AdvertiseClientUrls = [new Uri($"unix://{_directory}/c{member}")],
             ListenMetricsUrls = [new Uri($"unix://{_directory}/metrics{member}")],
             ListenPeerUrls = [cluster[member].Url],
             AdvertisePeerUrls = [cluster[member].Url],
             InitialCluster = cluster,
-            ElectionTimeoutMs = 300,
-            HeartbeatIntervalMs = 30,
-        },
-        NullLoggerFactory.Instance);
+        };
+    }
 
     private GrpcChannel Connect(string file) =>
         GrpcChannel.ForAddress("http://localhost", new GrpcChannelOptions { HttpHandler = Handler(file), DisposeHttpClient = true });

@@ -1,7 +1,6 @@
 using System.Net;
 using Google.Protobuf;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Server.Http2;
 using Veche.Server.Tests.Direct;
@@ -21,7 +20,7 @@ public sealed class ClientConnectionTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _server = await VecheServer.StartAsync(QuickServer.Options, NullLoggerFactory.Instance);
+        _server = await QuickServer.StartAsync();
         using var ways = new TwoWays(_server.ClientAddresses[0]);
         foreach (int length in Lengths)
         {

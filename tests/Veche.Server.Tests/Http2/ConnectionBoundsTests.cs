@@ -311,7 +311,7 @@ public sealed class ConnectionBoundsTests : IDisposable
             _time.Advance(ClientConnection.Linger);
         }
 
-        await serving.WaitAsync(TimeSpan.FromMinutes(2));
+        await serving;
     }
 
     [Fact]
@@ -323,7 +323,7 @@ public sealed class ConnectionBoundsTests : IDisposable
         await _requests.Writer.FlushAsync();
         Task serving = ServeAsync();
         lifetime.RequestClose();
-        await serving.WaitAsync(TimeSpan.FromMinutes(2));
+        await serving;
         Assert.Equal(FrameType.GoAway, Sent()[^1].Frame.Type);
     }
 
@@ -352,7 +352,7 @@ public sealed class ConnectionBoundsTests : IDisposable
         _ = ServeAsync();
         _time.Advance(TimeSpan.FromSeconds(31));
         _heartbeat.Tick();
-        await aborted.Task.WaitAsync(TimeSpan.FromMinutes(2));
+        await aborted.Task;
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using System.Reflection;
 using Google.Protobuf;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Server.Http2;
 using Veche.Server.Tests.Direct;
@@ -261,7 +260,7 @@ public sealed class ProtocolErrorTests(ProtocolErrorTests.Member member) : IClas
     [Fact]
     public async Task A_client_that_leaves_with_calls_open_leaves_nothing_behind()
     {
-        await using VecheServer server = await VecheServer.StartAsync(QuickServer.Options, NullLoggerFactory.Instance);
+        await using VecheServer server = await QuickServer.StartAsync();
         long idle = await MemberMetrics.HeldBytesAsync(server);
         using (var watching = new Watching(server.ClientAddresses[0]))
         {
@@ -290,7 +289,7 @@ public sealed class ProtocolErrorTests(ProtocolErrorTests.Member member) : IClas
 
         public string Address => _server.ClientAddresses[0];
 
-        public async ValueTask InitializeAsync() => _server = await VecheServer.StartAsync(QuickServer.Options, NullLoggerFactory.Instance);
+        public async ValueTask InitializeAsync() => _server = await QuickServer.StartAsync();
 
         public async ValueTask DisposeAsync() => await _server.DisposeAsync();
     }

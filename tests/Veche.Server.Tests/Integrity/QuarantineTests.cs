@@ -17,41 +17,33 @@ public sealed class QuarantineTests : IAsyncLifetime
     private const int OtherIsQuarantined = 305;
     private const int Keys = 400;
 
-    private readonly string _directory = Directory.CreateTempSubdirectory("veche-quarantine-").FullName;
-    private readonly VecheServer[] _servers = new VecheServer[3];
     private readonly EventLog[] _logs = [new(), new(), new()];
-    private (string Name, Uri Url)[] _cluster = [];
+    private readonly TestCluster _cluster = Clusters.Create(new TestClusterOptions
+    {
+        Members = 3,
+        FirstNumber = 0,
+        OnDisk = true,
+        Configure = static member => member with { StateHashInterval = TimeSpan.FromMilliseconds(200) },
+    });
+
+    private TestMember Damaged => _cluster.Members[1];
 
     public async ValueTask InitializeAsync()
     {
-        _cluster = [.. TestPorts.Free(3).Select(static (port, i) => ("m" + i, new Uri($"http://127.0.0.1:{port}")))];
         for (int i = 0; i < 3; i++)
         {
-            await StartAsync(i);
+            _cluster.Members[i].Loggers = _logs[i];
         }
 
-        foreach (VecheServer server in _servers)
-        {
-            await server.Published;
-        }
-
+        await _cluster.FoundAsync();
         using GrpcChannel channel = Channel(0);
         var kv = new KV.KVClient(channel);
-        for (int i = 0; i < Keys; i++)
-        {
-            await kv.PutAsync(new PutRequest { Key = B($"key-{i:000}"), Value = ByteString.CopyFrom(RandomBytes(i, 500)) });
-        }
+        await Task.WhenAll(Enumerable.Range(0, Keys).Select(i =>
+            kv.PutAsync(new PutRequest { Key = B($"key-{i:000}"), Value = ByteString.CopyFrom(RandomBytes(i, 500)) }).ResponseAsync));
+        await new KV.KVClient(Damaged.Connect()).RangeAsync(new RangeRequest { Key = B("key-123") });
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        foreach (VecheServer server in _servers)
-        {
-            await server.DisposeAsync();
-        }
-
-        Directory.Delete(_directory, recursive: true);
-    }
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task A_value_that_was_changed_behind_its_back_is_never_served_again_and_comes_back()
@@ -94,15 +86,14 @@ public sealed class QuarantineTests : IAsyncLifetime
     {
         EventLog told = await RepairAsync(static store => File.WriteAllBytes(Directory.EnumerateFiles(store, "MANIFEST-*").Single(), RandomBytes(7, 200)));
         Assert.Contains("damaged-store-1", await told.Said(StorePutAside), StringComparison.Ordinal);
-        Assert.NotEmpty(Directory.EnumerateFiles(Path.Combine(_directory, "m1", "store", "damaged-store-1")));
+        Assert.NotEmpty(Directory.EnumerateFiles(Path.Combine(_cluster.Directory, "m1", "store", "damaged-store-1")));
     }
 
     /// <summary>Damages the second member's store while it is down, and sees what comes of it.</summary>
     private async Task<EventLog> RepairAsync(Action<string> damage)
     {
-        await _servers[1].StopAsync();
-        _servers[1] = null!;
-        damage(Path.Combine(_directory, "m1", "store", "store-1"));
+        await _cluster.StopAsync(Damaged);
+        damage(Path.Combine(_cluster.Directory, "m1", "store", "store-1"));
         var told = new EventLog
         {
             Saying = (id, _) =>
@@ -111,9 +102,9 @@ public sealed class QuarantineTests : IAsyncLifetime
                 LookWhenRepaired(id);
             },
         };
-        _logs[1] = told;
+        Damaged.Loggers = _logs[1] = told;
         _logs[0].Saying = (id, _) => LookAtAlarm(id);
-        await StartAsync(1);
+        await Damaged.StartAsync();
         await _logs[1].Said(StateDistrusted);
         await _logs[0].Said(OtherIsQuarantined);
         await _logs[1].Said(StateRepaired);
@@ -130,18 +121,18 @@ public sealed class QuarantineTests : IAsyncLifetime
         Assert.Equal(Keys + 1, (await new KV.KVClient(whole).RangeAsync(everything)).Count);
 
         // What was wrong is not thrown away.
-        await _servers[1].StopAsync();
-        _logs[1] = new EventLog();
-        await StartAsync(1);
-        await _servers[1].Published;
-        Assert.True(Directory.Exists(Path.Combine(_directory, "m1", "store", "damaged-store-1")));
+        await _cluster.StopAsync(Damaged);
+        Damaged.Loggers = _logs[1] = new EventLog();
+        await Damaged.StartAsync();
+        await Damaged.Server.Published;
+        Assert.True(Directory.Exists(Path.Combine(_cluster.Directory, "m1", "store", "damaged-store-1")));
         return told;
     }
 
     /// <summary>At the moment it is found: reads are refused, stale ones too, and writes.</summary>
     private void LookWhileIll(int eventId)
     {
-        if (eventId != StateDistrusted || _servers[1] is not { ClientAddresses.Count: > 0 })
+        if (eventId != StateDistrusted || !Damaged.IsRunning)
         {
             return;
         }
@@ -185,29 +176,11 @@ public sealed class QuarantineTests : IAsyncLifetime
                 errors.Remove("memberID:0 alarm:CORRUPT ");
             }
 
-            Assert.Equal([$"memberID:{_servers[1].MemberId.Value} alarm:CORRUPT "], errors);
+            Assert.Equal([$"memberID:{Damaged.Id.Value} alarm:CORRUPT "], errors);
         }
     }
 
-    private async Task StartAsync(int number)
-    {
-        _servers[number] = await VecheServer.StartAsync(
-            QuickServer.Options with
-            {
-                Memory = false,
-                DataDirectory = Path.Combine(_directory, _cluster[number].Name),
-                Name = _cluster[number].Name,
-                ListenPeerUrls = [_cluster[number].Url],
-                AdvertisePeerUrls = [_cluster[number].Url],
-                InitialCluster = [.. _cluster],
-                ElectionTimeoutMs = 1000,
-                HeartbeatIntervalMs = 100,
-                StateHashInterval = TimeSpan.FromMilliseconds(200),
-            },
-            _logs[number]);
-    }
-
-    private GrpcChannel Channel(int number) => GrpcChannel.ForAddress(_servers[number].ClientAddresses[0]);
+    private GrpcChannel Channel(int number) => _cluster.Members[number].Connect();
 
     private static byte[] RandomBytes(int seed, int length)
     {

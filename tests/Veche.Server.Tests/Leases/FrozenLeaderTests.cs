@@ -42,7 +42,7 @@ public sealed class FrozenLeaderTests : IDisposable
         Task<long> call = asksTimeToLive ? TimeToLiveAsync() : _member.KeepAliveAsync(Lease);
         await _forwarded.Task;
         _member.Following = new(new MemberId(leader), 2);
-        Assert.Equal(Answer, await call.WaitAsync(TimeSpan.FromMinutes(1)));
+        Assert.Equal(Answer, await call);
         Assert.Equal([Frozen, new MemberId(leader)], _asked);
     }
 
@@ -52,7 +52,7 @@ public sealed class FrozenLeaderTests : IDisposable
         Task<long> call = _member.KeepAliveAsync(Lease);
         await _forwarded.Task;
         _member.Following = null;
-        Assert.Equal(LaggingMember.TtlSeconds, await call.WaitAsync(TimeSpan.FromMinutes(1)));
+        Assert.Equal(LaggingMember.TtlSeconds, await call);
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class FrozenLeaderTests : IDisposable
     [InlineData(3, "etcdserver: request timed out")]
     public async Task The_error_at_the_deadline_says_no_leader_only_when_none_is_known(ulong leader, string text)
     {
-        Assert.Equal((StatusCode.Unavailable, text), await LaggingMember.RefusedAsync(() => LeaderRetry.RunAsync(_member, 0, TimeOut, default).AsTask()));
+        Assert.Equal((StatusCode.Unavailable, text), await LaggingMember.RefusedAsync(() => LeaderRetry.RunAsync(_member, MemberClock.System, 0, TimeOut, default).AsTask()));
 
         ValueTask<long?> TimeOut(MemberId asked, CancellationToken cancellationToken)
         {

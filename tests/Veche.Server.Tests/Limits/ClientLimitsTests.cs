@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Server.Http2;
 using Veche.Server.Limits;
@@ -233,12 +232,16 @@ public sealed class ClientLimitsTests : IAsyncDisposable
     [InlineData(CallPath.Fallback, "/etcdserverpb.KV/RangeStream")]
     public async Task A_large_range_that_is_not_read_ends(CallPath path, string method)
     {
-        await StartAsync(path, Smallest with { ResponseStallTimeout = TimeSpan.FromMilliseconds(1) });
+        await StartAsync(path);
         await Other.PutAsync(new PutRequest { Key = B("k1"), Value = ByteString.CopyFrom(new byte[1_000_000]) });
         await Other.PutAsync(new PutRequest { Key = B("k2"), Value = ByteString.CopyFrom(new byte[1_000_000]) });
         using FramedClient client = Connect(window: 0);
         FramedClient.Answer read = client.Call(1, method, new RangeRequest { Key = B("k"), RangeEnd = B("l") }, ContentType(path));
-        await UntilAsync(async () => await MemberMetrics.ReachedAsync(_server, "stalled_response") == 1);
+        await UntilAsync(async () =>
+        {
+            _server.Member.Options.Advance(_server.Member.Options.ResponseStallTimeout);
+            return await MemberMetrics.ReachedAsync(_server, "stalled_response") == 1;
+        });
         client.SetInitialWindow(1 << 24);
         client.ReadUntil(() => read.HasEnded);
         Assert.NotEqual("0", read.GrpcStatus);
@@ -262,7 +265,7 @@ public sealed class ClientLimitsTests : IAsyncDisposable
 
     private async Task StartAsync(CallPath path, ServerOptions? options = null)
     {
-        _server = await VecheServer.StartAsync((options ?? Smallest) with { KestrelOnly = path == CallPath.KestrelOnly }, NullLoggerFactory.Instance);
+        _server = await QuickServer.StartAsync((options ?? Smallest) with { KestrelOnly = path == CallPath.KestrelOnly });
         _channel = GrpcChannel.ForAddress(_server.ClientAddresses[0]);
         _idleBytes = await MemberMetrics.HeldBytesAsync(_server);
     }

@@ -51,7 +51,7 @@ public sealed class ClientMemoryTests
 
         Assert.False(others[0].TryHold(1));
         Assert.True(Open().TryHold(1));
-        await aborted.Task.WaitAsync(TimeSpan.FromMinutes(2));
+        await aborted.Task;
         largest.Release(4 * MiB);
         Assert.Equal(((12 * MiB) + 1, false), (_member.Bytes, largest.TryHold(1)));
     }

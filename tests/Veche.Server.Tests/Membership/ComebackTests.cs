@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Veche.Api;
 using Veche.Hosting;
 using Veche.Server.Options;
@@ -8,8 +7,6 @@ namespace Veche.Server.Tests.Membership;
 /// <summary>A cluster whose members have changed elects a leader again after a crash.</summary>
 public sealed class ComebackTests : SocketClusterTests
 {
-    private readonly (string Name, Uri Url)[] _places = Places(4);
-
     /// <summary>The flags that each member was first started with; a restart has the same.</summary>
     private readonly Dictionary<string, ((string Name, Uri Url)[] Cluster, bool Joins)> _flags = [];
 
@@ -25,7 +22,7 @@ public sealed class ComebackTests : SocketClusterTests
         // Alone it can apply nothing, and has to know the others all the same.
         await RestartAsync("m0");
         MemberListResponse list = await new Cluster.ClusterClient(ChannelTo("m0")).MemberListAsync(new MemberListRequest());
-        Assert.Equal(_places[..3].Select(static place => Urls.Plain(place.Url)).Order(), list.Members.SelectMany(static member => member.PeerURLs).Order());
+        Assert.Equal(Places(3).Select(static place => Urls.Plain(place.Url)).Order(), list.Members.SelectMany(static member => member.PeerURLs).Order());
 
         await RestartAsync("m1");
         await RestartAsync("m2");
@@ -94,7 +91,7 @@ public sealed class ComebackTests : SocketClusterTests
         await CrashAsync("m0");
         ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() =>
             RestartAsync("m0", static options => options with { ForceNewCluster = true }));
-        Assert.Contains($"one of them answers at {Urls.Plain(_places[1].Url)}", refused.Message, StringComparison.Ordinal);
+        Assert.Contains($"one of them answers at {Urls.Plain(Places(4)[1].Url)}", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -108,7 +105,7 @@ public sealed class ComebackTests : SocketClusterTests
         await CrashAsync("m0", "m1");
         await RestartAsync("m0");
         VecheServer back = await RestartAsync("m2", InMemory);
-        Assert.Equal(PeerVerdict.LostItsDisk, Assert.IsType<MemberExpelledException>(await back.Failure.WaitAsync(Patience)).Verdict);
+        Assert.Equal(PeerVerdict.LostItsDisk, Assert.IsType<MemberExpelledException>(await back.Failure).Verdict);
     }
 
     [Fact]
@@ -118,7 +115,7 @@ public sealed class ComebackTests : SocketClusterTests
         await CrashAsync("m0", "m1", "m2");
         await RestartAsync("m0", static options => options with { ForceNewCluster = true });
         VecheServer old = await RestartAsync("m1");
-        Assert.Equal(PeerVerdict.Removed, Assert.IsType<MemberExpelledException>(await old.Failure.WaitAsync(Patience)).Verdict);
+        Assert.Equal(PeerVerdict.Removed, Assert.IsType<MemberExpelledException>(await old.Failure).Verdict);
         await PutAsync("m0", "after");
         Assert.Single(Servers["m0"].Status.Configuration.AllMembers);
     }
@@ -144,18 +141,18 @@ public sealed class ComebackTests : SocketClusterTests
 
     private async Task FoundAsync(int count, Func<ServerOptions, ServerOptions>? more = null)
     {
-        foreach ((string name, _) in _places[..count])
+        foreach ((string name, _) in Places(count))
         {
-            _flags[name] = (_places[..count], false);
+            _flags[name] = (Places(count), false);
             await RestartAsync(name, more);
         }
 
-        await Task.WhenAll(Servers.Values.Select(static server => server.Published)).WaitAsync(Patience);
+        await Task.WhenAll(Servers.Values.Select(static server => server.Published));
     }
 
     private async Task JoinAsync(string name, params int[] places)
     {
-        (string Name, Uri Url)[] cluster = [.. places.Select(place => _places[place])];
+        (string Name, Uri Url)[] cluster = [.. places.Select(place => Places(4)[place])];
         string url = Urls.Plain(cluster[^1].Url);
         await ChangeAsync("m0", members => members.MemberAddAsync(new MemberAddRequest { PeerURLs = { url } }).ResponseAsync);
         await UntilAsync(() => Servers.Values.All(server => server.Status.Configuration.AllMembers.Count == cluster.Length));
@@ -182,33 +179,14 @@ public sealed class ComebackTests : SocketClusterTests
 
     private async Task ChangeAsync(string name, Func<Cluster.ClusterClient, Task> change)
     {
-        var kv = new KV.KVClient(ChannelTo(name));
-        await UntilServedAsync(() => kv.RangeAsync(new RangeRequest { Key = B("k") }).ResponseAsync);
+        await new KV.KVClient(ChannelTo(name)).RangeAsync(new RangeRequest { Key = B("k") });
         await UntilAsync(() => Servers.Values.Any(static server =>
             server.Status is { Role: Raft.Role.Leader, Configuration.IsJoint: false } status && status.AppliedIndex == status.LastIndex));
         await change(new Cluster.ClusterClient(ChannelTo(name)));
     }
 
-    private Task PutAsync(string name, string key)
-    {
-        var kv = new KV.KVClient(ChannelTo(name));
-        return UntilServedAsync(() => kv.PutAsync(new PutRequest { Key = B(key) }).ResponseAsync);
-    }
+    private async Task PutAsync(string name, string key) => await new KV.KVClient(ChannelTo(name)).PutAsync(new PutRequest { Key = B(key) });
 
     private async Task<IEnumerable<string>> KeysAsync(string name) =>
         (await new KV.KVClient(ChannelTo(name)).RangeAsync(new RangeRequest { Key = B("a"), RangeEnd = B("z") })).Kvs.Select(static kv => kv.Key.ToStringUtf8());
-
-    /// <summary>Waits for a leader, as a client does.</summary>
-    private static Task UntilServedAsync(Func<Task> call) => UntilAsync(async () =>
-    {
-        try
-        {
-            await call();
-            return true;
-        }
-        catch (RpcException exception) when (exception.StatusCode == StatusCode.Unavailable)
-        {
-            return false;
-        }
-    });
 }

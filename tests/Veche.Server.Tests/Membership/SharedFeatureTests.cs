@@ -25,7 +25,7 @@ public sealed class SharedFeatureTests : SocketClusterTests
     {
         (string Name, Uri Url)[] cluster = Places(3);
         await Task.WhenAll(cluster.Select(member => StartAsync(member.Name, cluster, static options => options with { StrictReconfigCheck = false })));
-        await Task.WhenAll(Servers.Values.Select(static server => server.Published.WaitAsync(Patience)));
+        await Task.WhenAll(Servers.Values.Select(static server => server.Published));
         await StopAsync("m2");
         await LeaderAsync();
         var members = new Cluster.ClusterClient(ChannelTo("m0"));

@@ -19,8 +19,8 @@ public sealed class UnreachableLeaderTests
         };
         var directory = new MemberDirectory(member.Context);
         await using var changes = new MembershipChanges(member.Context, directory, new ClusterVersion(member.Context, directory));
-        Assert.Equal(
-            (StatusCode.Unavailable, "etcdserver: request timed out"),
-            await LaggingMember.RefusedAsync(() => changes.ChangeAsync(new MembershipRequest { Remove = 3 }, default)));
+        Task change = changes.ChangeAsync(new MembershipRequest { Remove = 3 }, default);
+        member.Context.Options.Advance(TimeSpan.FromSeconds(7));
+        Assert.Equal((StatusCode.Unavailable, "etcdserver: request timed out"), await LaggingMember.RefusedAsync(() => change));
     }
 }

@@ -2,9 +2,7 @@ using System.Globalization;
 using System.Net;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
-using Veche.Server.Options;
 using Veche.Server.Semantics;
 
 namespace Veche.Server.Tests.Reads;
@@ -12,30 +10,17 @@ namespace Veche.Server.Tests.Reads;
 /// <summary>What a read at each level says, and what it refuses, on real members.</summary>
 public sealed class ReadLevelTests : IAsyncLifetime
 {
-    private readonly List<VecheServer> _servers = [];
-    private readonly List<GrpcChannel> _channels = [];
+    private TestCluster _cluster = null!;
+    private GrpcChannel[] _channels = [];
 
     public async ValueTask InitializeAsync()
     {
-        await StartAsync(3);
-
-        // A bounded read waits for a leader no longer than two election timeouts, and a first election may take longer.
-        foreach (VecheServer server in _servers)
-        {
-            await server.Published;
-        }
-
+        _cluster = await Clusters.StartAsync(new TestClusterOptions { Members = 3, Configure = static member => member with { LeaseClockDriftMs = 20 } });
+        _channels = [.. _cluster.Members.Select(static member => member.Connect())];
         await Keys(0).PutAsync(new PutRequest { Key = B("a"), Value = B("1") });
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        _channels.ForEach(static channel => channel.Dispose());
-        foreach (VecheServer server in _servers)
-        {
-            await server.DisposeAsync();
-        }
-    }
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Theory]
     [InlineData("linearizable", true)]
@@ -114,24 +99,26 @@ public sealed class ReadLevelTests : IAsyncLifetime
         (_, Metadata trailers) = await ReadAsync(0, (MetadataNames.ReadConcern, "linearizable"));
         CausalToken token = CausalToken.Parse(trailers.GetValue(MetadataNames.Token)!);
         string later = (token with { Revision = token.Revision + 1 }).ToString();
-        await _servers[2].DisposeAsync();
-        await _servers[1].DisposeAsync();
-        (RangeResponse stale, Metadata told) = await ReadUntilLeaderlessAsync();
+        await _cluster.Members[2].KillAsync();
+        await _cluster.Members[1].KillAsync();
+        TestMember left = _cluster.Members[0];
+        await left.AdvanceUntilAsync(() => left.Server.Status.Leader.IsNone);
+        (RangeResponse stale, Metadata told) = await ReadAsync(0, (MetadataNames.ReadConcern, "stale"));
         Assert.Equal("1", stale.Kvs[0].Value.ToStringUtf8());
         Assert.Contains("no leader", told.GetValue(MetadataNames.Warning), StringComparison.Ordinal);
         Assert.True(long.Parse(told.GetValue(MetadataNames.AgeMs)!, CultureInfo.InvariantCulture) > 0);
 
         // Old enough by now to be beyond one bound, and young enough for the other.
-        RpcException refused = await Assert.ThrowsAsync<RpcException>(() => ReadAsync(0, (MetadataNames.ReadConcern, "bounded:ms=1")));
+        RpcException refused = await Assert.ThrowsAsync<RpcException>(() => left.TimeOutAsync(ReadAsync(0, (MetadataNames.ReadConcern, "bounded:ms=1"))));
         Assert.Equal(StatusCode.Unavailable, refused.StatusCode);
         Assert.Matches("the state of this member is [0-9]+ ms old, and no quorum confirms", refused.Status.Detail);
-        Assert.Equal("1", (await ReadAsync(0, (MetadataNames.ReadConcern, "bounded:ms=60000"))).Response.Kvs[0].Value.ToStringUtf8());
-        (RangeResponse degraded, Metadata warned) = await ReadAsync(0, (MetadataNames.ReadConcern, "bounded:ms=1,degrade"));
+        Assert.Equal("1", (await ReadAsync(0, (MetadataNames.ReadConcern, "bounded:ms=86400000"))).Response.Kvs[0].Value.ToStringUtf8());
+        (RangeResponse degraded, Metadata warned) = await left.TimeOutAsync(ReadAsync(0, (MetadataNames.ReadConcern, "bounded:ms=1,degrade")));
         Assert.Equal("1", degraded.Kvs[0].Value.ToStringUtf8());
         Assert.Contains("which is not within bounded:ms=1,degrade", warned.GetValue(MetadataNames.Warning), StringComparison.Ordinal);
         Assert.Equal(
             StatusCode.Unavailable,
-            (await Assert.ThrowsAsync<RpcException>(() => ReadAsync(0, (MetadataNames.ReadConcern, "bounded:revisions=1000")))).StatusCode);
+            (await Assert.ThrowsAsync<RpcException>(() => left.TimeOutAsync(ReadAsync(0, (MetadataNames.ReadConcern, "bounded:revisions=1000"))))).StatusCode);
 
         // What the token names was seen elsewhere; this member does not have it, and must not act as if it had.
         Assert.Equal(
@@ -146,8 +133,7 @@ public sealed class ReadLevelTests : IAsyncLifetime
     [Fact]
     public async Task Reads_by_lease_need_the_bound_on_clocks()
     {
-        await using VecheServer server = await VecheServer.StartAsync(
-            Options("m", [("m", new Uri("http://127.0.0.1:0"))], new Uri("http://127.0.0.1:0")) with { LeaseClockDriftMs = null }, NullLoggerFactory.Instance);
+        await using VecheServer server = await QuickServer.StartAsync();
         using GrpcChannel channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
         RpcException refused = await Assert.ThrowsAsync<RpcException>(async () =>
             await new KV.KVClient(channel).RangeAsync(new RangeRequest { Key = B("a") }, With((MetadataNames.ReadConcern, "lease"))));
@@ -167,25 +153,13 @@ public sealed class ReadLevelTests : IAsyncLifetime
     [Fact]
     public async Task The_gateway_takes_and_gives_them_as_headers()
     {
-        using var http = new HttpClient { BaseAddress = new Uri(_servers[0].ClientAddresses[0]), DefaultRequestVersion = HttpVersion.Version11 };
+        using var http = new HttpClient { BaseAddress = new Uri(_cluster.Endpoints[0]), DefaultRequestVersion = HttpVersion.Version11 };
         using var request = new HttpRequestMessage(HttpMethod.Post, "/v3/kv/range") { Content = new StringContent("{\"key\":\"YQ==\"}") };
         request.Headers.Add(MetadataNames.ReadConcern, "bounded:ms=60000");
         using HttpResponseMessage response = await http.SendAsync(request);
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
         Assert.StartsWith("v1-", Assert.Single(response.Headers.GetValues(MetadataNames.Token)), StringComparison.Ordinal);
         Assert.Single(response.Headers.GetValues(MetadataNames.AgeMs));
-    }
-
-    private async Task<(RangeResponse Response, Metadata Trailers)> ReadUntilLeaderlessAsync()
-    {
-        while (true)
-        {
-            (RangeResponse response, Metadata trailers) = await ReadAsync(0, (MetadataNames.ReadConcern, "stale"));
-            if (trailers.GetValue(MetadataNames.Warning) is not null)
-            {
-                return (response, trailers);
-            }
-        }
     }
 
     private async Task<(RangeResponse Response, Metadata Trailers)> ReadAsync(int server, params (string Name, string Value)[] said)
@@ -206,27 +180,4 @@ public sealed class ReadLevelTests : IAsyncLifetime
 
         return metadata;
     }
-
-    private async Task StartAsync(int count)
-    {
-        List<(string Name, Uri Url)> cluster = [.. TestPorts.Free(count).Select(static (port, i) => ("m" + i, new Uri($"http://127.0.0.1:{port}")))];
-        foreach ((string name, Uri url) in cluster)
-        {
-            _servers.Add(await VecheServer.StartAsync(Options(name, cluster, url), NullLoggerFactory.Instance));
-            _channels.Add(GrpcChannel.ForAddress(_servers[^1].ClientAddresses[0]));
-        }
-    }
-
-    private static ServerOptions Options(string name, IReadOnlyList<(string Name, Uri Url)> cluster, Uri url) => new()
-    {
-        Name = name,
-        Memory = true,
-        ListenClientUrls = [new Uri("http://127.0.0.1:0")],
-        ListenPeerUrls = [url],
-        AdvertisePeerUrls = [url],
-        InitialCluster = cluster,
-        ElectionTimeoutMs = 1000,
-        HeartbeatIntervalMs = 100,
-        LeaseClockDriftMs = 20,
-    };
 }

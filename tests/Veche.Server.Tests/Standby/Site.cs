@@ -7,7 +7,7 @@ using StandbyClient = Veche.Api.Replication.Standby.StandbyClient;
 
 namespace Veche.Server.Tests.Standby;
 
-/// <summary>A cluster of one member, which a busy machine cannot make lose its leader.</summary>
+/// <summary>A cluster of one member.</summary>
 internal sealed class Site : IAsyncDisposable
 {
     private GrpcChannel _channel;
@@ -32,11 +32,8 @@ internal sealed class Site : IAsyncDisposable
 
     public KV.KVClient Keys => new(_channel);
 
-    public static async Task<Site> StartAsync(Func<ServerOptions, ServerOptions>? configure = null) => new(await TestCluster.StartAsync(new TestClusterOptions
-    {
-        ElectionTimeout = TimeSpan.FromSeconds(10),
-        Configure = options => (configure?.Invoke(options) ?? options) with { BcryptCost = 4 },
-    }));
+    public static async Task<Site> StartAsync(Func<ServerOptions, ServerOptions>? configure = null) =>
+        new(await Clusters.StartAsync(new TestClusterOptions { Configure = configure ?? (static options => options) }));
 
     public static async Task<(StatusCode Code, string Text)> RefusedAsync(Func<Task> call)
     {
@@ -64,8 +61,7 @@ internal sealed class Site : IAsyncDisposable
         && status.Revision == source.Status.Revision
         && source.Status.State.Standbys.Any(standby => standby.ClusterId == status.ClusterId));
 
-    /// <summary>A timeout that no busy machine reaches.</summary>
-    public async Task<PromoteReply> PromoteAsync() => await Standby.PromoteAsync(new PromoteRequest { TimeoutMs = 100_000 });
+    public async Task<PromoteReply> PromoteAsync() => await Standby.PromoteAsync(new PromoteRequest());
 
     public Task KillAsync() => Cluster.Members[0].KillAsync();
 

@@ -52,17 +52,20 @@ public sealed class StandbyServiceTests
     [Fact]
     public async Task Without_its_source_a_standby_says_so_and_a_bounded_read_degrades_or_fails()
     {
-        await using Site primary = await StartAsync(), standby = await StartAsync(static options => options with { ElectionTimeoutMs = 500, HeartbeatIntervalMs = 50 });
+        await using Site primary = await StartAsync(), standby = await StartAsync();
         await standby.FollowAsync(primary);
         await primary.KillAsync();
         await UntilAsync(() => standby.Status.Problem.Contains(primary.Endpoint, StringComparison.Ordinal));
 
         var read = new RangeRequest { Key = B("a") };
-        Assert.Contains("not within", (await RefusedAsync(() => standby.Keys.RangeAsync(read, [new("veche-read-concern", "bounded:revisions=5")]).ResponseAsync)).Text);
+        TestMember member = standby.Cluster.Members[0];
+        await member.AdvanceAsync(TimeSpan.FromSeconds(1));
+        Task bounded = member.TimeOutAsync(standby.Keys.RangeAsync(read, [new("veche-read-concern", "bounded:revisions=5")]).ResponseAsync);
+        Assert.Contains("not within", (await RefusedAsync(() => bounded)).Text);
         using AsyncUnaryCall<RangeResponse> degraded = standby.Keys.RangeAsync(read, [new("veche-read-concern", "bounded:revisions=5,degrade")]);
-        await degraded;
+        await member.TimeOutAsync(degraded.ResponseAsync);
         Assert.Contains("not within", degraded.GetTrailers().GetValue("veche-warning"));
-        Assert.Contains("nothing was changed", (await RefusedAsync(standby.PromoteAsync)).Text);
+        Assert.Contains("nothing was changed", (await RefusedAsync(() => member.TimeOutAsync(standby.PromoteAsync()))).Text);
         Assert.Null(standby.Status.State.Takeover);
     }
 
@@ -199,17 +202,9 @@ public sealed class StandbyServiceTests
     public async Task Every_member_of_a_standby_knows_the_lag_and_a_new_leader_goes_on()
     {
         await using Site primary = await StartAsync();
-        await using TestCluster standby = await TestCluster.StartAsync(3);
+        await using TestCluster standby = await Clusters.StartAsync(3);
         await primary.PutAsync("a", "1");
-        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(standby.Endpoints[0]);
-        await UntilAsync(async () =>
-        {
-            // Refused while a busy machine makes a member miss the question for its version, or costs the leader its place.
-            Task following = new Api.Replication.Standby.StandbyClient(channel).FollowAsync(new FollowRequest { Endpoints = { primary.Endpoint } }).ResponseAsync;
-            await following.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return following.IsCompletedSuccessfully;
-        });
-
+        await new Api.Replication.Standby.StandbyClient(standby.Members[0].Connect()).FollowAsync(new FollowRequest { Endpoints = { primary.Endpoint } });
         await standby.KillLeaderAsync();
         long revision = await primary.PutAsync("a", "2");
         await UntilAsync(() => standby.Members.Where(static member => member.IsRunning).All(member =>

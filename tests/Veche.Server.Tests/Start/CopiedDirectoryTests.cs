@@ -15,7 +15,7 @@ public sealed class CopiedDirectoryTests : SocketClusterTests
         await RefusedAsync("m2", cluster, "holds the data of member m0 (");
 
         // One that was never a member, started beside it.
-        await RefusedAsync("new", [.. cluster, ("new", new Uri("http://127.0.0.1:1"))], "holds the data of member m0 (");
+        await RefusedAsync("m3", [.. cluster, ("m3", new Uri("http://127.0.0.1:1"))], "holds the data of member m0 (");
 
         // Its own is taken all the same.
         await (await StartAsync("m2", cluster)).Published;
@@ -30,13 +30,13 @@ public sealed class CopiedDirectoryTests : SocketClusterTests
         await StartAsync("m0", cluster);
         var elsewhere = new Uri($"http://127.0.0.1:{TestPorts.Free()}");
         ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() =>
-            StartAsync("m0", cluster, options => options with { DataDirectory = In("copy"), ListenPeerUrls = [elsewhere] }));
+            QuickServer.StartAsync(Member("m0").Options with { DataDirectory = In("copy"), ListenPeerUrls = [elsewhere], InitialCluster = cluster }));
         Assert.Contains("is already running: it answers at 127.0.0.1:", refused.Message, StringComparison.Ordinal);
 
         // A new copy: the original may have acknowledged entries since the first, and a member that lacks those stops itself.
         await StopAsync("m0");
         Copy("m0", "last");
-        await (await StartAsync("m0", cluster, options => options with { DataDirectory = In("last") })).Published.WaitAsync(Patience);
+        await (await StartAsync("m0", cluster, options => options with { DataDirectory = In("last") })).Published;
     }
 
     private async Task<(string Name, Uri Url)[]> FoundAsync()

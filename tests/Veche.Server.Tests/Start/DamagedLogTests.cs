@@ -43,7 +43,7 @@ public sealed class DamagedLogTests : SocketClusterTests
             await StartAsync(name, cluster);
         }
 
-        await Task.WhenAll(Servers.Values.Select(static server => server.Published)).WaitAsync(Patience);
+        await Task.WhenAll(Servers.Values.Select(static server => server.Published));
         var kv = new KV.KVClient(ChannelTo("m0"));
         await kv.PutAsync(new PutRequest { Key = B("k"), Value = B(Marker) });
         await kv.PutAsync(new PutRequest { Key = B("later") });

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Log;
 using Veche.Server.Options;
 using Veche.Server.Start;
@@ -47,7 +46,7 @@ public sealed class DataDirectoryTests : IDisposable
     {
         File.WriteAllText(Path.Combine(_directory, "file"), string.Empty);
         ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() =>
-            VecheServer.StartAsync(Options() with { DataDirectory = Path.Combine(_directory, name) }, NullLoggerFactory.Instance));
+            QuickServer.StartAsync(Options() with { DataDirectory = Path.Combine(_directory, name) }));
         Assert.Contains(reason, refused.Message, StringComparison.Ordinal);
     }
 
@@ -86,7 +85,7 @@ public sealed class DataDirectoryTests : IDisposable
 
     private static async Task RunOnceAsync(ServerOptions options)
     {
-        await using VecheServer server = await VecheServer.StartAsync(options, NullLoggerFactory.Instance);
+        await using VecheServer server = await QuickServer.StartAsync(options);
         Task ended = await Task.WhenAny(server.Published, server.Failure);
         Assert.Same(server.Published, ended);
         Assert.False(server.Failure.IsCompleted);

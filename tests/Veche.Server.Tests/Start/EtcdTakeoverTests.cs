@@ -63,8 +63,8 @@ public sealed class EtcdTakeoverTests : IDisposable
         Extract("restored-3.5", directory.PathOf("data"));
         EtcdTakeover.RunIfDue(QuickServer.Options with { Memory = false, DataDirectory = directory.PathOf("data") }, new ServerLog(NullLogger.Instance));
         Assert.All(["identity.json", "log", "store/store-1"], name => Assert.True(directory.IsDurable($"data/{name}"), name));
-        await using VecheServer server = await VecheServer.StartAsync(
-            QuickServer.Options with { Memory = false, DataDirectory = directory.PathOf("data") }, NullLoggerFactory.Instance);
+        await using VecheServer server = await QuickServer.StartAsync(
+            QuickServer.Options with { Memory = false, DataDirectory = directory.PathOf("data") });
         (await RangeAsync(server)).AssertIs(9, "v5");
     }
 
@@ -108,13 +108,12 @@ public sealed class EtcdTakeoverTests : IDisposable
         return new Found(await new KV.KVClient(channel).RangeAsync(new RangeRequest { Key = ByteString.CopyFromUtf8("a") }));
     }
 
-    private Task<VecheServer> StartAsync() => VecheServer.StartAsync(
+    private Task<VecheServer> StartAsync() => QuickServer.StartAsync(
         QuickServer.Options with
         {
             Memory = false,
             DataDirectory = _directory,
-        },
-        NullLoggerFactory.Instance);
+        });
 
     private sealed record Found(RangeResponse Response)
     {

@@ -1,6 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Veche.Api.Members;
 using Veche.Server.Options;
@@ -87,20 +86,20 @@ public sealed class CertificateExpiryTests : IDisposable
     [Fact]
     public async Task An_EC_key_of_another_certificate_is_reported_at_a_reload_and_refused_at_the_start()
     {
-        await using VecheServer member = await VecheServer.StartAsync(Options with { PeerTls = null }, NullLoggerFactory.Instance);
+        await using VecheServer member = await QuickServer.StartAsync(Options with { PeerTls = null });
         using var other = System.Security.Cryptography.ECDsa.Create(System.Security.Cryptography.ECCurve.NamedCurves.nistP256);
         await File.WriteAllTextAsync(_files.Client.KeyFile, other.ExportPkcs8PrivateKeyPem() + "\n\n");
         Assert.Equal(CertificateState.ReloadFailed, Assert.Single(member.Member.Certificates.At(DateTimeOffset.UtcNow)).State);
 
         ServerStartException refusal =
-            await Assert.ThrowsAsync<ServerStartException>(() => VecheServer.StartAsync(Options with { PeerTls = null }, NullLoggerFactory.Instance));
+            await Assert.ThrowsAsync<ServerStartException>(() => QuickServer.StartAsync(Options with { PeerTls = null }));
         Assert.Contains("--key-file", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Metrics_follow_a_renewal_and_a_file_that_cannot_be_loaded()
     {
-        await using VecheServer member = await VecheServer.StartAsync(Options with { PeerTls = null }, NullLoggerFactory.Instance);
+        await using VecheServer member = await QuickServer.StartAsync(Options with { PeerTls = null });
         using var http = new HttpClient { BaseAddress = new Uri(member.ClientAddresses[0]) };
         _files.Issue(_files.Client, untilDay: 77);
         using X509Certificate2 renewed = X509Certificate2.CreateFromPem(await File.ReadAllTextAsync(_files.Client.CertificateFile));

@@ -3,8 +3,6 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Server.Options;
 using Veche.Server.Tests.Integrity;
@@ -34,13 +32,12 @@ public sealed class ConnectionTests : IDisposable
         using X509Certificate2 client = Issue("CN=client", issuing, purpose: ForClients);
         using X509Certificate2 server = Issue("CN=server", _root, purpose: ForServers, hosts: "localhost");
         (string certificate, string key) = Write(_directory, "server", server);
-        await using VecheServer member = await VecheServer.StartAsync(
+        await using VecheServer member = await QuickServer.StartAsync(
             QuickServer.Options with
             {
                 ListenClientUrls = [new Uri("https://127.0.0.1:0")],
                 ClientTls = new TlsFiles(certificate, key, _trusted, RequireClientCertificate: true)
-            },
-            NullLoggerFactory.Instance);
+            });
         var url = new Uri(member.ClientAddresses[0]);
         var shown = SslStreamCertificateContext.Create(client, [issuing], offline: true);
         for (int connection = 1; connection <= 4; connection++)
@@ -74,14 +71,10 @@ public sealed class ConnectionTests : IDisposable
             ClientKeyFile = clientKey,
             AllowedCommonNames = ["other", "server", "client"]
         };
-        int[] ports = TestPorts.Free(2);
-        List<(string Name, Uri Url)> cluster = [.. ports.Select(static (port, i) => ("m" + i, new Uri($"https://127.0.0.1:{port}")))];
-        await using VecheServer first = await StartAsync(cluster, 0, files);
-        await using VecheServer second = await StartAsync(cluster, 1, files);
+        await using TestCluster cluster = await Clusters.StartAsync(new TestClusterOptions { Members = 2, Tls = (files, null) });
 
         // Of two members, nothing is written unless they talk to each other.
-        using GrpcChannel channel = GrpcChannel.ForAddress(first.ClientAddresses[0]);
-        await new KV.KVClient(channel).PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8("a") });
+        await new KV.KVClient(cluster.Members[0].Connect()).PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8("a") });
     }
 
     [Fact]
@@ -91,15 +84,14 @@ public sealed class ConnectionTests : IDisposable
         using X509Certificate2 other = Issue("CN=other", _root, hosts: "127.0.0.1");
         (string certificate, string key) = Write(_directory, "good", good);
         (string otherCertificate, string otherKey) = Write(_directory, "other", other);
-        int[] ports = TestPorts.Free(2);
-        List<(string Name, Uri Url)> cluster = [.. ports.Select(static (port, i) => ("m" + i, new Uri($"https://127.0.0.1:{port}")))];
         using var log = new EventLog();
         var told = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         log.Saying = (id, text) => _ = id == 111 && text.Contains("certificate", StringComparison.Ordinal) && told.TrySetResult(text);
-        await using VecheServer first = await StartAsync(
-            cluster, 0, new TlsFiles(certificate, key, _trusted, RequireClientCertificate: true) { AllowedCommonNames = ["good"] });
-        await using VecheServer second = await StartAsync(
-            cluster, 1, new TlsFiles(otherCertificate, otherKey, _trusted, RequireClientCertificate: true) { AllowedCommonNames = ["good"] }, log);
+        var files = new TlsFiles(certificate, key, _trusted, RequireClientCertificate: true) { AllowedCommonNames = ["good"] };
+        await using TestCluster cluster = Clusters.Create(new TestClusterOptions { Members = 2, Tls = (files, null) });
+        cluster.Members[1].Loggers = log;
+        await cluster.Members[0].StartAsync();
+        await cluster.Members[1].StartAsync(options => options with { PeerTls = files with { CertificateFile = otherCertificate, KeyFile = otherKey } });
         Assert.Contains("refuse the certificate of this one (remote error: tls: bad certificate)", await told.Task, StringComparison.Ordinal);
     }
 
@@ -115,27 +107,11 @@ public sealed class ConnectionTests : IDisposable
             AllowedCommonNames = isCommonName ? ["good"] : [],
             AllowedHostnames = isCommonName ? [] : ["other.test"],
         };
-        List<(string Name, Uri Url)> cluster = [.. TestPorts.Free(2).Select(static (port, i) => ("m" + i, new Uri($"https://127.0.0.1:{port}")))];
         using var log = new RecordedLog();
-        await using VecheServer first = await StartAsync(cluster, 0, files, log);
-        await using VecheServer second = await StartAsync(cluster, 1, files);
+        await using TestCluster cluster = Clusters.Create(new TestClusterOptions { Members = 2, Tls = (files, null), Loggers = log });
+        await Task.WhenAll(cluster.Members.Select(static member => member.StartAsync()));
+        VecheServer first = cluster.Members[0].Server;
         await UntilAsync(() => first.IsPublished || log.Warnings.Any(static text => text.Contains("it is not for 127.0.0.1", StringComparison.Ordinal)));
         Assert.False(first.IsPublished);
     }
-
-    private static Task<VecheServer> StartAsync(List<(string Name, Uri Url)> cluster, int member, TlsFiles files, ILoggerFactory? log = null) =>
-        VecheServer.StartAsync(
-            new ServerOptions
-            {
-                Name = cluster[member].Name,
-                Memory = true,
-                ListenClientUrls = [new Uri("http://127.0.0.1:0")],
-                ListenPeerUrls = [cluster[member].Url],
-                AdvertisePeerUrls = [cluster[member].Url],
-                InitialCluster = cluster,
-                ElectionTimeoutMs = 300,
-                HeartbeatIntervalMs = 30,
-                PeerTls = files,
-            },
-            log ?? NullLoggerFactory.Instance);
 }

@@ -78,7 +78,7 @@ public sealed class FullVolumeTests : IDisposable
 
     private async Task<VecheServer> StartAsync()
     {
-        VecheServer server = await VecheServer.StartAsync(QuickServer.Options with { Memory = false, DataDirectory = _directory.PathOf("data") }, _log);
+        VecheServer server = await QuickServer.StartAsync(QuickServer.Options with { Memory = false, DataDirectory = _directory.PathOf("data") }, _log);
         await server.Published;
         return server;
     }

@@ -22,7 +22,7 @@ public sealed partial class StoreFormatTests : SocketClusterTests
     {
         (string Name, Uri Url)[] cluster = Places(3);
         await Task.WhenAll(cluster.Select(member => StartAsync(member.Name, cluster, InFormat1)));
-        await Task.WhenAll(Servers.Values.Select(static server => server.Published)).WaitAsync(Patience);
+        await Task.WhenAll(Servers.Values.Select(static server => server.Published));
         await PutAsync(seed: 1);
         await StopAsync("m2");
         Assert.Equal(1, await StopAndReadFormatAsync());
@@ -30,20 +30,20 @@ public sealed partial class StoreFormatTests : SocketClusterTests
         // The second keep-alive is sent when all that belongs to the first is done.
         VecheServer m0 = await StartAsync("m0", cluster);
         using var http = new HttpClient { BaseAddress = new Uri(m0.ClientAddresses[0]) };
-        await UntilAsync(async () => KeepAlives().Matches(await http.GetStringAsync("/metrics"))
+        await Member("m0").AdvanceUntilAsync(async () => KeepAlives().Matches(await http.GetStringAsync("/metrics"))
             .Any(static count => int.Parse(count.Groups[1].Value, CultureInfo.InvariantCulture) >= 2));
         Assert.False(_log.Said(StoreFormatAllowed).IsCompleted);
         Assert.Contains("\nveche_store_format 1\n", await http.GetStringAsync("/metrics"), StringComparison.Ordinal);
 
         await StartAsync("m2", cluster, InFormat1);
-        await _log.Said(StoreFormatAllowed).WaitAsync(Patience);
+        await Member("m0").AdvanceUntilAsync(() => _log.Said(StoreFormatAllowed).IsCompleted);
         await PutAsync(seed: 2);
         await UntilAsync(async () => (await http.GetStringAsync("/metrics")).Contains("\nveche_store_format 2\n", StringComparison.Ordinal));
         Assert.Matches("\nveche_store_size_bytes [1-9]", await http.GetStringAsync("/metrics"));
         Assert.Equal(2, await StopAndReadFormatAsync());
 
         await StartAsync("m0", cluster, InFormat1);
-        await _log.Said(StoreConverted).WaitAsync(Patience);
+        await _log.Said(StoreConverted);
         await PutAsync(seed: 3);
         Assert.Equal(1, await StopAndReadFormatAsync());
     }
@@ -51,7 +51,7 @@ public sealed partial class StoreFormatTests : SocketClusterTests
     [Fact]
     public async Task A_compaction_gives_the_space_of_large_values_back()
     {
-        await (await StartAsync("m0", Places(1))).Published.WaitAsync(Patience);
+        await (await StartAsync("m0", Places(1))).Published;
         long revision = 0;
         for (int i = 0; i < 30; i++)
         {
@@ -81,26 +81,13 @@ public sealed partial class StoreFormatTests : SocketClusterTests
     [GeneratedRegex(@"^etcd_network_peer_round_trip_time_seconds_count\S* (\d+)", RegexOptions.Multiline)]
     private static partial Regex KeepAlives();
 
-    /// <summary>Puts a random value of 1 MiB through m0. A change of leaders may fail a put, and putting it again does no harm.</summary>
+    /// <summary>Puts a random value of 1 MiB through m0.</summary>
     private async Task<long> PutAsync(int seed)
     {
         byte[] value = new byte[1 << 20];
         new Random(seed).NextBytes(value);
         var request = new PutRequest { Key = ByteString.CopyFromUtf8("large"), Value = ByteString.CopyFrom(value) };
-        long revision = 0;
-        await UntilAsync(async () =>
-        {
-            try
-            {
-                revision = (await new KV.KVClient(ChannelTo("m0")).PutAsync(request)).Header.Revision;
-                return true;
-            }
-            catch (Grpc.Core.RpcException exception) when (exception.StatusCode == Grpc.Core.StatusCode.Unavailable)
-            {
-                return false;
-            }
-        });
-        return revision;
+        return (await new KV.KVClient(ChannelTo("m0")).PutAsync(request)).Header.Revision;
     }
 
     private async Task<int> StopAndReadFormatAsync()

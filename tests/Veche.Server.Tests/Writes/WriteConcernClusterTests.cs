@@ -1,44 +1,24 @@
-using System.Diagnostics;
 using Grpc.Core;
 using Grpc.Net.Client;
-using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
-using Veche.Raft;
 
 namespace Veche.Server.Tests.Writes;
 
 /// <summary>Write concerns over real sockets, on three members of two zones.</summary>
 public sealed class WriteConcernClusterTests : IAsyncLifetime
 {
-    private readonly List<VecheServer> _servers = [];
-    private readonly List<GrpcChannel> _channels = [];
+    private TestCluster _cluster = null!;
+    private GrpcChannel[] _channels = [];
 
     public async ValueTask InitializeAsync()
     {
-        List<(string, Uri)> cluster = [.. TestPorts.Free(3).Select(static (port, i) => ("m" + i, new Uri($"http://127.0.0.1:{port}")))];
-        foreach ((string name, Uri url) in cluster)
+        _cluster = await Clusters.StartAsync(new TestClusterOptions
         {
-            _servers.Add(await VecheServer.StartAsync(
-                QuickServer.Options with
-                {
-                    Name = name,
-                    Zone = name == "m2" ? "west" : "east",
-                    ListenPeerUrls = [url],
-                    AdvertisePeerUrls = [url],
-                    InitialCluster = cluster,
-                    ElectionTimeoutMs = 1000,
-                    HeartbeatIntervalMs = 100,
-                    PrefixProfiles = "/cache/=disposable",
-                },
-                NullLoggerFactory.Instance));
-            _channels.Add(GrpcChannel.ForAddress(_servers[^1].ClientAddresses[0]));
-        }
-
-        // Each is known to the others once it has published itself, and its own answer says that.
-        foreach (VecheServer server in _servers)
-        {
-            await server.Published;
-        }
+            Members = 3,
+            FirstNumber = 0,
+            Configure = static member => member with { Zone = member.Name == "m2" ? "west" : "east", PrefixProfiles = "/cache/=disposable" },
+        });
+        _channels = [.. _cluster.Members.Select(static member => member.Connect())];
 
         // What one has applied the others hear of at their next confirmed read.
         foreach (GrpcChannel channel in _channels)
@@ -47,14 +27,7 @@ public sealed class WriteConcernClusterTests : IAsyncLifetime
         }
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        _channels.ForEach(static channel => channel.Dispose());
-        foreach (VecheServer server in _servers)
-        {
-            await server.DisposeAsync();
-        }
-    }
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task Every_concern_is_answered_by_every_member()
@@ -143,16 +116,20 @@ public sealed class WriteConcernClusterTests : IAsyncLifetime
     [Fact]
     public async Task Without_one_member_all_times_out_and_says_what_was_reached()
     {
-        int follower = await StopFollowerAsync();
-        GrpcChannel channel = _channels[(follower + 1) % 3];
-        long started = Stopwatch.GetTimestamp();
-        AsyncUnaryCall<PutResponse> put = new KV.KVClient(channel)
-            .PutAsync(new PutRequest { Key = B("a"), Value = B("1") }, [.. Concern("all"), new("veche-write-timeout-ms", "2000")]);
-        RpcException exception = await Assert.ThrowsAsync<RpcException>(async () => await put);
+        await StopFollowerAsync();
+        TestMember leader = await _cluster.LeaderAsync();
+        GrpcChannel channel = leader.Connect();
+        long revision = leader.Server.Member.Store.CurrentRevision;
+        Task<PutResponse> put = new KV.KVClient(channel)
+            .PutAsync(new PutRequest { Key = B("a"), Value = B("1") }, [.. Concern("all"), new("veche-write-timeout-ms", "2000")]).ResponseAsync;
+        await UntilAsync(() => leader.Server.Member.Store.CurrentRevision > revision);
+        await leader.AdvanceAsync(TimeSpan.FromMilliseconds(1999));
+        Assert.False(put.IsCompleted);
+        await leader.AdvanceAsync(TimeSpan.FromMilliseconds(500));
+        RpcException exception = await Assert.ThrowsAsync<RpcException>(() => put);
         Assert.Equal((StatusCode.Unavailable, "etcdserver: request timed out"), (exception.StatusCode, exception.Status.Detail));
         Assert.Equal("majority", exception.Trailers.GetValue("veche-reached"));
         Assert.Equal("the write is committed and takes effect; all was not reached in time", exception.Trailers.GetValue("veche-warning"));
-        Assert.InRange(Stopwatch.GetElapsedTime(started).TotalMilliseconds, 1900, 30_000);
 
         // It is there all the same, and less is reached at once.
         Assert.Equal("1", (await new KV.KVClient(channel).RangeAsync(new RangeRequest { Key = B("a") })).Kvs[0].Value.ToStringUtf8());
@@ -164,18 +141,12 @@ public sealed class WriteConcernClusterTests : IAsyncLifetime
     {
         await StopFollowerAsync();
         await StopFollowerAsync();
-        VecheServer left = _servers.Single(server => server.Status.Term > 0 && !_stopped.Contains(server));
-        GrpcChannel channel = _channels[_servers.IndexOf(left)];
+        TestMember left = _cluster.Members.Single(static member => member.IsRunning);
+        await left.AdvanceUntilAsync(() => left.Server.Status.Leader.IsNone);
 
-        // Once it has noticed: each of these ends, and in the end because nobody leads.
-        RpcException refused;
-        long started;
-        do
-        {
-            started = Stopwatch.GetTimestamp();
-            refused = await Assert.ThrowsAsync<RpcException>(() => PutAsync(channel, "majority", timeoutMs: 1000));
-        }
-        while (Stopwatch.GetElapsedTime(started).TotalMilliseconds > 200);
+        // Longer than a failover takes. The clock stands still from here on, so the write is refused without waiting.
+        await left.AdvanceAsync(3 * TimeSpan.FromMilliseconds(left.Options.ElectionTimeoutMs));
+        RpcException refused = await Assert.ThrowsAsync<RpcException>(() => PutAsync(left.Connect(), "majority"));
         Assert.Equal((StatusCode.Unavailable, "etcdserver: no leader"), (refused.StatusCode, refused.Status.Detail));
         Assert.Equal("refused", refused.Trailers.GetValue("veche-reached"));
     }
@@ -185,33 +156,24 @@ public sealed class WriteConcernClusterTests : IAsyncLifetime
     {
         await PutAsync(_channels[0], "all");
         await new KV.KVClient(_channels[0]).PutAsync(new PutRequest { Key = B("a") });
-        using var http = new HttpClient { BaseAddress = new Uri(_servers[0].ClientAddresses[0]) };
+        using var http = new HttpClient { BaseAddress = new Uri(_cluster.Endpoints[0]) };
         string text = await http.GetStringAsync("/metrics");
         Assert.Contains("veche_writes_total{concern=\"all\",outcome=\"success\"} 1", text, StringComparison.Ordinal);
         Assert.Contains("veche_writes_total{concern=\"majority\",outcome=\"success\"}", text, StringComparison.Ordinal);
         Assert.Contains("veche_write_seconds_count{concern=\"all\"} 1", text, StringComparison.Ordinal);
     }
 
-    private readonly HashSet<VecheServer> _stopped = [];
-
     private static TxnRequest WriteOf(string key) => new() { Success = { new RequestOp { RequestPut = new PutRequest { Key = B(key) } } } };
 
     private static Metadata Concern(string concern) => new() { { "veche-write-concern", concern } };
 
-    private static async Task<(PutResponse Response, Metadata Trailers)> PutAsync(GrpcChannel channel, string concern, int timeoutMs = 5000)
+    private static async Task<(PutResponse Response, Metadata Trailers)> PutAsync(GrpcChannel channel, string concern)
     {
         AsyncUnaryCall<PutResponse> call = new KV.KVClient(channel).PutAsync(
             new PutRequest { Key = B("k"), Value = B("v") },
-            [.. Concern(concern), new("veche-write-timeout-ms", timeoutMs.ToString(System.Globalization.CultureInfo.InvariantCulture))]);
+            [.. Concern(concern), new("veche-write-timeout-ms", "5000")]);
         return (await call, call.GetTrailers());
     }
 
-    private async Task<int> StopFollowerAsync()
-    {
-        MemberId leader = _servers.First(server => !_stopped.Contains(server)).Status.Leader;
-        int follower = _servers.FindIndex(server => server.MemberId != leader && !_stopped.Contains(server));
-        _stopped.Add(_servers[follower]);
-        await _servers[follower].DisposeAsync();
-        return follower;
-    }
+    private Task StopFollowerAsync() => _cluster.Members.First(static member => member.Status?.Role == Raft.Role.Follower).StopAsync();
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Veche.Api.Replication;
 using Veche.Archive;
+using Veche.Hosting;
 using Veche.Replica;
 using Veche.Server.Archiving;
 using Veche.Server.Options;
@@ -62,7 +63,7 @@ internal sealed class ArchiveSource(RemoteCluster remote, ServerOptions options,
     {
         if (_scratch?.Store.CurrentRevision == request.After && Stopwatch.GetTimestamp() < _nextPollAt)
         {
-            await Task.Delay(request.WaitMs, cancellationToken).ConfigureAwait(false);
+            await Pause.ForAsync(request.WaitMs, cancellationToken).ConfigureAwait(false);
         }
 
         return await RunAsync(() => Fetch(request), cancellationToken).ConfigureAwait(false);
@@ -152,7 +153,7 @@ internal sealed class ArchiveSource(RemoteCluster remote, ServerOptions options,
     private ArchiveFollower Open()
     {
         ArchiveKey[] keys = [.. KeyFiles.Select(ArchiveLocation.ReadKey)];
-        BoundedStorage storage = _storage ??= new BoundedStorage(options.OpenArchive(Location), options.ArchiveTimeout);
+        BoundedStorage storage = _storage ??= new BoundedStorage(options.OpenArchive(Location), options.ArchiveTimeout, options.TimeProvider);
         _scratch = new ScratchStore(options);
         _nextPollAt = 0;
         string prefix = ArchiveName.ClusterPrefix(remote.ClusterId);

@@ -42,7 +42,7 @@ internal sealed class EtcdWatch : IDisposable
     public async ValueTask<bool> ReadAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         _next ??= _call.ResponseStream.MoveNext(CancellationToken.None);
-        await ((Task)_next).WaitAsync(wait, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)_next).WaitAsync(wait, TimeProvider.System, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         if (!_next.IsCompleted)
         {

@@ -15,7 +15,7 @@ stage scripts any "" "the unit tests of the scripts; every mutation patch applie
 stage_scripts() {
     local folder
     for folder in $(git ls-files --cached --others --exclude-standard 'eng/test_*.py' 'eng/*/test_*.py' | xargs -rn1 dirname | sort -u); do
-        check_unittest "unit tests in $folder" python3 -B -m unittest discover -s "$folder"
+        check_unittest "unit tests in $folder" python3 -B -m unittest discover -s "$folder" -t eng
     done
     check "every mutation patch applies" eng/mutation-board --fits
 }

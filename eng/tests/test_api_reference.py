@@ -1,11 +1,9 @@
 """The link check of eng/api-reference, on a site that is made up here."""
-import sys
 import tempfile
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "api-reference.d"))
-from links import broken_links  # noqa: E402
+from publishing.links import broken_links
 
 
 class LinkTests(unittest.TestCase):

@@ -1,7 +1,5 @@
 """The verdict of eng/conformance/etcd-e2e, from the output of a Go test to the exit status."""
 import contextlib
-import importlib.machinery
-import importlib.util
 import io
 import sys
 import tempfile
@@ -10,15 +8,10 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-FOLDER = Path(__file__).resolve().parents[1] / "conformance"
-sys.path += [str(FOLDER), str(FOLDER / "etcd-e2e.d")]
-from reasons import KNOWN  # noqa: E402
-from suite import result_of  # noqa: E402
-from verdict import Known  # noqa: E402
-
-LOADER = importlib.machinery.SourceFileLoader("etcd_e2e", str(FOLDER / "etcd-e2e"))
-script = importlib.util.module_from_spec(importlib.util.spec_from_loader(LOADER.name, LOADER))
-LOADER.exec_module(script)
+from suites.etcd_e2e import command as script
+from suites.etcd_e2e.reasons import KNOWN
+from suites.etcd_e2e.suite import result_of
+from suites.etcd_e2e.verdict import Known
 
 NO_V2, NO_FILE, CRASH = (f"    a_test.go:1: {text}\n" for text in ("failed: no v2", "error: no such file", "error: connection refused"))
 SUBTEST = "    --- PASS: TestOld/v3 (0.01s)\n"
@@ -36,7 +29,7 @@ class VerdictTests(unittest.TestCase):
         suite = types.SimpleNamespace(name="3.5", package="package", chosen="all", peer_name="etcd", tools={}, list=lambda: list(tests), peer=lambda: __file__)
         page = Path(self.enterContext(tempfile.TemporaryDirectory())) / "page.md"
         subject = [] if "--peer" in options else ["--binary", __file__]
-        with (mock.patch.dict(sys.modules, suite35=types.SimpleNamespace(prepare=lambda: suite)),
+        with (mock.patch.object(script.suite35, "prepare", lambda: suite),
               mock.patch.multiple(script, run=lambda _, name, *rest: result_of(name, *tests[name], 0), KNOWN={"3.5": LISTED}),
               mock.patch.object(script.report, "KNOWN", {"3.5": LISTED}),
               mock.patch.object(sys, "argv", ["etcd-e2e", "--version", "3.5", "--out", str(page), *subject, *options]),

@@ -16,7 +16,7 @@ class LintTests(unittest.TestCase):
         root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(ROOT / "eng/lint.d", root / "eng/lint.d")
         shutil.copy(ROOT / "eng/lint", root / "eng")
-        for name, text in {".gitignore": "/eng/lint\n/eng/lint.d\n", "eng/lint.d/exempt.txt": "eng/conformance/old.py\n", **files}.items():
+        for name, text in {".gitignore": "/eng/lint\n/eng/lint.d\n", "eng/lint.d/exempt.txt": "eng/shared/old.py\n", **files}.items():
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             (root / name).write_text(text)
         environment = {**{name: value for name, value in os.environ.items() if not name.startswith("GIT_")}, **environment}
@@ -39,8 +39,8 @@ class LintTests(unittest.TestCase):
 
     def test_old_files_are_exempt_and_tests_need_no_annotations(self):
         verdict = self.lint({
-            "eng/conformance/old.py": "import os, sys\ndef say(text): print(text)\n",
-            "eng/new.py": 'from old import say\n\nsay("new")\n',
+            "eng/shared/old.py": "import os, sys\ndef say(text): print(text)\n",
+            "eng/new.py": 'from shared.old import say\n\nsay("new")\n',
             "eng/test_new.py": "def test():\n    assert True\n",
         })
         self.assertEqual(verdict, (0, "2 passed, 0 failed, 3 skipped"), self.output)

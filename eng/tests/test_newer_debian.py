@@ -1,13 +1,11 @@
 """Where packages of newer Debian releases come from."""
 import os
-import sys
 import tempfile
 import unittest
 from pathlib import Path
 from unittest import mock
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "conformance"))
-from newer_debian import mirror  # noqa: E402
+from harness.newer_debian import mirror
 
 
 class MirrorTests(unittest.TestCase):

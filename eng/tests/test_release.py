@@ -2,16 +2,14 @@
 import os
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 from pathlib import Path
 from unittest import mock
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "eng/release.d"))
-import verify  # noqa: E402
-from checkout import Refusal, release_commit, require_release_notes, version_of  # noqa: E402
+from harness import ROOT
+from publishing import verify
+from publishing.checkout import Refusal, release_commit, require_release_notes, version_of
 
 
 class Repository(unittest.TestCase):

@@ -1,0 +1,1 @@
+"""The parts of eng/bench-*, eng/profile and eng/check-counts."""

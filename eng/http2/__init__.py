@@ -1,1 +1,0 @@
-"""The parts of eng/conformance/http2."""

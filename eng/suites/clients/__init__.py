@@ -1,0 +1,1 @@
+"""eng/conformance/clients and its parts."""

@@ -1,0 +1,1 @@
+"""eng/conformance/etcd-e2e and its parts."""

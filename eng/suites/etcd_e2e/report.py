@@ -1,0 +1,55 @@
+"""What a run showed, for people."""
+import datetime, os, platform, re
+from itertools import groupby
+
+from .reasons import KNOWN
+from .verdict import known_for
+
+
+def counts(results):
+    return {kind: sum(result.outcome == kind for result in results) for kind in ("passed", "failed", "skipped")}
+
+
+def row(who, results):
+    count = counts(results)
+    return f"| {who} | {len(results)} | {count['passed']} | {count['failed']} | {count['skipped']} |"
+
+
+def table(results, text):
+    cut = lambda said: said[:300].replace("|", "\\|")
+    return ["| test | what it said |", "|---|---|", *[f"| {result.name} | {cut(text(result))} |" for result in results], ""]
+
+
+def write(path, suite, subject, results, unexpected, beside, command, seconds):
+    """The report; unexpected has what fails the run, by test, and beside what etcd made of some of the tests, or of all."""
+    lines = [
+        f"# etcd {suite.name}'s own end-to-end suite",
+        "",
+        f"{suite.package}, {suite.chosen}, against {subject}."
+        f" `eng/conformance/etcd-e2e --version {suite.name} --peer` runs the same against {suite.peer_name}.",
+        "",
+        f"`{command}` on {datetime.date.today().isoformat()}, {os.cpu_count()} cores, {platform.system()} {platform.release()}, in {seconds:.0f} s.",
+        "",
+        "| | run | passed | failed | skipped |",
+        "|---|---|---|---|---|",
+        row(subject, results),
+        *([row(suite.peer_name, list(beside.values()))] if len(beside) == len(results) else []),
+        "",
+    ]
+    failed_on_etcd = lambda name: name in beside and beside[name].outcome == "failed"
+    reason_of = lambda result: known_for(result.name, KNOWN[suite.name]).reason
+    wrong = [result for result in results if result.name in unexpected]
+    excused = [result for result in results if result.outcome == "failed" and result.name not in unexpected]
+    lines += [f"{len(excused)} of the failures are excused, each by name and with its expected error (`eng/suites/etcd_e2e/reasons.py`)."
+              " They count as failed above. A run fails when any other test does not pass, or when an excused test passes or fails in another way.", ""]
+    lines += ["## Unexpected results", "", *(table(wrong, lambda result: unexpected[result.name]) if wrong else ["None.", ""])]
+    if turned := [it for it in results if it.outcome == "passed" and failed_on_etcd(it.name)]:
+        lines += [f"## Passes here, fails on {suite.peer_name}", "", *table(turned, lambda result: beside[result.name].said)]
+    if excused:
+        lines += [f"## Known failures: {len(excused)}", ""]
+        for reason, tests in groupby(sorted(excused, key=reason_of), reason_of):
+            lines += [f"**{', '.join(result.name for result in tests)}**: {reason}", ""]
+    if skipped := [result for result in results if result.outcome == "skipped"]:
+        lines += ["## Skipped by the suite itself", "", *table(skipped, lambda result: result.said)]
+    with open(path, "w") as file:
+        file.write("\n".join(lines))

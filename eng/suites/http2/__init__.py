@@ -1,0 +1,1 @@
+"""eng/conformance/http2 and its parts."""

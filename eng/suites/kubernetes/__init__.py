@@ -1,0 +1,1 @@
+"""eng/conformance/kubernetes and its parts."""

@@ -1,0 +1,164 @@
+"""The Helm chart: what it refuses, what the API server says to its variants, and the life of a release."""
+import base64
+import os
+
+from .part import Ended, Part, until
+from .playground import CORE, MEMBERS, NAMESPACE, Playground, documented
+from .tools import VERSIONS
+
+CHART = "deploy/helm/veche"
+PEER_DOMAIN = f"veche-peers.{NAMESPACE}.svc"
+BAD_VALUES = {
+    "replica=3": "replica",
+    "replicas=0": "replicas",
+    "persistence.size=10GB": "size",
+    "archive.s3.url=bucket/folder": "url",
+    "archive.s3.region=r": "archive.s3.url is missing",
+    "archive.s3.url=s3://b,archive.existingClaim=c": "not both",
+    "archive.encryptionKeySecret=k": "nothing would be archived",
+    "tls.existingSecret=s,tls.certManager.issuerRef.name=i": "not both",
+    "tls.enabled=false,tls.clientCertAuth=true": "need tls.enabled",
+    "monitoring.prometheusRule.enabled=true": "would never fire",
+    "settings.force-new-cluster=true": "unsafe",
+    "settings.initial-cluster-state=new": "the chart sets this flag",
+}
+VARIANTS = {
+    "the defaults": "replicas=3",
+    "cert-manager, S3, monitoring and a network policy":
+        "tls.certManager.issuerRef.name=ca,archive.s3.url=s3://b/f,archive.s3.region=r,archive.s3.endpoint=https://s3.test,archive.s3.existingSecret=s,"
+        "monitoring.podMonitor.enabled=true,monitoring.prometheusRule.enabled=true,monitoring.grafanaDashboard.enabled=true,monitoring.labels.release=p,"
+        "networkPolicy.enabled=true,networkPolicy.clientsFrom[0].podSelector.matchLabels.a=b,networkPolicy.metricsFrom[0].podSelector.matchLabels.a=c,"
+        "serviceAccount.annotations.a=b,service.annotations.a=b",
+    "five members, a given Secret, placement and extra volumes":
+        f"replicas=5,fullnameOverride={'n' * 52},tls.existingSecret=s,tls.existingSecretCommonName=cn,persistence.storageClass=fast,podAntiAffinity=preferred,"
+        "updateStrategy=OnDelete,nodeSelector.a=b,tolerations[0].operator=Exists,priorityClassName=p,imagePullSecrets[0].name=r,podLabels.a=b,"
+        "podAnnotations.a=b,resources.limits.memory=1Gi,extraEnv[0].name=A,extraEnv[0].value=b,extraVolumes[0].name=v,extraVolumes[0].configMap.name=c,"
+        "extraVolumeMounts[0].name=v,extraVolumeMounts[0].mountPath=/v",
+}
+RELEASE = ("tls.clientCertAuth=true,archive.existingClaim=archive,archive.encryptionKeySecret=archive-key,archive.interval=1s,"
+           "settings.quota-backend-bytes=8589934592,networkPolicy.enabled=true")
+
+
+def define_operator_kinds(cluster: Playground) -> None:
+    """Without their schemas: the API server checks only the metadata of these."""
+    for group, kind in (("cert-manager.io", "Certificate"), ("monitoring.coreos.com", "PodMonitor"), ("monitoring.coreos.com", "PrometheusRule")):
+        plural, schema = f"{kind.lower()}s", {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+        cluster.client.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {"metadata": {"name": f"{plural}.{group}"}, "spec": {
+            "group": group, "scope": "Namespaced", "names": {"plural": plural, "kind": kind},
+            "versions": [{"name": "v1", "served": True, "storage": True, "schema": schema}]}})
+        cluster.client.items(f"/apis/{group}/v1/{plural}")
+
+
+def check_templates(part: Part, cluster: Playground) -> None:
+    def template(values: str) -> Ended:
+        return cluster.shell(f"helm template shop {CHART} --set '{values}'")
+
+    part.succeeds("`helm lint --strict` passes", cluster.shell(f"helm lint --strict {CHART}"))
+    accepted = [values for values, message in BAD_VALUES.items() if (ended := template(values)).ok or message not in ended.said.partition("Error:")[2]]
+    part.check(f"{len(BAD_VALUES)} mistakes in values are refused with their cause", not accepted, " ".join(accepted))
+    define_operator_kinds(cluster)
+    for name, values in VARIANTS.items():
+        part.succeeds(f"a strict server-side dry run has no warning with {name}", cluster.accepts(template(values).require()))
+    rules = template("monitoring.podMonitor.enabled=true,monitoring.prometheusRule.enabled=true").require()
+    job = f"veche/{NAMESPACE}/shop-veche"
+    part.check("the alerts select only the job that the PodMonitor sets", f"replacement: {job} " in rules and f'job="{job}"' in rules and "job=~" not in rules)
+
+
+def upgrade(cluster: Playground, values: str) -> Ended:
+    return cluster.shell(f"helm upgrade veche {CHART} --reuse-values --set {values}")
+
+
+def check_clients(part: Part, cluster: Playground) -> None:
+    part.succeeds("`helm test` passes", cluster.shell("helm test veche"))
+    for name, content in cluster.client.get(f"{CORE}/secrets/veche-client-tls")[1]["data"].items():
+        with open(f"{part.home}/client-{name}", "wb") as file:
+            file.write(base64.b64decode(content))
+    get = [part.binary, "get", "greeting", "--print-value-only", f"--endpoints=https://veche.{NAMESPACE}.svc:2379", "--cacert=client-ca.crt"]
+    with_certificate = part.run([*get, "--cert=client-tls.crt", "--key=client-tls.key", "--timeout=2m"])
+    part.check("a client reads through the Service with the generated certificate, and not without", with_certificate.said == "hello" and not part.run(get).ok)
+
+
+def check_upgrade(part: Part, cluster: Playground) -> None:
+    def certificate() -> object:
+        return cluster.client.get(f"{CORE}/secrets/veche-tls")[1]["data"]
+
+    before = certificate()
+    upgrade(cluster, "settings.auto-compaction-retention=24h").require()
+    cluster.shell("kubectl rollout status statefulset/veche").require()
+    cluster.await_ready(MEMBERS)
+    changed = all("--auto-compaction-retention=24h" in cluster.pods()[name]["spec"]["containers"][0]["args"] for name in MEMBERS)
+    part.check("an upgrade replaces every pod, and keeps the data and the certificates",
+               changed and cluster.has_greeting("veche-1") and certificate() == before)
+    part.refuses("turning TLS off is refused", upgrade(cluster, "tls.enabled=false,tls.clientCertAuth=false"), "tls.enabled cannot change")
+
+
+def check_scaling(part: Part, cluster: Playground) -> None:
+    before = cluster.runs(MEMBERS)
+    part.refuses("adding two members at once is refused", upgrade(cluster, "replicas=5"), "one at a time")
+    part.refuses("dropping the pod of a member is refused", upgrade(cluster, "replicas=2"), "still a member")
+    cluster.follow([line.replace("NAMESPACE", NAMESPACE) for line in documented("Scale", 0)])
+    cluster.await_ready([*MEMBERS, "veche-3"])
+    part.check("the documented commands add a fourth member", cluster.voters() == [*MEMBERS, "veche-3"] and cluster.has_greeting("veche-3"))
+    cluster.follow(documented("Scale", 1))
+    part.check("and remove it, without restarting the others", cluster.voters() == MEMBERS and cluster.runs(MEMBERS) == before)
+
+
+def check_degraded(part: Part, cluster: Playground) -> None:
+    def may_evict() -> bool:
+        eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "veche-2"}}
+        return cluster.client.post(f"{CORE}/pods/veche-2/eviction?dryRun=All", eviction)[0] == 201
+
+    def healthy() -> int:
+        return int(cluster.client.get(f"/apis/policy/v1/namespaces/{NAMESPACE}/poddisruptionbudgets/veche")[1]["status"]["currentHealthy"])
+
+    until("the disruption budget to allow an eviction", may_evict)
+    cluster.kubelet.held.add("veche-1")
+    cluster.kubelet.crash("veche-1", loses_data=False)
+    cluster.await_ready(["veche-0", "veche-2"])
+    until("the disruption budget to miss a pod", lambda: healthy() < 3)
+    part.check("the disruption budget allows an eviction, but not while another member is down", not may_evict())
+    part.refuses("an upgrade that restarts pods is refused then", upgrade(cluster, "settings.log-level=debug"), "costs the majority")
+    uid = cluster.pods()["veche-2"]["metadata"]["uid"]
+    upgrade(cluster, "settings.log-level=debug,allowUpgradeWithoutSpareMember=true").require()
+    replaced = until("the rolling update", lambda: (pod := cluster.pods().get("veche-2")) and pod["metadata"]["uid"] != uid)
+    part.check("without that guard, Kubernetes does replace `veche-2` while `veche-1` is down", replaced)
+
+
+def check_reinstall(part: Part, cluster: Playground) -> None:
+    cluster.shell("helm uninstall veche").require()
+    until("the pods to be gone", lambda: not cluster.pods())
+    cluster.kubelet.held.clear()
+    cluster.shell(f"helm install veche {CHART} --set {RELEASE}").require()
+    cluster.await_ready(MEMBERS)
+    part.check("after `helm uninstall`, a new release finds the data", cluster.has_greeting("veche-1"))
+    verified = cluster.kubelet.exec("veche-0", ["backup", "verify", "/var/lib/veche-archive", "--key-file=/etc/veche/archive/key"])
+    part.succeeds("`veche backup verify` finds the encrypted archive intact", verified)
+
+
+def check_single_member(part: Part, cluster: Playground) -> None:
+    cluster.shell(f"helm install solo {CHART} --set replicas=1,tls.enabled=false").require()
+    cluster.await_ready(["solo-veche-0", *MEMBERS])
+    part.check("a second release, of one member without TLS, is a cluster of its own",
+               cluster.veche("solo-veche-0", "put a b").ok and not cluster.has_greeting("solo-veche-0"))
+
+
+def run(part: Part) -> None:
+    part.report += [f"Helm {VERSIONS['kubernetes-helm']}, in the same setup as the manifest. The release has client certificates and an encrypted archive "
+                    "on a shared volume. No network policy is enforced, and neither cert-manager nor the Prometheus Operator runs.", ""]
+    cluster = Playground(part)
+    check_templates(part, cluster)
+    claim = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}
+    cluster.client.create(f"{CORE}/persistentvolumeclaims", {"metadata": {"name": "archive"}, "spec": claim})
+    cluster.client.create(f"{CORE}/secrets", {"metadata": {"name": "archive-key"}, "stringData": {"key": base64.b64encode(os.urandom(32)).decode()}})
+    cluster.follow([f"{line} --set {RELEASE}" for line in documented("The Helm chart")])
+    cluster.check_formed()
+    part.refuses("adding a member is refused until the cluster is recorded as formed", upgrade(cluster, "replicas=4"), "would not join")
+    cluster.follow(documented("Record that the cluster has formed"))
+    check_clients(part, cluster)
+    check_upgrade(part, cluster)
+    cluster.check_lost_volume(PEER_DOMAIN)
+    check_scaling(part, cluster)
+    check_degraded(part, cluster)
+    check_reinstall(part, cluster)
+    check_single_member(part, cluster)
+    part.report_checks()

@@ -1,0 +1,114 @@
+"""A Kubernetes cluster to deploy Veche to: an API server on a member of its own, the real controllers and scheduler, and a stand-in for the kubelets."""
+import json
+import os
+import re
+import shlex
+from pathlib import Path
+
+from harness import ROOT
+from harness.api import Json
+from harness.cluster import Cluster
+from .api import ApiServer
+from .kubelet import Kubelet
+from .members import DISK_MIB
+from .part import Ended, Part, until
+from .tools import BIN
+
+NAMESPACE = "stores"
+CORE = f"/api/v1/namespaces/{NAMESPACE}"
+NODES = 4
+CONTROLLERS = "statefulset,endpointslice,persistentvolume-binder,pvc-protection,disruption,garbagecollector"
+MEMBERS = ["veche-0", "veche-1", "veche-2"]
+METHOD = ("Kubernetes' controller manager and scheduler create and place the pods, under the `restricted` pod security standard. A script stands in for the "
+          "kubelets, the volume provisioner and DNS: it runs each pod's arguments, environment, volumes and probes with a real member in a network namespace.")
+# The docs say to repeat these until they are accepted.
+REPEATED = ("member add", "member promote")
+
+
+def documented(heading: str, block: int = 0) -> list[str]:
+    """The commands of a shell block of docs/containers.md."""
+    section = re.split(r"^#+ (.*)\n", Path(ROOT, "docs/containers.md").read_text(), flags=re.MULTILINE)
+    text = re.findall(r"```sh\n(.*?)```", section[section.index(heading) + 1], re.DOTALL)[block]
+    return [line.removesuffix(" &&") for line in text.replace("\\\n", "").splitlines()]
+
+
+class Playground:
+    def __init__(self, part: Part) -> None:
+        self._part = part
+        store = Cluster(part.home, part.logs, part.binary, disk_mib=DISK_MIB)
+        [member] = store.create_founders(1)
+        store.start(member)
+        server = ApiServer(part, "apiserver", [member.client_url])
+        server.start()
+        self.client = server.client
+        kubeconfig = Path(part.home, "kubeconfig")
+        kubeconfig.write_text(json.dumps(server.kubeconfig(NAMESPACE)))
+        kubeconfig.chmod(0o600)
+        os.symlink(f"{ROOT}/deploy", f"{part.home}/deploy")
+        self._environment = {**os.environ, "KUBECONFIG": str(kubeconfig), "HOME": part.home, "PATH": f"{BIN}:{os.environ['PATH']}"}
+        shared = [f"--kubeconfig={kubeconfig}", "--secure-port=0", "--leader-elect=false"]
+        part.spawn("controllers", [f"{BIN}/kube-controller-manager", *shared, f"--controllers={CONTROLLERS}", f"--flex-volume-plugin-dir={part.home}/flex"])
+        part.spawn("scheduler", [f"{BIN}/kube-scheduler", *shared])
+        security = {f"pod-security.kubernetes.io/{mode}": "restricted" for mode in ("enforce", "warn")}
+        self.client.create("/api/v1/namespaces", {"metadata": {"name": NAMESPACE, "labels": security}})
+        capacity = {"cpu": "8", "memory": "16Gi", "pods": "10"}
+        for node in (f"node{number}" for number in range(NODES)):
+            self.client.create("/api/v1/nodes", {"metadata": {"name": node, "labels": {"kubernetes.io/hostname": node}}, "status": {"allocatable": capacity}})
+        self.kubelet = Kubelet(part, self.client, store.network, NAMESPACE)
+
+    def shell(self, line: str, stdin: str = "") -> Ended:
+        return self._part.run(["bash", "-o", "pipefail", "-c", line], self._environment, stdin)
+
+    def veche(self, pod: str, command: str) -> Ended:
+        def attempt() -> Ended | None:
+            ended = self.kubelet.exec(pod, [*shlex.split(command), "--timeout=2m"])
+            return ended if ended.ok or not command.startswith(REPEATED) else None
+        return until(f"`veche {command}` to be accepted", attempt, 1)
+
+    def follow(self, commands: list[str]) -> None:
+        """Each has to succeed."""
+        for line in commands:
+            inside = re.fullmatch(r"kubectl exec (\S+) -- veche (.*)", line)
+            (self.veche(inside[1], inside[2]) if inside else self.shell(line)).require()
+
+    def accepts(self, documents: str) -> Ended:
+        return self.shell("kubectl apply --server-side --dry-run=server --validate=strict --warnings-as-errors -f -", documents)
+
+    def pods(self) -> dict[str, Json]:
+        return {pod["metadata"]["name"]: pod for pod in self.client.items(f"{CORE}/pods")}
+
+    def await_ready(self, names: list[str]) -> None:
+        """Until exactly these pods are ready."""
+        def is_ready(pod: Json) -> bool:
+            conditions = {condition["type"]: condition["status"] for condition in pod["status"].get("conditions", [])}
+            return conditions.get("Ready") == "True" and "deletionTimestamp" not in pod["metadata"]
+        until(f"{' '.join(names) or 'no pod'} to be ready", lambda: sorted(name for name, pod in self.pods().items() if is_ready(pod)) == names, 0.5)
+
+    def runs(self, names: list[str]) -> list[tuple[str, int]]:
+        """Changes when one of these pods is replaced or its container restarts."""
+        return [(self.pods()[name]["metadata"]["uid"], self.kubelet.pod(name).starts) for name in names]
+
+    def voters(self) -> list[str]:
+        members = json.loads(self.veche("veche-0", "member list -o json").require())["members"]
+        return sorted("learner" if member.get("isLearner") else member["name"] for member in members)
+
+    def has_greeting(self, pod: str) -> bool:
+        return self.veche(pod, "get greeting --print-value-only").said == "hello"
+
+    def check_formed(self) -> None:
+        self.await_ready(MEMBERS)
+        self.veche("veche-0", "put greeting hello").require()
+        nodes = {self.pods()[name]["spec"]["nodeName"] for name in MEMBERS}
+        self._part.check("three pods on three nodes form one cluster", self.voters() == MEMBERS and len(nodes) == 3 and self.has_greeting("veche-2"))
+
+    def check_lost_volume(self, peer_domain: str) -> None:
+        others = ["veche-0", "veche-2"]
+        before = self.runs(others)
+        self.kubelet.crash("veche-1", loses_data=True)
+        until("veche-1 to be refused", lambda: "the other members know veche-1" in self._part.log_of("veche-1"))
+        self.await_ready(others)
+        self.follow([line.replace("veche-peers", peer_domain) for line in documented("Replace a member that lost its volume")])
+        self.await_ready(MEMBERS)
+        self._part.check("a member that lost its volume is refused, and the documented commands replace it",
+                         self.voters() == MEMBERS and self.has_greeting("veche-1"))
+        self._part.check("no other member restarts meanwhile", self.runs(others) == before)

@@ -1,0 +1,1 @@
+"""eng/conformance/lab and its parts."""

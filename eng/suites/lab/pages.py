@@ -1,0 +1,124 @@
+"""Prints comparisons, and writes them into the docs and into the marks of `veche lab`."""
+import re
+import statistics
+from collections.abc import Mapping, Sequence
+
+import harness
+from harness import ROOT
+from .causes import causes_of
+from .cells import Cell
+from .comparison import DIFFERS, EQUAL, OPEN, OVERLOADED, SEVERITY, UNKNOWN, Comparison
+from .records import Record, record_of
+
+RECORDED = ROOT / "docs/results/laboratory-real.jsonl"
+PAGE = ROOT / "docs/results/laboratory-real.md"
+COMPARISON_PAGE = ROOT / "docs/results/laboratory.md"
+MARKS = ROOT / "src/Veche.Cli/Lab/CheckedRows.tsv"
+# The faults of the columns of `veche lab`.
+# The real leader's links do not lag before it dies, so these cells say nothing of the writes that the laboratory's own fault loses that way.
+COLUMNS = {"dies": "leader dies without lag", "dark": "total power loss", "cut": "partition"}
+WITHOUT_CAUSE = {
+    OPEN: "The model shows an outcome in some of its runs that none of the real runs showed.",
+    OVERLOADED: "The real system was slower, on an overloaded machine. These times neither confirm nor refute the model.",
+    DIFFERS: "The cause is not known.",
+}
+
+
+def print_comparison(cell: Cell, comparison: Comparison, in_full: bool) -> None:
+    print(f"{comparison.verdict:21} {cell.name}{f': {comparison.reason}' if comparison.reason else ''}")
+    for aspect in comparison.aspects:
+        if in_full or aspect.verdict != EQUAL:
+            print(f"    {aspect.name}: model {aspect.model}; real {aspect.real}; {aspect.verdict}")
+
+
+def print_sum(comparisons: Sequence[Comparison]) -> None:
+    """Only an equal cell has passed, and a cell without a verdict has failed."""
+    verdicts = [comparison.verdict for comparison in comparisons]
+    print(_counts(verdicts))
+    passed, failed = verdicts.count(EQUAL), verdicts.count(DIFFERS) + verdicts.count(UNKNOWN)
+    harness.print_sum(passed, failed, len(verdicts) - passed - failed)
+
+
+def marks(comparisons: Mapping[Cell, Comparison]) -> dict[str, str]:
+    """For each row with a verdict in one of its columns: the faults under which it was checked, and those under which it is not equal."""
+    found = {}
+    for row in sorted({cell.row for cell in comparisons}):
+        judged = {cell.fault: comparison for cell, comparison in comparisons.items() if cell.row == row and comparison.verdict != UNKNOWN}
+        if faults := [name + _note(judged[fault]) for fault, name in COLUMNS.items() if fault in judged]:
+            found[row] = f"checked: {', '.join(faults)}"
+    return found
+
+
+def _note(comparison: Comparison) -> str:
+    return "" if comparison.verdict == EQUAL else " (but for a time)" if comparison.has_equal_answers else " (not equal)"
+
+
+def marked(page: str, by_titles: Mapping[tuple[str, str], str]) -> str:
+    """The page with these marks in the last column of its first table. Its other tables have other timeouts than the real runs."""
+    def line(row: re.Match[str]) -> str:
+        return f"{row[1]}{by_titles.get((row[2], row[3]), row[4])} |"
+
+    return re.sub(r"(?m)(?:^\|.*\n)+", lambda table: re.sub(r"(?m)^(\| (.*?) \| (.*?) \|.*\| )(.*) \|$", line, table[0]), page, count=1)
+
+
+def write_docs(comparisons: Mapping[Cell, Comparison], records: Sequence[Record], row_names: Mapping[tuple[str, str], str]) -> None:
+    found = marks(comparisons)
+    MARKS.write_text("".join(f"{row}\t{mark}\n" for row, mark in found.items() if row in row_names.values()))
+    COMPARISON_PAGE.write_text(marked(COMPARISON_PAGE.read_text(), {titles: found.get(row, "modelled only") for titles, row in row_names.items()}))
+    text = PAGE.read_text()
+    for name, lines in (("runs", _runs(comparisons, records)), ("cells", _cells(comparisons, records)), ("differences", _differences(comparisons))):
+        text, count = re.subn(rf"(?s)(?<=<!-- {name} -->\n).*?(?=<!-- end -->)", lambda _: "\n".join(lines) + "\n", text, count=1)
+        if not count:
+            raise SystemExit(f"{PAGE} needs a part between <!-- {name} --> and <!-- end -->")
+    PAGE.write_text(text)
+
+
+def _counts(verdicts: Sequence[str]) -> str:
+    return f"{len(verdicts)} cell{'s' * (len(verdicts) != 1)}: " + "; ".join(f"{verdicts.count(one)} {one}" for one in SEVERITY if one in verdicts)
+
+
+def _table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> list[str]:
+    return [f"| {' | '.join(heads)} |", "|---" * len(heads) + "|", *(f"| {' | '.join(row)} |" for row in rows)]
+
+
+def _loads(runs: Sequence[Record]) -> str:
+    loads = [record.load for record in runs]
+    return f"{statistics.median(loads):.0f} ({min(loads):.0f} to {max(loads):.0f})"
+
+
+def _runs(comparisons: Mapping[Cell, Comparison], records: Sequence[Record]) -> list[str]:
+    rows = []
+    for system in dict.fromkeys(cell.system for cell in comparisons):
+        cells = {cell.name: comparison.verdict for cell, comparison in comparisons.items() if cell.system == system}
+        if runs := [record for record in records if record.cell in cells]:
+            rows.append([f"`{system}`", "; ".join(sorted({record.version.split("+")[0] for record in runs})), str(len(cells)),
+                         str(list(cells.values()).count(EQUAL)), str(sum(bool(record.outcome) for record in runs)),
+                         str(sum(not record.outcome for record in runs)), _loads(runs)])
+    return [f"{_counts([comparison.verdict for comparison in comparisons.values()])}. "
+            f"In {sum(comparison.has_equal_answers for comparison in comparisons.values())} of them every answer but a time is equal.", "",
+            *_table(["system", "real version", "cells", "equal", "real runs", "unknown runs, made again", "load average"], rows)]
+
+
+def _cells(comparisons: Mapping[Cell, Comparison], records: Sequence[Record]) -> list[str]:
+    def pair(comparison: Comparison, *names: str) -> str:
+        aspect = next(filter(None, (comparison[name] for name in names)), None)
+        return "" if aspect is None else aspect.model if aspect.model == aspect.real else f"{aspect.model} / {aspect.real}"
+
+    def load(cell: Cell) -> str:
+        runs = [record for run in range(len(cell.scripts)) if (record := record_of(records, cell, run))]
+        return _loads(runs) if runs else ""
+
+    return _table(["setting", "fault", "lost", "stale", "old leader's side writes", "other side writes", "failover", "load", "verdict"], [
+        [f"`{cell.row}`", cell.fault, pair(comparison, "lost"), pair(comparison, "stale"),
+         *(pair(comparison, f"{side} writes for", f"{side} writes") for side in ("old leader's side", "other side")),
+         pair(comparison, "failover", "fails over"), load(cell), comparison.verdict] for cell, comparison in comparisons.items()])
+
+
+def _differences(comparisons: Mapping[Cell, Comparison]) -> list[str]:
+    by_cause: dict[str, list[str]] = {}
+    for cell, comparison in comparisons.items():
+        for aspect in comparison.aspects:
+            if aspect.verdict != EQUAL:
+                by_cause.setdefault(WITHOUT_CAUSE.get(aspect.verdict) or causes_of(cell.name)[aspect.name], []).append(
+                    f"  - `{cell.name}`, {aspect.name}: {aspect.model} / {aspect.real}")
+    return [line for cause, lines in by_cause.items() for line in (f"- {cause}", *lines)]

@@ -1,0 +1,1 @@
+"""eng/conformance/migration and its parts."""

@@ -1,0 +1,1 @@
+"""eng/conformance/patroni and its parts."""

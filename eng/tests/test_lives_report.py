@@ -1,0 +1,19 @@
+import unittest
+
+from suites.lives import report
+from suites.lives.result import Result
+
+
+class ReportTests(unittest.TestCase):
+    def test_failures_are_named_and_only_steps_that_began_count(self):
+        lines = report.section({
+            "seed 1": Result("3 grow+kill:all compact", steps_begun=2, acknowledged=1200),
+            "seed 2": Result("3 power:all grow", "lost", "m1 lacks 4\nmore", steps_begun=1, acknowledged=30, lost=4),
+        }, "Here.").splitlines()
+        for line in ("| failed | 1 |", "| steps | 3 |", "| acknowledged writes | 1,230 |", "| lost | 4 |", "| grow | 0 | 1 |", "| power | 1 | 0 |",
+                     "- **seed 2 failed** at step 1 of `3 power:all grow`: m1 lacks 4"):
+            self.assertIn(line, lines)
+
+    def test_the_section_replaces_an_earlier_one_and_keeps_the_rest(self):
+        self.assertEqual("# Chaos\nText.\n\n## Lives\nnew\n", report.merged("# Chaos\nText.\n\n## Lives\nold\n", "## Lives\nnew\n"))
+        self.assertEqual("# Chaos\n\n## Lives\nnew\n", report.merged("", "## Lives\nnew\n"))

@@ -223,6 +223,9 @@ public sealed partial class KeyValueStore
         };
         meta.Encode(_metaBytes);
         StandbyState standbyBefore = _standby;
+
+        // Before the new revision of users shows: a token that has ended must not be recognised at it.
+        _authWriter?.Tell(AuthObserver);
         lock (_stateLock)
         {
             _engine.Batch.Put([KeyLayout.Meta], _metaBytes);
@@ -244,7 +247,6 @@ public sealed partial class KeyValueStore
         }
 
         TellOfLeases(writer, standbyBefore, applied.Term);
-        _authWriter?.Tell(AuthObserver);
         if (writer.ChangedMembers)
         {
             LoadMembers();

@@ -22,6 +22,9 @@ public sealed partial class KeyValueStore : IStagingStateMachine
     {
         (IKeyValueEngine next, StoreMeta meta, AuthView auth, StandbyState standby) = LoadSuccessor(image, applied);
         Watch(next);
+
+        // Before the new users show: no old token may be recognised at their revision.
+        AuthObserver?.Reset();
         IKeyValueEngine old;
         lock (_stateLock)
         {
@@ -202,7 +205,6 @@ public sealed partial class KeyValueStore : IStagingStateMachine
         MembersChanged?.Invoke();
         Advanced?.Invoke();
         EventSink?.Reset();
-        AuthObserver?.Reset();
         LeaseObserver?.Reset(ExpiringLeases(), meta.Applied.Term);
         StandbyChanged?.Invoke();
         Reclaimed?.Invoke(meta.ReclaimedRevision);

@@ -24,9 +24,9 @@ internal sealed class SimpleTokens(MemberContext member, SimpleTokenTable table,
             return null;
         }
 
-        if (table.Use(token) is { } user)
+        if (Recognise(token) is { } caller)
         {
-            return Recognised(user);
+            return caller;
         }
 
         if (index <= member.Store.Applied.Index)
@@ -36,7 +36,7 @@ internal sealed class SimpleTokens(MemberContext member, SimpleTokenTable table,
 
         // Another member issued it and this one has not come so far, or somebody made it up. What has been issued has been committed.
         await confirmation.ConfirmAsync(cancellationToken).ConfigureAwait(false);
-        return table.Use(token) is { } late ? Recognised(late) : null;
+        return Recognise(token);
     }
 
     public async ValueTask<AuthenticateResponse?> IssueAsync(string user, ulong checkedRevision, CancellationToken cancellationToken)
@@ -53,7 +53,12 @@ internal sealed class SimpleTokens(MemberContext member, SimpleTokenTable table,
         }
     }
 
-    private Caller Recognised(string user) => new() { User = user, Revision = member.Store.Auth.Revision };
+    private Caller? Recognise(string token)
+    {
+        // The revision first: if the password changes in between, the request carries the old revision and is refused.
+        ulong revision = member.Store.Auth.Revision;
+        return table.Use(token) is { } user ? new Caller { User = user, Revision = revision } : null;
+    }
 
     private static long? IndexOf(string token)
     {

@@ -39,7 +39,7 @@ internal sealed partial class AuthWriter(IKeyValueEngine engine, AuthView commit
         };
     }
 
-    /// <summary>The batch is committed.</summary>
+    /// <summary>The batch is about to become visible.</summary>
     public void Tell(IAuthObserver? observer)
     {
         if (observer is not null)

@@ -36,6 +36,9 @@ internal sealed class Site : IDisposable
     /// <summary>Other sites cannot reach it.</summary>
     public bool IsDown { get; set; }
 
+    /// <summary>Steps that fail without being carried out. Default none.</summary>
+    public Predicate<StandbyStep>? Loses { get; set; }
+
     public int Downloads { get; private set; }
 
     /// <summary>A new leader, in a new term.</summary>
@@ -100,6 +103,9 @@ internal sealed class Site : IDisposable
         StandbyStep step = _steps.Current;
         switch (step)
         {
+            case not StandbyStep.Wait when Loses?.Invoke(step) == true:
+                step.Error = "no answer in time";
+                break;
             case StandbyStep.Wait wait:
                 _nowMs += Math.Min(wait.Ms, 1000);
                 break;

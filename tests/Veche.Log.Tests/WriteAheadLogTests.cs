@@ -223,9 +223,10 @@ public sealed class WriteAheadLogTests
     /// whole writes, of what was not.
     /// </summary>
     [Fact]
+    [Trait("Category", "Property")]
     public void Behaves_like_a_list_that_forgets_what_was_not_synced()
     {
-        Gen.Select(Gen.Int[0, 9], Gen.Int[1, 3000], Gen.Int[0, 1_000_000]).Array[1, 60].Sample(operations =>
+        Gen.Select(Gen.Int[0, 9], Gen.Int[1, 3000], Gen.Int[0, 1_000_000]).Array[1, 60].ForAll(operations =>
         {
             var disk = new MemoryDisk(canCrash: true);
             WriteAheadLog log = Open(disk).Log;
@@ -258,7 +259,7 @@ public sealed class WriteAheadLogTests
                     default:
                         log.Dispose();
                         int bits = random;
-                        disk = disk.Crash(() => (bits = (bits * 1103515245) + 12345) >> 16 % 2 != 0);
+                        disk = disk.Crash(() => ((bits = (bits * 1103515245) + 12345) >> 16) % 2 != 0);
                         LogRecovery recovered = Open(disk);
                         log = recovered.Log;
                         model.Recover(recovered, ReadAll(log));
@@ -272,6 +273,6 @@ public sealed class WriteAheadLogTests
             log.Dispose();
             LogRecovery end = Open(disk.Crash(static () => false));
             model.Recover(end, ReadAll(end.Log));
-        }, iter: 300);
+        }, iterations: 300);
     }
 }

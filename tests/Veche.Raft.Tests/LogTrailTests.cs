@@ -6,9 +6,10 @@ namespace Veche.Raft.Tests;
 public sealed class LogTrailTests
 {
     [Fact]
+    [Trait("Category", "Property")]
     public void Behaves_like_a_list()
     {
-        Gen.Select(Gen.Int[0, 3], Gen.Int[0, 20], Gen.Int[1, 50]).Array[1, 80].Sample(operations =>
+        Gen.Select(Gen.Int[0, 3], Gen.Int[0, 20], Gen.Int[1, 50]).Array[1, 80].ForAll(operations =>
         {
             var trail = new LogTrail(new SnapshotPoint(LogPosition.Zero, Configuration.Empty));
             List<(long Term, int Size)> list = [];

@@ -138,18 +138,20 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Any_two_quorums_share_a_member()
     {
-        Gen.Select(Gen.Int[1, 5], Gen.Int[0, 5], Gen.Int[0, 1023], Gen.Int[0, 1023]).Sample((voters, outgoing, left, right) =>
+        Gen.Select(Gen.Int[1, 5], Gen.Int[0, 5], Gen.Int[0, 1023], Gen.Int[0, 1023]).ForAll(input =>
         {
+            var (voters, outgoing, left, right) = input;
             Configuration configuration = Configuration.Of(
                 Enumerable.Range(1, voters).Select(M), outgoingVoters: Enumerable.Range(voters / 2 + 1, outgoing).Select(M));
             bool InLeft(MemberId member) => (left >> (int)member.Value & 1) != 0;
             bool InRight(MemberId member) => (right >> (int)member.Value & 1) != 0;
-            return !configuration.HasQuorum(InLeft)
+            Assert.True(!configuration.HasQuorum(InLeft)
                 || !configuration.HasQuorum(InRight)
-                || configuration.AllMembers.Any(member => InLeft(member) && InRight(member));
-        });
+                || configuration.AllMembers.Any(member => InLeft(member) && InRight(member)));
+        }, iterations: 5_000);
     }
 
     /// <summary>
@@ -157,11 +159,13 @@ public sealed class MembershipTests
     /// half of the joint configuration.
     /// </summary>
     [Fact]
+    [Trait("Category", "Property")]
     public void Any_election_quorum_meets_any_commit_quorum_and_any_election_quorum()
     {
         int accepted = 0;
-        Gen.Select(Gen.Int[1, 5], Gen.Int[0, 5], Gen.Int[0, 6].Array[4], Gen.Int[0, 2047], Gen.Int[0, 2047]).Sample((voters, outgoing, sizes, left, right) =>
+        Gen.Select(Gen.Int[1, 5], Gen.Int[0, 5], Gen.Int[0, 6].Array[4], Gen.Int[0, 2047], Gen.Int[0, 2047]).ForAll(input =>
         {
+            var (voters, outgoing, sizes, left, right) = input;
             var parts = new Configuration.Parts([.. Enumerable.Range(1, voters).Select(M)], [.. Enumerable.Range(voters / 2 + 1, outgoing).Select(M)], [])
             {
                 Quorums = new QuorumSizes(sizes[0], sizes[1]),
@@ -169,10 +173,10 @@ public sealed class MembershipTests
             };
             if (!Configuration.TryMake(parts, out Configuration? whole, out _))
             {
-                return true;
+                return;
             }
 
-            Interlocked.Increment(ref accepted);
+            accepted++;
             bool InLeft(MemberId member) => (left >> (int)member.Value & 1) != 0;
             bool InRight(MemberId member) => (right >> (int)member.Value & 1) != 0;
             List<Configuration> known =
@@ -184,8 +188,8 @@ public sealed class MembershipTests
                 !one.HasElectionQuorum(InLeft)
                 || !(other.HasCommitQuorum(InRight) || other.HasElectionQuorum(InRight))
                 || whole.AllMembers.Any(member => InLeft(member) && InRight(member));
-            return known.TrueForAll(one => Meet(whole, one) && Meet(one, whole) && Meet(one, one));
-        }, iter: 20_000);
+            Assert.True(known.TrueForAll(one => Meet(whole, one) && Meet(one, whole) && Meet(one, one)));
+        }, iterations: 20_000);
         Assert.True(accepted > 1000, $"only {accepted} configurations were accepted");
     }
 
@@ -251,21 +255,24 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void The_quorum_index_is_the_highest_that_a_quorum_has()
     {
-        Gen.Select(Gen.Long[0, 6].Array[8], Gen.Int[1, 5], Gen.Int[0, 3]).Sample((reached, voters, outgoing) =>
+        Gen.Select(Gen.Long[0, 6].Array[8], Gen.Int[1, 5], Gen.Int[0, 3]).ForAll(input =>
         {
+            var (reached, voters, outgoing) = input;
             Configuration configuration = Configuration.Of(Enumerable.Range(1, voters).Select(M), outgoingVoters: Enumerable.Range(3, outgoing).Select(M));
             long Reached(MemberId member) => reached[(int)member.Value - 1];
             long naive = Enumerable.Range(0, 8).Last(index => index == 0 || configuration.HasCommitQuorum(member => Reached(member) >= index));
-            return configuration.QuorumIndex(Reached) == naive;
-        });
+            Assert.Equal(naive, configuration.QuorumIndex(Reached));
+        }, iterations: 5_000);
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void A_configuration_survives_encoding_and_garbage_does_not_pass()
     {
-        Gen.Byte.Array[0, 60].Sample(bytes =>
+        Gen.Byte.Array[0, 60].ForAll(bytes =>
         {
             if (ConfigurationEntry.TryDecode(bytes, out Configuration? configuration, out ReadOnlyMemory<byte> context))
             {

@@ -48,7 +48,7 @@ public sealed class PeerCodecTests
         byte[] message = Encode(PeerMessage.Of(new AppendRequest(From, To, 1, LogPosition.Zero, sent.Length, 0) { Entries = sent }));
         IReadOnlyList<Entry> received = ((AppendRequest)PeerCodec.Decode(From, To, message).Body).Entries;
         Array.Clear(message);
-        Assert.Equal(sent.Select(static entry => entry.Data.ToArray()), received.Select(static entry => entry.Data.ToArray()));
+        Assert.Equal(sent, received, static (one, other) => one.Data.Span.SequenceEqual(other.Data.Span));
         Assert.All(received, static entry => Assert.True(MemoryMarshal.TryGetArray(entry.Data, out ArraySegment<byte> data) && data.Array!.Length < 85_000));
     }
 
@@ -119,9 +119,10 @@ public sealed class PeerCodecTests
     }
 
     [Fact]
+    [Trait("Category", "Property")]
     public void Garbage_is_refused_and_nothing_else_is_thrown()
     {
-        Gen.Byte.Array[0, 80].Sample(static bytes =>
+        Gen.Byte.Array[0, 80].ForAll(static bytes =>
         {
             try
             {
@@ -132,7 +133,7 @@ public sealed class PeerCodecTests
             {
                 // As it should be.
             }
-        }, iter: 20_000);
+        }, iterations: 20_000);
     }
 
     private static byte[] Encode(PeerMessage message)

@@ -7,7 +7,7 @@ namespace Veche.Checking.Tests.Linearizability;
 public sealed class CrowdTests
 {
     // Far above what it takes and far below what a search without its pruning takes; in steps, so that it is the same on every machine.
-    private static readonly CheckLimits Limits = new() { Steps = 2_000_000 };
+    private static readonly CheckLimits Limits = new() { Steps = 2_000_000, Time = TimeSpan.MaxValue };
 
     [Theory]
     [InlineData(1)]

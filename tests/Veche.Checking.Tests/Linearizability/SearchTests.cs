@@ -6,6 +6,9 @@ namespace Veche.Checking.Tests.Linearizability;
 
 public sealed class SearchTests
 {
+    /// <summary>The default limit of time would make a verdict depend on how busy the machine is.</summary>
+    private static readonly CheckLimits Untimed = new() { Time = TimeSpan.MaxValue };
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -38,7 +41,7 @@ public sealed class SearchTests
             List<Operation> operations = [.. history.Operations.Where(static operation => operation.Outcome == Outcome.Ok)];
             KeyModel model = isText ? new TextModel(history.Symbols, Symbols.Null) : new RegisterModel(Symbols.Null);
             operations.AddRange(history.Operations.Where(static operation => operation.Outcome == Outcome.Info && operation.Kind != OperationKind.Read));
-            LinearizabilityResult result = model.Check(operations, CheckLimits.Default);
+            LinearizabilityResult result = model.Check(operations, Untimed);
             Assert.Equal(Verdict.Valid, result.Verdict);
             List<Operation> order = [.. result.Order.Select(index => operations[index])];
             Assert.Equal(
@@ -67,9 +70,9 @@ public sealed class SearchTests
         for (int i = 0; i < 1_500; i++)
         {
             History history = RandomHistories.Next(random, isText, random.Next(10, 40), isMutated: true);
-            Verdict ahead = HistoryChecker.Check(history, isText ? HistoryModel.KeyValue : HistoryModel.CasRegister).Verdict;
+            Verdict ahead = HistoryChecker.Check(history, isText ? HistoryModel.KeyValue : HistoryModel.CasRegister, Untimed).Verdict;
             Verdict behind = HistoryChecker.Check(
-                history, isText ? HistoryModel.KeyValue : HistoryModel.CasRegister, new CheckLimits { LooksAhead = false }).Verdict;
+                history, isText ? HistoryModel.KeyValue : HistoryModel.CasRegister, Untimed with { LooksAhead = false }).Verdict;
             Assert.Equal(behind, ahead);
             invalid += ahead == Verdict.Invalid ? 1 : 0;
         }
@@ -82,8 +85,8 @@ public sealed class SearchTests
     {
         var random = new Random(3);
         History history = Crowd(random, 24);
-        Assert.Equal(Verdict.Unknown, HistoryChecker.Check(history, HistoryModel.Register, new CheckLimits { Steps = 5_000 }).Verdict);
-        HistoryVerdict memory = HistoryChecker.Check(history, HistoryModel.Register, new CheckLimits { MemoryBytes = 100_000 });
+        Assert.Equal(Verdict.Unknown, HistoryChecker.Check(history, HistoryModel.Register, Untimed with { Steps = 5_000 }).Verdict);
+        HistoryVerdict memory = HistoryChecker.Check(history, HistoryModel.Register, Untimed with { MemoryBytes = 100_000 });
         Assert.Equal((Verdict.Unknown, "the memory limit was reached on key null"), (memory.Verdict, memory.Summary));
         HistoryVerdict time = HistoryChecker.Check(history, HistoryModel.Register, new CheckLimits { Time = TimeSpan.Zero });
         Assert.Equal((Verdict.Unknown, "the time limit was reached on key null"), (time.Verdict, time.Summary));
@@ -106,7 +109,7 @@ public sealed class SearchTests
             Return = end + 2
         };
         var both = new History(hard.Symbols, [.. hard.Operations, wrong]);
-        Assert.Equal(Verdict.Invalid, HistoryChecker.Check(both, HistoryModel.Register, new CheckLimits { Steps = 5_000 }).Verdict);
+        Assert.Equal(Verdict.Invalid, HistoryChecker.Check(both, HistoryModel.Register, Untimed with { Steps = 5_000 }).Verdict);
     }
 
     [Fact]
@@ -140,7 +143,7 @@ public sealed class SearchTests
             });
         }
 
-        Assert.Equal(Verdict.Valid, HistoryChecker.Check(new History(symbols, operations), HistoryModel.Register, new CheckLimits { Steps = 1_000 }).Verdict);
+        Assert.Equal(Verdict.Valid, HistoryChecker.Check(new History(symbols, operations), HistoryModel.Register, Untimed with { Steps = 1_000 }).Verdict);
     }
 
     [Fact]
@@ -176,9 +179,9 @@ public sealed class SearchTests
         }
 
         Assert.Equal(
-            Verdict.Invalid, HistoryChecker.Check(new History(symbols, operations), HistoryModel.Register, new CheckLimits { Steps = 100_000 }).Verdict);
+            Verdict.Invalid, HistoryChecker.Check(new History(symbols, operations), HistoryModel.Register, Untimed with { Steps = 100_000 }).Verdict);
         Assert.Equal(
-            Verdict.Valid, HistoryChecker.Check(new History(symbols, operations[..^1]), HistoryModel.Register, new CheckLimits { Steps = 100_000 }).Verdict);
+            Verdict.Valid, HistoryChecker.Check(new History(symbols, operations[..^1]), HistoryModel.Register, Untimed with { Steps = 100_000 }).Verdict);
     }
 
     [Fact]

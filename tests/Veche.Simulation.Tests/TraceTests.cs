@@ -6,22 +6,12 @@ namespace Veche.Simulation.Tests;
 
 public sealed class TraceTests
 {
-    [Fact]
-    public void A_traced_world_does_the_same_things_as_one_that_is_not()
-    {
-        for (ulong seed = 1; seed <= 20; seed++)
-        {
-            SimulationResult untraced = Drawn.Result(seed);
-            SimulationResult traced = Simulation.Run(SimulationPlan.Draw(seed), new TraceRecorder());
-            Assert.Equal(untraced.EventHash, traced.EventHash);
-            Assert.Equal(untraced.Counts, traced.Counts);
-        }
-    }
+    private static readonly Lazy<(SimulationResult Result, IReadOnlyList<TraceEvent> Events)> Third = new(static () => Trace(3));
 
     [Fact]
     public void Every_operation_is_traced_once_with_its_client_and_its_end()
     {
-        (SimulationResult result, IReadOnlyList<TraceEvent> events) = Trace(3);
+        (SimulationResult result, IReadOnlyList<TraceEvent> events) = Third.Value;
         List<TraceEvent> operations = [.. events.Where(static happened => happened.Kind == TraceKind.Operation)];
         Assert.Equal(result.Counts["operations"], operations.Count);
         Assert.Equal(result.Counts["operations done"], operations.Count(static operation => operation.Outcome == Outcome.Done));
@@ -37,7 +27,7 @@ public sealed class TraceTests
     [Fact]
     public void Every_message_between_members_is_traced_with_both_ends_and_its_arrival()
     {
-        (SimulationResult result, IReadOnlyList<TraceEvent> events) = Trace(3);
+        (SimulationResult result, IReadOnlyList<TraceEvent> events) = Third.Value;
         List<TraceEvent> messages = [.. events.Where(static happened =>
             happened.Message is TraceMessage.Append or TraceMessage.Heartbeat or TraceMessage.Vote or TraceMessage.Read or TraceMessage.Forward)];
         Assert.Equal(result.Counts["messages"] + result.Counts.GetValueOrDefault("messages repeated"), messages.Count);
@@ -54,7 +44,7 @@ public sealed class TraceTests
     [Fact]
     public void A_members_indexes_are_those_it_ends_with_and_its_terms_never_fall_while_it_runs()
     {
-        (SimulationResult result, IReadOnlyList<TraceEvent> events) = Trace(3);
+        (SimulationResult result, IReadOnlyList<TraceEvent> events) = Third.Value;
         Assert.Equal(
             result.Counts["entries committed"],
             events.Where(static happened => happened.Kind is TraceKind.Role or TraceKind.Progress).Max(static happened => happened.Commit));
@@ -80,7 +70,7 @@ public sealed class TraceTests
     [Fact]
     public void Each_term_is_led_by_one_member_and_the_trace_says_who()
     {
-        (SimulationResult result, IReadOnlyList<TraceEvent> events) = Trace(3);
+        (SimulationResult result, IReadOnlyList<TraceEvent> events) = Third.Value;
         var leaders = events.Where(static happened => happened is { Kind: TraceKind.Role, Role: TraceRole.Leader })
             .Select(static happened => (happened.Term, happened.Member))
             .Distinct()
@@ -91,13 +81,15 @@ public sealed class TraceTests
     }
 
     [Fact]
-    public void Crashes_and_faults_are_traced_as_often_as_they_happen_and_what_is_mended_had_broken()
+    public void A_trace_changes_no_event_and_has_every_fault_and_what_is_mended_had_broken()
     {
         var counts = new SortedDictionary<string, long>(StringComparer.Ordinal);
         var traced = new SortedDictionary<FaultKind, long>();
         for (ulong seed = 1; seed <= 60; seed++)
         {
             (SimulationResult result, IReadOnlyList<TraceEvent> events) = Trace(seed);
+            Assert.Equal(Drawn.Result(seed).EventHash, result.EventHash);
+            Assert.Equal(Drawn.Result(seed).Counts, result.Counts);
             foreach ((string name, long count) in result.Counts)
             {
                 counts[name] = counts.GetValueOrDefault(name) + count;
@@ -131,7 +123,7 @@ public sealed class TraceTests
     [Fact]
     public void A_limit_drops_the_first_details_and_nothing_else()
     {
-        (_, IReadOnlyList<TraceEvent> all) = Trace(3);
+        (_, IReadOnlyList<TraceEvent> all) = Third.Value;
         var limited = new TraceRecorder(200);
         Simulation.Run(SimulationPlan.Draw(3), limited);
         Assert.Equal(all.Count, limited.Events.Count + limited.Dropped);

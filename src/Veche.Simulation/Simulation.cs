@@ -206,6 +206,10 @@ public sealed class Simulation
             .Select(static member => member.LastConfiguration)
             .OfType<Configuration>()
             .Where(static configuration => configuration.Voters.Count > 0)];
+        if (configurations.Exists(configuration => !whole.Exists(member => configuration.Equals(member.LastConfiguration))))
+        {
+            _world.Count("configurations that only a damaged member has at the healing");
+        }
 
         // Where some never lead, one that may must know it: a learner that has not heard of its promotion asks for no votes, and nobody
         // campaigns for it (see docs/members.md).

@@ -118,6 +118,19 @@ public sealed class FoundBySimulationTests
             _output);
     }
 
+    [Fact]
+    public void Appends_that_wait_for_a_log_read_are_dropped_when_the_leader_goes_back()
+    {
+        // Otherwise each rejection leaves another window behind a slow log, and the follower is sent for ever what it has.
+        static AppendRequest Append(long index) => new(Self, Leader, 1, new LogPosition(index - 1, 1), index, 0);
+        var behind = new AppendsBehindRead(new LogRead(1, 1, long.MaxValue, Leader), Append(1));
+        behind.Add(Append(2));
+        behind.Add(Append(3));
+        Assert.Equal([Append(2), Append(3)], behind.Waiting);
+        behind.Add(Append(2));
+        Assert.Equal([Append(2)], behind.Waiting);
+    }
+
     private static Replica Start(long forwardEpoch) => new(
         new ReplicaOptions { Raft = new RaftOptions { Id = Self, Seed = 1 } },
         new RaftStart { Base = new SnapshotPoint(LogPosition.Zero, Members) },

@@ -38,6 +38,33 @@ public sealed class LogOnVirtualDiskTests
         }
     }
 
+    /// <summary>The last record that stays and the torn one behind it share a sector, which the failed sync has left in memory only.</summary>
+    [Fact]
+    public void What_a_failed_sync_left_before_a_torn_tail_survives_a_restart_and_a_power_loss()
+    {
+        var disk = new VirtualDisk();
+        WriteAheadLog log = Open(disk).Log;
+        Append(log, 1);
+        log.Write(new LogWrite { WriteId = 2, Entries = [new Entry(2, 1, EntryKind.NoOp, default)] });
+        log.Write(new LogWrite { WriteId = 3, Entries = [new Entry(3, 1, EntryKind.Command, Payload)] });
+        disk.NextSyncFails = true;
+        Assert.Throws<LogFailedException>(log.Sync);
+        log.Dispose();
+        using (IDiskFile segment = disk.Open(disk.List().Single(static name => name.StartsWith("wal-", StringComparison.Ordinal))))
+        {
+            // In the middle of the third entry.
+            segment.Write(Payload.Length * 3 / 2, [0]);
+        }
+
+        disk.ProcessEnded();
+        LogRecovery first = Open(disk);
+        first.Log.Dispose();
+        disk.Crash(DropAll, new SimulationRandom(1));
+        LogRecovery second = Open(disk);
+        second.Log.Dispose();
+        Assert.Equal((2, 2), (first.Start.Entries.Count, second.Start.Entries.Count));
+    }
+
     private static LogRecovery Open(VirtualDisk disk) =>
         WriteAheadLog.Open(
             disk,

@@ -97,6 +97,7 @@ internal sealed class WorldArchive(World world, SimulationRandom random)
 
             foreach (ArchiveName state in states[false])
             {
+                world.Count("archived states beyond the archived entries");
                 Restored(stretch, state, new ArchiveTarget(null, null));
             }
 

@@ -49,6 +49,11 @@ internal sealed partial class Operator
         LiftUndecided();
         if (Leader() is { IsStateWrong: true } leader)
         {
+            if (world.Members.Any(member => member.IsRunning && member.Core.LastPosition.Index < leader.Core.FirstIndex - 1))
+            {
+                world.Count("leaders with a wrong state while a follower needs a snapshot");
+            }
+
             LetSomebodyElseLead(leader);
             leader.Turn(new ReplicaInput.Transfer(++_token, MemberId.None));
         }
@@ -62,6 +67,7 @@ internal sealed partial class Operator
             && members.IsVoter(member.Id) && member.Core.LastPosition.Index >= leader.Core.FirstIndex - 1)];
         if (fit.Count > 0 && fit.TrueForAll(member => members.PriorityOf(member.Id) == 0))
         {
+            world.Count("priorities raised because no member that may lead has a correct state");
             Tune(leader, ConfigurationChange.OfPriority(fit[0].Id, 1));
         }
     }

@@ -22,6 +22,7 @@ internal sealed class LogThread(World world, Member member, SimulationRandom ran
     private WriteAheadLog? _log;
     private long _syncUs;
     private long _jobs;
+    private long _doneAtNs;
 
     /// <summary>One thing to do with the log.</summary>
     private readonly record struct Work(LogWrite? Write = null, SnapshotPoint? Compact = null);
@@ -124,7 +125,8 @@ internal sealed class LogThread(World world, Member member, SimulationRandom ran
             _job.Add(work);
         }
 
-        world.After(member, EventKind.LogDone, world.Faults.SyncTimeNs(member, (_syncUs * 500) + random.Exponential(_syncUs * 500)), ++_jobs, null);
+        _doneAtNs = world.NowNs + world.Faults.SyncTimeNs(member, (_syncUs * 500) + random.Exponential(_syncUs * 500));
+        world.At(member, EventKind.LogDone, _doneAtNs, ++_jobs, null);
     }
 
     /// <summary>The disk stalls no longer: what it has under way ends now, and not when the stall would have.</summary>
@@ -133,6 +135,10 @@ internal sealed class LogThread(World world, Member member, SimulationRandom ran
         if (IsBusy)
         {
             world.After(member, EventKind.LogDone, _syncUs * 1000, _jobs, null);
+            if (_doneAtNs > world.NowNs + (world.Plan.RecoveryMs * 1_000_000L))
+            {
+                world.Count("stalled syncs that would outlast the healing");
+            }
         }
     }
 

@@ -113,6 +113,7 @@ internal sealed partial class Member
             if (now == before)
             {
                 // Nothing of it is durable: everything is as it was, and damaged still.
+                _world.Count("log repairs interrupted before their first step");
                 _beforeRepair = null;
                 LogThread.TakeBack(_lost[^1]);
                 _lost.RemoveAt(_lost.Count - 1);

@@ -237,6 +237,11 @@ internal sealed partial class Member
         if (expected.LeavesNumberFree && operation.SessionSequence > 0)
         {
             // One copy was refused and left its number free; another may be done, or have been.
+            if (operation.Decided == Outcome.Done)
+            {
+                _world.Count("retries refused after the write was done");
+            }
+
             Refuse(operation, refusal!);
             return;
         }

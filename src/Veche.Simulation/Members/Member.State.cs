@@ -151,9 +151,10 @@ internal sealed partial class Member : IEventSink
             _world.Count("states reseeded");
         }
 
-        if (_leads)
+        if (_leads && _countsInTerm != Core.Term)
         {
             // It goes on counting from what the new state has recorded; what it has recorded itself since then may be less, and is no beginning.
+            _world.Count("states of a leader replaced before its lease times were checked");
             _countsInTerm = Core.Term;
         }
 

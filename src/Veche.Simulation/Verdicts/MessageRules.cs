@@ -46,15 +46,16 @@ internal sealed class MessageRules(World world)
                 }
 
                 break;
-            case TimeoutNow:
+            case TimeoutNow when !world.Holds(message.To, core.LastPosition.Index, core.LastPosition.Term):
                 // Raft's author (thesis §3.10): the target has everything first.
-                if (IsLatestLeader(core) && !world.Holds(message.To, core.LastPosition.Index, core.LastPosition.Term))
+                if (IsLatestLeader(core))
                 {
                     throw new ViolationException(
                         "leadership was handed to a member that lacks entries",
                         $"{core.Id} hands over to {message.To}, which does not hold {core.LastPosition}");
                 }
 
+                world.Count("transfers by a deposed leader to a member that lacks its log");
                 break;
             case AppendAccepted accepted when accepted.Term >= durable.HardState.Term && accepted.Match > durable.Base.Index:
                 if (world.Find(message.To) is { IsRunning: true } leader && leader.Core.Role == Role.Leader && leader.Core.Term == accepted.Term
@@ -92,6 +93,10 @@ internal sealed class MessageRules(World world)
     {
         // What was read from the log for it may be behind a snapshot by now, and is committed then.
         long term = append.LastIndex < core.FirstIndex ? world.Judge.Canon.CommittedTerm(append.LastIndex) : core.TermAt(append.LastIndex);
+        if (append.LastIndex < core.FirstIndex - 1)
+        {
+            world.Count("entries sent to a witness after their compaction");
+        }
 
         if (IsLatestLeader(core) && append.Term == core.Term
             && !core.Configuration.HasCommitQuorum(member => core.Configuration.IsWitness(member) || world.Holds(member, append.LastIndex, term)))

@@ -26,6 +26,7 @@ internal sealed class StateRules(World world)
     {
         if (_checks.Count > StateVote.RoundsKept && report.Index < _checks[^StateVote.RoundsKept])
         {
+            world.Count("reports of a state check that is long past");
             return;
         }
 
@@ -73,9 +74,10 @@ internal sealed class StateRules(World world)
     {
         Configuration goesBy = member.Core.Configuration;
         if ((goesBy.IsJoint || !goesBy.Voters.SequenceEqual(world.Judge.Canon.ConfigurationAt(index).Voters))
-            && _knownWrongAt.TryGetValue((member.Id.Value, state), out SortedSet<long>? known))
+            && _knownWrongAt.TryGetValue((member.Id.Value, state), out SortedSet<long>? known)
+            && known.Remove(index))
         {
-            known.Remove(index);
+            world.Count("reports of a wrong state heard under other voters");
         }
     }
 
@@ -123,13 +125,17 @@ internal sealed class StateRules(World world)
     {
         const int TimeoutsToWait = 10;
 
-        // A request leaves when its vote is durable. Behind a stalled disk that may be terms later, and the present silence says nothing about its campaign.
         if (message.Body is VoteRequest request
-            && request.Term >= core.Term
             && request.Term > campaignsThrough
             && quietNs < TimeoutsToWait * world.Plan.Member.ElectionTimeoutMs * 1_000_000L)
         {
-            throw new ViolationException("a member campaigns whose state is not to be trusted", $"{core.Id} asks for votes in term {request.Term}");
+            if (request.Term >= core.Term)
+            {
+                throw new ViolationException("a member campaigns whose state is not to be trusted", $"{core.Id} asks for votes in term {request.Term}");
+            }
+
+            // A request leaves when its vote is durable. Behind a stalled disk that may be terms later, and the present silence says nothing about it.
+            world.Count("vote requests of a past term sent by a quarantined member");
         }
     }
 

@@ -189,6 +189,48 @@ public sealed class Section52_ElectionTests
         Assert.True(Assert.Single(node.Sent<VoteReply>()).Granted);
     }
 
+    [Fact]
+    public void With_leases_a_follower_that_hears_its_leader_does_not_campaign_when_told_to()
+    {
+        CoreHarness node = FollowerThatConfirmedALease();
+        node.Wait(99);
+        node.Step(new RaftInput.Campaign());
+        Assert.Equal((Role.Follower, 1L), (node.Core.Role, node.Core.Term));
+        node.Wait(1);
+        node.Step(new RaftInput.Campaign());
+        Assert.Equal(Role.Candidate, node.Core.Role);
+    }
+
+    [Fact]
+    public void With_leases_a_later_term_does_not_end_the_promise_to_the_leader()
+    {
+        CoreHarness node = FollowerThatConfirmedALease();
+        node.Receive(new VoteReply(M(3), Self, 2, Granted: false, PreVote: true));
+        Assert.Equal((2L, MemberId.None), (node.Core.Term, node.Core.Leader));
+
+        var request = new VoteRequest(M(3), Self, 2, LogPosition.Zero, PreVote: false, LeaderTransfer: false);
+        node.Wait(99);
+        node.Receive(request);
+        node.Step(new RaftInput.Campaign());
+        Assert.Equal((2L, MemberId.None), (node.Core.Term, node.Core.Vote));
+        node.Wait(1);
+        node.Receive(request);
+        Assert.Equal(M(3), node.Core.Vote);
+    }
+
+    /// <summary>It has just answered a heartbeat, and has run for so long that its start binds it no more.</summary>
+    private static CoreHarness FollowerThatConfirmedALease()
+    {
+        var node = new CoreHarness(options: DefaultOptions with { CheckQuorum = true, LeaseClockDriftBoundMs = 10 });
+        for (long round = 1; round <= 3; round++)
+        {
+            node.Wait(50);
+            node.Receive(new Heartbeat(M(2), Self, 1, 0, round));
+        }
+
+        return node;
+    }
+
     private static void StartsElection(CoreHarness node)
     {
         long term = node.Core.Term + 1;

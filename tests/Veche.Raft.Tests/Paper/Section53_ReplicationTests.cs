@@ -34,6 +34,23 @@ public sealed class Section53_ReplicationTests
         Assert.Equal(new AppendRequest(Self, M(2), 2, new LogPosition(1, 1), 4, 0), Assert.Single(node.Sent<AppendRequest>()));
     }
 
+    /// <summary>Over a network that reorders, each old acceptance would otherwise set off a whole window of appends, and those the next acceptances.</summary>
+    [Fact]
+    public void Probing_ends_with_the_answer_to_the_probe_and_not_with_an_older_one()
+    {
+        var node = new CoreHarness();
+        node.Lead();
+        node.Propose("a");
+        node.Propose("b");
+        node.Receive(new AppendRejected(M(2), Self, 1, 2, new LogPosition(1, 1)));
+        Assert.Equal(3, Assert.Single(node.Sent<AppendRequest>()).LastIndex);
+
+        node.Accept(M(2), 2);
+        Assert.Equal(ReplicationState.Probe, node.Core.FollowerOf(M(2))?.State);
+        node.Accept(M(2), 3);
+        Assert.Equal(ReplicationState.Replicate, node.Core.FollowerOf(M(2))?.State);
+    }
+
     [Fact]
     public void Leader_commits_an_entry_that_a_majority_has()
     {

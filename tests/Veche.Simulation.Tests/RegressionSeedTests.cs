@@ -1,0 +1,68 @@
+using Veche.Simulation.Clients;
+using Veche.Simulation.Faults;
+using Veche.Simulation.Members;
+
+namespace Veche.Simulation.Tests;
+
+/// <summary>
+/// Rare situations in which the simulator once raised a false alarm. Each world must still reach its situation, which the simulator counts where it arises.
+/// When a change gives a seed another history, find one that has the counter: <c>veche sim --seeds</c> prints the counters of its worlds.
+/// A bug of the product becomes a scripted test instead.
+/// </summary>
+public sealed class RegressionSeedTests
+{
+    /// <summary>The stage <c>regression-seeds</c> reads these rows.</summary>
+    [Theory]
+    [InlineData(17, null, "log repairs interrupted before their first step")]
+    [InlineData(206, null, "configurations that only a damaged member has at the healing")]
+    [InlineData(24, "auth", "retries refused after the write was done")]
+    [InlineData(54, "states", "leaders with a wrong state while a follower needs a snapshot")]
+    [InlineData(142011878388037604, null, "states of a leader replaced before its lease times were checked")]
+    [InlineData(350850572735002278, null, "reports of a state check that is long past")]
+    [InlineData(474927405148000144, null, "transfers by a deposed leader to a member that lacks its log")]
+    [InlineData(550247709235006443, null, "reports of a wrong state heard under other voters")]
+    [InlineData(791808725236005641, null, "entries sent to a witness after their compaction")]
+    public void A_seed_reaches_its_situation_and_violates_nothing(ulong seed, string? scenario, string situation) =>
+        AssertReaches(situation, Drawn.Result(seed, scenario));
+
+    /// <summary>These were found before worlds had addresses. With addresses, as <c>veche sim</c> draws them, they miss their situation.</summary>
+    [Theory]
+    [InlineData(142011878388000431, null, "priorities raised because no member that may lead has a correct state")]
+    [InlineData(668927054830007885, null, "vote requests of a past term sent by a quarantined member")]
+    [InlineData(791808725236000003, "archives", "archived states beyond the archived entries")]
+    public void A_seed_without_addresses_reaches_its_situation_and_violates_nothing(ulong seed, string? scenario, string situation)
+    {
+        SimulationPlan plan = SimulationPlan.DrawWithoutAddresses(seed);
+        AssertReaches(situation, Simulation.Run(scenario is null ? plan : Scenarios.Shape(plan, scenario)));
+    }
+
+    [Fact]
+    public void The_healing_ends_a_sync_that_is_stalled() => AssertReaches(
+        "stalled syncs that would outlast the healing",
+        Simulation.Run(new SimulationPlan
+        {
+            Seed = 1,
+            FaultsMs = 5_000,
+            Faults = new FaultPlan { MeanIntervalMs = new SortedDictionary<FaultKind, int> { [FaultKind.SyncStall] = 200 }, MeanDurationMs = 3_600_000 },
+        }));
+
+    [Fact]
+    public void After_the_healing_a_client_waits_longer_until_a_slow_disk_can_answer()
+    {
+        SimulationResult result = Simulation.Run(new SimulationPlan
+        {
+            Seed = 1,
+            FaultsMs = 1_000,
+            Member = new MemberPlan { SyncUs = 100_000 },
+            Workload = new WorkloadPlan { TimeoutMs = 20 },
+        });
+        WorldTests.AssertClean(result);
+        Assert.Null(result.Unrecoverable);
+    }
+
+    private static void AssertReaches(string situation, SimulationResult result)
+    {
+        WorldTests.AssertClean(result);
+        Assert.True(result.Counts.ContainsKey(situation), $"seed {result.Plan.Seed} has no {situation} any more; find one that has");
+    }
+}

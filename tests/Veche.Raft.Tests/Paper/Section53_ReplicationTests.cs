@@ -52,6 +52,14 @@ public sealed class Section53_ReplicationTests
     }
 
     [Fact]
+    public void Follower_acknowledges_only_what_the_message_has_verified()
+    {
+        var node = new CoreHarness(start: StartWith(3, new HardState(2, MemberId.None), 1, 1, 1));
+        node.AppendFrom(M(2), 2, new LogPosition(1, 1), 0, 1);
+        Assert.Equal(2, Assert.Single(node.Sent<AppendAccepted>()).Match);
+    }
+
+    [Fact]
     public void Leader_commits_an_entry_that_a_majority_has()
     {
         var node = new CoreHarness();

@@ -33,7 +33,16 @@ stage_core_tests() {
 }
 
 stage tests any "build" "the README's test command"
-stage_tests() { check_dotnet "tests" eng/test; }
+stage_tests() { timed_tests tests; }
+
+stage slow-tests any "build" "the tests of whole processes and of real timeouts, and the wide sweeps"
+stage_slow_tests() { timed_tests slow-tests -p:Slow=true --max-parallel-test-modules 1; }
+
+# timed_tests NAME [OPTION...] runs tests that are built, and prints the slowest.
+timed_tests() {
+    check_dotnet "$1" eng/test --no-build "${@:2}" --report-xunit-xml --results-directory "$results/$1"
+    eng/slowest-tests "$results/$1"
+}
 
 stage smoke any "build" "'veche dev', the dotnet tool and the counter sample"
 stage_smoke() {
@@ -255,7 +264,7 @@ stage_release() {
 }
 
 group quick lint scripts build core-tests smoke
-group gate lint scripts build tests smoke seeds conformance native chaos
+group gate lint scripts build tests slow-tests smoke seeds conformance native counts chaos
 # Every stage but core-tests, which is a part of tests.
 read -ra every_stage <<<"${stages[*]/#core-tests/}"
 group all "${every_stage[@]}"

@@ -338,13 +338,13 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     /// <summary>Hands leadership over if this member leads and anybody can take it; gives up after two election timeouts.</summary>
     public async Task HandOverAsync(CancellationToken cancellationToken = default)
     {
-        if (_replica.Core.Role == Role.Leader && _replica.Core.Configuration.Voters.Count > 1)
+        if (_replica.Core.Role == Role.Leader && _replica.Core.Configuration.Voters.Count > 1 && Successor() is { } successor)
         {
             // A hand-over either succeeds within an election timeout or not at all; when everybody stops at once there is nobody to take it.
             using Deadline limit = Clock.Limit(2 * _options.ElectionTimeoutMs, cancellationToken);
             try
             {
-                await TransferLeadershipAsync(Successor(), limit.Token).ConfigureAwait(false);
+                await TransferLeadershipAsync(successor, limit.Token).ConfigureAwait(false);
             }
             catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException or OperationCanceledException)
             {
@@ -355,12 +355,13 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
     /// <summary>
     /// None lets the protocol choose. It takes a member that has just stopped for active until the next quorum check, so then one that is connected is named.
+    /// Null when none is.
     /// </summary>
-    private MemberId Successor()
+    private MemberId? Successor()
     {
         Configuration members = Status.Configuration;
         MemberId[] others = [.. members.Voters.Where(voter => voter != Id && !members.IsWitness(voter) && members.PriorityOf(voter) > 0)];
-        return others.All(IsConnected) ? MemberId.None : others.Where(IsConnected).OrderByDescending(members.PriorityOf).FirstOrDefault(MemberId.None);
+        return others.All(IsConnected) ? MemberId.None : others.Where(IsConnected).OrderByDescending(members.PriorityOf).Cast<MemberId?>().FirstOrDefault();
     }
 
     /// <summary>Closes everything at once, without handing leadership over. What was acknowledged is on disk.</summary>

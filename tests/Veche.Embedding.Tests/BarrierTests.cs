@@ -25,6 +25,29 @@ public sealed class BarrierTests
     }
 
     [Fact]
+    public async Task A_leadership_does_not_begin_when_the_wait_for_those_commits_times_out()
+    {
+        await using Cluster<GatedPair> cluster = GatedCluster(2, out Gate[] gates);
+        cluster.Options = static options => options with { RequestTimeoutMs = 100 };
+        using Gate gate = gates[1];
+        await LeadWithUnappliedCommitAsync(cluster, gate);
+        Task<Leadership> waiting = cluster[2].WaitForLeadershipAsync();
+
+        // This read began later, so it times out no earlier. The time is too short for a quorum check.
+        Task later = cluster[2].Host.ReadBarrierAsync().AsTask();
+        await ManualHosts.AdvanceAsync(cluster[2].Host, TimeSpan.FromMilliseconds(400));
+        await Assert.ThrowsAsync<RefusedException>(() => later);
+        Task last = cluster[2].Host.ReadBarrierAsync().AsTask();
+        await ManualHosts.AdvanceAsync(cluster[2].Host, TimeSpan.FromMilliseconds(400));
+        await Assert.ThrowsAsync<RefusedException>(() => last);
+        Assert.False(waiting.IsCompleted);
+
+        gate.Open();
+        await waiting;
+        Assert.Equal(1, cluster[2].ReadLocal(static pair => pair.Left));
+    }
+
+    [Fact]
     public async Task A_leadership_that_ends_while_the_member_catches_up_is_not_handed_out()
     {
         await using Cluster<GatedPair> cluster = GatedCluster(2, out Gate[] gates);

@@ -48,7 +48,7 @@ public sealed class MembershipTests
         await cluster[1].ReplaceMemberAsync(1, 2, cluster.AddressOf(2));
         Assert.Equal((int[])[2], await cluster.VotersAsync(2));
         Assert.Equal(6, await cluster[2].ProposeAsync(new Count(1)));
-        await UntilAsync(() => cluster[1].Failure is MemberExpelledException);
+        await ManualHosts.AdvanceUntilAsync(cluster[1].Host, () => cluster[1].Failure is MemberExpelledException);
     }
 
     [Fact]
@@ -64,7 +64,13 @@ public sealed class MembershipTests
             int leader = await cluster.LeaderAsync();
             int caller = (leader % 3) + 1;
             Task adding = cluster[caller].AddMemberAsync(4, cluster.AddressOf(4));
-            await UntilAsync(() => cluster.Applications.Logged.Any(static line => line.Contains("has not caught up", StringComparison.Ordinal)));
+            await UntilAsync(async () =>
+            {
+                // The leader waits an election timeout for the learner. The read shows it that it still has a majority.
+                await cluster[leader].Host.ReadBarrierAsync();
+                await ManualHosts.AdvanceAsync(cluster[leader].Host, TimeSpan.FromSeconds(1));
+                return cluster.Applications.Logged.Any(static line => line.Contains("has not caught up", StringComparison.Ordinal));
+            });
             await UntilAsync(async () => (await cluster.HealthAsync(4)).Description == "The member has not caught up with the leader since its start.");
             await cluster.CrashAsync(leader);
             Assert.Equal(6, await cluster[caller].ProposeAsync(new Count(1)));

@@ -81,7 +81,8 @@ internal sealed class MemberProbes(IReplicaHost host, ReplicaHostOptions options
     {
         long commitIndex = host.Status.CommitIndex;
         long deadlineNs = options.Clock.NowNs + (Math.Min(options.ElectionTimeoutMs, options.RequestTimeoutMs) * 1_000_000L);
-        while (await ViewOfAsync(learner, cancellationToken).ConfigureAwait(false) is { } view && view.AppliedIndex < commitIndex)
+        MembershipView? view;
+        while ((view = await ViewOfAsync(learner, cancellationToken).ConfigureAwait(false)) is { } known && known.AppliedIndex < commitIndex)
         {
             if (options.Clock.NowNs >= deadlineNs)
             {
@@ -91,6 +92,7 @@ internal sealed class MemberProbes(IReplicaHost host, ReplicaHostOptions options
             await Pause.ForAsync(options.HeartbeatIntervalMs, cancellationToken).ConfigureAwait(false);
         }
 
-        return false;
+        // A learner that was too busy to answer in time has not shown that it has caught up.
+        return view is null && options.Clock.NowNs >= deadlineNs;
     }
 }

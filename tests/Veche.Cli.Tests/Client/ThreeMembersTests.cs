@@ -71,10 +71,10 @@ public sealed class ThreeMembersTests : IAsyncLifetime
         Assert.True(second.Code == 0, second.Error);
         Assert.Contains($"done: m3 votes, and m{old} is no member any more", second.Error, StringComparison.Ordinal);
 
-        // The others wait a moment before they tell it, and so does a leader that has removed itself.
+        // The others wait a moment before they tell it.
         await UntilAsync(async () =>
         {
-            await Task.WhenAll(new[] { leader, old }.Distinct().Select(member => _cluster.Members[member].AdvanceAsync(TimeSpan.FromSeconds(1))));
+            await (await _cluster.LeaderAsync()).AdvanceAsync(TimeSpan.FromSeconds(1));
             return Server(old).Failure.IsCompleted;
         });
         var reason = Assert.IsType<MemberExpelledException>(await Server(old).Failure);

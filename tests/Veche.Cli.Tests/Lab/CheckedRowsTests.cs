@@ -17,10 +17,10 @@ public sealed class CheckedRowsTests
 
     [Theory]
     [InlineData("--only raft", true)]
-    [InlineData("--only vr", false)]
-    [InlineData("--only raft --servers 5", false)]
-    [InlineData("--only raft --data-centres 3", false)]
-    [InlineData("--only raft --detection same", false)]
+    [InlineData("--only vr", false, Traits = ["Category", "Slow"])]
+    [InlineData("--only raft --servers 5", false, Traits = ["Category", "Slow"])]
+    [InlineData("--only raft --data-centres 3", false, Traits = ["Category", "Slow"])]
+    [InlineData("--only raft --detection same", false, Traits = ["Category", "Slow"])]
     public async Task The_last_column_says_whether_the_real_system_ran_like_this(string options, bool isChecked)
     {
         Ended ended = await Run.CommandAsync(["lab", "--seeds", "1", "--markdown", .. options.Split(' ')]);

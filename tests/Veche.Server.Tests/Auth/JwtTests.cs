@@ -23,6 +23,7 @@ public sealed class JwtTests : IDisposable
     // Generating a key costs more than most of these tests.
     private static readonly RSA Rsa = RSA.Create(2048);
     private static readonly RSA OtherRsa = RSA.Create(2048);
+    private static readonly RSA UnusedRsa = RSA.Create(2048);
 
     private readonly string _directory = Directory.CreateTempSubdirectory("veche-jwt-").FullName;
 
@@ -170,7 +171,7 @@ public sealed class JwtTests : IDisposable
     public async Task Settings_that_make_no_sense_are_said_in_one_line(string setting, string expected)
     {
         // Not the shared key: the JWT library caches signers by public key, and would sign with one that another test left there.
-        using var fresh = RSA.Create(2048);
+        RSA fresh = UnusedRsa;
         setting = setting
             .Replace("PUB", Write("pub.pem", fresh.ExportSubjectPublicKeyInfoPem()), StringComparison.Ordinal)
             .Replace("PRIV", Write("priv.pem", fresh.ExportPkcs8PrivateKeyPem()), StringComparison.Ordinal)

@@ -31,10 +31,12 @@ public sealed class DirectResponsesTests : IAsyncLifetime
 
     public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
-    [Fact]
-    public void Every_watch_gets_all_events_as_it_has_room_for_them()
+    [Theory]
+    [InlineData(1, 8)]
+    [InlineData(9, 40, Traits = ["Category", "Slow"])]
+    public void Every_watch_gets_all_events_as_it_has_room_for_them(int firstSeed, int lastSeed)
     {
-        for (int seed = 1; seed <= 40; seed++)
+        for (int seed = firstSeed; seed <= lastSeed; seed++)
         {
             var random = new Random(seed);
             using var client = new FramedClient(_server.ClientAddresses[0]);

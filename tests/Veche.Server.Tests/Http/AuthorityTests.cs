@@ -24,10 +24,12 @@ public sealed class AuthorityTests : IAsyncLifetime
 
     public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
-    [Fact]
-    public async Task Every_authority_is_accepted_in_every_form_of_headers_and_frames()
+    [Theory]
+    [InlineData(1, 10)]
+    [InlineData(11, 40, Traits = ["Category", "Slow"])]
+    public async Task Every_authority_is_accepted_in_every_form_of_headers_and_frames(int firstSeed, int lastSeed)
     {
-        for (int seed = 1; seed <= 40; seed++)
+        for (int seed = firstSeed; seed <= lastSeed; seed++)
         {
             var random = new Random(seed);
             using RawHttpTwo client = await RawHttpTwo.ConnectAsync(_server.ClientAddresses[0]);

@@ -37,10 +37,12 @@ public sealed class ClientConnectionTests : IAsyncLifetime
     public async ValueTask DisposeAsync() => await _server.DisposeAsync();
 
     /// <summary>Requests in all forms on both ways, room given in pieces, resets and pings between: each answer is whole, and never more than there was room for.</summary>
-    [Fact]
-    public void Any_client_gets_whole_answers_as_it_has_room_for_them()
+    [Theory]
+    [InlineData(1, 12)]
+    [InlineData(13, 60, Traits = ["Category", "Slow"])]
+    public void Any_client_gets_whole_answers_as_it_has_room_for_them(int firstSeed, int lastSeed)
     {
-        for (int seed = 1; seed <= 60; seed++)
+        for (int seed = firstSeed; seed <= lastSeed; seed++)
         {
             var random = new Random(seed);
             using var client = new FramedClient(_server.ClientAddresses[0]);

@@ -115,8 +115,8 @@ stage regression-seeds any "build" "the seeds that once showed a bug, each in tw
 stage_regression_seeds() { check "regression seeds show no violation" regression_seeds_twice; }
 
 regression_seeds_twice() {
-    local tests=tests/Veche.Simulation.Tests/WorldTests.cs pid status=0
-    sed -nE 's/^ *\[InlineData\(([0-9]+)(, "([a-z-]+)")?\)\]( \/\/.*)?$/\1 \3/p' "$tests" >"$results/regression-seeds"
+    local tests=tests/Veche.Simulation.Tests/RegressionSeedTests.cs pid status=0
+    sed -nE 's/^ *\[InlineData\(([0-9]+), (null|"([a-z-]+)"), ".*"\)\]$/\1 \3/p' "$tests" >"$results/regression-seeds"
     simulate_each <"$results/regression-seeds" >"$results/hashes1" &
     pid=$!
     simulate_each <"$results/regression-seeds" >"$results/hashes2" || status=1
@@ -130,9 +130,13 @@ simulate_each() {
     while read -r seed scenario; do "$veche" sim --seed "$seed" ${scenario:+--scenario "$scenario"} --hashes </dev/null || return 1; done
 }
 
-stage fresh-seeds any "build" "the simulator on random seeds, each in two processes"
+stage fresh-seeds any "build" "the property tests and the simulator on random seeds"
 stage_fresh_seeds() {
-    local count=${VECHE_FRESH_SEEDS:-10000}
+    local count=${VECHE_FRESH_SEEDS:-10000} project
+    for project in Raft Log Replica; do
+        check_dotnet "the properties of Veche.$project hold for seed $first_fresh_seed" env VECHE_FIRST_SEED="$first_fresh_seed" \
+            dotnet test -c Release --no-build --project "tests/Veche.$project.Tests" --filter-trait Category=Property
+    done
     check "$count seeds from $first_fresh_seed show no violation" simulate_twice "$first_fresh_seed" "$count"
     check "archives restore every revision in 300 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 300 --scenario archives
     check "a primary and its standby show no violation in 2000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 2000 --scenario standby

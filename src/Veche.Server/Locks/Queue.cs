@@ -5,8 +5,10 @@ using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Hosting;
+using Veche.Server.Auth;
 using Veche.Server.Leases;
 using Veche.Server.Services;
+using Veche.Store.Auth;
 using Veche.Store.Watching;
 
 namespace Veche.Server.Locks;
@@ -89,7 +91,7 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
         catch (OperationCanceledException)
         {
             using Deadline limit = member.Clock.Limit(TimeSpan.FromSeconds(5));
-            await LeaveAsync(place.Key, place.Revision, new DetachedCallContext(context, limit.Token)).ConfigureAwait(false);
+            await AbandonAsync(place, new DetachedCallContext(context, limit.Token)).ConfigureAwait(false);
             member.ThrowIfStopping();
             throw;
         }
@@ -171,6 +173,21 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
         }
 
         return ByteString.CopyFrom(0);
+    }
+
+    /// <summary>Gives up the place of a caller that is gone. A place that stayed would hold the lock for as long as its lease lives.</summary>
+    private async Task AbandonAsync(Place place, DetachedCallContext context)
+    {
+        try
+        {
+            await LeaveAsync(place.Key, place.Revision, context).ConfigureAwait(false);
+        }
+        catch (RpcException refusal) when (refusal.Status.Detail == AuthErrors.OldRevision.Message || refusal.Status.Detail == AuthErrors.UserEmpty.Message)
+        {
+            // Users changed, or authentication was turned on, during the wait. The caller was allowed to write this key, so the member removes it.
+            context.SetCaller(new Caller { IsMember = true });
+            await LeaveAsync(place.Key, place.Revision, context).ConfigureAwait(false);
+        }
     }
 
     private async Task KeepAliveAsync(long lease, CancellationToken cancellationToken)

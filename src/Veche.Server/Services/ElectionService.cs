@@ -12,6 +12,9 @@ internal sealed class ElectionService(MemberContext member, Queue queue, KeyValu
     public override async Task<CampaignResponse> Campaign(CampaignRequest request, ServerCallContext context)
     {
         Place place = await queue.EnterAsync(request.Name, request.Lease, request.Value, context).ConfigureAwait(false);
+
+        // After a change of users the call is run again, and must find this place instead of queueing behind it with another lease.
+        request.Lease = place.Lease;
         if (place.Existing is { } existing && existing.Value != request.Value)
         {
             await ProclaimAsync(place.Key, place.Revision, place.Lease, request.Value, context).ConfigureAwait(false);

@@ -14,6 +14,9 @@ internal sealed class LockService(MemberContext member, Queue queue, KeyValueSer
     public override async Task<LockResponse> Lock(LockRequest request, ServerCallContext context)
     {
         Place place = await queue.EnterAsync(request.Name, request.Lease, ByteString.Empty, context).ConfigureAwait(false);
+
+        // After a change of users the call is run again, and must find this place instead of queueing behind it with another lease.
+        request.Lease = place.Lease;
         ResponseHeader header = await queue.WaitForTurnAsync(request.Name, place, context).ConfigureAwait(false);
         return new LockResponse { Header = member.Complete(header), Key = place.Key };
     }

@@ -9,6 +9,7 @@ using Veche.Server.Reads;
 using Veche.Server.Upkeep;
 using Veche.Server.Writes;
 using Veche.Store;
+using Veche.Store.Standby;
 
 namespace Veche.Server.Services;
 
@@ -98,9 +99,13 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
     public override async Task RangeStream(RangeRequest request, IServerStreamWriter<RangeStreamResponse> responseStream, ServerCallContext context)
     {
         Refuse(RequestValidator.CheckScan(request));
+        reads.ThrowIfKeysAreHidden();
         if (!request.Serializable)
         {
             await confirmation.ConfirmAsync(context.CancellationToken).ConfigureAwait(false);
+
+            // A quorum of a standby confirms only the standby's own state.
+            Refuse(member.Standby.IsPrimary ? null : StandbyErrors.NotPrimary);
         }
 
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);

@@ -119,7 +119,8 @@ internal sealed class LeaseService(MemberContext member, LeaseKeeper keeper, Aut
             response.Leases.Add(new LeaseStatus { ID = lease.Id });
         }
 
-        return response;
+        // The barrier may have brought a demotion, and the new primary may have granted leases since.
+        return member.Standby.IsPrimary ? response : throw Errors.Of(StandbyErrors.NotPrimary);
     }
 
     /// <summary>Begins what the client asks for as it comes; whoever answers hears how it ended.</summary>

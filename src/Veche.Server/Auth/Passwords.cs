@@ -10,7 +10,9 @@ namespace Veche.Server.Auth;
 /// Hashes of passwords, with bcrypt. Made to be slow, so it happens on few threads at once, beside those that serve: many who log in at the same
 /// time wait for each other and not the others for them.
 /// </summary>
-internal sealed class Passwords(int cost) : IDisposable
+/// <param name="cost">bcrypt's.</param>
+/// <param name="slots">Limits how many hashes are computed at once. Default: half of the processors.</param>
+internal sealed class Passwords(int cost, SemaphoreSlim? slots = null) : IDisposable
 {
     /// <summary>What bcrypt can tell apart. Longer passwords are not taken any more, but etcd has hashes of some: there the first bytes count.</summary>
     private const int MaxBytes = 72;
@@ -20,7 +22,7 @@ internal sealed class Passwords(int cost) : IDisposable
 
     private static readonly StoreError TooLong = new(StoreErrorCode.Unknown, "bcrypt: password length exceeds 72 bytes");
 
-    private readonly SemaphoreSlim _room = new(Math.Max(1, Environment.ProcessorCount / 2));
+    private readonly SemaphoreSlim _room = slots ?? new(Math.Max(1, Environment.ProcessorCount / 2));
 
     /// <summary>Somebody's hash, for those who are nobody: refusing an unknown user takes as long as a wrong password.</summary>
     private readonly Lazy<string> _nobody = new(() => BCrypt.Net.BCrypt.HashPassword(string.Empty, cost));

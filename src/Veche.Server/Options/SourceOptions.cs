@@ -23,6 +23,9 @@ public sealed record SourceOptions
     /// </summary>
     public string? ArchiveKeyFile { get; init; }
 
+    /// <summary>For tests: answers the gRPC calls to an endpoint in place of the network. Default null.</summary>
+    internal Func<string, Grpc.Core.CallInvoker>? Connect { get; init; }
+
     /// <summary>With the member's own TLS files in the place of those that are not set.</summary>
     internal SourceOptions OrOwn(TlsFiles? own) => own is null or { IsSelfSigned: true } ? this : this with
     {

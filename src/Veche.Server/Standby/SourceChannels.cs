@@ -208,7 +208,12 @@ internal sealed class SourceChannels(IReadOnlyList<string> endpoints, SourceOpti
     {
         lock (_lock)
         {
-            return _links[index] ??= new Link(GrpcChannel.ForAddress(endpoints[index], new GrpcChannelOptions
+            if (credentials.Connect is { } connect)
+            {
+                return _links[index] ??= new Link(connect(endpoints[index]), Channel: null);
+            }
+
+            return _links[index] ??= Link.Over(GrpcChannel.ForAddress(endpoints[index], new GrpcChannelOptions
             {
                 HttpHandler = NewHandler(endpoints[index]),
                 DisposeHttpClient = true,
@@ -226,16 +231,16 @@ internal sealed class SourceChannels(IReadOnlyList<string> endpoints, SourceOpti
 
         lock (_lock)
         {
-            _links[index]?.Channel.Dispose();
+            _links[index]?.Channel?.Dispose();
             _links[index] = null;
         }
     }
 
-    private sealed record Link(GrpcChannel Channel)
+    private sealed record Link(CallInvoker Invoker, GrpcChannel? Channel)
     {
-        public CallInvoker Invoker { get; } = Channel.CreateCallInvoker();
-
         /// <summary>Null before the first login; empty while authentication is off.</summary>
         public string? Token { get; set; }
+
+        public static Link Over(GrpcChannel channel) => new(channel.CreateCallInvoker(), channel);
     }
 }

@@ -28,7 +28,7 @@ namespace Veche.Server.Tests.Auth;
 /// One member's services over a store whose log is in the test's hands: what is <see cref="Acknowledge">acknowledged</see> to somebody arrives here only
 /// with the next read barrier or the next command, as at a member that is behind. It counts as the leader, and every barrier holds.
 /// </summary>
-internal sealed class LaggingMember : IReplicaHost, IDisposable
+internal sealed partial class LaggingMember : IReplicaHost, IDisposable
 {
     public const long TtlSeconds = 100;
 
@@ -66,6 +66,7 @@ internal sealed class LaggingMember : IReplicaHost, IDisposable
         _authenticator = new Authenticator(
             _member, new SimpleTokens(_member, table, proposals, confirmation), new Passwords(4), new ServerLog(NullLogger.Instance), confirmation);
         _gate = new AuthGate(_member, _authenticator, confirmation);
+        (Confirmation, Proposals) = (confirmation, proposals);
         _keeper = new LeaseKeeper(_member);
         Leases = new LeaseService(_member, _keeper, _authenticator, proposals, confirmation);
         Maintenance = new MaintenanceService(_member, proposals, confirmation, directory, new ClusterVersion(_member, directory));
@@ -127,7 +128,7 @@ internal sealed class LaggingMember : IReplicaHost, IDisposable
     /// <summary>True once the lease was renewed: before, its time has not even begun.</summary>
     public bool IsRenewed(long lease) => _lessor.RemainingSeconds(lease, 0) != TtlSeconds;
 
-    public MemberStatus Status => new()
+    private MemberStatus CurrentStatus => new()
     {
         Role = Following is null ? Raft.Role.Leader : Raft.Role.Follower,
         Term = Following?.Term ?? 1,
@@ -162,6 +163,7 @@ internal sealed class LaggingMember : IReplicaHost, IDisposable
 
     public async ValueTask<object?> ProposeAsync(CommandBuffer command, CancellationToken cancellationToken = default)
     {
+        cancellationToken.ThrowIfCancellationRequested();
         if (Held is { } held)
         {
             await held.Task;
@@ -293,7 +295,7 @@ internal sealed class LaggingMember : IReplicaHost, IDisposable
     public sealed record Leadership(MemberId Leader, long Term);
 
     /// <summary>One direction of a stream.</summary>
-    private sealed class Messages<T> : IAsyncStreamReader<T>, IServerStreamWriter<T>
+    public sealed class Messages<T> : IAsyncStreamReader<T>, IServerStreamWriter<T>
     {
         private readonly Channel<T> _channel = Channel.CreateUnbounded<T>();
 
@@ -332,7 +334,7 @@ internal sealed class LaggingMember : IReplicaHost, IDisposable
         public Task WriteAsync(WatchResponse message, CancellationToken cancellationToken) => WriteAsync(message);
     }
 
-    private sealed class CallContext(string method, Metadata headers, CancellationToken cancellationToken = default) : ServerCallContext
+    public sealed class CallContext(string method, Metadata headers, CancellationToken cancellationToken = default) : ServerCallContext
     {
         protected override string MethodCore => method;
 

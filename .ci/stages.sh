@@ -252,7 +252,7 @@ stage browser root "build" "the dashboard and the report pages in Chromium"
 stage_browser() { check_sum "pages" eng/check-report; }
 
 stage counts root "native-build" "context switches, system calls and bytes written per put"
-stage_counts() { check "a put stays within its counts" eng/check-counts --binary "$native"; }
+stage_counts() { check_sum "a put stays within its counts" eng/check-counts --binary "$native"; }
 
 stage bench root "build" "the comparison with etcd runs without a failed request"
 stage_bench() { check "the comparison with etcd" eng/bench-vs-etcd --quick --jit; }

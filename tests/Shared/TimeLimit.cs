@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Reflection;
-using Veche.Tests;
 using Xunit.Sdk;
 using Xunit.v3;
 

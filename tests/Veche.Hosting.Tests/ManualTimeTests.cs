@@ -1,5 +1,4 @@
 using Veche.Raft;
-using Veche.Replica;
 
 namespace Veche.Hosting.Tests;
 

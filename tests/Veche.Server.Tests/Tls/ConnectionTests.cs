@@ -2,7 +2,6 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf;
-using Grpc.Net.Client;
 using Veche.Api;
 using Veche.Server.Options;
 using Veche.Server.Tests.Integrity;

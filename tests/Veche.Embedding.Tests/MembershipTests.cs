@@ -64,13 +64,8 @@ public sealed class MembershipTests
             int leader = await cluster.LeaderAsync();
             int caller = (leader % 3) + 1;
             Task adding = cluster[caller].AddMemberAsync(4, cluster.AddressOf(4));
-            await UntilAsync(async () =>
-            {
-                // The leader waits an election timeout for the learner. The read shows it that it still has a majority.
-                await cluster[leader].Host.ReadBarrierAsync();
-                await ManualHosts.AdvanceAsync(cluster[leader].Host, TimeSpan.FromSeconds(1));
-                return cluster.Applications.Logged.Any(static line => line.Contains("has not caught up", StringComparison.Ordinal));
-            });
+            await AdvanceLeaderUntilAsync(
+                cluster[leader].Host, () => cluster.Applications.Logged.Any(static line => line.Contains("has not caught up", StringComparison.Ordinal)));
             await UntilAsync(async () => (await cluster.HealthAsync(4)).Description == "The member has not caught up with the leader since its start.");
             await cluster.CrashAsync(leader);
             Assert.Equal(6, await cluster[caller].ProposeAsync(new Count(1)));
@@ -94,14 +89,14 @@ public sealed class MembershipTests
         await using var cluster = new Cluster<Tally>(3);
         await cluster.StartAsync(1, 2);
         await cluster[1].ProposeAsync(new Count(1));
-        Assert.Contains("no quorum", await RefusalAsync(() => cluster[1].RemoveMemberAsync(2)), StringComparison.Ordinal);
+        Assert.Contains("no quorum", await RefusalAfterCheckAsync(cluster[1], cluster[2].RemoveMemberAsync(2)), StringComparison.Ordinal);
         Assert.Contains("not in the cluster", await RefusalAsync(() => cluster[2].RemoveMemberAsync(9)), StringComparison.Ordinal);
         await Assert.ThrowsAsync<ArgumentException>(() => cluster[1].AddMemberAsync(4, "no port"));
 
         ConfigurationChange mistyped = ConfigurationChange.Of(ConfigurationOperation.AddVoter, new MemberId(44));
-        Assert.Contains("has no address", await RefusalAtLeaderAsync(cluster, mistyped), StringComparison.Ordinal);
+        Assert.Contains("has no address", await RefusalAfterCheckAsync(cluster[1], cluster[1].Host.ChangeConfigurationAsync(mistyped)), StringComparison.Ordinal);
         ConfigurationChange absent = mistyped with { Addresses = new Dictionary<MemberId, string> { [new MemberId(44)] = cluster.AddressOf(4) } };
-        Assert.Contains("no quorum", await RefusalAtLeaderAsync(cluster, absent), StringComparison.Ordinal);
+        Assert.Contains("no quorum", await RefusalAfterCheckAsync(cluster[1], cluster[1].Host.ChangeConfigurationAsync(absent)), StringComparison.Ordinal);
         Assert.Equal(2, await cluster[2].ProposeAsync(new Count(1)));
         Assert.Equal((int[])[1, 2, 3], await cluster.VotersAsync(1));
     }
@@ -182,18 +177,19 @@ public sealed class MembershipTests
 
     private static async Task<string> RefusalAsync(Func<Task> change) => (await Assert.ThrowsAsync<RefusedException>(change)).Message;
 
-    /// <summary>Only the leader judges a single change, and on a busy machine leadership may move.</summary>
-    private static async Task<string> RefusalAtLeaderAsync(Cluster<Tally> cluster, ConfigurationChange change)
+    private static async Task<string> RefusalAfterCheckAsync(IReplica<Tally> leader, Task change)
     {
-        RefusedException? refused = null;
-        await UntilAsync(async () =>
-        {
-            IReplicaHost leader = cluster[await cluster.LeaderAsync()].Host;
-            refused = await Assert.ThrowsAsync<RefusedException>(() => leader.ChangeConfigurationAsync(change));
-            return refused.Reason == RefusalReason.ConfigurationInvalid;
-        });
-        return refused!.Message;
+        await AdvanceLeaderUntilAsync(leader.Host, () => change.IsCompleted);
+        return await RefusalAsync(() => change);
     }
+
+    /// <summary>The leader waits an election timeout for members that do not answer. The read shows it that it still has a majority.</summary>
+    private static Task AdvanceLeaderUntilAsync(IReplicaHost leader, Func<bool> holds) => UntilAsync(async () =>
+    {
+        await leader.ReadBarrierAsync();
+        await ManualHosts.AdvanceAsync(leader, TimeSpan.FromSeconds(1));
+        return holds();
+    });
 
     private sealed class Held : ImmutableStateMachine<long>
     {

@@ -115,6 +115,7 @@ public sealed class DistributedLockTests(OneCluster one)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task The_holder_is_told_when_the_cluster_has_forgotten_it()
     {
         await using TestCluster cluster = await Clusters.StartAsync();

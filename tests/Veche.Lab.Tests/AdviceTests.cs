@@ -32,6 +32,7 @@ public sealed class AdviceTests
 
     [Theory]
     [MemberData(nameof(LessonNames))]
+    [Trait("Category", "Slow")]
     public void The_search_finds_what_a_lesson_shows(string name)
     {
         Incident lesson = IncidentCatalogue.Find(name, Lessons);
@@ -44,6 +45,7 @@ public sealed class AdviceTests
 
     [Theory]
     [MemberData(nameof(Labels))]
+    [Trait("Category", "Slow")]
     public void The_search_finds_what_the_published_comparison_shows(string label)
     {
         ComparedSystem row = Rows.Single(row => row.Label == label);
@@ -81,6 +83,7 @@ public sealed class AdviceTests
     [InlineData("raft unsafe-no-fsync=true", "reboot-after-ack")]
     [InlineData("veche veche-write-concern=majority-memory", "dark-after-ack")]
     [InlineData("mongodb w=1", "dark-after-ack")]
+    [Trait("Category", "Slow")]
     public void A_fault_that_is_aimed_at_an_acknowledgement_needs_no_luck(string label, string fault)
     {
         ComparedSystem row = Rows.Single(row => row.Label == label);

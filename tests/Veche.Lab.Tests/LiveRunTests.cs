@@ -13,6 +13,7 @@ public sealed class LiveRunTests
 
     [Theory]
     [MemberData(nameof(Systems))]
+    [Trait("Category", "Slow")]
     public void What_was_clicked_does_the_same_again_as_a_script(string name)
     {
         LiveRun live = Begin(name);
@@ -51,6 +52,7 @@ public sealed class LiveRunTests
 
     [Theory]
     [MemberData(nameof(Systems))]
+    [Trait("Category", "Slow")]
     public void What_is_shown_as_lost_is_what_the_last_question_misses(string name)
     {
         LiveRun live = Begin(name);

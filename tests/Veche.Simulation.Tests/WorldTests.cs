@@ -38,6 +38,16 @@ public sealed class WorldTests
     }
 
     [Fact]
+    public void The_first_seeds_show_no_violation()
+    {
+        for (ulong seed = 1; seed <= 100; seed++)
+        {
+            AssertClean(Drawn.Result(seed));
+        }
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
     public void Every_kind_of_fault_happens_and_so_does_what_it_is_for()
     {
         // Faults that never come, and rare paths that are never taken, would prove nothing.

@@ -68,22 +68,22 @@ public sealed class TestClusterTests
     public async Task With_manual_time_a_lease_expires_by_the_leaders_clock_and_the_leader_stays()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(new TestClusterOptions { Members = 3, ManualTime = true });
-        TestMember leader = await cluster.WaitForLeaderAsync();
-        long term = leader.Server.Status.Term;
         VecheLease lease = await cluster.Client.GrantLeaseAsync(TimeSpan.FromHours(3), keepAlive: false);
-        await leader.AdvanceAsync(TimeSpan.FromHours(1));
-        await leader.AdvanceAsync(TimeSpan.FromHours(1));
+        TestMember leader = await cluster.WaitForLeaderAsync();
+        await leader.AdvanceAsync(TimeSpan.FromHours(2));   // the lease has an hour left
+        long term = leader.Server.Status.Term;
         Assert.NotNull(await cluster.Client.Leases.GetAsync(lease.Id));
         await leader.AdvanceAsync(TimeSpan.FromHours(1));
         await UntilAsync(async () => await cluster.Client.Leases.GetAsync(lease.Id) is null);
         Assert.Equal((Role.Leader, term), (leader.Server.Status.Role, leader.Server.Status.Term));
     }
 
-    /// <summary>As docs/client.md shows it.</summary>
+    /// <summary>As docs/client.md shows it, with real timeouts.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Everything_in_a_row()
     {
-        await using TestCluster cluster = await Clusters.StartAsync(3);
+        await using TestCluster cluster = await TestCluster.StartAsync(3);
         await cluster.Client.PutAsync("k", "v");
         TestMember first = await cluster.StopLeaderAsync();
         await cluster.WaitForLeaderAsync();

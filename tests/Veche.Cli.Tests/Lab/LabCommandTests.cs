@@ -54,6 +54,7 @@ public sealed class LabCommandTests
     [InlineData("run mongodb --set arbiters=1 --fault dies --seeds 1", "note: the final read has readConcern=linearizable")]
     [InlineData("run postgresql --set synchronous_mode=true --fault kafka-shrunk-isr --seeds 1", "server 2: the machine is lost with its disk")]
     [InlineData("run mongodb --set w=1 --set causalConsistency=true --set readPreference=secondaryPreferred --seeds 1", "note: a causal session")]
+    [Trait("Category", "Slow")]
     public async Task Output_fits_100_columns(string line, string text)
     {
         Ended ended = await Run.CommandAsync(["lab", .. line.Split(' ')]);

@@ -92,8 +92,10 @@ public abstract class BrokenClusterTests(bool tls, bool users)
 
     public sealed class Plain() : BrokenClusterTests(tls: false, users: false);
 
+    [Trait("Category", "Slow")]
     public sealed class WithUsers() : BrokenClusterTests(tls: false, users: true);
 
+    [Trait("Category", "Slow")]
     public sealed class WithTls() : BrokenClusterTests(tls: true, users: false);
 
     public sealed class WithTlsAndUsers() : BrokenClusterTests(tls: true, users: true);

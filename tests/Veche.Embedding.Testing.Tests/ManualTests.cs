@@ -49,6 +49,7 @@ public sealed partial class ManualTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_cluster_in_real_time()
     {
         await using ReplicaCluster<Inventory> cluster = await ReplicaCluster.StartAsync<Inventory>(new ReplicaClusterOptions

@@ -6,14 +6,13 @@ using Veche.Replica;
 
 namespace Veche.Embedding.Testing.Tests;
 
-public sealed class ReplicaClusterTests
+public sealed class ReplicaClusterTests : IAsyncDisposable
 {
-    /// <summary>On a busy machine a proposal may outlast several elections.</summary>
-    private static readonly ReplicaClusterOptions Options = new()
-    {
-        SnapshotEntries = 3,
-        Configure = static builder => builder.Services.Configure<ReplicaSettings>(static settings => settings.RequestTimeout = TimeSpan.FromMinutes(1)),
-    };
+    private readonly ManualHosts _hosts = new();
+
+    private ReplicaClusterOptions Options => new() { SnapshotEntries = 3, Configure = builder => WithManualTime(builder.Services) };
+
+    public ValueTask DisposeAsync() => _hosts.DisposeAsync();
 
     [Fact]
     public async Task Members_come_back_from_a_crash_a_shutdown_and_a_restart_of_all()
@@ -77,7 +76,7 @@ public sealed class ReplicaClusterTests
         await RestockAsync(cluster.Members[0], times: 2);
         await cluster.WaitForConvergenceAsync();
         Assert.Equal(2, cluster.Members[1].Replica.ReadLocal(static warehouse => warehouse.StockOf("apple")));
-        await UntilAsync(() => cluster.Members[2].Replica.Failure is MemberExpelledException);
+        await ManualHosts.AdvanceUntilAsync(cluster.Members[2].Replica.Host, () => cluster.Members[2].Replica.Failure is MemberExpelledException);
         await cluster.WaitForConvergenceAsync();
     }
 
@@ -88,7 +87,7 @@ public sealed class ReplicaClusterTests
         string directory;
         await using (ReplicaCluster<NeedsServices> cluster = await ReplicaCluster.StartAsync<NeedsServices>(new ReplicaClusterOptions
         {
-            Configure = builder => builder.Services.AddLeaderJob<NeedsServices>((_, _) =>
+            Configure = builder => WithManualTime(builder.Services).AddLeaderJob<NeedsServices>((_, _) =>
             {
                 jobs.Enqueue(builder.Configuration["Replica:Id"]!);
                 return Task.CompletedTask;
@@ -119,6 +118,8 @@ public sealed class ReplicaClusterTests
     [Fact]
     public async Task An_option_out_of_range_is_named() =>
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>("Members", () => ReplicaCluster.StartAsync<Account>(new ReplicaClusterOptions { Members = 0 }));
+
+    private IServiceCollection WithManualTime(IServiceCollection services) => services.Configure<ReplicaSettings>(settings => settings.Change(_hosts.Include));
 
     private static async Task RestockAsync(ReplicaMember<Warehouse> member, int times)
     {

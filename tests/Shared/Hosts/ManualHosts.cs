@@ -13,7 +13,7 @@ internal sealed class ManualHosts : IAsyncDisposable
     private readonly ConcurrentQueue<ReplicaHost> _hosts = [];
     private readonly Elections _elections;
 
-    public ManualHosts() => _elections = new Elections(() => HoldsElections ? _hosts : []);
+    public ManualHosts() => _elections = new Elections(() => HoldsElections ? Majority() : []);
 
     /// <summary>When false, only the test has a member campaign.</summary>
     public bool HoldsElections { get; set; } = true;
@@ -55,6 +55,13 @@ internal sealed class ManualHosts : IAsyncDisposable
     {
         Task turn = host.TakeTurnAsync();
         return UntilAsync(() => turn.IsCompleted || host.Failure is not null);
+    }
+
+    /// <summary>Those that run, without a smaller side of a partition.</summary>
+    private IEnumerable<ReplicaHost> Majority()
+    {
+        ReplicaHost[] running = [.. _hosts.Where(static host => !host.IsStopped)];
+        return running.Where(host => 2 * running.Count(other => other == host || host.Options.Hears?.Invoke(other.Id) != false) > running.Length);
     }
 
     private void Add(ReplicaHost host)

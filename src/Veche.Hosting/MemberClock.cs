@@ -6,7 +6,7 @@ namespace Veche.Hosting;
 /// </summary>
 internal sealed class MemberClock
 {
-    /// <summary>What another clock than the system's shows at first. Its timestamps may be too large to be counted in nanoseconds, and 0 means "never".</summary>
+    /// <summary>Where a clock other than the system's starts. Its own timestamps may overflow as nanoseconds, and 0 means "never".</summary>
     private const long FirstNs = TimeSpan.TicksPerDay * TimeSpan.NanosecondsPerTick;
 
     private readonly long _origin;

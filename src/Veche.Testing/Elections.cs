@@ -86,7 +86,7 @@ internal sealed class Elections : IAsyncDisposable
 
     private bool HasLeader(ReplicaHost[] members) => _isHandingOver() || members.Any(static member => member.Status.Role == Role.Leader);
 
-    /// <summary>A member gives no vote for an election timeout after it has heard a leader, and with lease reads after its start. Its own timeout is longer.</summary>
+    /// <summary>A member gives no vote for an election timeout after it has heard a leader, and with lease reads after its start.</summary>
     private static void WaitOutLeader(ReplicaHost member)
     {
         if (!member.Status.Leader.IsNone || member.Options.LeaseClockDriftBoundMs is not null)
@@ -96,5 +96,6 @@ internal sealed class Elections : IAsyncDisposable
     }
 
     private static bool MayLead(ReplicaHost member) =>
-        member.Status is { IsRecovering: false, Configuration: var all } && all.IsVoter(member.Id) && !all.IsWitness(member.Id) && all.PriorityOf(member.Id) > 0;
+        member.Status is { IsRecovering: false, Configuration: var all }
+        && all.IsVoter(member.Id) && !all.IsWitness(member.Id) && all.PriorityOf(member.Id) > 0;
 }

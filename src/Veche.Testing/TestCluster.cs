@@ -191,7 +191,8 @@ public sealed class TestCluster : IAsyncDisposable
 
     private bool Leads(TestMember member) =>
         member.Status is { Role: Role.Leader, Term: long term, Configuration: var members }
-        && members.HasCommitQuorum(id => Members.Any(other => other.Id == id && other.Status is { } status && status.Term == term && status.Leader == member.Id));
+        && members.HasCommitQuorum(id =>
+            Members.Any(other => other.Id == id && other.Status is { } status && status.Term == term && status.Leader == member.Id));
 
     /// <summary>Starts the founders, and returns when they serve. The first asks for votes at once: an election timeout would be most of the start.</summary>
     internal async Task FoundAsync(CancellationToken cancellationToken = default)

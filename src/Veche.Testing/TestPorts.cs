@@ -80,7 +80,8 @@ internal static class TestPorts
             }
         }
 
-        throw new InvalidOperationException($"All ports from {First} to {First + (Ranges * PortsInRange) - 1} are taken. Dispose of each cluster after its test.");
+        throw new InvalidOperationException(
+            $"All ports from {First} to {First + (Ranges * PortsInRange) - 1} are taken. Dispose of each cluster after its test.");
     }
 
     private static Socket? TryBind(int port, bool listens)

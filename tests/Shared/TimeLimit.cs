@@ -14,8 +14,8 @@ namespace Veche.Tests;
 /// </summary>
 internal sealed class TimeLimit : XunitTestFramework
 {
-    private static readonly TimeSpan Limit =
-        TimeSpan.FromSeconds(Environment.GetEnvironmentVariable("VECHE_TEST_SECONDS") is { } seconds ? double.Parse(seconds, CultureInfo.InvariantCulture) : 300);
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(
+        Environment.GetEnvironmentVariable("VECHE_TEST_SECONDS") is { } seconds ? double.Parse(seconds, CultureInfo.InvariantCulture) : 300);
 
     /// <summary>By test class. Its tests run one after the other.</summary>
     private static readonly ConcurrentDictionary<string, Running> Classes = [];

@@ -11,11 +11,13 @@ internal static class Until
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
 
     public static Task UntilAsync(
-        Func<bool> holds, [CallerArgumentExpression(nameof(holds))] string condition = "", [CallerFilePath] string file = "", [CallerLineNumber] int line = 0) =>
+        Func<bool> holds,
+        [CallerArgumentExpression(nameof(holds))] string condition = "", [CallerFilePath] string file = "", [CallerLineNumber] int line = 0) =>
         UntilAsync(() => Task.FromResult(holds()), condition, file, line);
 
     public static async Task UntilAsync(
-        Func<Task<bool>> holds, [CallerArgumentExpression(nameof(holds))] string condition = "", [CallerFilePath] string file = "", [CallerLineNumber] int line = 0)
+        Func<Task<bool>> holds,
+        [CallerArgumentExpression(nameof(holds))] string condition = "", [CallerFilePath] string file = "", [CallerLineNumber] int line = 0)
     {
         using IDisposable waiting = TimeLimit.Report(() => $"waits at {Path.GetFileName(file)}:{line} until {condition}");
         using var ticks = new PeriodicTimer(Interval);

@@ -94,7 +94,8 @@ public sealed class MembershipTests
         await Assert.ThrowsAsync<ArgumentException>(() => cluster[1].AddMemberAsync(4, "no port"));
 
         ConfigurationChange mistyped = ConfigurationChange.Of(ConfigurationOperation.AddVoter, new MemberId(44));
-        Assert.Contains("has no address", await RefusalAfterCheckAsync(cluster[1], cluster[1].Host.ChangeConfigurationAsync(mistyped)), StringComparison.Ordinal);
+        Assert.Contains(
+            "has no address", await RefusalAfterCheckAsync(cluster[1], cluster[1].Host.ChangeConfigurationAsync(mistyped)), StringComparison.Ordinal);
         ConfigurationChange absent = mistyped with { Addresses = new Dictionary<MemberId, string> { [new MemberId(44)] = cluster.AddressOf(4) } };
         Assert.Contains("no quorum", await RefusalAfterCheckAsync(cluster[1], cluster[1].Host.ChangeConfigurationAsync(absent)), StringComparison.Ordinal);
         Assert.Equal(2, await cluster[2].ProposeAsync(new Count(1)));
@@ -163,7 +164,8 @@ public sealed class MembershipTests
         cluster.Options = static options => options with { ClusterId = 43 };
         await cluster.StartAsync(2);
         await cluster[1].WaitForLeadershipAsync();
-        await UntilAsync(async () => (await GivenUpAsync(cluster[1], cluster.AddressOf(2))).Message.Contains("whose ClusterId is 42", StringComparison.Ordinal));
+        await UntilAsync(async () =>
+            (await GivenUpAsync(cluster[1], cluster.AddressOf(2))).Message.Contains("whose ClusterId is 42", StringComparison.Ordinal));
         Assert.Single(cluster[1].Host.Status.Configuration.AllMembers);
     }
 

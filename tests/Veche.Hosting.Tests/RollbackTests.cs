@@ -59,7 +59,8 @@ public sealed class RollbackTests : IAsyncDisposable
         Assert.Equal(4L, await host.ProposeAsync(BitConverter.GetBytes(1L)));
 
         // What can never be reached is given up, and what was reached is told.
-        Task unreachable = host.ProposeAsync(BitConverter.GetBytes(1L), new ProposalTerms { Rule = AckRule.Members(2, AckStage.Durable), TimeoutMs = 2000 }).AsTask();
+        Task unreachable = host.ProposeAsync(
+            BitConverter.GetBytes(1L), new ProposalTerms { Rule = AckRule.Members(2, AckStage.Durable), TimeoutMs = 2000 }).AsTask();
         await host.ProposeAsync(BitConverter.GetBytes(0L));
         await ManualHosts.AdvanceUntilAsync(host, () => unreachable.IsCompleted);
         RuleNotReachedException given = await Assert.ThrowsAsync<RuleNotReachedException>(() => unreachable);

@@ -61,6 +61,9 @@ internal sealed class CallTable(
         finally
         {
             _pending.TryRemove(id, out _);
+
+            // Otherwise the wait of a caller that gave up stays attached to the connection.
+            call.Done.TrySetCanceled(CancellationToken.None);
         }
     }
 

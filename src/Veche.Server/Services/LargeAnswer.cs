@@ -43,7 +43,8 @@ internal static class LargeAnswer
             using IAnswerMessage message = open();
             complete(message.Header);
             long length = await call.Connection.Scans.RunAsync(() => Measure(message, call), ended.Token).ConfigureAwait(false);
-            await WriteAsync(message, length, context, write => StallTimeout.WaitAsync(write, member.Options.ResponseStallTimeout, member.Clock.Time, ended, call), ended.Token)
+            await WriteAsync(
+                message, length, context, write => StallTimeout.WaitAsync(write, member.Options.ResponseStallTimeout, member.Clock.Time, ended, call), ended.Token)
                 .ConfigureAwait(false);
         }
         catch (OperationCanceledException)

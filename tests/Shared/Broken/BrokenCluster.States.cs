@@ -120,7 +120,8 @@ internal sealed partial class BrokenCluster
         var request = new MemberAddRequest { IsLearner = true, PeerURLs = { Members[Learner].PeerUrl } };
         await CallAsync(async (channel, root) => _learnerId = (await new Cluster.ClusterClient(channel).MemberAddAsync(request, root)).Member.ID);
         await SettleAsync();
-        Members[Learner].Options = Members[Learner].Options with { Memory = false, MemoryDisk = null, DataDirectory = Path.Combine(_directory, $"{_learnerId}") };
+        Members[Learner].Options =
+            Members[Learner].Options with { Memory = false, MemoryDisk = null, DataDirectory = Path.Combine(_directory, $"{_learnerId}") };
         await RestartAsync(Learner);
         await this[Learner].Published;
         await SettleAsync();

@@ -27,7 +27,8 @@ internal static class Clusters
     public static TestCluster Create(TestClusterOptions options)
     {
         var cluster = new TestCluster(options with { ManualTime = true, Configure = member => options.Configure(member with { BcryptCost = 4 }) });
-        TimeLimit.Report(() => string.Join("\n  ", cluster.Members.Select(static member => member.IsRunning ? $"{member}: {Describe(member.Server)}" : $"{member}")));
+        TimeLimit.Report(() =>
+            string.Join("\n  ", cluster.Members.Select(static member => member.IsRunning ? $"{member}: {Describe(member.Server)}" : $"{member}")));
         return cluster;
     }
 
@@ -59,7 +60,8 @@ internal static class Clusters
     }
 
     /// <summary>Of a client whose calls have no deadline.</summary>
-    public static VecheClientOptions ClientOptions(params IReadOnlyList<string> endpoints) => WithoutDeadlines(new VecheClientOptions { Endpoints = endpoints });
+    public static VecheClientOptions ClientOptions(params IReadOnlyList<string> endpoints) =>
+        WithoutDeadlines(new VecheClientOptions { Endpoints = endpoints });
 
     public static VecheClientOptions WithoutDeadlines(VecheClientOptions options) => TestCluster.WithoutDeadlines(options);
 

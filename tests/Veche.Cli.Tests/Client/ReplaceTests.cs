@@ -56,7 +56,8 @@ public sealed class ReplaceTests
     }
 
     private static Task<Ended> ReplaceAsync(TestCluster cluster, string old, string wait, string name = "m1") => Run.CommandAsync(
-        "member", "replace", old, "--name", name, "--peer-urls", cluster.Members[1].PeerUrl, "--wait", wait, "--endpoints", string.Join(',', cluster.Endpoints.Take(2)));
+        "member", "replace", old, "--name", name, "--peer-urls", cluster.Members[1].PeerUrl, "--wait", wait,
+        "--endpoints", string.Join(',', cluster.Endpoints.Take(2)));
 
     private static Task<Ended> VecheAsync(TestMember member, params string[] args) => Run.CommandAsync([.. args, "--endpoints", member.Endpoint]);
 

@@ -25,7 +25,8 @@ internal static class Run
         CommandLine.RunAsync(WithoutDeadline(args), new InvocationConfiguration { Output = output, Error = TextWriter.Null }, cancellationToken);
 
     /// <summary>One member in memory, on any port.</summary>
-    public static Task<VecheServer> MemberAsync(Func<ServerOptions, ServerOptions>? change = null) => QuickServer.StartAsync(change?.Invoke(QuickServer.Options));
+    public static Task<VecheServer> MemberAsync(Func<ServerOptions, ServerOptions>? change = null) =>
+        QuickServer.StartAsync(change?.Invoke(QuickServer.Options));
 
     /// <summary>A command for a cluster has a timeout only where the test gives one. This one is beyond the time limit of any test.</summary>
     public static string[] WithoutDeadline(params string[] args) =>

@@ -80,11 +80,12 @@ public sealed class AdviceTests : IDisposable
             ClusterSummary.Of(statuses));
     }
 
-    /// <summary>The command tries until its timeout. If that comes before its first handshake, it reports another failure than the one that is tested.</summary>
+    /// <summary>The command tries until its timeout. If that comes before its first handshake, it reports another failure than is tested.</summary>
     private static async Task<string> FailureOfAsync(params string[] options)
     {
         Ended? ended = null;
-        await UntilAsync(async () => !(ended = await Run.CommandAsync(["get", "a", "--timeout", "1s", .. options])).Error.Contains("in time", StringComparison.Ordinal));
+        await UntilAsync(async () =>
+            !(ended = await Run.CommandAsync(["get", "a", "--timeout", "1s", .. options])).Error.Contains("in time", StringComparison.Ordinal));
         Assert.Equal(ExitCode.Unreachable, ended!.Code);
         return ended.Error;
     }

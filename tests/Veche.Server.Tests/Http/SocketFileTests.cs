@@ -59,7 +59,8 @@ public sealed class SocketFileTests : IDisposable
         Assert.Equal("mine", File.ReadAllText(notes));
     }
 
-    private Task<VecheServer> StartAsync(List<(string Name, Uri Url)> cluster) => QuickServer.StartAsync(AtFiles(QuickServer.Options with { Name = "m0" }, cluster));
+    private Task<VecheServer> StartAsync(List<(string Name, Uri Url)> cluster) =>
+        QuickServer.StartAsync(AtFiles(QuickServer.Options with { Name = "m0" }, cluster));
 
     private ServerOptions AtFiles(ServerOptions options, List<(string Name, Uri Url)> cluster)
     {

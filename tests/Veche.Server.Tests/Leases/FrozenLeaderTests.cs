@@ -75,7 +75,8 @@ public sealed class FrozenLeaderTests : IDisposable
     [InlineData(3, "etcdserver: request timed out")]
     public async Task The_error_at_the_deadline_says_no_leader_only_when_none_is_known(ulong leader, string text)
     {
-        Assert.Equal((StatusCode.Unavailable, text), await LaggingMember.RefusedAsync(() => LeaderRetry.RunAsync(_member, MemberClock.System, 0, TimeOut, default).AsTask()));
+        Assert.Equal(
+            (StatusCode.Unavailable, text), await LaggingMember.RefusedAsync(() => LeaderRetry.RunAsync(_member, MemberClock.System, 0, TimeOut, default).AsTask()));
 
         ValueTask<long?> TimeOut(MemberId asked, CancellationToken cancellationToken)
         {

@@ -75,7 +75,7 @@ public sealed class VecheClientLockTests(ServerProcess server) : IClassFixture<S
             await UntilAsync(async () => (await client.RangeAsync(KeyRange.Prefix("job/"))).Count == 2);
             Assert.Empty(output.Text);
             await reader.DisposeAsync();
-            await output.WaitAsync(static text => text.StartsWith("job/", StringComparison.Ordinal), ServerUnderTest.Patience);
+            await output.WaitAsync(static text => text.StartsWith("job/", StringComparison.Ordinal), TimeSpan.FromMinutes(1));
             await Assert.ThrowsAsync<TimeoutException>(() => client.LockAsync("job", lease, TimeSpan.Zero));
             await Assert.ThrowsAsync<TimeoutException>(() => client.LockSharedAsync("job", lease, TimeSpan.Zero));
         }

@@ -36,8 +36,7 @@ public sealed class ReplicaTests : IAsyncDisposable
         Assert.Contains(replicas, replica => replica != replicas[leader] && replica.IsLeader);
         Assert.DoesNotContain(_applications.Logged, static line => line.Contains("leadership was not handed over", StringComparison.Ordinal));
         Assert.Equal(10, await replicas[(leader + 1) % 3].ProposeAsync<long>(Add(1)));
-        await Task.WhenAll(hosts.Select(static host => host.StopAsync()));
-        Array.ForEach(hosts, static host => host.Dispose());
+        await Task.WhenAll(hosts.Select(static host => ((IAsyncDisposable)host).DisposeAsync().AsTask()));
     }
 
     [Fact]

@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
 using Medallion.Threading;
+using Microsoft.Extensions.Time.Testing;
+using Veche.Client;
 using Veche.DistributedLock;
 
 namespace Veche.Extensions.Tests;
@@ -115,16 +117,21 @@ public sealed class DistributedLockTests(OneCluster one)
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task The_holder_is_told_when_the_cluster_has_forgotten_it()
     {
         await using TestCluster cluster = await Clusters.StartAsync();
-        await using VecheDistributedLockHandle held = await new VecheDistributedLock("lost", cluster.Client, TimeSpan.FromSeconds(1)).AcquireAsync();
+        var time = new FakeTimeProvider();
+        await using var client = new VecheClient(Clusters.ClientOptions(cluster.Endpoints) with { TimeProvider = time, RetryBudget = 0 });
+        await using VecheDistributedLockHandle held = await new VecheDistributedLock("lost", client, TimeSpan.FromHours(1)).AcquireAsync();
         var lost = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using CancellationTokenRegistration registration = held.HandleLostToken.Register(lost.SetResult);
         Assert.False(lost.Task.IsCompleted);
         await cluster.Members[0].StopAsync();
-        await lost.Task;
+        await UntilAsync(() =>
+        {
+            time.Advance(TimeSpan.FromHours(1));
+            return lost.Task.IsCompleted;
+        });
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

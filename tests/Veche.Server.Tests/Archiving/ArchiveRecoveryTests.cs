@@ -177,7 +177,10 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
         await StartAsync("m0", places, options => options with
         {
             DataDirectory = data + "-lagging",
-            OpenArchive = path => new InterceptedStorage(new DirectoryStorage(path), (_, token) => looks.Task.WaitAsync(token)),
+
+            // It fails and does not wait: a round that waited would go on with its view of the log from before the writes.
+            OpenArchive = path => new InterceptedStorage(
+                new DirectoryStorage(path), (_, _) => looks.Task.IsCompleted ? Task.CompletedTask : throw new IOException("not yet")),
         });
         await PutAsync("m0", [.. Enumerable.Repeat("new", writesBeforeItLooks)]);
         looks.SetResult();

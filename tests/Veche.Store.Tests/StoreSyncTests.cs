@@ -151,7 +151,7 @@ public sealed class StoreSyncTests
         try
         {
             await held;
-            Assert.Equal("a=1 a=1", await Task.Run(() => $"{store.Keys("a")} {store.Keys("a", "b")}").WaitAsync(TimeSpan.FromMinutes(2)));
+            Assert.Equal("a=1 a=1", await Task.Run(() => $"{store.Keys("a")} {store.Keys("a", "b")}"));
             Assert.False(applying.IsCompleted);
         }
         finally

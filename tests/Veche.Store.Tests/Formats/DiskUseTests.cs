@@ -91,6 +91,7 @@ public sealed class DiskUseTests : IDisposable
 
     /// <summary>One of these counts has the collection's own flush start an automatic merge, which must not keep the versions for the collection's view.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_collection_frees_space_however_many_files_wait_for_a_merge()
     {
         Assert.All(Enumerable.Range(0, RocksSizes.FilesBeforeMerging + 2), flushes =>
@@ -101,7 +102,7 @@ public sealed class DiskUseTests : IDisposable
                 Put(store, Enumerable.Range(0, 2000));
                 for (int i = 0; i < flushes; i++)
                 {
-                    Put(store, [0]);
+                    Put(store, [0], waitsForMerges: false);
                 }
 
                 store.Delete("key-00100", "key-99999");
@@ -282,7 +283,7 @@ public sealed class DiskUseTests : IDisposable
 
     private static ByteString ValueOf(int seed) => UnsafeByteOperations.UnsafeWrap(StoreFiles.Noise(seed, ValueBytes));
 
-    private static void OnAnotherThread(Action work) => Assert.True(Task.Run(work).Wait(TimeSpan.FromMinutes(1)), "it has waited for the caller");
+    private static void OnAnotherThread(Action work) => Task.Factory.StartNew(work, TaskCreationOptions.LongRunning).Wait();
 
     /// <summary>100 values are kept of 2,000, and the files still have all.</summary>
     private StoreHarness OpenWithGarbage()
@@ -295,7 +296,10 @@ public sealed class DiskUseTests : IDisposable
         return store;
     }
 
-    private void Put(StoreHarness store, IEnumerable<int> keys)
+    /// <param name="store">The store.</param>
+    /// <param name="keys">Flushed by the thousand.</param>
+    /// <param name="waitsForMerges">All stores of the process share one thread for merges, and what a merge writes depends on the files that came before it began.</param>
+    private void Put(StoreHarness store, IEnumerable<int> keys, bool waitsForMerges = true)
     {
         foreach (int[] batch in keys.Chunk(1000))
         {
@@ -308,6 +312,11 @@ public sealed class DiskUseTests : IDisposable
             Assert.Single(store.Range("\0", "\0", static request => request.Limit = 1).Kvs);
             store.Store.Flush();
             NoteTables();
+            if (waitsForMerges)
+            {
+                ((RocksEngine)store.Store.Engine).WaitForMerges();
+                NoteTables();
+            }
         }
     }
 

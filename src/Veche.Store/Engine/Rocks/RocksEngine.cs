@@ -140,6 +140,16 @@ internal sealed class RocksEngine : IKeyValueEngine
 
     public void Defragment() => Compact(range: null);
 
+    /// <summary>Returns when no merge is running or due.</summary>
+    public void WaitForMerges()
+    {
+        _shared.WaitForCompactions(timeoutMicroseconds: 0, out string? error);
+        if (error is not null)
+        {
+            throw _health.ErrorOf("merging the store's files", error);
+        }
+    }
+
     public IReadOnlyList<byte[]> FileStarts(byte kind) => FileRanges.FirstKeys(_shared, kind);
 
     public void Rewrite(

@@ -1,4 +1,4 @@
-namespace Veche.Cli.Tests;
+namespace Veche.Tests;
 
 /// <summary>The clone that this was built from, for tests of its pages.</summary>
 internal static class Repository

@@ -12,6 +12,7 @@ public sealed class AcknowledgementWorldTests
     private static readonly string[] Weak = ["leader", "leader+fsync", "majority-memory"];
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Each_level_below_a_majority_really_loses_what_it_may_and_none_above_loses_anything()
     {
         SortedDictionary<string, long> counts = new(StringComparer.Ordinal);

@@ -81,6 +81,7 @@ public sealed class TraceTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_trace_changes_no_event_and_has_every_fault_and_what_is_mended_had_broken()
     {
         var counts = new SortedDictionary<string, long>(StringComparer.Ordinal);

@@ -1,0 +1,77 @@
+using Veche.Simulation.Clients;
+
+namespace Veche.Simulation.Tests;
+
+/// <summary>Many seeds of each kind. Faults that never come, and rare paths that are never taken, would prove nothing, so each sweep names what it must reach.</summary>
+[Trait("Category", "Slow")]
+public sealed class SweepTests
+{
+    [Theory]
+    [InlineData(
+        null, 1, 250,
+        "administration done", "alarms raised", "auth changes asked for", "changes asked for", "coups", "durable states reopened", "states flushed",
+        "clocks drifted", "clocks jumped", "crash loops", "disks damaged", "disks full", "disks lost", "early campaigns", "kills", "leases expired",
+        "leases reported as gone", "links clogged", "links slowed", "log repairs", "logs repaired", "members started", "members stopped by themselves",
+        "messages repeated", "one-way partitions", "partitions", "pauses", "power losses", "priorities changed", "quorum sizes changed",
+        "requests to removed members", "rolling restarts", "settings changed", "snapshots installed", "snapshots saved", "swizzles", "syncs failed",
+        "syncs stalled", "transfers asked for")]
+    [InlineData(
+        "states", 1, 60,
+        "states changed", "states made unreadable", "states hashed", "states distrusted", "states put aside", "states reseeded", "states trusted again")]
+    [InlineData(
+        "archives", 100, 60,
+        "archived revisions restored", "archive gaps", "archive storages away", "archive objects removed", "archive states written")]
+    [InlineData(
+        "standby", 1, 60,
+        "switchovers", "failovers", "sites lost", "AbortTakeover commands", "Resume commands", "Fragment commands", "revisions replicated",
+        "revisions rolled back", "rollback files of compacted revisions", "snapshots installed", "standby commands refused")]
+    [InlineData(
+        "auth", 1, 25,
+        "auth changes asked for", "refused to the operator", "writes of users done", "writes refused without permission",
+        "writes refused as of an old revision", "writes refused without a user", "writes refused in another user's session", "reads that users may see",
+        "reads refused without permission", "watches refused without permission", "watches checked", "snapshots installed", "durable states reopened",
+        "power losses", "terms led", "leases expired", "leases kept alive for users", "keep-alives refused without permission", "alarms raised")]
+    [InlineData(
+        "recovery", 1, 40,
+        "total power losses", "members moved", "clusters forced", "starts with the force setting left over", "clusters restored",
+        "handshakes answered with WrongMember", "handshakes answered with Removed", "handshakes of members with an empty disk",
+        "peers found by the address that they advertise", "removed members stopped", "starts that apply without a leader")]
+    [InlineData(
+        "sessions", 1, 12,
+        "operations repeated", "stale reads", "stale reads with a token", "reads that waited for a token", "snapshots installed", "terms led")]
+    [InlineData("pipelines", 1, 25, "writes answered again", "writes whose session has forgotten them", "numbers settled", "outcomes asked for")]
+    [InlineData("watches", 1, 25, "responses to watches that share a stream", "watches begun again under their number", "watches of what is compacted")]
+    [InlineData("witnesses", 1, 25, "witnesses asked to join", "left alone with witnesses", "power losses")]
+    public void Seeds_show_no_violation_and_reach_what_they_are_for(string? scenario, int first, int count, params string[] expected)
+    {
+        SimulationResult[] results = Sweep(scenario, first, count);
+        Assert.All(expected, what => Assert.Contains(results, result => result.Counts.GetValueOrDefault(what) > 0));
+    }
+
+    [Theory]
+    [MemberData(nameof(WorldTests.ScenarioNames), MemberType = typeof(WorldTests))]
+    public void Every_scenario_keeps_its_promises(string name) => Assert.All(Sweep(name, 1, 15), static result =>
+        Assert.True(result.Counts["operations done"] > 0 || result.Plan.Faults.MeanIntervalMs.Count > 0, $"seed {result.Plan.Seed} did nothing"));
+
+    [Theory]
+    [InlineData(null, 30)]
+    [InlineData("auth", 10)]
+    [InlineData("standby", 5)]
+    public void The_same_seeds_do_the_same_things_in_the_same_order(string? scenario, int count) => Assert.All(Sweep(scenario, 1, count), WorldTests.AssertRepeats);
+
+    [Fact]
+    public void A_world_with_habits_does_the_same_things_twice()
+    {
+        var habits = new HabitPlan { Pipelines = 2, WatchStreams = 2, AddsWitnesses = true, LeavesWitnessesAlone = true, ChangesSettings = true };
+        SimulationResult[] results = [.. Enumerable.Range(1, 6).Select(seed => Simulation.Run(SimulationPlan.Draw((ulong)seed) with { Habits = habits }))];
+        Assert.All(results, WorldTests.AssertRepeats);
+        Assert.Contains(results, static result => result.Counts.GetValueOrDefault("settings changed") > 0);
+    }
+
+    private static SimulationResult[] Sweep(string? scenario, int first, int count)
+    {
+        SimulationResult[] results = [.. Enumerable.Range(first, count).Select(seed => Drawn.Result((ulong)seed, scenario))];
+        Assert.All(results, WorldTests.AssertClean);
+        return results;
+    }
+}

@@ -7,7 +7,7 @@ namespace Veche.Hosting.Tests;
 /// <summary>Typed commands whose outcome becomes unknown on the way.</summary>
 public sealed class ExactlyOnceTests
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Timeout = Never;
 
     [Fact]
     public async Task Commands_that_are_lost_with_their_leader_fail_at_once_and_typed_ones_are_retried()

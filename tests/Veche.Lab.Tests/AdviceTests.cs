@@ -94,6 +94,7 @@ public sealed class AdviceTests
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("raft")]
     [InlineData("vr disk=true")]
     public void A_commit_on_a_majority_of_disks_survives_the_aimed_faults(string label)

@@ -19,7 +19,7 @@ public sealed class LessonTests
         ExperimentResult shown = Shown(lesson);
         Assert.InRange(shown.Experiment.Seed, 1UL, (ulong)lesson.Seeds);
         Assert.True(lesson.Happened(shown));
-        AssertCured(lesson, firstSeed: 1, lesson.Seeds);
+        AssertCured(lesson, (int)shown.Experiment.Seed, seeds: 1);
     }
 
     [Theory]
@@ -28,7 +28,7 @@ public sealed class LessonTests
     public void Does_not_happen_with_it_in_ten_times_as_many_seeds(string name)
     {
         Incident lesson = IncidentCatalogue.Find(name, LessonCatalogue.All);
-        AssertCured(lesson, firstSeed: lesson.Seeds + 1, lesson.Seeds * 9);
+        AssertCured(lesson, firstSeed: 1, lesson.Seeds * 10);
     }
 
     /// <summary>The run that <c>veche lab lesson</c> shows without the setting, made once for all tests that look at it.</summary>

@@ -61,6 +61,7 @@ public sealed class ScriptTests
             StringComparison.Ordinal);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void The_same_seed_does_the_same_and_gives_every_system_the_same_faults()
     {
         foreach (LabSystem system in Catalogue.All)

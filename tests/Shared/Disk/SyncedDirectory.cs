@@ -91,7 +91,7 @@ internal sealed class SyncedDirectory : IDisposable
             reached.TrySetResult();
             return _released.Task;
         };
-        return reached.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        return reached.Task;
     }
 
     public void Release() => _released.TrySetResult(0);

@@ -181,6 +181,7 @@ public sealed class UpkeepCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Data_scale_is_measured_and_leaves_nothing()
     {
         Ended check = await VecheAsync("check", "datascale", "--auto-compact", "-o", "json");

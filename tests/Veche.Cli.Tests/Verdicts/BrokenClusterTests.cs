@@ -90,6 +90,7 @@ public abstract class BrokenClusterTests(bool tls, bool users)
 
     internal sealed record Row(BrokenState State, string Runbook, int StatusCode, string Status, string Doctor);
 
+    [Trait("Category", "Slow")]
     public sealed class Plain() : BrokenClusterTests(tls: false, users: false);
 
     [Trait("Category", "Slow")]

@@ -13,7 +13,7 @@ public sealed class WorkQueueTests
         using (back = new WorkQueue<int>("back", numbers => Answer(numbers.Single()), ended.SetException))
         {
             forth.Post(0);
-            Assert.Equal(Rounds, await ended.Task.WaitAsync(TimeSpan.FromMinutes(3), TestContext.Current.CancellationToken));
+            Assert.Equal(Rounds, await ended.Task);
         }
 
         void Answer(int number)

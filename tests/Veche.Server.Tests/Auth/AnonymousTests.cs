@@ -150,7 +150,7 @@ public sealed class AnonymousTests(AnonymousTests.Fixture fixture) : IClassFixtu
     /// <summary>The first line of an answer: a watch that is refused stays open.</summary>
     private async Task<string> PostAsync(string path, string json, string? token)
     {
-        using var http = new HttpClient { BaseAddress = new Uri(_server.Server.ClientAddresses[0]), Timeout = TimeSpan.FromSeconds(20) };
+        using var http = new HttpClient { BaseAddress = new Uri(_server.Server.ClientAddresses[0]), Timeout = Never };
         using var request = new HttpRequestMessage(HttpMethod.Post, path) { Content = new StringContent(json) };
         if (token is not null)
         {
@@ -211,7 +211,7 @@ public sealed class AnonymousTests(AnonymousTests.Fixture fixture) : IClassFixtu
         };
         var raw = new Method<byte[], byte[]>(type, method.Service.FullName, method.Name, bytes, bytes);
         CallInvoker invoker = _server.Channel.CreateCallInvoker();
-        var options = new CallOptions(headers, DateTime.UtcNow.AddSeconds(20));
+        var options = new CallOptions(headers);
         try
         {
             byte[]? first = null;

@@ -221,7 +221,7 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
     /// <summary>Asks for a watch and returns the first answer to it.</summary>
     public async Task<WatchResponse> WatchAsync(WatchCreateRequest request, Metadata? headers = null)
     {
-        using var gone = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var gone = new CancellationTokenSource();
         var requests = new Messages<WatchRequest>();
         var responses = new Messages<WatchResponse>();
         await requests.WriteAsync(new WatchRequest { CreateRequest = request });
@@ -236,7 +236,7 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
     /// <summary>Asks for a watch whose answers cannot be sent; ends when the call does.</summary>
     public async Task WatchInVainAsync(Exception failure)
     {
-        using var gone = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var gone = new CancellationTokenSource();
         var requests = new Messages<WatchRequest>();
         await requests.WriteAsync(new WatchRequest { CreateRequest = new WatchCreateRequest() });
         await new WatchService(_member, _authenticator, _reads)

@@ -15,40 +15,40 @@ public sealed class DirectCallTests : IAsyncLifetime
     private static readonly byte[] Write = TwoWays.Framed(new TxnRequest { Success = { new RequestOp { RequestPut = new PutRequest { Key = B("t") } } } });
 
     /// <summary>What clients say beside a request, well and badly.</summary>
-    public static TheoryData<string, string> Headers => new()
-    {
-        { "client-api-version", "3.5" },
-        { "hasleader", "true" },
-        { "token", "nobody's" },
-        { "authorization", "Bearer nobody's" },
-        { "user-agent", "grpc-go/1.71.1" },
-        { "veche-read-concern", "linearizable" },
-        { "veche-read-concern", "stale" },
-        { "veche-read-concern", "bounded:ms=60000" },
-        { "veche-read-concern", "100% fresh" },
-        { "veche-read-concern", "lease" },
-        { "veche-after", "no token" },
-        { "veche-session", "1" },
-        { "veche-sequence", "1" },
-        { "veche-write-concern", "majority" },
-        { "veche-write-concern", "all+applied" },
-        { "veche-write-concern", "leader" },
-        { "veche-write-concern", "7" },
-        { "veche-write-concern", "most" },
-        { "veche-write-timeout-ms", "0" },
-        { "some-bin", "AAEC" },
-        { "some-bin", "AA" },
-        { "some-bin", "A" },
-        { "some-bin", "not base64" },
-        { "not!metadata", "but a header" },
-        { "grpc-timeout", "20S" },
-        { "grpc-timeout", "0S" },
-        { "grpc-timeout", "soon" },
-        { "grpc-timeout", "99999999H" },
-        { "grpc-encoding", "gzip" },
-        { "grpc-accept-encoding", "gzip,identity" },
-        { "accept-encoding", "gzip" },
-    };
+    private static readonly (string Name, string Value)[] Headers =
+    [
+        ("client-api-version", "3.5"),
+        ("hasleader", "true"),
+        ("token", "nobody's"),
+        ("authorization", "Bearer nobody's"),
+        ("user-agent", "grpc-go/1.71.1"),
+        ("veche-read-concern", "linearizable"),
+        ("veche-read-concern", "stale"),
+        ("veche-read-concern", "bounded:ms=60000"),
+        ("veche-read-concern", "100% fresh"),
+        ("veche-read-concern", "lease"),
+        ("veche-after", "no token"),
+        ("veche-session", "1"),
+        ("veche-sequence", "1"),
+        ("veche-write-concern", "majority"),
+        ("veche-write-concern", "all+applied"),
+        ("veche-write-concern", "leader"),
+        ("veche-write-concern", "7"),
+        ("veche-write-concern", "most"),
+        ("veche-write-timeout-ms", "0"),
+        ("some-bin", "AAEC"),
+        ("some-bin", "AA"),
+        ("some-bin", "A"),
+        ("some-bin", "not base64"),
+        ("not!metadata", "but a header"),
+        ("grpc-timeout", "20S"),
+        ("grpc-timeout", "0S"),
+        ("grpc-timeout", "soon"),
+        ("grpc-timeout", "99999999H"),
+        ("grpc-encoding", "gzip"),
+        ("grpc-accept-encoding", "gzip,identity"),
+        ("accept-encoding", "gzip"),
+    ];
 
     private VecheServer _server = null!;
     private TwoWays _ways = null!;
@@ -117,13 +117,21 @@ public sealed class DirectCallTests : IAsyncLifetime
         await SameAsync("Put", TwoWays.Framed(new PutRequest { Key = B("a"), Value = ByteString.CopyFrom(new byte[3 << 20]) }));
     }
 
-    [Theory]
-    [MemberData(nameof(Headers))]
-    public async Task Whatever_is_said_beside_a_request(string name, string value)
+    [Fact]
+    public async Task Whatever_is_said_beside_a_request()
     {
-        await SameAsync("Put", Put, (name, value));
-        await SameAsync("Range", Range, (name, value));
-        await SameAsync("Txn", Write, (name, value));
+        // The bytes of the answers are compared, and revision 128 takes one more than 127.
+        while (_server.Member.Store.CurrentRevision < 128)
+        {
+            await _ways.TakeAsync("Put", Put);
+        }
+
+        await Assert.AllAsync(Headers, async header =>
+        {
+            await SameAsync("Put", Put, header);
+            await SameAsync("Range", Range, header);
+            await SameAsync("Txn", Write, header);
+        });
     }
 
     [Fact]
@@ -188,7 +196,7 @@ public sealed class DirectCallTests : IAsyncLifetime
     private static async Task<string> SameAsync(TwoWays ways, string method, byte[] body, params (string Name, string Value)[] headers)
     {
         // What a key was before is part of some answers.
-        await ways.AnswerAsync(TwoWays.Ordinary, method, body, headers);
+        await ways.TakeAsync(method, body, headers);
         string ordinary = await ways.AnswerAsync(TwoWays.Ordinary, method, body, headers);
         string direct = await ways.AnswerAsync(TwoWays.Direct, method, body, headers);
         Assert.Equal(ordinary, direct);

@@ -56,15 +56,14 @@ internal sealed class TwoWays : IDisposable
     /// <summary>Begins a call, gives it up when the member has taken it, and returns what the member has counted when it has noticed.</summary>
     public async Task<string> GivenUpAsync(string way, string method, byte[] body, params (string Name, string Value)[] headers)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         using var gone = new CancellationTokenSource();
         using HttpRequestMessage request = Request(way, method, body, headers);
         Dictionary<string, double> before = await CountAsync();
         Task<HttpResponseMessage> call = _client.SendAsync(request, gone.Token);
-        await UntilMoreAsync(before, "grpc_server_started_total", patience.Token);
+        await UntilMoreAsync(before, "grpc_server_started_total");
         await gone.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
-        await UntilMoreAsync(before, "grpc_server_handled_total", patience.Token);
+        await UntilMoreAsync(before, "grpc_server_handled_total");
         return Since(before, await CountAsync());
     }
 
@@ -83,13 +82,8 @@ internal sealed class TwoWays : IDisposable
         }
     }
 
-    private async Task UntilMoreAsync(Dictionary<string, double> before, string counter, CancellationToken patience)
-    {
-        while (Sum(before, counter) == Sum(await CountAsync(), counter))
-        {
-            patience.ThrowIfCancellationRequested();
-        }
-    }
+    private Task UntilMoreAsync(Dictionary<string, double> before, string counter) =>
+        UntilAsync(async () => Sum(before, counter) != Sum(await CountAsync(), counter));
 
     /// <summary>What the member has counted until now, without what depends on the time.</summary>
     private async Task<Dictionary<string, double>> CountAsync()

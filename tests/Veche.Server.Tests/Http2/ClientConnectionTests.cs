@@ -38,8 +38,8 @@ public sealed class ClientConnectionTests : IAsyncLifetime
 
     /// <summary>Requests in all forms on both ways, room given in pieces, resets and pings between: each answer is whole, and never more than there was room for.</summary>
     [Theory]
-    [InlineData(1, 12)]
-    [InlineData(13, 60, Traits = ["Category", "Slow"])]
+    [InlineData(1, 3)]
+    [InlineData(4, 60, Traits = ["Category", "Slow"])]
     public void Any_client_gets_whole_answers_as_it_has_room_for_them(int firstSeed, int lastSeed)
     {
         for (int seed = firstSeed; seed <= lastSeed; seed++)

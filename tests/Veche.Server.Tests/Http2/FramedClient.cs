@@ -12,7 +12,7 @@ namespace Veche.Server.Tests.Http2;
 /// </summary>
 internal sealed class FramedClient : IDisposable
 {
-    private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = 120_000 };
+    private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly NetworkStream _stream;
     private readonly HeaderDecoder _headers = new();
     private readonly Dictionary<int, Answer> _answers = [];

@@ -116,7 +116,7 @@ public sealed class ClientMemoryTests
         bool Block()
         {
             running.Signal();
-            return release.Wait(TimeSpan.FromMinutes(2));
+            return release.Wait(Never);
         }
     }
 

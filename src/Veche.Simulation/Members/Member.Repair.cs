@@ -120,6 +120,7 @@ internal sealed partial class Member
             }
             else
             {
+                _world.Count("log repairs interrupted after their last step");
                 RepairBegun();
             }
         }

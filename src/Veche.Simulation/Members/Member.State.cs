@@ -356,9 +356,14 @@ internal sealed partial class Member : IEventSink
                 return;
             }
 
-            if (!_renewed.Contains(lease.Id) && left > lease.RemainingSeconds + ((_plan.ElectionTimeoutMs + 999) / 1000))
+            if (left > lease.RemainingSeconds + ((_plan.ElectionTimeoutMs + 999) / 1000))
             {
-                throw new ViolationException("a new leader gives a lease time back", $"{Id}: {lease} has {left} s left");
+                if (!_renewed.Contains(lease.Id))
+                {
+                    throw new ViolationException("a new leader gives a lease time back", $"{Id}: {lease} has {left} s left");
+                }
+
+                _world.Count("leases renewed at a new leader before their times were checked");
             }
         }
 

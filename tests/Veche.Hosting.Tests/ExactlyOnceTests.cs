@@ -104,37 +104,20 @@ public sealed class ExactlyOnceTests
     }
 
     /// <summary>Applies each first attempt and then loses its answer.</summary>
-    private sealed class LossyHost(IReplicaHost inner) : IReplicaHost
+    private sealed class LossyHost(IReplicaHost inner) : ForwardingHost(inner)
     {
         public Func<Task> BeforeRetry { get; set; } = static () => Task.CompletedTask;
 
-        public MemberId Id => inner.Id;
-
-        public MemberStatus Status => inner.Status;
-
-        public async ValueTask<object?> ProposeAsync(CommandBuffer command, CancellationToken cancellationToken = default)
+        public override async ValueTask<object?> ProposeAsync(CommandBuffer command, CancellationToken cancellationToken = default)
         {
-            await inner.ProposeAsync(command, cancellationToken);
+            await base.ProposeAsync(command, cancellationToken);
             throw new OutcomeUnknownException("the answer was lost");
         }
 
-        public async ValueTask<ProposalOutcome> ProposeAsync(CommandBuffer command, ProposalTerms terms, CancellationToken cancellationToken = default)
+        public override async ValueTask<ProposalOutcome> ProposeAsync(CommandBuffer command, ProposalTerms terms, CancellationToken cancellationToken = default)
         {
             await BeforeRetry();
-            return await inner.ProposeAsync(command, terms, cancellationToken);
+            return await base.ProposeAsync(command, terms, cancellationToken);
         }
-
-        public ValueTask<long> ReadBarrierAsync(CancellationToken cancellationToken = default) => inner.ReadBarrierAsync(cancellationToken);
-
-        public ValueTask<long> ReadBarrierAsync(ReadBarrier barrier, CancellationToken cancellationToken = default) =>
-            inner.ReadBarrierAsync(barrier, cancellationToken);
-
-        public Task TransferLeadershipAsync(MemberId to, CancellationToken cancellationToken = default) => inner.TransferLeadershipAsync(to, cancellationToken);
-
-        public Task ChangeConfigurationAsync(ConfigurationChange change, CancellationToken cancellationToken = default) =>
-            inner.ChangeConfigurationAsync(change, cancellationToken);
-
-        public ValueTask<ReadOnlyMemory<byte>> CallAsync(MemberId to, ReadOnlyMemory<byte> request, CancellationToken cancellationToken = default) =>
-            inner.CallAsync(to, request, cancellationToken);
     }
 }

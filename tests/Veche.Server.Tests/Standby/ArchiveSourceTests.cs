@@ -5,6 +5,7 @@ using Veche.Archive;
 using Veche.Server.Archiving;
 using Veche.Server.Options;
 using Veche.Server.Semantics;
+using Veche.Server.Standby;
 using Veche.Store;
 using static Veche.Server.Tests.Standby.Site;
 
@@ -47,6 +48,25 @@ public sealed class ArchiveSourceTests : IDisposable
         await standby.Standby.PromoteAsync(new PromoteRequest { Force = true });
         await standby.PutAsync("c", "4");
         await UntilAsync(() => Directory.GetFileSystemEntries(scratch).Length == 0);
+    }
+
+    [Fact]
+    public async Task A_compaction_between_the_copy_and_the_first_fetch_leaves_the_revisions_after_the_copy()
+    {
+        await using Site primary = await StartAsync(Archiving), standby = await StartAsync();
+        long copied = await primary.PutAsync("a", "1");
+        await ArchivedAsync(primary);
+        var sources = new Sources(standby.Member);
+        await using ISource source = sources.Open(await sources.IdentifyAsync(FollowArchive, default));
+        await source.DownloadAsync(new MemoryStream(), static (_, _) => { }, default);
+
+        await primary.PutAsync("a", "2");
+        long last = await primary.PutAsync("a", "3");
+        await primary.Keys.CompactAsync(new CompactionRequest { Revision = last });
+        await ArchivedAsync(primary);
+        Assert.Equal(last, (await source.HashAsync(last, default)).CompactRevision);
+        SourceReport report = await source.FetchAsync(new FetchRequest { After = copied, MaxBytes = 1 << 20 }, default);
+        Assert.Equal((false, 2), (report.IsCompacted, report.Revisions.Count));
     }
 
     [Fact]

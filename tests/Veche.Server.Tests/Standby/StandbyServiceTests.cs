@@ -1,5 +1,7 @@
 using System.Globalization;
+using System.Net.Sockets;
 using Grpc.Core;
+using Grpc.Net.Client;
 using Veche.Api;
 using Veche.Api.Replication;
 using Veche.Server.Options;
@@ -121,6 +123,28 @@ public sealed class StandbyServiceTests
         Assert.Equal(StatusCode.Unavailable, (await RefusedAsync(() => a.PutAsync("c", "3"))).Code);
         await a.CatchUpAsync(b);
         Assert.Equal("a=1 b=2", await a.ListAsync());
+    }
+
+    [Fact]
+    public async Task A_primary_that_starts_asks_its_standby_before_it_accepts_a_client()
+    {
+        await using Site standby = await StartAsync();
+        using GrpcChannel channel = GrpcChannel.ForAddress(standby.Endpoint);
+        Action? asking = null;
+        await using Site primary = await StartAsync(options => options with { Source = new SourceOptions { Connect = Connect } });
+        await standby.FollowAsync(primary);
+        await primary.KillAsync();
+        var port = new Uri(primary.Endpoint);
+        var tried = new TaskCompletionSource<Exception?>();
+        asking = () => tried.TrySetResult(Record.Exception(() => new TcpClient(port.Host, port.Port).Dispose()));
+        await primary.RestartAsync();
+        Assert.IsType<SocketException>(await tried.Task, exactMatch: false);
+
+        CallInvoker Connect(string endpoint)
+        {
+            asking?.Invoke();
+            return channel.CreateCallInvoker();
+        }
     }
 
     [Fact]

@@ -15,10 +15,10 @@ public sealed class EtcdRaceTests : IAsyncDisposable
     private const long Lease = 7;
 
     private readonly ScriptedCluster _etcd = new(RemoteCluster.Types.Kind.Etcd);
-    private readonly Messages<WatchResponse> _watch = new();
     private readonly List<long> _leases = [Lease];
     private readonly List<AlarmMember> _alarms = [];
     private readonly ISource _source;
+    private Messages<WatchResponse> _watch = NewWatch();
     private long _revision = 1;
     private long _compactRevision;
 
@@ -29,7 +29,6 @@ public sealed class EtcdRaceTests : IAsyncDisposable
     {
         _etcd.Answer = Answer;
         _source = _etcd.Sources.Open(_etcd.Remote);
-        _ = _watch.WriteAsync(new WatchResponse { Created = true });
         Change(Event.Types.EventType.Put, Lease);
     }
 
@@ -116,6 +115,30 @@ public sealed class EtcdRaceTests : IAsyncDisposable
         _alarms.Add(new AlarmMember { MemberID = FenceAlarm.IdOf(standbyId: 1, attempt: 1) });
         SourceException refusal = await Assert.ThrowsAsync<SourceException>(() => _source.PrepareTakeoverAsync(allowsDirectClients: true, default));
         Assert.Contains("another standby has fenced etcd", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Another_member_is_watched_anew_and_may_be_of_an_etcd_that_was_restored_from_before_a_compaction()
+    {
+        await using ISource source = _etcd.Sources.Open(new RemoteCluster(_etcd.Remote) { Endpoints = { "https://other.invalid:2379" } });
+        _compactRevision = 2;
+        var fetch = new FetchRequest { After = 2, MaxBytes = 1 << 20 };
+        Assert.Equal(2, (await source.FetchAsync(fetch, default)).CompactRevision);
+        Before<RangeRequest>(() =>
+        {
+            (_revision, _compactRevision, _watch) = (1, 0, NewWatch());
+            Change(Event.Types.EventType.Put, lease: 0);
+            throw new RpcException(new Status(StatusCode.Unavailable, "connection refused"));
+        });
+        Assert.Equal(0, (await source.FetchAsync(fetch, default)).CompactRevision);
+        Assert.Equal(2, _etcd.Calls.Count(static call => call == "Watch"));
+    }
+
+    private static Messages<WatchResponse> NewWatch()
+    {
+        var watch = new Messages<WatchResponse>();
+        _ = watch.WriteAsync(new WatchResponse { Created = true });
+        return watch;
     }
 
     /// <summary>The member's store stands in for etcd's users.</summary>

@@ -1,5 +1,4 @@
 using Veche.Log;
-using Veche.Raft;
 using Veche.Replica;
 
 namespace Veche.Hosting.Tests;

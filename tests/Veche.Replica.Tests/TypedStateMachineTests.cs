@@ -150,7 +150,7 @@ public sealed partial class TypedStateMachineTests
 
     private static string Run(Sum machine, ICommand command, RequestId id) => Apply(machine, machine.Encode(command, id).Memory)!.ToString()!;
 
-    private static object? Apply(Sum machine, ReadOnlyMemory<byte> command)
+    internal static object? Apply(IStateMachine machine, ReadOnlyMemory<byte> command)
     {
         var batch = new ApplyBatch();
         batch.Add(new Committed(new LogPosition(machine.Applied.Index + 1, 1), EntryKind.Command, command, WantsResult: true));

@@ -16,10 +16,13 @@ public abstract class ImmutableStateMachine<TState> : TypedStateMachine
     /// <param name="initial">The state before the first command.</param>
     /// <param name="formats">Has a <see cref="JsonSerializableAttribute"/> for the state and for every command and result type.</param>
     /// <param name="limits">Bounds the results kept for retries; null for the defaults.</param>
+    /// <exception cref="InvalidOperationException">The state cannot be serialized, or would lose a member.</exception>
     protected ImmutableStateMachine(TState initial, JsonSerializerContext formats, ResultRetention? limits = null)
         : base(formats, limits)
     {
-        _format = new JsonCommandSerializer(formats).InfoOf<TState>();
+        var serializer = JsonCommandSerializer.For(formats);
+        serializer.Require<TState>();
+        _format = serializer.InfoOf<TState>();
         State = initial;
     }
 

@@ -19,7 +19,7 @@ public abstract class TypedStateMachine : IStateMachine
     /// <param name="formats">Has a <see cref="JsonSerializableAttribute"/> for every command and result type.</param>
     /// <param name="limits">Bounds the results kept for retries; null for the defaults.</param>
     protected TypedStateMachine(JsonSerializerContext formats, ResultRetention? limits = null)
-        : this(new JsonCommandSerializer(formats ?? throw new ArgumentNullException(nameof(formats))), limits)
+        : this(JsonCommandSerializer.For(formats), limits)
     {
     }
 
@@ -124,7 +124,7 @@ public abstract class TypedStateMachine : IStateMachine
     /// <param name="apply">Changes the state and returns the result. Must be deterministic. An invalid command gets a result that says so: an exception stops
     /// the member.</param>
     /// <exception cref="ArgumentException">The name is invalid, or the name or the command type is registered already.</exception>
-    /// <exception cref="InvalidOperationException">The command or the result cannot be serialized.</exception>
+    /// <exception cref="InvalidOperationException">The command or the result cannot be serialized, or would lose a member.</exception>
     protected void Handle<TCommand, TResult>(string name, Func<TCommand, TResult> apply)
         where TCommand : ICommand<TResult>
     {

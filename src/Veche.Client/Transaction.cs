@@ -7,8 +7,11 @@ public sealed class Transaction
 {
     internal TxnRequest Request { get; } = new();
 
-    /// <summary>It is idempotent, so it may be retried when no response came.</summary>
-    internal bool IsHarmlessTwice { get; init; }
+    /// <summary>
+    /// Running it twice does no harm, so it is retried like a read when no response came. The result is that of the last attempt, whose conditions an earlier
+    /// one may have made false. Default false.
+    /// </summary>
+    public bool IsIdempotent { get; init; }
 
     internal bool IsReadOnly => OnlyReads(Request);
 

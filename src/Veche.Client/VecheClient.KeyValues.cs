@@ -84,7 +84,7 @@ public sealed partial class VecheClient
             static answer => answer.Header,
             settings,
             cancellationToken,
-            transaction.IsHarmlessTwice || transaction.IsReadOnly).ConfigureAwait(false);
+            transaction.IsIdempotent || transaction.IsReadOnly).ConfigureAwait(false);
         return TransactionResult.Of(response, info);
     }
 

@@ -41,7 +41,7 @@ public sealed partial class VecheClient
     /// <param name="name">The lock's name; not empty. Nested names such as <c>a</c> and <c>a/b</c> are independent.</param>
     /// <param name="lease">The lock is held at most as long as this lease lives. A lease can hold many locks, but each name once.</param>
     /// <param name="wait">How long to wait for other holders; null for no limit, zero to try once.</param>
-    /// <param name="cancellationToken">Cancels the wait and leaves the queue.</param>
+    /// <param name="cancellationToken">Ends the wait at once. The queue is left in the background.</param>
     /// <exception cref="TimeoutException">The lock did not become free in time.</exception>
     /// <exception cref="LeaseLostException">The lease was lost, or the waiter's key was deleted.</exception>
     /// <exception cref="InvalidOperationException">The lease already holds or waits for this name.</exception>
@@ -61,7 +61,7 @@ public sealed partial class VecheClient
     /// <param name="maxCount">How many may hold it at once; at least 1. It is not stored, so all callers must pass the same number.</param>
     /// <param name="lease">The permit is held at most as long as this lease lives. Each permit of one semaphore needs its own lease.</param>
     /// <param name="wait">How long to wait for other holders; null for no limit, zero to try once.</param>
-    /// <param name="cancellationToken">Cancels the wait and leaves the queue.</param>
+    /// <param name="cancellationToken">Ends the wait at once. The queue is left in the background.</param>
     /// <inheritdoc cref="LockAsync" path="/exception"/>
     public async Task<VecheLock> AcquireSemaphoreAsync(
         string name, int maxCount, VecheLease lease, TimeSpan? wait = null, CancellationToken cancellationToken = default)

@@ -68,7 +68,8 @@ internal sealed class Acquisition
         }
         catch
         {
-            await lease.DisposeAsync().ConfigureAwait(false);
+            // A caller that has cancelled does not wait for the revocation.
+            await lease.DisposeAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
             throw;
         }
     }

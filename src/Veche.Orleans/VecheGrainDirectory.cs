@@ -40,7 +40,7 @@ internal sealed class VecheGrainDirectory(IVecheClient client, string clusterId,
 
             // A transaction may write a key only once: what stands under the same silo is replaced, not deleted.
             Operation[] leave = current is null || SiloKey(current) == SiloKey(address) ? [] : [Operation.Delete(SiloKey(current))];
-            Transaction change = new Transaction()
+            Transaction change = new Transaction { IsIdempotent = true }
                 .When(Condition.ModifiedAt(grain, stored?.ModRevision ?? 0))
                 .Then([Operation.Put(grain, GrainPlace.Write(address)), Operation.Put(SiloKey(address), string.Empty), .. leave])
                 .Otherwise(Operation.Read(KeyRange.Of(grain)));
@@ -110,7 +110,7 @@ internal sealed class VecheGrainDirectory(IVecheClient client, string clusterId,
     /// <summary>Takes away a grain that is still where it was at a revision.</summary>
     private async Task<bool> RemoveAsync(Bytes grainKey, Bytes siloKey, long revision, CancellationToken cancellationToken)
     {
-        Transaction removal = new Transaction()
+        Transaction removal = new Transaction { IsIdempotent = true }
             .When(Condition.ModifiedAt(grainKey, revision))
             .Then(Operation.Delete(KeyRange.Of(grainKey)), Operation.Delete(KeyRange.Of(siloKey)));
         return (await client.CommitAsync(removal, null, cancellationToken).ConfigureAwait(false)).Succeeded;

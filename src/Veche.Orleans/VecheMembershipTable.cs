@@ -21,7 +21,7 @@ internal sealed class VecheMembershipTable(IVecheClient client, IOptions<Cluster
     public Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken = default) => Task.CompletedTask;
 
     public Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken = default) =>
-        client.DeleteAsync(KeyRange.Prefix(PrefixOf(options.Value, clusterId)), null, cancellationToken);
+        client.CommitAsync(Always(Operation.Delete(KeyRange.Prefix(PrefixOf(options.Value, clusterId)))), null, cancellationToken);
 
     public async Task CleanupDefunctSiloEntriesAsync(DateTimeOffset beforeDate, CancellationToken cancellationToken = default)
     {
@@ -30,7 +30,7 @@ internal sealed class VecheMembershipTable(IVecheClient client, IOptions<Cluster
             DateTime last = entry.IAmAliveTime > entry.StartTime ? entry.IAmAliveTime : entry.StartTime;
             if (entry.Status == SiloStatus.Dead && last < beforeDate.UtcDateTime)
             {
-                Transaction removal = new Transaction()
+                Transaction removal = new Transaction { IsIdempotent = true }
                     .When(Condition.ModifiedAt(SiloKey(entry), Etag.Revision(etag)))
                     .Then(Operation.Delete(KeyRange.Of(SiloKey(entry))), Operation.Delete(KeyRange.Of(AliveKey(entry))));
                 await client.CommitAsync(removal, null, cancellationToken).ConfigureAwait(false);
@@ -75,7 +75,7 @@ internal sealed class VecheMembershipTable(IVecheClient client, IOptions<Cluster
         WriteAsync(entry, Condition.ModifiedAt(SiloKey(entry), Etag.Revision(etag)), tableVersion, cancellationToken);
 
     public Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken = default) =>
-        client.PutAsync(AliveKey(entry), entry.IAmAliveTime.ToString("O", CultureInfo.InvariantCulture), cancellationToken: cancellationToken);
+        client.CommitAsync(Always(Operation.Put(AliveKey(entry), entry.IAmAliveTime.ToString("O", CultureInfo.InvariantCulture))), null, cancellationToken);
 
     // For callers of before there were tokens.
     Task IMembershipTable.InitializeMembershipTable(bool tryInitTableVersion) => InitializeMembershipTableAsync(tryInitTableVersion);
@@ -94,15 +94,18 @@ internal sealed class VecheMembershipTable(IVecheClient client, IOptions<Cluster
 
     Task IMembershipTable.UpdateIAmAlive(MembershipEntry entry) => UpdateIAmAliveAsync(entry);
 
+    private static Transaction Always(Operation write) => new Transaction { IsIdempotent = true }.Then(write);
+
     private static string PrefixOf(VecheClusteringOptions options, string clusterId) => $"{options.Prefix}{clusterId}/";
 
     private string SiloKey(MembershipEntry entry) => $"{_prefix}{Silos}{entry.SiloAddress.ToParsableString()}";
 
     private string AliveKey(MembershipEntry entry) => $"{_prefix}{Alive}{entry.SiloAddress.ToParsableString()}";
 
+    /// <summary>False also when a retry found the first attempt's write. Orleans then reads the table again, as after any conflict.</summary>
     private async Task<bool> WriteAsync(MembershipEntry entry, Condition row, TableVersion version, CancellationToken cancellationToken)
     {
-        Transaction change = new Transaction()
+        Transaction change = new Transaction { IsIdempotent = true }
             .When(Condition.ModifiedAt(_prefix + Version, Etag.Revision(version.VersionEtag)), row)
             .Then(
                 Operation.Put(_prefix + Version, version.Version.ToString(CultureInfo.InvariantCulture)), Operation.Put(SiloKey(entry), SiloRow.Write(entry)));

@@ -36,16 +36,26 @@ internal sealed class VecheReminderTable(IVecheClient client, string serviceId, 
     public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName, CancellationToken cancellationToken) =>
         await client.GetAsync(Key(grainId, reminderName), Latest, cancellationToken).ConfigureAwait(false) is { } stored ? ReminderRow.Read(stored) : null;
 
-    public async Task<string?> UpsertRow(ReminderEntry entry, CancellationToken cancellationToken) =>
-        Etag.Of(
-            (await client.PutAsync(
-                Key(entry.GrainId, entry.ReminderName), ReminderRow.Write(entry), cancellationToken: cancellationToken).ConfigureAwait(false)).Info.Revision);
+    public async Task<string?> UpsertRow(ReminderEntry entry, CancellationToken cancellationToken)
+    {
+        Transaction write = new Transaction { IsIdempotent = true }.Then(Operation.Put(Key(entry.GrainId, entry.ReminderName), ReminderRow.Write(entry)));
+        return Etag.Of((await client.CommitAsync(write, null, cancellationToken).ConfigureAwait(false)).Info.Revision);
+    }
 
+    /// <summary>Reads first, to tell a row that was never there from one that an attempt without a response has removed.</summary>
     public async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag, CancellationToken cancellationToken)
     {
         string key = Key(grainId, reminderName);
-        Transaction removal = new Transaction().When(Condition.ModifiedAt(key, Etag.Revision(eTag))).Then(Operation.Delete(key));
-        return (await client.CommitAsync(removal, null, cancellationToken).ConfigureAwait(false)).Succeeded;
+        if ((await client.GetAsync(key, Latest, cancellationToken).ConfigureAwait(false))?.ModRevision != Etag.Revision(eTag))
+        {
+            return false;
+        }
+
+        Transaction removal = new Transaction { IsIdempotent = true }
+            .When(Condition.ModifiedAt(key, Etag.Revision(eTag)))
+            .Then(Operation.Delete(key))
+            .Otherwise(Operation.Read(KeyRange.Of(key)));
+        return await client.CommitAsync(removal, null, cancellationToken).ConfigureAwait(false) is { Succeeded: true } or { Reads: [[]] };
     }
 
     public Task TestOnlyClearTable(CancellationToken cancellationToken) => client.DeleteAsync(KeyRange.Prefix(_prefix), null, cancellationToken);

@@ -33,19 +33,34 @@ public sealed class LockRaceTests(OneCluster one) : IClassFixture<OneCluster>, I
     }
 
     [Fact]
-    public async Task A_cancellation_that_overtakes_the_creation_of_the_key_leaves_no_key()
+    public async Task A_cancellation_that_overtakes_the_creation_of_the_key_returns_at_once_and_leaves_no_key()
     {
-        (HeldCall enter, HeldCall delete) = (_gated.Hold("Txn"), _gated.Hold("Txn"));
+        (HeldCall enter, HeldCall delete, HeldCall look) = (_gated.Hold("Txn"), _gated.Hold("Txn"), _gated.Hold("Range"));
         using var cancel = new CancellationTokenSource();
         Task<VecheLock> acquiring = LockAsync(cancel.Token);
         await enter.Arrived;
         await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => acquiring);
         Assert.False(enter.IsCancelled);
 
         await enter.AnswerAsync();
-        await delete.ArrivesBeforeAsync(acquiring);
+        await delete.ArrivesBeforeAsync(look.Arrived);
         await delete.AnswerAsync();
+        Assert.Null(await _other.GetAsync(Key));
+    }
+
+    [Fact]
+    public async Task A_cancelled_waiter_does_not_wait_for_the_removal_of_its_key()
+    {
+        HeldCall read = _gated.Hold("Range");
+        using var cancel = new CancellationTokenSource();
+        Task<VecheLock> acquiring = LockAsync(cancel.Token);
+        await read.Arrived;
+        HeldCall delete = _gated.Hold("Txn");
+        await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => acquiring);
+
+        await delete.AnswerAsync();
         Assert.Null(await _other.GetAsync(Key));
     }
 

@@ -91,7 +91,7 @@ public sealed class LockTests(OneCluster one) : IClassFixture<OneCluster>
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => _client.LockAsync("cancelled", lease, TimeSpan.MaxValue));
 
-        Assert.Equal(1, (await _client.RangeAsync(KeyRange.Prefix("cancelled/"))).Count);
+        await UntilAsync(async () => (await _client.RangeAsync(KeyRange.Prefix("cancelled/"))).Count == 1);
     }
 
     [Fact]

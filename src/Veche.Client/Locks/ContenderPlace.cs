@@ -15,6 +15,7 @@ internal sealed class ContenderPlace
     private readonly LossSignal _lost;
     private readonly CancellationTokenSource _leaving = new();
     private readonly TaskCompletionSource _firstRemovalAttempt = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task _entering = Task.CompletedTask;
 
     private ContenderPlace(VecheClient client, string name, VecheLease lease)
     {
@@ -40,7 +41,7 @@ internal sealed class ContenderPlace
     /// <summary>Completes when the key is gone, or will go with its lease; null until the contender leaves.</summary>
     public Task? Removal { get; private set; }
 
-    /// <summary>Joins the queue and waits for the turn. A failure leaves no key behind.</summary>
+    /// <summary>Joins the queue and waits for the turn. A failure leaves no key behind; after a cancellation it goes in the background.</summary>
     /// <param name="client">The client.</param>
     /// <param name="name">The lock or election.</param>
     /// <param name="lease">Holds the key.</param>
@@ -64,7 +65,8 @@ internal sealed class ContenderPlace
         await lease.Claims.ClaimAsync(place, cancellationToken).ConfigureAwait(false);
         try
         {
-            await place.EnterAsync(value).ConfigureAwait(false);
+            place._entering = place.EnterAsync(value);
+            await place._entering.WaitAsync(cancellationToken).ConfigureAwait(false);
             long revision = await place.WaitForTurnAsync(maxHolders, wait, cancellationToken).ConfigureAwait(false);
             lease.ThrowIfLost();
             _ = Task.Run(() => place.MonitorAsync(revision), CancellationToken.None);
@@ -72,7 +74,7 @@ internal sealed class ContenderPlace
         }
         catch (Exception exception)
         {
-            await place.LeaveAsync().ConfigureAwait(false);
+            await place.LeaveAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
             if (exception is OperationCanceledException)
             {
                 cancellationToken.ThrowIfCancellationRequested();
@@ -92,7 +94,7 @@ internal sealed class ContenderPlace
     /// <summary>False when the key is no longer this contender's.</summary>
     public async Task<bool> SetValueAsync(Bytes value, CancellationToken cancellationToken) =>
         (await _client.CommitAsync(
-            new Transaction { IsHarmlessTwice = true }.When(Condition.CreatedAt(Key, Revision)).Then(Operation.Put(Key, value, Lease)),
+            new Transaction { IsIdempotent = true }.When(Condition.CreatedAt(Key, Revision)).Then(Operation.Put(Key, value, Lease)),
             null,
             cancellationToken).ConfigureAwait(false)).Succeeded;
 
@@ -123,7 +125,7 @@ internal sealed class ContenderPlace
     private async Task EnterAsync(Bytes value)
     {
         // A retry finds its own key. It cannot be cancelled, because the key might then be created after the cleanup has looked for it.
-        Transaction enter = new Transaction { IsHarmlessTwice = true }
+        Transaction enter = new Transaction { IsIdempotent = true }
             .When(Condition.Missing(Key))
             .Then(Operation.Put(Key, value, Lease))
             .Otherwise(Operation.Read(KeyRange.Of(Key)));
@@ -254,6 +256,7 @@ internal sealed class ContenderPlace
         try
         {
             await _leaving.CancelAsync().ConfigureAwait(false);
+            await _entering.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             while (!Lease.IsLost && !await TryDeleteAsync().ConfigureAwait(false))
             {
                 _firstRemovalAttempt.TrySetResult();
@@ -281,7 +284,7 @@ internal sealed class ContenderPlace
                 : (await _client.GetAsync(Key, CallSettings.Linearizable, Lease.Ended).ConfigureAwait(false))?.CreateRevision ?? 0;
             if (created != 0)
             {
-                Transaction delete = new Transaction { IsHarmlessTwice = true }
+                Transaction delete = new Transaction { IsIdempotent = true }
                     .When(Condition.CreatedAt(Key, created))
                     .Then(Operation.Delete(KeyRange.Of(Key)));
                 await _client.CommitAsync(delete, null, Lease.Ended).ConfigureAwait(false);

@@ -7,7 +7,7 @@ using Veche.Hosting;
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 builder.Services.AddReplica<Inventory>();
 builder.Services.AddHealthChecks().AddReplica();
-builder.Services.AddLeaderJob<Inventory>(async (replica, leading) =>
+builder.Services.AddLeaderJob<Inventory>(async (replica, leadership, leading) =>
 {
     using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
     while (await timer.WaitForNextTickAsync(leading))
@@ -15,7 +15,7 @@ builder.Services.AddLeaderJob<Inventory>(async (replica, leading) =>
         DateTimeOffset now = DateTimeOffset.UtcNow;
         if (replica.ReadLocal(inventory => inventory.State).Holds.Exists(hold => hold.Until <= now))
         {
-            await replica.ProposeAsync(new ReleaseExpired(now), leading);
+            await replica.ProposeAsync(new ReleaseExpired(now), leadership, leading);
         }
     }
 });

@@ -15,7 +15,7 @@ WebApplicationBuilder builder = WebApplication.CreateBuilder(new WebApplicationO
 builder.WebHost.UseUrls(builder.Configuration[$"Http:{builder.Configuration["Replica:Id"]}"]!);
 builder.Services.AddReplica<JobQueue>(static settings => settings.DataDirectory = Path.Combine(settings.DataDirectory!, $"{settings.Id}"));
 builder.Services.AddHealthChecks().AddReplica();
-builder.Services.AddLeaderJob<JobQueue>(static async (replica, cancellationToken) =>
+builder.Services.AddLeaderJob<JobQueue>(static async (replica, leadership, cancellationToken) =>
 {
     using var timer = new PeriodicTimer(TimeSpan.FromSeconds(5));
     while (await timer.WaitForNextTickAsync(cancellationToken))
@@ -23,7 +23,7 @@ builder.Services.AddLeaderJob<JobQueue>(static async (replica, cancellationToken
         DateTimeOffset now = DateTimeOffset.UtcNow;
         if (replica.ReadLocal(static queue => queue.State).Jobs.Exists(job => job.Until <= now))
         {
-            await replica.ProposeAsync(new ReleaseOverdue(now), cancellationToken);
+            await replica.ProposeAsync(new ReleaseOverdue(now), leadership, cancellationToken);
         }
     }
 });

@@ -36,11 +36,23 @@ public interface IReplica<TStateMachine>
     ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, Guid requestId, CancellationToken cancellationToken = default) => throw Unsupported();
 
     /// <summary>
+    /// Proposes a command that is valid only in one leadership of this member. It is never forwarded. If it takes effect, then before the job of any later
+    /// leader starts.
+    /// </summary>
+    /// <param name="command">Needs a handler in the state machine.</param>
+    /// <param name="leadership">From <see cref="WaitForLeadershipAsync"/>, or the one that a leader's job was given.</param>
+    /// <param name="cancellationToken">Ends the wait at once. The command may still take effect, at most once.</param>
+    /// <exception cref="RefusedException">The command had no effect; with <see cref="RefusalReason.NotLeader"/>, the leadership has ended.</exception>
+    /// <exception cref="OutcomeUnknownException">The leadership ended, or the request timeout passed, while the command was in the log.</exception>
+    ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, Leadership leadership, CancellationToken cancellationToken = default) =>
+        throw Unsupported();
+
+    /// <summary>
     /// Proposes a command of plain bytes, waits until it is committed and applied here, and returns the result of <c>Apply</c>. It is never retried. Any
     /// member may be asked, and without a leader the command waits for one.
     /// </summary>
     /// <param name="command">The command; a <c>byte[]</c> converts to it, and is copied.</param>
-    /// <param name="cancellationToken">Cancels the call before the command is proposed, not afterwards.</param>
+    /// <param name="cancellationToken">Ends the wait at once. The command may still take effect.</param>
     /// <exception cref="RefusedException">The command had no effect and will have none, so it is safe to retry.</exception>
     /// <exception cref="OutcomeUnknownException">The command may have taken effect, or may still do so.</exception>
     /// <exception cref="InvalidCastException">The result is not a <typeparamref name="TAnswer"/>. The command has been applied.</exception>
@@ -50,7 +62,7 @@ public interface IReplica<TStateMachine>
     /// A linearizable read: sees every command that any member acknowledged before this call. It needs a leader and a majority, and writes nothing.
     /// </summary>
     /// <param name="read">Returns a copy or an immutable value. Runs between two batches of commands, must change nothing, and must return quickly.</param>
-    /// <param name="cancellationToken">Cancels the call before the read begins.</param>
+    /// <param name="cancellationToken">Ends the wait at once.</param>
     /// <exception cref="RefusedException">No leader confirmed the read in time, or the member has stopped.</exception>
     ValueTask<TResult> ReadAsync<TResult>(Func<TStateMachine, TResult> read, CancellationToken cancellationToken = default);
 

@@ -18,16 +18,27 @@ public static class LeaderJobs
         where TStateMachine : class, IStateMachine
     {
         ArgumentNullException.ThrowIfNull(job);
+        return services.AddLeaderJob<TStateMachine>((member, _, cancellationToken) => job(member, cancellationToken), replica);
+    }
+
+    /// <summary>The same for a job that gets its <see cref="Leadership"/>, to propose commands that are valid only while it lasts.</summary>
+    /// <inheritdoc cref="AddLeaderJob{TStateMachine}(IServiceCollection, Func{IReplica{TStateMachine}, CancellationToken, Task}, string?)"/>
+    public static IServiceCollection AddLeaderJob<TStateMachine>(
+        this IServiceCollection services, Func<IReplica<TStateMachine>, Leadership, CancellationToken, Task> job, string? replica = null)
+        where TStateMachine : class, IStateMachine
+    {
+        ArgumentNullException.ThrowIfNull(job);
         return services.AddSingleton<IHostedService>(provider => new Job<TStateMachine>(
             provider.GetRequiredKeyedService<IReplica<TStateMachine>>(replica),
             provider.GetService<ILoggerFactory>()?.CreateLogger("Veche.Replica.LeaderJob") ?? NullLogger.Instance,
             job));
     }
 
-    private sealed class Job<TStateMachine>(IReplica<TStateMachine> replica, ILogger logger, Func<IReplica<TStateMachine>, CancellationToken, Task> job)
+    private sealed class Job<TStateMachine>(
+        IReplica<TStateMachine> replica, ILogger logger, Func<IReplica<TStateMachine>, Leadership, CancellationToken, Task> job)
         : LeaderService<TStateMachine>(replica, logger)
         where TStateMachine : class, IStateMachine
     {
-        protected override Task LeadAsync(long term, CancellationToken cancellationToken) => job(Replica, cancellationToken);
+        protected override Task LeadAsync(long term, CancellationToken cancellationToken) => job(Replica, CurrentLeadership, cancellationToken);
     }
 }

@@ -7,7 +7,7 @@ namespace Veche.Embedding;
 
 /// <summary>
 /// A hosted service that runs only while this member leads. Register it with <c>AddHostedService</c>. A deposed leader learns of that late, so two members can
-/// overlap briefly: make the job's effects commands, or fence them with <see cref="Leadership.Term"/>.
+/// overlap briefly: propose the job's commands with <see cref="CurrentLeadership"/>, and fence other effects with its term.
 /// </summary>
 /// <param name="replica">Whose leadership counts.</param>
 /// <param name="logger">Gets the exceptions of the job.</param>
@@ -16,6 +16,9 @@ public abstract class LeaderService<TStateMachine>(IReplica<TStateMachine> repli
 {
     /// <summary>The replica whose leadership counts.</summary>
     protected IReplica<TStateMachine> Replica => replica;
+
+    /// <summary>The leadership for which <see cref="LeadAsync"/> runs. Before the first, one that has ended.</summary>
+    protected Leadership CurrentLeadership { get; private set; } = new(Term: 0, new CancellationToken(canceled: true));
 
     /// <summary>The pause before a job that threw is started again. Default 1 second.</summary>
     protected virtual TimeSpan RestartDelay => TimeSpan.FromSeconds(1);
@@ -36,7 +39,7 @@ public abstract class LeaderService<TStateMachine>(IReplica<TStateMachine> repli
             Leadership leadership;
             try
             {
-                leadership = await replica.WaitForLeadershipAsync(stoppingToken).ConfigureAwait(false);
+                CurrentLeadership = leadership = await replica.WaitForLeadershipAsync(stoppingToken).ConfigureAwait(false);
             }
             catch (RefusedException)
             {
@@ -50,7 +53,8 @@ public abstract class LeaderService<TStateMachine>(IReplica<TStateMachine> repli
             {
                 await LeadAsync(leadership.Term, leading.Token).ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (leadership.Token.IsCancellationRequested || stoppingToken.IsCancellationRequested)
+            catch (Exception exception) when (exception is OperationCanceledException or RefusedException { Reason: RefusalReason.NotLeader }
+                && (leadership.Token.IsCancellationRequested || stoppingToken.IsCancellationRequested))
             {
                 continue;
             }

@@ -2,13 +2,17 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Veche.Hosting;
 using Veche.Raft;
+using Veche.Replica;
 
 namespace Veche.Embedding;
 
 /// <summary>What one replica measures. Commands and state are in none of it: they may be secret.</summary>
 internal sealed class ReplicaMeter : IDisposable
 {
-    private readonly Meter _meter = new(ReplicaTelemetry.MeterName, typeof(ReplicaMeter).Assembly.GetName().Version?.ToString(3));
+    private static readonly string? Version = typeof(ReplicaMeter).Assembly.GetName().Version?.ToString(3);
+    private static readonly ActivitySource Source = new(ReplicaTelemetry.ActivitySourceName, Version);
+
+    private readonly Meter _meter = new(ReplicaTelemetry.MeterName, Version);
     private readonly KeyValuePair<string, object?> _replica;
     private readonly Histogram<double> _proposals;
 
@@ -27,21 +31,46 @@ internal sealed class ReplicaMeter : IDisposable
         Gauge("veche.replica.term", "{term}", "The member's term.", static host => host.Status.Term);
         Gauge("veche.replica.committed", "{entry}", "Last index known to be committed.", static host => host.Status.CommitIndex);
         Gauge("veche.replica.applied", "{entry}", "Last index applied to the state machine.", static host => host.Status.AppliedIndex);
-        _meter.CreateObservableCounter(
-            "veche.replica.leader_changes", () => Measure(static host => host.Metrics.LeaderChanges), "{change}", "How often a different leader was seen.");
+        Gauge("veche.replica.failed", "1", "1 when the member has stopped itself, else 0.", static host => host.Failure is null ? 0 : 1);
+        Counter("veche.replica.leader_changes", "{change}", "How often a different leader was seen.", static metrics => metrics.LeaderChanges);
+        Counter("veche.replica.log.syncs", "{sync}", "Syncs of the log.", static metrics => metrics.LogSyncSeconds.Count);
+        Counter("veche.replica.log.sync.time", "s", "Time spent in syncs of the log.", static metrics => metrics.LogSyncSeconds.SumSeconds);
+        Counter("veche.replica.snapshots.saved", "{snapshot}", "Snapshots, or commits of a durable state.", static metrics => metrics.SaveSeconds.Count);
+        Counter("veche.replica.snapshots.save.time", "s", "Time spent in saving them.", static metrics => metrics.SaveSeconds.SumSeconds);
+        Counter("veche.replica.snapshots.sent", "{snapshot}", "Snapshots sent to other members.", static metrics =>
+            metrics.Peers.Sum(static peer => peer.SnapshotsSent.Succeeded));
+        Counter("veche.replica.snapshots.received", "{snapshot}", "Snapshots received from other members.", static metrics =>
+            metrics.Peers.Sum(static peer => peer.SnapshotsReceived.Succeeded));
+        _meter.CreateObservableGauge("veche.replica.follower.lag", MeasureLags, "{entry}", "At the leader, the entries that each other member lacks.");
 
         void Gauge(string instrument, string unit, string description, Func<ReplicaHost, long> value) =>
             _meter.CreateObservableGauge(instrument, () => Measure(value), unit, description);
 
-        IEnumerable<Measurement<long>> Measure(Func<ReplicaHost, long> value) => member() is { } host ? [new Measurement<long>(value(host), _replica)] : [];
+        void Counter<T>(string instrument, string unit, string description, Func<ReplicaMetrics, T> value)
+            where T : struct => _meter.CreateObservableCounter(instrument, () => Measure(host => value(host.Metrics)), unit, description);
+
+        IEnumerable<Measurement<T>> Measure<T>(Func<ReplicaHost, T> value)
+            where T : struct => member() is { } host ? [new Measurement<T>(value(host), _replica)] : [];
+
+        IEnumerable<Measurement<long>> MeasureLags() => member() is { Failure: null, Status: var status }
+            ? status.Followers.Select(follower =>
+                new Measurement<long>(status.LastIndex - follower.Match, _replica, new("veche.member", $"{follower.Id.Value}")))
+            : [];
     }
 
-    public void Proposed(long startedAt, Exception? failure)
+    /// <summary>Null while nobody listens.</summary>
+    public Activity? StartProposal(ICommand? command) => Source.HasListeners()
+        ? Source.StartActivity(command is null ? "propose" : $"propose {command.GetType().Name}", ActivityKind.Internal, default(ActivityContext), [_replica])
+        : null;
+
+    public void Proposed(long startedAt, Activity? activity, Exception? failure)
     {
         var tags = new TagList { _replica };
         if (failure is not null)
         {
-            tags.Add("error.type", failure is RefusedException refused ? refused.Reason.ToString() : failure.GetType().Name);
+            string type = failure is RefusedException refused ? refused.Reason.ToString() : failure.GetType().Name;
+            tags.Add("error.type", type);
+            activity?.SetStatus(ActivityStatusCode.Error).SetTag("error.type", type);
         }
 
         _proposals.Record(Stopwatch.GetElapsedTime(startedAt).TotalSeconds, tags);

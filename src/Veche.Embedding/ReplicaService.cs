@@ -63,27 +63,20 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
     private CommandProposer Proposer => _proposer ?? CreateProposer();
 
     public ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, CancellationToken cancellationToken = default) =>
-        MeasureAsync(Stopwatch.GetTimestamp(), Proposer.ProposeAsync(command, cancellationToken));
+        MeasureAsync(command, Stopwatch.GetTimestamp(), Proposer.ProposeAsync(command, cancellationToken));
 
     public ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, Guid requestId, CancellationToken cancellationToken = default) =>
-        MeasureAsync(Stopwatch.GetTimestamp(), Proposer.ProposeAsync(command, requestId, cancellationToken));
+        MeasureAsync(command, Stopwatch.GetTimestamp(), Proposer.ProposeAsync(command, requestId, cancellationToken));
+
+    public ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, Leadership leadership, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(leadership);
+        return MeasureAsync(command, Stopwatch.GetTimestamp(), Proposer.ProposeInTermAsync(command, leadership.Term, cancellationToken));
+    }
 
     public async ValueTask<TAnswer> ProposeAsync<TAnswer>(CommandBuffer command, CancellationToken cancellationToken = default)
     {
-        ReplicaHost host = Member;
-        long startedAt = Stopwatch.GetTimestamp();
-        object? answer;
-        try
-        {
-            answer = await host.ProposeAsync(command, cancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception exception)
-        {
-            _meter.Proposed(startedAt, exception);
-            throw;
-        }
-
-        NoteProposed(startedAt);
+        object? answer = await MeasureAsync(command: null, Stopwatch.GetTimestamp(), ProposeBytes(command, cancellationToken)).ConfigureAwait(false);
         return answer switch
         {
             TAnswer expected => expected,
@@ -177,6 +170,19 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
+    /// <summary>The host refuses some commands before it returns a task. Those are measured too.</summary>
+    private ValueTask<object?> ProposeBytes(CommandBuffer command, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return Member.ProposeAsync(command, cancellationToken);
+        }
+        catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException or OperationCanceledException)
+        {
+            return ValueTask.FromException<object?>(exception);
+        }
+    }
+
     private CommandProposer CreateProposer()
     {
         TypedStateMachine typed = _typed
@@ -185,28 +191,27 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
         return Interlocked.CompareExchange(ref _proposer, proposer, null) ?? proposer;
     }
 
-    private async ValueTask<TResult> MeasureAsync<TResult>(long startedAt, ValueTask<TResult> proposal)
+    private async ValueTask<TResult> MeasureAsync<TResult>(ICommand? command, long startedAt, ValueTask<TResult> proposal)
     {
+        using Activity? activity = _meter.StartProposal(command);
+        TResult result;
         try
         {
-            TResult result = await proposal.ConfigureAwait(false);
-            NoteProposed(startedAt);
-            return result;
+            result = await proposal.ConfigureAwait(false);
         }
         catch (Exception exception)
         {
-            _meter.Proposed(startedAt, exception);
+            _meter.Proposed(startedAt, activity, exception);
             throw;
         }
-    }
 
-    private void NoteProposed(long startedAt)
-    {
-        _meter.Proposed(startedAt, null);
+        _meter.Proposed(startedAt, activity, failure: null);
         if (!HasCaughtUp)
         {
             _caughtUp.TrySetResult();
         }
+
+        return result;
     }
 
     private async Task CatchUpAsync()

@@ -1,8 +1,11 @@
 namespace Veche.Embedding;
 
-/// <summary>The names under which replicas publish their metrics.</summary>
+/// <summary>The names under which replicas publish their metrics and traces.</summary>
 public static class ReplicaTelemetry
 {
     /// <summary>The meter's name, for OpenTelemetry's <c>AddMeter</c>.</summary>
     public const string MeterName = "Veche.Replica";
+
+    /// <summary>The name of the source of activities, for OpenTelemetry's <c>AddSource</c>.</summary>
+    public const string ActivitySourceName = "Veche.Replica";
 }

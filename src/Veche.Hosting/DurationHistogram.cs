@@ -30,6 +30,9 @@ public sealed class DurationHistogram(long firstBoundNs, int buckets)
     /// <summary>Observations in a bucket; the last, at <see cref="Buckets"/>, holds all longer ones.</summary>
     public long CountOf(int bucket) => Interlocked.Read(ref _counts[bucket]);
 
+    /// <summary>All observations.</summary>
+    public long Count => Enumerable.Range(0, buckets + 1).Sum(CountOf);
+
     /// <summary>Sum of all observations in seconds.</summary>
     public double SumSeconds => Interlocked.Read(ref _totalNs) / 1e9;
 

@@ -20,7 +20,7 @@ public interface IReplicaHost
     /// forwards to the leader, and without a leader the command waits for one until the deadline.
     /// </summary>
     /// <param name="command">The command, in a buffer that is not used again; bytes from elsewhere are copied into one.</param>
-    /// <param name="cancellationToken">Ends it before it is proposed.</param>
+    /// <param name="cancellationToken">Ends the wait at once. The command may still take effect.</param>
     /// <exception cref="OutcomeUnknownException">The deadline passed or the member stopped after the command may have been proposed: it may
     /// still take effect.</exception>
     /// <exception cref="RefusedException">It was not and will not be proposed.</exception>
@@ -29,7 +29,7 @@ public interface IReplicaHost
     /// <summary>
     /// The same for a caller that only sends the answer afterwards, and waits for nothing. The thread that applies may run it, when the command came alone.
     /// </summary>
-    internal ValueTask<object?> ProposeBriefAsync(CommandBuffer command, CancellationToken cancellationToken) => ProposeAsync(command, cancellationToken);
+    internal ValueTask<object?> ProposeBriefAsync(CommandBuffer command) => ProposeAsync(command);
 
     /// <summary>The same on other terms: answered when these are met, be that before the command is committed or later than it is applied here.</summary>
     /// <exception cref="OutcomeUnknownException">As above.</exception>
@@ -40,7 +40,7 @@ public interface IReplicaHost
     /// <summary>
     /// Waits until this member's state machine may serve a linearizable read (ReadIndex, thesis §6.4), and returns the index that was waited for.
     /// </summary>
-    /// <param name="cancellationToken">Ends it before it begins; once it has begun, only the deadline does.</param>
+    /// <param name="cancellationToken">Ends the wait at once.</param>
     /// <exception cref="RefusedException">No leader confirmed the read before the deadline, or the member is stopping.</exception>
     ValueTask<long> ReadBarrierAsync(CancellationToken cancellationToken = default);
 

@@ -116,7 +116,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _logThread = new LogThread(storage.Log, _space, new CommitHintWriter(storage, _log), options.Rollbacks, _loop, _metrics, _life);
         _state = new StateThread(Id, stateMachine, _replica.Core.ConfigurationAt(_replica.Applied.Index), storage.Snapshots, _space.State, _commands, _loop,
             _metrics, _log, _life, reason => Distrust(reason)) { Batcher = _batcher };
-        _saver = new StateSaver(stateMachine, _state, _space.State, storage.Snapshots, storage.Log, _loop, _log, _life);
+        _saver = new StateSaver(stateMachine, _state, _space.State, storage.Snapshots, storage.Log, _loop, _metrics, _log, _life);
         _exchange = new SnapshotExchange(options, stateMachine, _state, storage.Snapshots, _links, dialer, _loop, _metrics, _log, _life);
         _listener = new PeerListener(options, _log, new PeerReceiver(Id, _loop, _links, _calls, _exchange, _metrics))
         {
@@ -222,8 +222,8 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     public ValueTask<object?> ProposeAsync(CommandBuffer command, CancellationToken cancellationToken = default) =>
         Propose(command, _options.RequestTimeoutMs, null, isBrief: false, cancellationToken);
 
-    ValueTask<object?> IReplicaHost.ProposeBriefAsync(CommandBuffer command, CancellationToken cancellationToken) =>
-        Propose(command, _options.RequestTimeoutMs, null, isBrief: true, cancellationToken);
+    ValueTask<object?> IReplicaHost.ProposeBriefAsync(CommandBuffer command) =>
+        Propose(command, _options.RequestTimeoutMs, null, isBrief: true, CancellationToken.None);
 
     /// <inheritdoc/>
     public async ValueTask<ProposalOutcome> ProposeAsync(CommandBuffer command, ProposalTerms terms, CancellationToken cancellationToken = default)
@@ -263,9 +263,14 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         CommandWaiter waiter = CommandWaiter.Rent(data, deadlineNs, _status.Current.CommitIndex, progress, isBrief, _metrics);
         ValueTask<object?> task = waiter.Task;
         _commands.Add(sequence, waiter);
+        if (cancellationToken.CanBeCanceled && progress is not { IsUnattended: true })
+        {
+            waiter.Cancellation = _commands.CancelWith(sequence, cancellationToken);
+        }
+
         EndWaitsAgain();
         _sweeps.Soon();
-        var submission = new Submission(sequence, deadlineNs, data, progress?.Rule);
+        var submission = new Submission(sequence, deadlineNs, data, progress?.Rule) { OnlyInTerm = progress?.OnlyInTerm };
         if (_batcher is null)
         {
             _loop.Submit(submission);
@@ -291,6 +296,11 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         ReadWaiter waiter = ReadWaiter.Rent(Clock.NowNs + (_options.RequestTimeoutMs * 1_000_000L));
         ValueTask<long> task = waiter.Task;
         bool canBegin = _reads.Add(waiter, barrier);
+        if (cancellationToken.CanBeCanceled)
+        {
+            waiter.Cancellation = _reads.CancelWith(waiter, cancellationToken);
+        }
+
         EndWaitsAgain();
         _sweeps.Soon();
         if (canBegin)

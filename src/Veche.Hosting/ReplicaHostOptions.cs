@@ -175,7 +175,14 @@ public sealed record ReplicaHostOptions
     internal Action<ReplicaHost>? Started { get; init; }
 }
 
-/// <summary>TLS between members. Asked anew for each connection, so that certificates may be renewed while the member runs.</summary>
+/// <summary>Mutual TLS between members. Asked anew for each connection, so that certificates may be renewed while the member runs.</summary>
 /// <param name="Server">How to answer a member that connects: certificate, and judgement about the other side's.</param>
 /// <param name="Client">How to connect to a member at a host: certificate, and judgement about the other side's.</param>
-public sealed record PeerTls(Func<SslServerAuthenticationOptions> Server, Func<string, SslClientAuthenticationOptions> Client);
+public sealed record PeerTls(Func<SslServerAuthenticationOptions> Server, Func<string, SslClientAuthenticationOptions> Client)
+{
+    /// <summary>
+    /// Leaves it to <see cref="Server"/> whether a member that connects needs a certificate. Without one, every process that reaches the port can read and
+    /// change the state. Default false: it needs one.
+    /// </summary>
+    public bool AllowsMembersWithoutCertificate { get; init; }
+}

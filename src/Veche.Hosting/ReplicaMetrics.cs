@@ -30,6 +30,9 @@ public sealed class ReplicaMetrics
     /// <summary>How long applying a batch of entries took, in seconds.</summary>
     public DurationHistogram ApplySeconds { get; } = new();
 
+    /// <summary>How long saving the state took, as a snapshot or by flushing a durable one, in seconds.</summary>
+    public DurationHistogram SaveSeconds { get; } = new();
+
     /// <summary>Bytes that the data directory's disk had free when the member last looked, which it does while it is written to.</summary>
     public long FreeDiskBytes => Interlocked.Read(ref _freeDiskBytes);
 

@@ -14,6 +14,9 @@ internal sealed class CommandQueue(int maxCommands, long maxBytes)
 
     public long Bytes { get; private set; }
 
+    /// <summary>How many have <see cref="Submission.OnlyInTerm"/>.</summary>
+    public int BoundToTerms { get; private set; }
+
     /// <summary>No more commands of other members are taken.</summary>
     public bool IsFull => Bytes > maxBytes || _commands.Count >= maxCommands;
 
@@ -25,12 +28,14 @@ internal sealed class CommandQueue(int maxCommands, long maxBytes)
     {
         _commands.Enqueue(new WaitingCommand(origin, submission));
         Bytes += submission.Data.Length;
+        BoundToTerms += submission.OnlyInTerm is null ? 0 : 1;
     }
 
     public WaitingCommand Take()
     {
         WaitingCommand command = _commands.Dequeue();
         Bytes -= command.Submission.Data.Length;
+        BoundToTerms -= command.Submission.OnlyInTerm is null ? 0 : 1;
         return command;
     }
 

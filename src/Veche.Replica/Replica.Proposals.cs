@@ -33,6 +33,7 @@ public sealed partial class Replica
     /// <summary>A leader proposes what waits; a follower that knows a leader passes it on; without a leader it goes on waiting.</summary>
     private void ProposeOrForward(ReplicaOutput output)
     {
+        RefuseThoseOfOtherLeaderships(output);
         if (Leads)
         {
             while (_waiting.TryPeek(out WaitingCommand first) && _proposalWrites.Count < WritesInFlightFor(first) && ProposeBatch(output))
@@ -42,6 +43,22 @@ public sealed partial class Replica
         else if (!_core.Leader.IsNone && _nowNs >= _forwardPausedUntilNs)
         {
             Forward(output);
+        }
+    }
+
+    private void RefuseThoseOfOtherLeaderships(ReplicaOutput output)
+    {
+        for (int left = _waiting.BoundToTerms > 0 ? _waiting.Count : 0; left > 0; left--)
+        {
+            WaitingCommand waiting = _waiting.Take();
+            if (waiting.Submission.OnlyInTerm is { } term && !(Leads && term == _core.Term))
+            {
+                output.Refused.Add(new RefusedSubmission(waiting.Submission.Sequence, SubmissionRefusal.LeadershipEnded));
+            }
+            else
+            {
+                _waiting.Add(waiting.Origin, waiting.Submission);
+            }
         }
     }
 

@@ -5,7 +5,11 @@ namespace Veche.Replica;
 /// <param name="DeadlineNs">After this it is dropped instead of proposed, because nobody waits for it any more.</param>
 /// <param name="Data">The entry's payload: <see cref="CommandHeader"/> and command.</param>
 /// <param name="Rule">When to say so in <see cref="ReplicaOutput.Acknowledged"/>; null, the default, never does: whoever submitted waits for it to be applied.</param>
-public readonly record struct Submission(long Sequence, long DeadlineNs, ReadOnlyMemory<byte> Data, AckRule? Rule = null);
+public readonly record struct Submission(long Sequence, long DeadlineNs, ReadOnlyMemory<byte> Data, AckRule? Rule = null)
+{
+    /// <summary>It is proposed only by this member as the leader of that term, and never forwarded. Default null: by any leader.</summary>
+    public long? OnlyInTerm { get; init; }
+}
 
 /// <summary>Why a submission was not proposed. None of these leaves any doubt: it will never take effect.</summary>
 public enum SubmissionRefusal
@@ -18,6 +22,9 @@ public enum SubmissionRefusal
 
     /// <summary>The member it was forwarded to does not lead, or did not come to it in time. It may be submitted again, under the same number.</summary>
     NotLeading,
+
+    /// <summary>This member is not the leader of <see cref="Submission.OnlyInTerm"/>.</summary>
+    LeadershipEnded,
 }
 
 /// <summary>A submission that was not proposed.</summary>

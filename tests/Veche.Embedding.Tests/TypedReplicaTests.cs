@@ -106,6 +106,49 @@ public sealed class TypedReplicaTests
     }
 
     [Fact]
+    public async Task A_jobs_command_counts_only_during_its_leadership_even_when_the_member_leads_again()
+    {
+        var led = Channel.CreateUnbounded<(int Id, Leadership Leadership)>();
+        await using var cluster = new Cluster<Tally>(2)
+        {
+            Services = (id, services) => services.AddLeaderJob<Tally>((_, leadership, _) => led.Writer.WriteAsync((id, leadership)).AsTask()),
+        };
+        await cluster.StartAsync(1, 2);
+        (int first, Leadership ended) = await led.Reader.ReadAsync();
+        Assert.Equal(1, await cluster[first].ProposeAsync(new Count(1), ended));
+        foreach (int from in (int[])[first, 3 - first])
+        {
+            await UntilAsync(() => TryTransferAsync(cluster[from]));
+            (int next, Leadership current) = await led.Reader.ReadAsync();
+            RefusedException refusal = await Assert.ThrowsAsync<RefusedException>(async () => await cluster[first].ProposeAsync(new Count(100), ended));
+            Assert.Equal(RefusalReason.NotLeader, refusal.Reason);
+            Assert.Equal(1, await cluster[next].ProposeAsync(new Count(0), current));
+        }
+    }
+
+    /// <summary>The member's clock stands still, so no deadline ends these waits.</summary>
+    [Fact]
+    public async Task Without_a_majority_every_call_ends_when_it_is_cancelled()
+    {
+        await using var cluster = new Cluster<Tally>(3);
+        await cluster.StartAsync(1);
+        using var cancel = new CancellationTokenSource();
+        Task<long> kept = cluster[1].ReadAsync(static tally => tally.State).AsTask();
+        Task[] calls =
+        [
+            cluster[1].ProposeAsync(new Count(1), cancel.Token).AsTask(),
+            cluster[1].ProposeAsync(new Count(1), Guid.CreateVersion7(), cancel.Token).AsTask(),
+            .. Enumerable.Range(0, 4).Select(_ => cluster[1].ReadAsync(static tally => tally.State, cancel.Token).AsTask()),
+            cluster[1].WaitForLeadershipAsync(cancel.Token),
+        ];
+        await cancel.CancelAsync();
+        await Assert.AllAsync(calls, call => Assert.ThrowsAnyAsync<OperationCanceledException>(() => call));
+
+        await cluster.StartAsync(2);
+        Assert.InRange(await kept, 0, 2);
+    }
+
+    [Fact]
     public async Task A_job_that_throws_is_logged_and_started_again()
     {
         int runs = 0;

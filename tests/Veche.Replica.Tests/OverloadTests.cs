@@ -82,6 +82,26 @@ public sealed class OverloadTests
         Assert.Equal(0, leader.WaitingBytes);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_command_for_one_term_that_waits_when_the_leader_is_deposed_is_refused_and_the_others_are_forwarded(bool isOfThisTerm)
+    {
+        Replica leader = Lead(new ReplicaOptions { Raft = new RaftOptions { Id = Self, Seed = 1 } });
+        long term = leader.Core.Term;
+
+        // The disk does not finish the first, so the others wait.
+        Submit(leader, 1);
+        var bound = new Submission(++_sequence, long.MaxValue, new byte[CommandBytes]) { OnlyInTerm = isOfThisTerm ? term : term - 1 };
+        _output.Clear();
+        leader.Step(new ReplicaInput.Submit([bound, new Submission(++_sequence, long.MaxValue, new byte[1])]), 0, _output);
+        Assert.Equal(isOfThisTerm, _output.Refused.Count == 0);
+
+        leader.Step(new ReplicaInput.Received(PeerMessage.Of(new AppendRequest(Second, Self, term + 1, LogPosition.Zero, 0, 0))), 0, _output);
+        Assert.Equal(new RefusedSubmission(bound.Sequence, SubmissionRefusal.LeadershipEnded), Assert.Single(_output.Refused));
+        Assert.Equal(1, Assert.Single(_output.Sends.Select(static sent => sent.Body).OfType<ForwardedCommands>()).Commands.Single().Length);
+    }
+
     [Fact]
     public void What_waits_for_the_state_machine_does_not_fill_the_memory()
     {

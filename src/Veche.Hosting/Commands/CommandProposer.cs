@@ -19,11 +19,19 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
 
     /// <summary>Has a command committed and applied once, and returns its result.</summary>
     /// <param name="command">Needs a handler in the state machine.</param>
-    /// <param name="cancellationToken">Cancels the call before the command is proposed, and ends the retries afterwards.</param>
+    /// <param name="cancellationToken">Ends the wait at once. The command may still take effect, at most once.</param>
     /// <exception cref="RefusedException">The command had no effect and will have none.</exception>
     /// <exception cref="OutcomeUnknownException">The outcome was still unknown when the retries ended. The command takes effect at most once.</exception>
     /// <exception cref="ArgumentException">The command has no handler, or cannot be serialized.</exception>
-    public async ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, CancellationToken cancellationToken = default)
+    public ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, CancellationToken cancellationToken = default) =>
+        ProposeInSessionAsync(command, onlyInTerm: null, cancellationToken);
+
+    /// <summary>The same as the leader of a term: see <see cref="ProposalTerms.OnlyInTerm"/>.</summary>
+    /// <inheritdoc cref="ProposeAsync{TResult}(ICommand{TResult}, CancellationToken)"/>
+    public ValueTask<TResult> ProposeInTermAsync<TResult>(ICommand<TResult> command, long term, CancellationToken cancellationToken = default) =>
+        ProposeInSessionAsync(command, term, cancellationToken);
+
+    private async ValueTask<TResult> ProposeInSessionAsync<TResult>(ICommand<TResult> command, long? onlyInTerm, CancellationToken cancellationToken)
     {
         long deadlineNs = Deadline();
         while (true)
@@ -32,7 +40,8 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
             RequestId id = session.Begin();
             try
             {
-                (CommandOutcome outcome, bool wasRetried) = await ProposeUntilKnownAsync(command, id, deadlineNs, cancellationToken).ConfigureAwait(false);
+                (CommandOutcome outcome, bool wasRetried) =
+                    await ProposeUntilKnownAsync(command, id, onlyInTerm, deadlineNs, cancellationToken).ConfigureAwait(false);
                 if (outcome.Status != CommandStatus.Expired)
                 {
                     return stateMachine.Decode(command, outcome);
@@ -60,7 +69,7 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
     /// <summary>The same under the caller's idempotency key: a later call with that id, at any member, returns the first result.</summary>
     /// <param name="command">Needs a handler in the state machine. A retry is recognized by its id and command type; its other content is ignored.</param>
     /// <param name="requestId">A version 7 UUID, such as from <see cref="Guid.CreateVersion7()"/>, at most 5 minutes ahead of this member's clock.</param>
-    /// <param name="cancellationToken">Cancels the call before the command is proposed, and ends the retries afterwards.</param>
+    /// <param name="cancellationToken">Ends the wait at once. The command may still take effect, at most once.</param>
     /// <exception cref="RefusedException">This call had no effect.</exception>
     /// <exception cref="OutcomeUnknownException">The outcome is still unknown. Call again with the same id.</exception>
     /// <exception cref="RequestExpiredException">The id is too old to tell whether it was applied.</exception>
@@ -73,7 +82,8 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
                 $"The time in the request id {requestId} is more than {MaxClockLead.TotalMinutes} minutes ahead of this member's clock.", nameof(requestId));
         }
 
-        (CommandOutcome outcome, _) = await ProposeUntilKnownAsync(command, new RequestId(requestId), Deadline(), cancellationToken).ConfigureAwait(false);
+        (CommandOutcome outcome, _) =
+            await ProposeUntilKnownAsync(command, new RequestId(requestId), onlyInTerm: null, Deadline(), cancellationToken).ConfigureAwait(false);
         return outcome.Status switch
         {
             CommandStatus.Expired => throw new RequestExpiredException(requestId),
@@ -88,28 +98,31 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
     private long Deadline() => _clock.NowNs + (long)timeout.TotalNanoseconds;
 
     private async ValueTask<(CommandOutcome Outcome, bool WasRetried)> ProposeUntilKnownAsync(
-        ICommand command, RequestId id, long deadlineNs, CancellationToken cancellationToken)
+        ICommand command, RequestId id, long? onlyInTerm, long deadlineNs, CancellationToken cancellationToken)
     {
         CommandBuffer encoded = stateMachine.Encode(command, id);
         try
         {
-            return ((CommandOutcome)(await host.ProposeAsync(encoded, cancellationToken).ConfigureAwait(false))!, false);
+            object? outcome = onlyInTerm is null
+                ? await host.ProposeAsync(encoded, cancellationToken).ConfigureAwait(false)
+                : (await host.ProposeAsync(encoded, new ProposalTerms { OnlyInTerm = onlyInTerm }, cancellationToken).ConfigureAwait(false)).Result;
+            return ((CommandOutcome)outcome!, false);
         }
         catch (OutcomeUnknownException unknown)
         {
-            return (await RetryAsync(encoded.Memory, unknown, deadlineNs, cancellationToken).ConfigureAwait(false), true);
+            return (await RetryAsync(encoded.Memory, unknown, onlyInTerm, deadlineNs, cancellationToken).ConfigureAwait(false), true);
         }
     }
 
     private async Task<CommandOutcome> RetryAsync(
-        ReadOnlyMemory<byte> encoded, OutcomeUnknownException unknown, long deadlineNs, CancellationToken cancellationToken)
+        ReadOnlyMemory<byte> encoded, OutcomeUnknownException unknown, long? onlyInTerm, long deadlineNs, CancellationToken cancellationToken)
     {
-        while (!cancellationToken.IsCancellationRequested && (deadlineNs - _clock.NowNs) / 1_000_000 is > 0 and long remainingMs)
+        while ((deadlineNs - _clock.NowNs) / 1_000_000 is > 0 and long remainingMs)
         {
             try
             {
-                var terms = new ProposalTerms { TimeoutMs = (int)Math.Min(remainingMs, int.MaxValue) };
-                return (CommandOutcome)(await host.ProposeAsync(encoded, terms, CancellationToken.None).ConfigureAwait(false)).Result!;
+                var terms = new ProposalTerms { TimeoutMs = (int)Math.Min(remainingMs, int.MaxValue), OnlyInTerm = onlyInTerm };
+                return (CommandOutcome)(await host.ProposeAsync(encoded, terms, cancellationToken).ConfigureAwait(false)).Result!;
             }
             catch (OutcomeUnknownException again)
             {

@@ -167,10 +167,15 @@ internal sealed class CommandTable(long firstNumber, ReplicaMetrics metrics, Mem
 
             waiter?.Fail(
                 refused.Reason == SubmissionRefusal.TooBusy ? new RefusedException(RefusalReason.TooBusy, "too many requests are waiting")
+                : refused.Reason == SubmissionRefusal.LeadershipEnded ? new RefusedException(RefusalReason.NotLeader, "this member's leadership has ended")
                 : knowsLeader ? new RefusedException(RefusalReason.TimedOut, "the leader did not accept the command before the deadline")
                 : new RefusedException(RefusalReason.NoLeader, "no leader was found before the deadline"));
         }
     }
+
+    /// <summary>Ends the wait for a command when the token is cancelled. The command itself goes on.</summary>
+    public CancellationTokenRegistration CancelWith(long sequence, CancellationToken cancellationToken) =>
+        cancellationToken.UnsafeRegister((_, token) => Remove(sequence)?.Fail(new OperationCanceledException(token)), null);
 
     private CommandWaiter? Remove(long sequence)
     {

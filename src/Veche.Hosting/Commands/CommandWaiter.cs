@@ -40,6 +40,9 @@ internal sealed class CommandWaiter : IValueTaskSource<object?>
     /// <summary>What it waits for, where that is not the usual; null where it is.</summary>
     public RuleProgress? Progress { get; private set; }
 
+    /// <summary>Disposed of before the waiter is used again.</summary>
+    public CancellationTokenRegistration Cancellation { get; set; }
+
     public ValueTask<object?> Task => new(this, _core.Version);
 
     public static CommandWaiter Rent(ReadOnlyMemory<byte> data, long deadlineNs, long afterIndex, RuleProgress? progress, bool isBrief, ReplicaMetrics metrics)
@@ -82,6 +85,8 @@ internal sealed class CommandWaiter : IValueTaskSource<object?>
         }
         finally
         {
+            Cancellation.Dispose();
+            Cancellation = default;
             _core.Reset();
             Data = default;
             Progress = null;

@@ -19,6 +19,12 @@ public sealed record ProposalTerms
     /// failover is usually over by then, and whoever waits does not notice it.
     /// </summary>
     public bool RefuseWithoutLeader { get; init; }
+
+    /// <summary>
+    /// Refuse with <see cref="RefusalReason.NotLeader"/> unless this member appends the command as the leader of that term. If it is committed, it then comes
+    /// before everything that later leaders append. Default null: any leader may append it.
+    /// </summary>
+    public long? OnlyInTerm { get; init; }
 }
 
 /// <summary>How far a command has come when its proposer is answered.</summary>

@@ -7,6 +7,8 @@ internal sealed class RuleProgress(ProposalTerms terms)
 {
     public AckRule? Rule => terms.Rule;
 
+    public long? OnlyInTerm => terms.OnlyInTerm;
+
     /// <summary>Its proposer has been answered already; it is here so that it is proposed again when it was refused, and counted when it is lost.</summary>
     public bool IsUnattended => terms is { AwaitsResult: false, Rule: null };
 

@@ -252,7 +252,17 @@ internal sealed class PeerListener : IAsyncDisposable
         if (_tls is not null)
         {
             var secured = new SslStream(stream, leaveInnerStreamOpen: false);
-            await secured.AuthenticateAsServerAsync(_tls.Server(), timeout.Token).ConfigureAwait(false);
+            SslServerAuthenticationOptions settings = _tls.Server();
+            settings.ClientCertificateRequired |= !_tls.AllowsMembersWithoutCertificate;
+            await secured.AuthenticateAsServerAsync(settings, timeout.Token).ConfigureAwait(false);
+
+            // A validation callback may have accepted that there is none.
+            if (!_tls.AllowsMembersWithoutCertificate && secured.RemoteCertificate is null)
+            {
+                throw new System.Security.Authentication.AuthenticationException(
+                    $"it has no certificate. Give it ClientCertificates, or set {nameof(PeerTls)}.{nameof(PeerTls.AllowsMembersWithoutCertificate)}");
+            }
+
             stream = secured;
         }
 

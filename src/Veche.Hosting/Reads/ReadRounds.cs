@@ -51,6 +51,18 @@ internal sealed class ReadRounds
         }
     }
 
+    /// <summary>Ends a read's wait when the token is cancelled.</summary>
+    public CancellationTokenRegistration CancelWith(ReadWaiter waiter, CancellationToken cancellationToken) =>
+        cancellationToken.UnsafeRegister((_, token) => Remove(waiter)?.Fail(new OperationCanceledException(token)), null);
+
+    private ReadWaiter? Remove(ReadWaiter waiter)
+    {
+        lock (_lock)
+        {
+            return _groups.Any(group => group.Gathering.Remove(waiter)) || _underWay.Values.Any(round => round.Waiters.Remove(waiter)) ? waiter : null;
+        }
+    }
+
     /// <summary>Begins the confirmations that reads wait for. Called by the loop.</summary>
     public void Begin(Veche.Replica.Replica replica, ReplicaOutput output)
     {

@@ -13,6 +13,9 @@ internal sealed class ReadWaiter : IValueTaskSource<long>
 
     public long DeadlineNs { get; private set; }
 
+    /// <summary>Disposed of before the waiter is used again.</summary>
+    public CancellationTokenRegistration Cancellation { get; set; }
+
     public ValueTask<long> Task => new(this, _core.Version);
 
     public static ReadWaiter Rent(long deadlineNs)
@@ -34,6 +37,8 @@ internal sealed class ReadWaiter : IValueTaskSource<long>
         }
         finally
         {
+            Cancellation.Dispose();
+            Cancellation = default;
             _core.Reset();
             Pool.Return(this);
         }

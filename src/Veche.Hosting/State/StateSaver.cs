@@ -7,7 +7,8 @@ namespace Veche.Hosting;
 
 /// <summary>Saves the state, so that the log before it can go. The replica asks for it, one save at a time, and a thread of its own does it.</summary>
 internal sealed class StateSaver(
-    IStateMachine stateMachine, StateThread state, StateSpace space, SnapshotStore snapshots, WriteAheadLog wal, ReplicaLoop loop, HostLog log, Lifetime life)
+    IStateMachine stateMachine, StateThread state, StateSpace space, SnapshotStore snapshots, WriteAheadLog wal, ReplicaLoop loop, ReplicaMetrics metrics,
+    HostLog log, Lifetime life)
 {
     /// <summary>The loop hears how far the state is durable with <see cref="ReplicaInput.StateSaved"/>.</summary>
     public void Begin() => _ = Task.Run(SaveAsync);
@@ -16,6 +17,7 @@ internal sealed class StateSaver(
     {
         long durable = 0;
         long snapshotBytes = 0;
+        long beganNs = MonotonicClock.Read();
         try
         {
             if (stateMachine.IsDurable)
@@ -49,6 +51,7 @@ internal sealed class StateSaver(
                 durable = captured.Point.Position.Index;
             }
 
+            metrics.SaveSeconds.Observe(MonotonicClock.Read() - beganNs);
             log.StateSaved(durable);
         }
         catch (Exception exception) when (exception is IOException or OperationCanceledException || life.IsStopping)
@@ -62,7 +65,7 @@ internal sealed class StateSaver(
         catch (Exception exception)
 #pragma warning restore CA1031
         {
-            life.Fail(exception);
+            life.Fail(new InvalidOperationException($"the state machine could not write a snapshot: {exception.Message}", exception));
         }
 
         loop.Post(new ReplicaInput.StateSaved(durable) { SnapshotBytes = snapshotBytes });

@@ -39,7 +39,9 @@ internal sealed class ReadConfirmation(IReplicaHost host, Meters meters, TimePro
         long applied;
         try
         {
-            applied = await host.ReadBarrierAsync(barrier, cancellationToken).ConfigureAwait(false);
+            // A registration would allocate for each read, and the wait holds nothing.
+            cancellationToken.ThrowIfCancellationRequested();
+            applied = await host.ReadBarrierAsync(barrier, CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException)
         {

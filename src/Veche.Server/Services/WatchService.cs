@@ -134,8 +134,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         {
             try
             {
-                // The barrier looks at its token only before it begins. WaitAsync ends the wait when the client leaves or the member stops.
-                await member.Host.ReadBarrierAsync(cancellationToken).AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
+                await member.Host.ReadBarrierAsync(cancellationToken).ConfigureAwait(false);
                 return;
             }
             catch (RefusedException exception) when (exception.Reason != RefusalReason.Stopping)

@@ -112,7 +112,7 @@ internal sealed class StandbyRunner(MemberContext member, Sources sources, Stand
 
     private async Task LeadAsync(long term)
     {
-        await member.Host.ReadBarrierAsync(_stop.Token).AsTask().WaitAsync(_stop.Token).ConfigureAwait(false);
+        await member.Host.ReadBarrierAsync(_stop.Token).ConfigureAwait(false);
         var driver = new StandbyDriver(member.Store, new StandbyDriverOptions
         {
             Term = term,

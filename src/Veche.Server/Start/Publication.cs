@@ -33,9 +33,8 @@ internal sealed class Publication(MemberContext member, ReplicaHost host, Server
 
             try
             {
-                // First: then the log has something in it, and one that is empty later was lost. The host looks at its token only before it begins, and then
-                // waits for a leader until its deadline; WaitAsync lets the member stop at once all the same.
-                await host.ReadBarrierAsync(stopping).AsTask().WaitAsync(stopping).ConfigureAwait(false);
+                // First: then the log has something in it, and one that is empty later was lost.
+                await host.ReadBarrierAsync(stopping).ConfigureAwait(false);
                 MemberAttributes? known = Known();
                 if (known is { Incarnation: not 0 } && known.Incarnation != host.Incarnation && host.TryResume(known.Incarnation))
                 {

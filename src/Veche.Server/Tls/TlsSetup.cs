@@ -40,7 +40,11 @@ internal static class TlsSetup
     {
         TlsFiles files = source.Files;
         CipherSuitesPolicy? ciphers = CipherSuites.PolicyFor(files.CipherSuites);
-        return new PeerTls(() => ServerSide(files, source.Current, ciphers), host => ClientSide(files, source.Current, ciphers, host));
+        return new PeerTls(() => ServerSide(files, source.Current, ciphers), host => ClientSide(files, source.Current, ciphers, host))
+        {
+            // As in etcd, the flags decide.
+            AllowsMembersWithoutCertificate = true,
+        };
     }
 
     private static SslServerAuthenticationOptions ServerSide(TlsFiles files, TlsMaterial material, CipherSuitesPolicy? ciphers) => new()

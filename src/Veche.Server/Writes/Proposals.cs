@@ -62,10 +62,13 @@ internal sealed class Proposals
             }
 
             await _quota.CheckAsync(command, cancellationToken).ConfigureAwait(false);
+
+            // From here on a client that leaves ends nothing: its write still loads the member, and a lock's cleanup must know the outcome.
+            cancellationToken.ThrowIfCancellationRequested();
             object? result;
             if (write is not null)
             {
-                result = await _writes.ProposeAsync<TResponse>(command, write, cancellationToken).ConfigureAwait(false);
+                result = await _writes.ProposeAsync<TResponse>(command, write).ConfigureAwait(false);
             }
             else
             {
@@ -73,7 +76,7 @@ internal sealed class Proposals
                 try
                 {
                     CommandBuffer buffer = command.ToBuffer();
-                    result = await (isBrief ? _host.ProposeBriefAsync(buffer, cancellationToken) : _host.ProposeAsync(buffer, cancellationToken))
+                    result = await (isBrief ? _host.ProposeBriefAsync(buffer) : _host.ProposeAsync(buffer, CancellationToken.None))
                         .ConfigureAwait(false);
                     isCompleted = true;
                 }

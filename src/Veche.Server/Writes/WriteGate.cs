@@ -71,7 +71,7 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
     }
 
     /// <summary>Proposes a command and answers when its concern is met.</summary>
-    public async ValueTask<TResponse> ProposeAsync<TResponse>(Command command, Write write, CancellationToken cancellationToken)
+    public async ValueTask<TResponse> ProposeAsync<TResponse>(Command command, Write write)
         where TResponse : class
     {
         WriteConcern concern = write.Concern;
@@ -86,7 +86,7 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
         bool isAnswered = false;
         try
         {
-            outcome = await member.Host.ProposeAsync(command.ToBuffer(), write.Terms, cancellationToken).ConfigureAwait(false);
+            outcome = await member.Host.ProposeAsync(command.ToBuffer(), write.Terms, CancellationToken.None).ConfigureAwait(false);
             isAnswered = true;
         }
         catch (RuleNotReachedException exception)

@@ -23,7 +23,10 @@ public sealed class PeerThreadTests : IPeerLog, IPeerReceiver
         using X509Certificate2 certificate = Certificate();
         PeerTls? tls = !isSecured ? null : new PeerTls(
             () => new SslServerAuthenticationOptions { ServerCertificate = certificate },
-            _ => new SslClientAuthenticationOptions { TargetHost = "veche.test", RemoteCertificateValidationCallback = static (_, _, _, _) => true });
+            _ => new SslClientAuthenticationOptions { TargetHost = "veche.test", RemoteCertificateValidationCallback = static (_, _, _, _) => true })
+        {
+            AllowsMembersWithoutCertificate = true,
+        };
         var options = new ReplicaHostOptions
         {
             Id = new MemberId(1),

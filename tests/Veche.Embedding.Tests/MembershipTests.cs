@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Veche.Hosting;
@@ -108,11 +110,15 @@ public sealed class MembershipTests
         await using var cluster = new Cluster<Tally>(1);
         await cluster.StartAsync(1, 3);
         await cluster[1].WaitForLeadershipAsync();
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
 
-        // Nothing listens at the first, and another member at the second.
-        foreach (string address in (string[])[cluster.AddressOf(2), cluster.AddressOf(3)])
+        // Nothing listens at the first, another member at the second, and the third accepts and stays silent.
+        foreach (string address in (string[])[cluster.AddressOf(2), cluster.AddressOf(3), $"{silent.LocalEndpoint}"])
         {
-            Assert.Equal(RefusalReason.Unreachable, (await GivenUpAsync(cluster[1], address)).Reason);
+            Task adding = cluster[1].AddMemberAsync(2, address);
+            await ManualHosts.AdvanceUntilAsync(cluster[1].Host, () => adding.IsCompleted);
+            Assert.Equal(RefusalReason.Unreachable, (await Assert.ThrowsAsync<RefusedException>(() => adding)).Reason);
         }
 
         Assert.Single(cluster[1].Host.Status.Configuration.AllMembers);
@@ -151,7 +157,7 @@ public sealed class MembershipTests
         await cluster.CrashAsync(1);
         await cluster.StartAsync(1);
         await cluster[1].WaitForLeadershipAsync();
-        await UntilAsync(async () => (await GivenUpAsync(cluster[1], cluster.AddressOf(2))).Message.Contains("needs a new id", StringComparison.Ordinal));
+        Assert.Contains("needs a new id", await RefusalAsync(() => cluster[1].AddMemberAsync(2, cluster.AddressOf(2))), StringComparison.Ordinal);
         Assert.Single(cluster[1].Host.Status.Configuration.AllMembers);
         Assert.Null(cluster[1].Failure);
     }
@@ -164,17 +170,8 @@ public sealed class MembershipTests
         cluster.Options = static options => options with { ClusterId = 43 };
         await cluster.StartAsync(2);
         await cluster[1].WaitForLeadershipAsync();
-        await UntilAsync(async () =>
-            (await GivenUpAsync(cluster[1], cluster.AddressOf(2))).Message.Contains("whose ClusterId is 42", StringComparison.Ordinal));
+        Assert.Contains("whose ClusterId is 42", await RefusalAsync(() => cluster[1].AddMemberAsync(2, cluster.AddressOf(2))), StringComparison.Ordinal);
         Assert.Single(cluster[1].Host.Status.Configuration.AllMembers);
-    }
-
-    /// <summary>Adds member 2, and lets time pass until the leader gives up.</summary>
-    private static async Task<RefusedException> GivenUpAsync(IReplica<Tally> leader, string address)
-    {
-        Task adding = leader.AddMemberAsync(2, address);
-        await ManualHosts.AdvanceUntilAsync(leader.Host, () => adding.IsCompleted);
-        return await Assert.ThrowsAsync<RefusedException>(() => adding);
     }
 
     private static async Task<string> RefusalAsync(Func<Task> change) => (await Assert.ThrowsAsync<RefusedException>(change)).Message;

@@ -11,27 +11,36 @@ namespace Veche.Hosting;
 /// <summary>Finds out about other members what the protocol does not tell: whether one answers at an address, and how far its state machine is.</summary>
 internal sealed class MemberProbes(IReplicaHost host, ReplicaHostOptions options, PeerDialer dialer)
 {
+    /// <summary>Shorter than a step may take, so that an address that stays silent is reported as such.</summary>
+    private const int MinProbeMs = 2500;
+
     /// <summary>Null when that member of this cluster answers at the address.</summary>
-    public async Task<string?> WhyUnreachableAsync(MemberId member, DnsEndPoint address, CancellationToken cancellationToken)
+    public async Task<StepResult?> WhyUnreachableAsync(MemberId member, DnsEndPoint address, CancellationToken cancellationToken)
     {
+        using Deadline limit = options.Clock.Limit(Math.Max(2L * options.ElectionTimeoutMs, MinProbeMs), cancellationToken);
         string name = SocketFileEndPoint.NameOf(address);
         try
         {
-            using PeerConnection connection = await dialer.DialAsync(member, address, ConnectionPurpose.Presence, cancellationToken).ConfigureAwait(false);
+            using PeerConnection connection = await dialer.DialAsync(member, address, ConnectionPurpose.Presence, limit.Token).ConfigureAwait(false);
             return null;
         }
         catch (PeerRefusedException refused) when (refused.Status == HandshakeStatus.WrongCluster)
         {
-            return $"the member at {name} has another ClusterId than this cluster, whose ClusterId is {options.ClusterId}. Check that setting and the address";
+            return new StepResult(
+                StepStatus.WrongMember,
+                $"the member at {name} has another ClusterId than this cluster, whose ClusterId is {options.ClusterId}. Check that setting and the address");
         }
         catch (PeerRefusedException refused) when (refused.Status == HandshakeStatus.WrongMember)
         {
-            return $"the member at {name} is not member {member.Value}, or was removed from the cluster. Check the address. A new member needs a new id";
+            return new StepResult(
+                StepStatus.WrongMember,
+                $"the member at {name} is not member {member.Value}, or was removed from the cluster. Check the address. A new member needs a new id");
         }
         catch (Exception exception) when (exception is IOException or SocketException or AuthenticationException
             || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            return $"member {member.Value} does not answer at {name}: {exception.Message.TrimEnd('.')}. Start it there with Join";
+            string cause = exception is OperationCanceledException ? "timed out" : exception.Message.TrimEnd('.');
+            return new StepResult(StepStatus.Blocked, $"member {member.Value} does not answer at {name}: {cause}. Start it there with Join");
         }
     }
 

@@ -41,9 +41,27 @@ internal sealed class MembershipCallHandler(
         {
             return new StepResult(refused.Reason == RefusalReason.ConfigurationInvalid ? StepStatus.Refused : StepStatus.Blocked, refused.Message);
         }
-        catch (Exception exception) when (exception is OutcomeUnknownException or OperationCanceledException)
+        catch (OutcomeUnknownException unknown)
         {
-            return new StepResult(StepStatus.Unknown, exception.Message);
+            return new StepResult(StepStatus.Unknown, unknown.Message);
+        }
+        catch (OperationCanceledException)
+        {
+            return new StepResult(StepStatus.Blocked, "the leader did not finish its checks in time");
+        }
+    }
+
+    /// <summary>Only a step that is cancelled in here may have changed something.</summary>
+    private async Task ChangeAsync(ConfigurationChange change, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        try
+        {
+            await host.ChangeConfigurationAsync(change, cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            throw new OutcomeUnknownException("the leader did not commit the change in time");
         }
     }
 
@@ -69,7 +87,7 @@ internal sealed class MembershipCallHandler(
                 return await PromoteAsync(goal, promote.Change, cancellationToken).ConfigureAwait(false);
 
             case MembershipStep.Remove remove:
-                await host.ChangeConfigurationAsync(remove.Change, cancellationToken).ConfigureAwait(false);
+                await ChangeAsync(remove.Change, cancellationToken).ConfigureAwait(false);
                 return new StepResult(StepStatus.Done);
 
             case MembershipStep.TransferLeadership:
@@ -94,12 +112,12 @@ internal sealed class MembershipCallHandler(
             return new StepResult(StepStatus.Refused, $"member {goal.Add.Value} was removed from the cluster. A new member needs a new id");
         }
 
-        if (await probes.WhyUnreachableAsync(goal.Add, address, cancellationToken).ConfigureAwait(false) is { } reason)
+        if (await probes.WhyUnreachableAsync(goal.Add, address, cancellationToken).ConfigureAwait(false) is { } failed)
         {
-            return new StepResult(StepStatus.Blocked, reason);
+            return failed;
         }
 
-        await host.ChangeConfigurationAsync(change, cancellationToken).ConfigureAwait(false);
+        await ChangeAsync(change, cancellationToken).ConfigureAwait(false);
         return new StepResult(StepStatus.Progress, $"member {goal.Add.Value} is a learner");
     }
 
@@ -112,7 +130,7 @@ internal sealed class MembershipCallHandler(
 
         try
         {
-            await host.ChangeConfigurationAsync(change, cancellationToken).ConfigureAwait(false);
+            await ChangeAsync(change, cancellationToken).ConfigureAwait(false);
             return goal.Remove == host.Id ? new StepResult(StepStatus.Progress, $"member {goal.Add.Value} is a voter") : new StepResult(StepStatus.Done);
         }
         catch (RefusedException refused) when (refused.Reason == RefusalReason.ConfigurationInvalid)

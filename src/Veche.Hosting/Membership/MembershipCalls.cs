@@ -20,6 +20,9 @@ internal enum StepStatus : byte
 
     /// <summary>This step may have changed the configuration.</summary>
     Unknown = 5,
+
+    /// <summary>What answers at the address cannot be added. This step changed nothing. An earlier version takes it for <see cref="Blocked"/>.</summary>
+    WrongMember = 6,
 }
 
 internal sealed record StepResult(StepStatus Status, string Detail = "");

@@ -29,7 +29,8 @@ internal sealed class MembershipCoordinator(IReplicaHost host, ReplicaHostOption
             }
 
             bool hasStopped = life.IsStopping || life.Failure is not null;
-            if (result.Status == StepStatus.Refused || hasStopped || options.Clock.NowNs - progressAtNs > options.RequestTimeoutMs * 1_000_000L)
+            bool isLate = options.Clock.NowNs - progressAtNs > options.RequestTimeoutMs * 1_000_000L;
+            if (result.Status is StepStatus.Refused or StepStatus.WrongMember || hasStopped || isLate)
             {
                 throw mayHaveBegun
                     ? new OutcomeUnknownException($"the membership change is incomplete: {result.Detail.TrimEnd('.')}. Call again to continue it.")

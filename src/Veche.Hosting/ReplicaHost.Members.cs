@@ -1,4 +1,6 @@
 using Veche.Raft;
+using Veche.Replica;
+using Veche.Replica.Peers;
 
 namespace Veche.Hosting;
 
@@ -54,5 +56,35 @@ public sealed partial class ReplicaHost
         verdict,
         verdict == PeerVerdict.Removed
             ? "the member has been permanently removed from the cluster; the data-dir used by this member must be removed."
+            : _options.Roster is null
+            ? $"the other members know member {Id.Value} with another log: its data directory was lost, replaced or emptied. It has forgotten its votes and "
+                + "acknowledgements, so they do not admit it. Start it on its own directory. If that is lost, start a member with a new id and Join, "
+                + "and call ReplaceMemberAsync."
             : $"the other members know member {Id} with a log that is not here any more: its disk was lost, replaced or emptied, or only the file log/incarnation is missing. What it had promised them is forgotten, so they cannot trust it. Remove it ('etcdctl member remove {Id}') and add it anew with an empty directory ('etcdctl member add')."));
+
+    private PeerIdentities OpenIdentities()
+    {
+        try
+        {
+            return new PeerIdentities(_storage.Disk, Id, exception => _log.IdentitiesNotSaved(exception.Message));
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            throw new HostStartException(exception.Message, exception);
+        }
+    }
+
+    private void FollowIdentities()
+    {
+        MemberStatus status = Status;
+        _identities?.Follow(status.Configuration, status.IsConfigurationCommitted);
+        _listener.Readmit();
+    }
+
+    private ReadOnlyMemory<byte> Introduce(Handshake leader)
+    {
+        MemberStatus status = Status;
+        bool hasHistory = (status.Configuration.IsVoter(Id) && status.LastIndex > 0) || _identities?.Matches(leader.From, leader.Incarnation) == false;
+        return new Newcomer(hasHistory, status.Configuration).Write();
+    }
 }

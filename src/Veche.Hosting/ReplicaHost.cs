@@ -4,6 +4,7 @@ using Veche.Hosting.Peers;
 using Veche.Hosting.Threads;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Peers;
 using Veche.Replica.Recovery;
 
 namespace Veche.Hosting;
@@ -53,6 +54,9 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     private readonly SnapshotExchange _exchange;
     private readonly MemberProbes _probes;
 
+    /// <summary>Null with a roster, which keeps the identities itself.</summary>
+    private readonly PeerIdentities? _identities;
+
     private volatile bool _endsWaits;
 
     /// <summary>Null with a roster, which tells a removed member by itself.</summary>
@@ -66,6 +70,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _storage = storage;
         _log = new HostLog(logger, options.Id);
         _life = new Lifetime(OnFailed);
+        _identities = options.Roster is null ? OpenIdentities() : null;
         _replica = CreateReplica(options, stateMachine, storage);
         if (storage.TornTailBytesCut > 0)
         {
@@ -99,7 +104,10 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _batcher = options.ProposalLingerMs > 0 ? new ProposalBatcher(_loop, options.ProposalLingerMs) : null;
         _administration = new AdministrationTable(_loop, _life, Clock, options.RequestTimeoutMs);
         var dialer = new PeerDialer(
-            options.Id, options.ClusterId, () => storage.Incarnation.Value, options.Tls, Math.Max(2 * options.ElectionTimeoutMs, 1000), Clock, _log, Expel);
+            options.Id, options.ClusterId, () => storage.Incarnation.Value, options.Tls, Math.Max(2 * options.ElectionTimeoutMs, 1000), Clock, _log, Expel)
+        {
+            Identities = _identities,
+        };
         _addresses = new PeerAddresses(options, _replica.Core.Configuration);
         _links = new PeerLinks(options, _addresses, dialer, _loop, _metrics);
         _probes = new MemberProbes(this, options, dialer);
@@ -110,7 +118,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         }
 
         _calls = new CallTable(Id, calls, _links, _life, _sweeps, Clock, options.RequestTimeoutMs, firstNumber);
-        _status = new StatusBoard(_replica, Clock, _links, _metrics, _log, observer);
+        _status = new StatusBoard(_replica, Clock, _links, _metrics, _log, observer) { MembersChanged = FollowIdentities };
         _space = new DiskSpace(options, storage.Log, storage.Disk, _status, _life, _metrics, _log, HandOverAsync);
         _scrubber = new LogScrubber(storage.Log, options.ScrubBytesPerSecond, _metrics, _life);
         _logThread = new LogThread(storage.Log, _space, new CommitHintWriter(storage, _log), options.Rollbacks, _loop, _metrics, _life);
@@ -121,6 +129,8 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _listener = new PeerListener(options, _log, new PeerReceiver(Id, _loop, _links, _calls, _exchange, _metrics))
         {
             IsExpelled = () => options.Roster is null && _life.Failure is MemberExpelledException,
+            Identities = _identities,
+            Introduce = Introduce,
         };
     }
 
@@ -421,6 +431,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
     private void Begin()
     {
+        FollowIdentities();
         _links.Follow(_status.Current.Configuration);
         _listener.Start();
         foreach (MemberId member in _options.InitialMembers.Keys)

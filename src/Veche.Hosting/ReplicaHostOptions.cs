@@ -118,7 +118,7 @@ public sealed record ReplicaHostOptions
 
     /// <summary>
     /// Judges a member that connects, by its id and the number that was made with its log (<see cref="ReplicaHost.Incarnation"/>). Called from any
-    /// thread. Null admits every member.
+    /// thread. Null admits a member only with the log that it was first seen with.
     /// </summary>
     public Func<MemberId, ulong, PeerVerdict>? Judge { get; init; }
 

@@ -21,6 +21,9 @@ internal sealed class Cluster<TStateMachine>(int size) : IAsyncDisposable
 
     public Action<int, IServiceCollection> Services { get; set; } = static (_, _) => { };
 
+    /// <summary>When set, members that start from now on have these in their settings, and no Join.</summary>
+    public int[]? Founders { get; set; }
+
     public IReplica<TStateMachine> this[int id] => _hosts[id].Services.GetRequiredService<IReplica<TStateMachine>>();
 
     public string AddressOf(int id) => $"127.0.0.1:{_ports[id - 1]}";
@@ -31,13 +34,14 @@ internal sealed class Cluster<TStateMachine>(int size) : IAsyncDisposable
     {
         foreach (int id in ids)
         {
-            Dictionary<string, string?> settings = (id <= size ? Enumerable.Range(1, size) : [id])
+            Dictionary<string, string?> settings = (Founders ?? (id <= size ? Enumerable.Range(1, size) : [id]))
                 .ToDictionary(static member => $"Replica:Members:{member}", member => (string?)AddressOf(member));
+            bool joins = id > size && Founders is null;
             _hosts[id] = Applications.Build(settings, services =>
             {
                 services.AddReplica<TStateMachine>(replica =>
                 {
-                    (replica.Id, replica.ClusterId, replica.Join, replica.DataDirectory) = ((ulong)id, 42, id > size, DirectoryOf(id));
+                    (replica.Id, replica.ClusterId, replica.Join, replica.DataDirectory) = ((ulong)id, 42, joins, DirectoryOf(id));
                     replica.Change(options => Options(options with { LogSegmentBytes = 1 << 20 }));
                 });
                 services.AddHealthChecks().AddReplica();

@@ -153,7 +153,6 @@ public sealed class MembershipTests
         Assert.Contains("needs a new id", await RefusalAsync(() => cluster[1].AddMemberAsync(2, cluster.AddressOf(2))), StringComparison.Ordinal);
         await ManualHosts.AdvanceUntilAsync(cluster[2].Host, () => cluster[2].Failure is MemberExpelledException);
 
-        // After a restart the leader does not remember the removal.
         await cluster.CrashAsync(1);
         await cluster.StartAsync(1);
         await cluster[1].WaitForLeadershipAsync();

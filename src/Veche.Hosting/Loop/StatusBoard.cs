@@ -32,6 +32,9 @@ internal sealed class StatusBoard
 
     public MemberStatus Current => _current;
 
+    /// <summary>Called when the configuration has changed or was committed.</summary>
+    public Action? MembersChanged { get; init; }
+
     /// <summary>Since when this member has known no leader; null while it knows one.</summary>
     public long? LeaderlessSinceNs => Interlocked.Read(ref _leaderlessSinceNs) is not 0 and var since ? since : null;
 
@@ -74,6 +77,11 @@ internal sealed class StatusBoard
             WatchLeader();
             _log.LeadershipChanged(_current);
             _observer?.LeadershipChanged(_current);
+        }
+
+        if (output.ConfigurationChanged || old.IsConfigurationCommitted != _current.IsConfigurationCommitted)
+        {
+            MembersChanged?.Invoke();
         }
 
         if (output.ConfigurationChanged)

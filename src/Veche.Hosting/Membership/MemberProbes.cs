@@ -14,15 +14,25 @@ internal sealed class MemberProbes(IReplicaHost host, ReplicaHostOptions options
     /// <summary>Shorter than a step may take, so that an address that stays silent is reported as such.</summary>
     private const int MinProbeMs = 2500;
 
-    /// <summary>Null when that member of this cluster answers at the address.</summary>
-    public async Task<StepResult?> WhyUnreachableAsync(MemberId member, DnsEndPoint address, CancellationToken cancellationToken)
+    /// <summary>Null when a process answers at the address that can be added under this id.</summary>
+    public async Task<StepResult?> WhyNotAddAsync(MemberId member, DnsEndPoint address, CancellationToken cancellationToken)
     {
+        // A removed member answers like a new one until it learns of its removal.
+        if (dialer.Identities?.IsRemoved(member) == true)
+        {
+            return new StepResult(StepStatus.Refused, $"member {member.Value} was removed from the cluster. A new member needs a new id");
+        }
+
         using Deadline limit = options.Clock.Limit(Math.Max(2L * options.ElectionTimeoutMs, MinProbeMs), cancellationToken);
         string name = SocketFileEndPoint.NameOf(address);
         try
         {
-            using PeerConnection connection = await dialer.DialAsync(member, address, ConnectionPurpose.Presence, limit.Token).ConfigureAwait(false);
-            return null;
+            return (await AskNewcomerAsync(member, address, limit.Token).ConfigureAwait(false))?.IsOfAnotherCluster(host.Status.Configuration) == true
+                ? new StepResult(
+                    StepStatus.Refused,
+                    $"member {member.Value} at {name} was started without Join, or on another cluster's data, so it has a history of its own. "
+                        + "Stop it, empty its data directory, and start it with Join")
+                : null;
         }
         catch (PeerRefusedException refused) when (refused.Status == HandshakeStatus.WrongCluster)
         {
@@ -59,19 +69,27 @@ internal sealed class MemberProbes(IReplicaHost host, ReplicaHostOptions options
         }
     }
 
-    /// <summary>Probes the members that a change makes voters.</summary>
+    /// <summary>Probes the members that a change adds or makes voters.</summary>
+    /// <exception cref="RefusedException">One of them must not be added.</exception>
     public async Task<MembershipChecks> ChecksForAsync(ConfigurationChange change, CancellationToken cancellationToken)
     {
         List<MemberId> reachable = [];
         List<MemberId> loading = [];
         foreach ((ConfigurationOperation operation, MemberId member) in change.Operations)
         {
-            if (operation == ConfigurationOperation.AddVoter
+            if (operation is ConfigurationOperation.AddVoter or ConfigurationOperation.AddLearner
+                && !host.Status.Configuration.Contains(member)
                 && change.Addresses.TryGetValue(member, out string? text)
-                && PeerAddresses.Parse(text) is { } address
-                && await WhyUnreachableAsync(member, address, cancellationToken).ConfigureAwait(false) is null)
+                && PeerAddresses.Parse(text) is { } address)
             {
-                reachable.Add(member);
+                switch (await WhyNotAddAsync(member, address, cancellationToken).ConfigureAwait(false))
+                {
+                    case null:
+                        reachable.Add(member);
+                        break;
+                    case { Status: StepStatus.Refused } refused:
+                        throw new RefusedException(RefusalReason.ConfigurationInvalid, refused.Detail);
+                }
             }
             else if (operation == ConfigurationOperation.Promote && await IsLoadingAsync(member, cancellationToken).ConfigureAwait(false))
             {
@@ -80,6 +98,21 @@ internal sealed class MemberProbes(IReplicaHost host, ReplicaHostOptions options
         }
 
         return new MembershipChecks(reachable, loading);
+    }
+
+    /// <summary>Null from an earlier release, which only shows that it is there.</summary>
+    private async Task<Newcomer?> AskNewcomerAsync(MemberId member, DnsEndPoint address, CancellationToken cancellationToken)
+    {
+        try
+        {
+            using PeerConnection connection = await dialer.DialAsync(member, address, ConnectionPurpose.Newcomer, cancellationToken).ConfigureAwait(false);
+            return Newcomer.Read(await ClusterQuery.ReadAsync(connection.Stream, address, cancellationToken).ConfigureAwait(false));
+        }
+        catch (PeerRefusedException refused) when (refused.Status == HandshakeStatus.Malformed)
+        {
+            using PeerConnection connection = await dialer.DialAsync(member, address, ConnectionPurpose.Presence, cancellationToken).ConfigureAwait(false);
+            return null;
+        }
     }
 
     /// <summary>

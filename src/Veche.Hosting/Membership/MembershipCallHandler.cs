@@ -106,13 +106,7 @@ internal sealed class MembershipCallHandler(
             return new StepResult(StepStatus.Refused, $"'{goal.Address}' is not a host and a port");
         }
 
-        // A removed member answers like a new one until it learns of its removal.
-        if (addresses.HasBeenVoter(goal.Add))
-        {
-            return new StepResult(StepStatus.Refused, $"member {goal.Add.Value} was removed from the cluster. A new member needs a new id");
-        }
-
-        if (await probes.WhyUnreachableAsync(goal.Add, address, cancellationToken).ConfigureAwait(false) is { } failed)
+        if (await probes.WhyNotAddAsync(goal.Add, address, cancellationToken).ConfigureAwait(false) is { } failed)
         {
             return failed;
         }

@@ -23,21 +23,27 @@ public static class ClusterQuery
         {
             using PeerConnection connection = await dialer.DialAsync(
                 MemberId.None, address, ConnectionPurpose.Membership, cancellationToken).ConfigureAwait(false);
-            byte[] length = new byte[4];
-            await connection.Stream.ReadExactlyAsync(length, cancellationToken).ConfigureAwait(false);
-            int count = BinaryPrimitives.ReadInt32LittleEndian(length);
-            if (count is <= 0 or > MaxDescriptionBytes)
-            {
-                throw new IOException($"{SocketFileEndPoint.NameOf(address)} says nothing about its cluster");
-            }
-
-            byte[] description = new byte[count];
-            await connection.Stream.ReadExactlyAsync(description, cancellationToken).ConfigureAwait(false);
-            return description;
+            return await ReadAsync(connection.Stream, address, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is System.Net.Sockets.SocketException or System.Security.Authentication.AuthenticationException)
         {
             throw new IOException($"{SocketFileEndPoint.NameOf(address)} is not reachable: {exception.Message}", exception);
         }
+    }
+
+    /// <summary>Reads an answer that begins with its length.</summary>
+    internal static async Task<ReadOnlyMemory<byte>> ReadAsync(Stream stream, DnsEndPoint address, CancellationToken cancellationToken)
+    {
+        byte[] length = new byte[4];
+        await stream.ReadExactlyAsync(length, cancellationToken).ConfigureAwait(false);
+        int count = BinaryPrimitives.ReadInt32LittleEndian(length);
+        if (count is <= 0 or > MaxDescriptionBytes)
+        {
+            throw new IOException($"{SocketFileEndPoint.NameOf(address)} says nothing about its cluster");
+        }
+
+        byte[] description = new byte[count];
+        await stream.ReadExactlyAsync(description, cancellationToken).ConfigureAwait(false);
+        return description;
     }
 }

@@ -1,13 +1,14 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Text;
+using Veche.Replica.Peers;
 
 namespace Veche.Hosting.Peers;
 
 /// <summary>
-/// The first frame on a message connection: where the sender listens. It travels as the reply to call 0, which is never made, because earlier versions
-/// ignore such a reply and close the connection on an unknown frame. After the reply's header come fields of tag (1 byte), length (1) and value.
-/// Unknown tags are skipped.
+/// The first frame on a message connection: where the sender listens, and whom it knows. It travels as the reply to call 0, which is never made, because
+/// earlier versions ignore such a reply and close the connection on an unknown frame. After the reply's header come fields of tag (1 byte), length (1) and
+/// value. Unknown tags are skipped.
 /// </summary>
 /// <param name="Addresses">Best first.</param>
 internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
@@ -15,7 +16,10 @@ internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
     private const int ReplyHeaderLength = 9;
     private const int FieldHeaderLength = 2;
     private const byte AddressTag = 1;
+    private const byte IdentityTag = 2;
     private const int MaxAddresses = 4;
+
+    public IReadOnlyList<PeerIdentity> Identities { get; init; } = [];
 
     /// <summary>Reads the body of a <see cref="FrameKind.CallReply"/>; null when it is a real reply.</summary>
     /// <exception cref="InvalidDataException">A field is cut short.</exception>
@@ -27,6 +31,7 @@ internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
         }
 
         List<DnsEndPoint> addresses = [];
+        List<PeerIdentity> identities = [];
         for (body = body[ReplyHeaderLength..]; !body.IsEmpty; body = body[(FieldHeaderLength + body[1])..])
         {
             if (body.Length < FieldHeaderLength || body.Length < FieldHeaderLength + body[1])
@@ -40,9 +45,13 @@ internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
             {
                 addresses.Add(address);
             }
+            else if (body[0] == IdentityTag && body[1] >= PeerIdentity.Length && identities.Count < PeerIdentities.MaxCount)
+            {
+                identities.Add(PeerIdentity.Read(body[FieldHeaderLength..]));
+            }
         }
 
-        return new Greeting(addresses);
+        return new Greeting(addresses) { Identities = identities };
     }
 
     /// <summary>Writes the whole frame.</summary>
@@ -57,6 +66,14 @@ internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
             field[0] = AddressTag;
             field[1] = (byte)Encoding.UTF8.GetBytes(address, field[FieldHeaderLength..]);
             buffer.Advance(FieldHeaderLength + field[1]);
+        }
+
+        foreach (PeerIdentity identity in Identities)
+        {
+            Span<byte> field = buffer.GetSpan(FieldHeaderLength + PeerIdentity.Length);
+            (field[0], field[1]) = (IdentityTag, PeerIdentity.Length);
+            identity.Write(field[FieldHeaderLength..]);
+            buffer.Advance(FieldHeaderLength + PeerIdentity.Length);
         }
 
         buffer.EndFrame(start);

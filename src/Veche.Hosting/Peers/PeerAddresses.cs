@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Text;
@@ -15,7 +14,6 @@ internal sealed class PeerAddresses
     private const string SocketFilePrefix = "unix://";
 
     private readonly ReplicaHostOptions _options;
-    private readonly ConcurrentDictionary<MemberId, bool> _earlierVoters = [];
     private volatile Configuration _configuration;
 
     public PeerAddresses(ReplicaHostOptions options, Configuration configuration)
@@ -31,19 +29,8 @@ internal sealed class PeerAddresses
     public Configuration Configuration
     {
         get => _configuration;
-        set
-        {
-            foreach (MemberId voter in _configuration.Voters)
-            {
-                _earlierVoters[voter] = true;
-            }
-
-            _configuration = value;
-        }
+        set => _configuration = value;
     }
-
-    /// <summary>Whether a member was a voter in an earlier configuration that this host has had since its start.</summary>
-    public bool HasBeenVoter(MemberId member) => _earlierVoters.ContainsKey(member);
 
     /// <summary>A member's address in this host's settings; null when they have none.</summary>
     public string? InSettings(MemberId member) => _options.InitialMembers.TryGetValue(member, out DnsEndPoint? address) ? Format(address) : null;

@@ -27,6 +27,7 @@ internal sealed class PeerLinks(ReplicaHostOptions options, PeerAddresses addres
     {
         addresses.Book.Advertised(member, greeting.Addresses);
         Find(member)?.RetryNow();
+        dialer.Identities?.Learn(member, greeting.Identities);
     }
 
     /// <summary>Makes links to the members of the configuration in force.</summary>

@@ -45,6 +45,12 @@ internal sealed class PeerListener : IAsyncDisposable
     /// <summary>True once the id of this host names no member any more, so that a leader does not add it again.</summary>
     public Func<bool>? IsExpelled { get; init; }
 
+    /// <summary>Judges peers unless the options have a roster or a judge.</summary>
+    public PeerIdentities? Identities { get; init; }
+
+    /// <summary>What this member tells a leader that wants to add it.</summary>
+    public Func<Handshake, ReadOnlyMemory<byte>>? Introduce { get; init; }
+
     /// <summary>Binds all addresses and files; returns what the addresses were bound to.</summary>
     /// <exception cref="SocketException">One is in use or not of this machine.</exception>
     public IReadOnlyList<IPEndPoint> Bind()
@@ -98,6 +104,24 @@ internal sealed class PeerListener : IAsyncDisposable
                 {
                     socket.Dispose();
                 }
+            }
+        }
+    }
+
+    /// <summary>Judges the connected peers again, after a change of the configuration.</summary>
+    public void Readmit()
+    {
+        List<KeyValuePair<Socket, Caller>> connected;
+        lock (_lock)
+        {
+            connected = [.. _open.Where(static connection => !connection.Value.Id.IsNone)];
+        }
+
+        foreach ((Socket socket, Caller caller) in connected)
+        {
+            if (Identities is not null && _options.Judge is null && !Identities.Admit(caller.Id, caller.Incarnation))
+            {
+                socket.Dispose();
             }
         }
     }
@@ -183,9 +207,10 @@ internal sealed class PeerListener : IAsyncDisposable
                     stream.LeaveThread();
                 }
 
-                if (peer.hello.Purpose == ConnectionPurpose.Membership)
+                if (peer.hello.Purpose is ConnectionPurpose.Membership or ConnectionPurpose.Newcomer)
                 {
-                    await DescribeAsync(peer.secured).ConfigureAwait(false);
+                    ReadOnlyMemory<byte>? description = peer.hello.IsProbe ? Introduce?.Invoke(peer.hello) : _options.Describe?.Invoke();
+                    await DescribeAsync(peer.secured, description ?? default).ConfigureAwait(false);
                     return;
                 }
 
@@ -195,7 +220,7 @@ internal sealed class PeerListener : IAsyncDisposable
                     return;
                 }
 
-                var caller = new Caller(peer.hello.From);
+                var caller = new Caller(peer.hello.From) { Incarnation = peer.hello.Incarnation };
                 lock (_lock)
                 {
                     _open[socket] = caller;
@@ -276,7 +301,7 @@ internal sealed class PeerListener : IAsyncDisposable
             return null;
         }
 
-        if (status == HandshakeStatus.Welcome && handshake.Purpose == ConnectionPurpose.Presence && IsExpelled?.Invoke() == true)
+        if (status == HandshakeStatus.Welcome && handshake.IsProbe && IsExpelled?.Invoke() == true)
         {
             // Removed would tell the caller that it was removed itself.
             status = HandshakeStatus.WrongMember;
@@ -298,14 +323,14 @@ internal sealed class PeerListener : IAsyncDisposable
         {
             PeerVerdict.Removed => HandshakeStatus.Removed,
             PeerVerdict.LostItsDisk => HandshakeStatus.LostItsDisk,
+            null when Identities?.Admit(member, incarnation) == false => HandshakeStatus.LostItsDisk,
             _ => HandshakeStatus.Welcome,
         };
 
     private bool IsCutOff(MemberId member) => _options.Hears?.Invoke(member) == false;
 
-    private async Task DescribeAsync(Stream stream)
+    private async Task DescribeAsync(Stream stream, ReadOnlyMemory<byte> description)
     {
-        ReadOnlyMemory<byte> description = _options.Describe?.Invoke() ?? default;
         byte[] answer = new byte[4 + description.Length];
         BinaryPrimitives.WriteInt32LittleEndian(answer, description.Length);
         description.Span.CopyTo(answer.AsSpan(4));
@@ -412,6 +437,8 @@ internal sealed class PeerListener : IAsyncDisposable
     private sealed class Caller(MemberId id)
     {
         public MemberId Id => id;
+
+        public ulong Incarnation { get; init; }
 
         public long Received { get; set; }
     }

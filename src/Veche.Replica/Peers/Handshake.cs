@@ -20,6 +20,9 @@ internal enum ConnectionPurpose : byte
 
     /// <summary>A snapshot as its sender stores it (<see cref="Images.INativeImage"/>). An earlier release answers Malformed, and is sent a <see cref="Snapshot"/>.</summary>
     NativeSnapshot = 6,
+
+    /// <summary>Asked by a leader before it adds a member: see <see cref="Veche.Replica.Newcomer"/>. An earlier release answers Malformed.</summary>
+    Newcomer = 7,
 }
 
 /// <summary>The first thing said on a connection: who wants what from whom, in which cluster and which version of the format.</summary>
@@ -31,6 +34,9 @@ internal readonly record struct Handshake(ushort Version, ConnectionPurpose Purp
     public const ushort CurrentVersion = 2;
 
     public bool IsForSnapshot => Purpose is ConnectionPurpose.Snapshot or ConnectionPurpose.WitnessSnapshot or ConnectionPurpose.NativeSnapshot;
+
+    /// <summary>A question that brings no votes or entries, so the caller need not be a member.</summary>
+    public bool IsProbe => Purpose is ConnectionPurpose.Presence or ConnectionPurpose.Newcomer;
 
     private static ReadOnlySpan<byte> Magic => "vechepr\n"u8;
 
@@ -74,10 +80,10 @@ internal readonly record struct Handshake(ushort Version, ConnectionPurpose Purp
         : Purpose == ConnectionPurpose.Membership ? HandshakeStatus.Welcome
         : ClusterId != clusterId ? HandshakeStatus.WrongCluster
         : To != self ? HandshakeStatus.WrongMember
-        : !(IsForSnapshot || Purpose is ConnectionPurpose.Messages or ConnectionPurpose.Presence)
+        : !(IsForSnapshot || IsProbe || Purpose == ConnectionPurpose.Messages)
             || From.IsNone
             || From == self
             ? HandshakeStatus.Malformed
-        : Purpose == ConnectionPurpose.Presence ? HandshakeStatus.Welcome
+        : IsProbe ? HandshakeStatus.Welcome
         : admit(From, Incarnation);
 }

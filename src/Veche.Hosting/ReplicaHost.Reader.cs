@@ -16,7 +16,7 @@ public sealed partial class ReplicaHost
     {
         try
         {
-            return _storage.Log.Read(first, _status.Current.AppliedIndex, maxBytes, into);
+            return _storage.Log.Read(first, Status.AppliedIndex, maxBytes, into);
         }
         catch (LogDamagedException exception)
         {

@@ -165,7 +165,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     public MemberId Id => _options.Id;
 
     /// <inheritdoc/>
-    public MemberStatus Status => _status.Current;
+    public MemberStatus Status => _status.Including(_state.AppliedIndex);
 
     /// <inheritdoc/>
     public bool HasRoom => _space.HasRoom;

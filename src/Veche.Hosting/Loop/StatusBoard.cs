@@ -38,6 +38,18 @@ internal sealed class StatusBoard
     /// <summary>Since when this member has known no leader; null while it knows one.</summary>
     public long? LeaderlessSinceNs => Interlocked.Read(ref _leaderlessSinceNs) is not 0 and var since ? since : null;
 
+    /// <summary>The status with an entry applied. A caller may have its answer before the loop hears of that, and must find its command in the status.</summary>
+    public MemberStatus Including(long appliedIndex)
+    {
+        MemberStatus status = _current;
+        return appliedIndex <= status.AppliedIndex ? status : status with
+        {
+            AppliedIndex = appliedIndex,
+            CommitIndex = Math.Max(status.CommitIndex, appliedIndex),
+            LastIndex = Math.Max(status.LastIndex, appliedIndex),
+        };
+    }
+
     /// <summary>True when no leader has been known for so long.</summary>
     public bool IsLeaderlessFor(long nanoseconds) => LeaderlessSinceNs is { } since && _clock.NowNs - since >= nanoseconds;
 

@@ -32,6 +32,7 @@ internal sealed class StateThread : IAsyncDisposable
     private readonly TidyPace _pace = new();
     private bool _tidyPosted;
     private long _appliedTerm;
+    private long _appliedIndex;
 
     /// <summary>The state machine has said so, and is promised that the next call restores it.</summary>
     private bool _isDamaged;
@@ -96,8 +97,8 @@ internal sealed class StateThread : IAsyncDisposable
     /// <summary>Told when callers are answered; null when commands are not held back.</summary>
     public ProposalBatcher? Batcher { get; init; }
 
-    /// <summary>The last entry that this thread has applied; 0 for none. To be read when the thread has ended.</summary>
-    public long AppliedIndex { get; private set; }
+    /// <summary>The last entry that this thread has applied, set before its caller is answered; 0 for none. Any thread may read it.</summary>
+    public long AppliedIndex => Volatile.Read(ref _appliedIndex);
 
     private bool NeedsTidying => !_isDamaged && !_hasGivenUp && _stateMachine.NeedsTidying;
 
@@ -251,7 +252,7 @@ internal sealed class StateThread : IAsyncDisposable
         long tookNs = MonotonicClock.Read() - startedNs;
         _metrics.Applied(tookNs);
         _pace.Applied(tookNs);
-        AppliedIndex = _batch.Last.Index;
+        Volatile.Write(ref _appliedIndex, _batch.Last.Index);
 
         // The loop hears of it first: a read that waited for this index need not wait for everybody else's answers.
         _loop.Post(new ReplicaInput.Applied(_batch.Last));
@@ -313,6 +314,7 @@ internal sealed class StateThread : IAsyncDisposable
         }
 
         _isDamaged = false;
+        Volatile.Write(ref _appliedIndex, Math.Min(_appliedIndex, point.Position.Index));
         _configuration = point.Configuration;
         ReceivedSnapshots.DeleteBefore(_stateMachine, _snapshots, point.Position.Index);
         _log.SnapshotInstalled(point.Position.Index);

@@ -47,6 +47,25 @@ public sealed class RegressionSeedTests
         }));
 
     [Fact]
+    public void A_log_repair_survives_a_crash_in_its_last_step() => AssertReaches(
+        "log repairs interrupted after their last step",
+        Simulation.Run(new SimulationPlan
+        {
+            Seed = 34,
+            Clients = 1,
+            Watchers = 0,
+            FaultsMs = 30_000,
+            Member = new MemberPlan { RepairsLogs = true, SegmentBytes = 8 << 10 },
+            Workload = new WorkloadPlan { ThinkUs = 500_000 },
+            Faults = new FaultPlan
+            {
+                MeanIntervalMs = new SortedDictionary<FaultKind, int> { [FaultKind.BitRot] = 300, [FaultKind.Kill] = 1000 },
+                MeanRestartMs = 100,
+                MeanDurationMs = 100,
+            },
+        }));
+
+    [Fact]
     public void After_the_healing_a_client_waits_longer_until_a_slow_disk_can_answer()
     {
         SimulationResult result = Simulation.Run(new SimulationPlan

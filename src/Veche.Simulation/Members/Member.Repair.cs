@@ -56,10 +56,14 @@ internal sealed partial class Member
         try
         {
             _beforeRepair ??= LogRepair.Read(Disk);
-            Disk.OperationsUntilCrash = _random.Chance(0.3) ? _random.Below(25) : -1;
+
+            // The first step takes more disk operations than are drawn here, so the highest draw stands for the last step.
+            int crashAt = _random.Chance(0.3) ? _random.Below(25) : -1;
+            Disk.OperationsUntilCrash = crashAt < 24 ? crashAt : -1;
             LogRepair.Begin(Disk, LogOptionsOf(new LogIdentity(ClusterId, Id)));
             _home = null;
             IsStateWrong = false;
+            Disk.OperationsUntilCrash = crashAt < 24 ? Disk.OperationsUntilCrash : _random.Below(5);
             LogRepair.StateIsEmpty(Disk);
             Disk.OperationsUntilCrash = -1;
         }

@@ -356,14 +356,9 @@ internal sealed partial class Member : IEventSink
                 return;
             }
 
-            if (left > lease.RemainingSeconds + ((_plan.ElectionTimeoutMs + 999) / 1000))
+            if (left > lease.RemainingSeconds + ((_plan.ElectionTimeoutMs + 999) / 1000) && !_renewed.Contains(lease.Id))
             {
-                if (!_renewed.Contains(lease.Id))
-                {
-                    throw new ViolationException("a new leader gives a lease time back", $"{Id}: {lease} has {left} s left");
-                }
-
-                _world.Count("leases renewed at a new leader before their times were checked");
+                throw new ViolationException("a new leader gives a lease time back", $"{Id}: {lease} has {left} s left");
             }
         }
 

@@ -65,6 +65,12 @@ public sealed class ArchiveSourceTests : IDisposable
         await primary.Keys.CompactAsync(new CompactionRequest { Revision = last });
         await ArchivedAsync(primary);
         Assert.Equal(last, (await source.HashAsync(last, default)).CompactRevision);
+
+        // As the retention would. Otherwise the revisions could be built again from a base.
+        Array.ForEach(
+            Directory.GetFiles(Location, "*", SearchOption.AllDirectories)
+                .Where(path => ArchiveName.Parse(Path.GetRelativePath(Location, path).Replace('\\', '/')) is { Kind: not ArchiveKind.Segment }).ToArray(),
+            File.Delete);
         SourceReport report = await source.FetchAsync(new FetchRequest { After = copied, MaxBytes = 1 << 20 }, default);
         Assert.Equal((false, 2), (report.IsCompacted, report.Revisions.Count));
     }

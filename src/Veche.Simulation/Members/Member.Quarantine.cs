@@ -253,6 +253,10 @@ internal sealed partial class Member
             {
                 Suspect(exception.Message, null);
             }
+            catch (StateDamagedException) when (state != _quarantine!.State)
+            {
+                _world.Count("damaged states hashed after their replacement");
+            }
         }
     }
 

@@ -1,29 +1,17 @@
-"""The inventory sample, built from the feed: its size, its simulation test, and three processes whose leader is killed under load."""
-import concurrent.futures
-import http.client
+"""The inventory sample, built from the feed: its size, its simulation test, and three processes through faults, an upgrade and a restore."""
 import json
-import os
 import shutil
 import subprocess
-import threading
-import time
-import urllib.error
-import urllib.request
-import uuid
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
-import harness
-from harness import ROOT, Checks, Stuck
+from harness import ROOT, Checks
+from suites import inventory_cluster
 
 SAMPLES = ROOT / "samples"
 SERVICE, TESTS = SAMPLES / "Veche.Samples.Inventory", SAMPLES / "Veche.Samples.Inventory.Tests"
 PACKAGES = ("Raft", "Log", "Replica", "Hosting", "Embedding", "Embedding.Testing")
 MAX_LINES, MAX_WIDTH = 149, 140
-MEMBERS = (1, 2, 3)
-CLIENTS, APPLES, RESERVATIONS_PER_PHASE = 8, 1_000_000, 200
-PATIENCE_SECONDS = 120
 PROJECT = """<Project Sdk="Microsoft.NET.Sdk{kind}">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
@@ -39,6 +27,24 @@ PROJECT = """<Project Sdk="Microsoft.NET.Sdk{kind}">
   </ItemGroup>
 </Project>
 """
+# What version 2 of the service changes: a new rule, and a new property of a command.
+VERSION_2 = {
+    "Inventory.cs": {
+        "    private bool Apply(Restock restock)": """
+    public override int CodeVersion => 2;
+
+    private long NextId => State.LastId + (ActiveVersion >= 2 ? 10 : 1);
+
+    private bool Apply(Restock restock)""",
+        "new Hold(State.LastId + 1,": "new Hold(NextId,",
+        "record Restock(string Sku, int Count)": "record Restock(string Sku, int Count, int Bonus = 0)",
+        "State.Add(restock.Sku, restock.Count)": "State.Add(restock.Sku, restock.Count + restock.Bonus)",
+    },
+    "Program.cs": {
+        "(string sku, int count, [": "(string sku, int count, int? bonus, [",
+        "new Restock(sku, count)": "new Restock(sku, count, bonus ?? 0)",
+    },
+}
 
 
 def sources(folder: Path) -> list[Path]:
@@ -58,13 +64,23 @@ def pack(work: str, feed: str, no_build: bool) -> None:
     dotnet(work, "pack", projects, f"-p:PackageOutputPath={feed}", *(["--no-build"] if no_build else []))
 
 
+def edit(file: Path, changes: dict[str, str]) -> None:
+    text = file.read_text()
+    for old, new in changes.items():
+        if text.count(old) != 1:
+            raise ValueError(f"{file.name} has {old!r} {text.count(old)} times, not once")
+        text = text.replace(old, new)
+    file.write_text(text)
+
+
 def build(work: str, version: str, xunit_version: str) -> None:
-    """Builds the service and its test. The test also gets a copy of the state machine that oversells, which it must fail on."""
+    """Builds both versions of the service, and its test. The test also gets a copy of the state machine that oversells, which it must fail on."""
     service = f'<PackageReference Include="Veche.Embedding" Version="{version}" />'
     tests = (f'<PackageReference Include="Veche.Embedding.Testing" Version="{version}" /><Using Include="Xunit" />'
              f'<PackageReference Include="xunit.v3" Version="{xunit_version}" />')
     projects = {
         "inventory": (".Web", service, sources(SERVICE)),
+        "inventory2": (".Web", service, sources(SERVICE)),
         "inventory-tests": ("", tests + '<ProjectReference Include="../inventory/inventory.csproj" />', sources(TESTS)),
         "inventory-oversells": ("", tests, [*sources(TESTS), SERVICE / "Inventory.cs"]),
     }
@@ -73,8 +89,9 @@ def build(work: str, version: str, xunit_version: str) -> None:
         Path(work, name, f"{name}.csproj").write_text(PROJECT.format(kind=kind, items=items))
         for file in files:
             shutil.copy(file, Path(work, name))
-    planted = Path(work, "inventory-oversells/Inventory.cs")
-    planted.write_text(planted.read_text().replace("< reserve.Count", "< 1"))
+    edit(Path(work, "inventory-oversells/Inventory.cs"), {"< reserve.Count": "< 1"})
+    for name, changes in VERSION_2.items():
+        edit(Path(work, "inventory2", name), changes)
     dotnet(work, "build", [f"{name}/{name}.csproj" for name in projects])
 
 
@@ -83,7 +100,7 @@ def check(checks: Checks, work: str, start: Callable[..., subprocess.Popen[bytes
     checks.that(f"the inventory service, its settings and its simulation test have {len(lines)} lines, blank ones included",
                 len(lines) <= MAX_LINES and max(map(len, lines)) <= MAX_WIDTH, f"at most {MAX_LINES} of {MAX_WIDTH} characters")
     check_simulation(checks, work)
-    check_processes(checks, work, start)
+    inventory_cluster.check(checks, work, start)
 
 
 def check_simulation(checks: Checks, work: str) -> None:
@@ -99,118 +116,3 @@ def check_simulation(checks: Checks, work: str) -> None:
     libraries = json.loads(Path(work, "inventory-oversells/obj/project.assets.json").read_text())["libraries"]
     heavy = [name for name in libraries if name.startswith(("RocksDB", "Grpc", "Google", "Veche.Store", "Veche.Server"))]
     checks.that("the test project gets neither the server nor its dependencies", not heavy, " ".join(heavy))
-
-
-def new_key() -> str:
-    """A version 7 UUID."""
-    return str(uuid.UUID(int=time.time_ns() // 1_000_000 << 80 | 7 << 76 | 2 << 62 | int.from_bytes(os.urandom(7))))
-
-
-def ask(member: int, path: str, key: str | None = None) -> tuple[int, Any]:
-    """Status and JSON of a GET, or of a POST with a key. Status 0 when there is no response."""
-    request = urllib.request.Request(f"http://127.0.0.1:{5010 + member}{path}", b"" if key else None, {"Idempotency-Key": key} if key else {})
-    try:
-        with urllib.request.urlopen(request, timeout=20) as response:
-            return response.status, json.loads(response.read() or "null")
-    except urllib.error.HTTPError as error:
-        return error.code, None
-    except (OSError, http.client.HTTPException):
-        return 0, None
-
-
-def wait_for(what: str, condition: Callable[[], object]) -> None:
-    harness.wait_for(what, condition, PATIENCE_SECONDS, pause_seconds=0.02)
-
-
-class Customers:
-    """Reserve one apple at a time, and send a request that got no result to the next member under the same key."""
-
-    def __init__(self) -> None:
-        self.acknowledged: dict[str, Any] = {}
-        self.retried: set[str] = set()
-        self.done = threading.Event()
-
-    def send(self, member: int, path: str, key: str | None = None) -> Any:
-        deadline = time.monotonic() + PATIENCE_SECONDS
-        while (answer := ask(member, path, key))[0] in (0, 503) and time.monotonic() < deadline:
-            if key:
-                self.retried.add(key)
-                member = member % len(MEMBERS) + 1
-            time.sleep(0.02)
-        if answer[0] not in (200, 204):
-            raise RuntimeError(f"member {member} answered {path} with status {answer[0]}")
-        return answer[1]
-
-    def reserve(self, member: int, key: str) -> Any:
-        return self.send(member, "/holds/apple?count=1&seconds=3600", key)
-
-    def shop(self, client: int) -> None:
-        while not self.done.is_set():
-            key = new_key()
-            self.acknowledged[key] = self.reserve(MEMBERS[client % len(MEMBERS)], key)
-
-    def wait_for_more(self) -> None:
-        goal = len(self.acknowledged) + RESERVATIONS_PER_PHASE
-        wait_for(f"reservation {goal}", lambda: len(self.acknowledged) >= goal)
-
-
-def check_processes(checks: Checks, work: str, start: Callable[..., subprocess.Popen[bytes]]) -> None:
-    def run(member: int, log: str) -> subprocess.Popen[bytes]:
-        folder = f"{work}/inventory/bin/Release/net10.0"
-        return start(log, "dotnet", f"{folder}/inventory.dll", "--contentRoot", folder, "--urls", f"http://127.0.0.1:{5010 + member}",
-                     "--Replica:Id", str(member), "--Replica:DataDirectory", f"inventory{member}")
-
-    processes = {member: run(member, f"inventory{member}") for member in MEMBERS}
-    customers = Customers()
-    try:
-        customers.send(1, f"/stock/apple?count={APPLES}", new_key())
-        customers.send(2, "/stock/pear?count=1", new_key())
-        with concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
-            shopping = [pool.submit(customers.shop, client) for client in range(CLIENTS)]
-            try:
-                customers.wait_for_more()
-                leader = wait_for_leader()
-                customers.retried.clear()
-                processes[leader].kill()
-                processes[leader].wait()
-                customers.send(leader, "/holds/pear?count=1&seconds=1", new_key())
-                customers.wait_for_more()
-                processes[leader] = run(leader, f"inventory{leader}-restarted")
-                customers.wait_for_more()
-            finally:
-                customers.done.set()
-        for client in shopping:
-            client.result()
-        check_outcome(checks, customers)
-    except (Stuck, TimeoutError, RuntimeError) as error:
-        checks.that("three inventory processes serve through a kill -9 of the leader", False, error)
-    finally:
-        for process in processes.values():
-            process.kill()
-            process.wait()
-
-
-def wait_for_leader() -> int:
-    """The member that names itself."""
-    leaders: list[int] = []
-
-    def look() -> list[int]:
-        leaders[:] = [member for member in MEMBERS if ask(member, "/leader") == (200, member)]
-        return leaders
-
-    wait_for("an election", look)
-    return leaders[0]
-
-
-def check_outcome(checks: Checks, customers: Customers) -> None:
-    acknowledged = sorted(customers.acknowledged.values(), key=lambda hold: hold["id"])
-    checks.that("requests were cut off by a kill -9 of the leader, and retried elsewhere", customers.retried, f"{len(customers.retried)} of them")
-    again = [key for key, hold in list(customers.acknowledged.items())[::10] if any(customers.reserve(member, key) != hold for member in MEMBERS)]
-    checks.that("a request that is sent again gets its first result at every member", not again, " ".join(again[:3]))
-    wait_for("the release of the expired hold", lambda: customers.send(1, "/stock")["available"]["pear"] == 1)
-    checks.that("the new leader's job has released an expired hold", all(hold["sku"] == "apple" for hold in customers.send(1, "/stock")["holds"]))
-    for member in MEMBERS:
-        stock = customers.send(member, "/stock")
-        checks.that(f"acknowledged equals applied at member {member}",
-                    stock["holds"] == acknowledged and stock["available"]["apple"] == APPLES - len(acknowledged),
-                    f"{len(acknowledged)} acknowledged, {len(stock['holds'])} applied")

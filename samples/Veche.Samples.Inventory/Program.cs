@@ -33,11 +33,28 @@ app.MapHealthChecks("/health");
 app.MapGet("/leader", () => replica.Leader.Value);
 app.MapGet("/stock", () => replica.ReadAsync(inventory => inventory.State));
 
-// The key is the client's Guid.CreateVersion7(). A request that is sent again gets its first result.
-app.MapPost("/stock/{sku}", async (string sku, int count, [FromHeader(Name = "Idempotency-Key")] Guid key) =>
+// A request that is sent again under its key gets its first result.
+app.MapPost("/stock/{sku}", async (string sku, int count, [FromHeader(Name = "Idempotency-Key")] string key) =>
     await replica.ProposeAsync(new Restock(sku, count), key) ? Results.NoContent() : Results.BadRequest());
-app.MapPost("/holds/{sku}", async (string sku, int count, int seconds, [FromHeader(Name = "Idempotency-Key")] Guid key) =>
+app.MapPost("/holds/{sku}", async (string sku, int count, int seconds, [FromHeader(Name = "Idempotency-Key")] string key) =>
     await replica.ProposeAsync(new Reserve(sku, count, DateTimeOffset.UtcNow.AddSeconds(seconds)), key) is { } hold
         ? Results.Ok(hold)
         : Results.Conflict());
+
+// For operators. A real service puts these behind its authorization.
+app.MapPut("/members/{id}", (ulong id, string address, ulong? replaces) =>
+    replaces is { } old ? replica.ReplaceMemberAsync(old, id, address) : replica.AddMemberAsync(id, address));
+app.MapGet("/backup", (CancellationToken aborted) => Results.Stream(body => replica.ExportAsync(body, aborted)));
+if (app.Configuration["Restore"] is { } path)
+{
+    await using FileStream backup = File.OpenRead(path);
+    Console.WriteLine($"restored through entry {await replica.RestoreAsync(backup)}");
+    return;
+}
+
+if (app.Configuration.GetValue<bool>("ForceNewCluster"))
+{
+    replica.ForceNewCluster();
+}
+
 app.Run();

@@ -35,6 +35,9 @@ public interface IReplica<TStateMachine>
     /// <inheritdoc cref="CommandProposer.ProposeAsync{TResult}(ICommand{TResult}, Guid, CancellationToken)"/>
     ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, Guid requestId, CancellationToken cancellationToken = default) => throw Unsupported();
 
+    /// <inheritdoc cref="CommandProposer.ProposeAsync{TResult}(ICommand{TResult}, string, CancellationToken)"/>
+    ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, string key, CancellationToken cancellationToken = default) => throw Unsupported();
+
     /// <summary>
     /// Proposes a command that is valid only in one leadership of this member. It is never forwarded. If it takes effect, then before the job of any later
     /// leader starts.
@@ -68,7 +71,7 @@ public interface IReplica<TStateMachine>
 
     /// <summary>Reads this member's state at once, without contacting the others. It may lack the newest commands.</summary>
     /// <param name="read">As in <see cref="ReadAsync"/>.</param>
-    /// <exception cref="RefusedException">The state machine has thrown, or its state is damaged.</exception>
+    /// <exception cref="RefusedException">The state machine has thrown, or its state is damaged or differs from the majority's.</exception>
     TResult ReadLocal<TResult>(Func<TStateMachine, TResult> read);
 
     /// <summary>
@@ -77,7 +80,7 @@ public interface IReplica<TStateMachine>
     /// </summary>
     /// <param name="read">As in <see cref="ReadAsync"/>. Runs after every batch of commands. Its results are compared with their default equality.</param>
     /// <param name="cancellationToken">Ends the enumeration.</param>
-    /// <exception cref="RefusedException">The member has stopped.</exception>
+    /// <exception cref="RefusedException">The member has stopped, or its state differs from the majority's.</exception>
     IAsyncEnumerable<TResult> WatchAsync<TResult>(Func<TStateMachine, TResult> read, CancellationToken cancellationToken = default) => throw Unsupported();
 
     /// <summary>Waits until this member leads and has applied everything that earlier leaders committed.</summary>
@@ -104,6 +107,27 @@ public interface IReplica<TStateMachine>
 
     /// <inheritdoc cref="ReplicaHost.RemoveMemberAsync"/>
     Task RemoveMemberAsync(ulong id, CancellationToken cancellationToken = default) => throw Unsupported();
+
+    /// <inheritdoc cref="ReplicaHost.ExportAsync"/>
+    Task<long> ExportAsync(Stream destination, CancellationToken cancellationToken = default) => throw Unsupported();
+
+    /// <summary>
+    /// Makes this member one of the first of a new cluster that has the state of a backup. Call it before the application starts, at each member of
+    /// <see cref="ReplicaSettings.Members"/>, with the same backup, a new <see cref="ReplicaSettings.ClusterId"/> and an empty directory.
+    /// </summary>
+    /// <param name="backup">What <see cref="ExportAsync"/> wrote. It is left open.</param>
+    /// <param name="cancellationToken">Gives up. The member then does not start until a restore has succeeded.</param>
+    /// <returns>The index of the last entry in the backup.</returns>
+    /// <exception cref="InvalidOperationException">The member runs, has data already, or has the backup's cluster id. Nothing has changed.</exception>
+    /// <exception cref="InvalidDataException">It is no backup, or is damaged or incomplete.</exception>
+    Task<long> RestoreAsync(Stream backup, CancellationToken cancellationToken = default) => throw Unsupported();
+
+    /// <summary>
+    /// Has this member continue the cluster alone, when a majority is lost for good. Call it before the application starts, at one member only. Commands that
+    /// only the lost members had are lost. It takes effect once: later starts with the call are usual ones, until there has been a start without it.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The member runs already.</exception>
+    void ForceNewCluster() => throw Unsupported();
 
     /// <summary>For implementations that were written before a member was added to this interface.</summary>
     private NotSupportedException Unsupported([System.Runtime.CompilerServices.CallerMemberName] string member = "") =>

@@ -11,6 +11,9 @@ internal interface IReplicaHealth
     /// <summary>Null before the application is started.</summary>
     MemberStatus? Status { get; }
 
+    /// <summary>Null before the application is started.</summary>
+    AgreementStatus? Agreement { get; }
+
     /// <summary>Since its start, the member has at least once held everything that was committed.</summary>
     bool HasCaughtUp { get; }
 }

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Veche.Hosting;
 using Veche.Raft;
 using Veche.Replica;
 
@@ -15,6 +14,8 @@ internal sealed class ReplicaHealthCheck(IReplicaHealth replica) : IHealthCheck
             { Failure: { } failure } => $"The member has stopped itself: {failure.Message}",
             { Status: null } => "The member is not started yet.",
             { Status.Configuration.AllMembers.Count: 0 } => "The member is new and has not received the cluster's state yet. Add it with AddMemberAsync.",
+            { Agreement.Differs: { } differs } => $"The member serves nothing: {differs}.",
+            { Agreement.NoMajority: { } noMajority } => $"No state can be trusted: {noMajority}.",
             { Status.Leader.IsNone: true } => "No leader is known: fewer than a majority of the members reach each other, or an election is under way.",
             { Status.Trust: StateTrust.Reseeding } => "The state is damaged and is being replaced by that of another member.",
             { Status.Ailments: not Ailments.None and var ailments } => $"{ailments} makes no progress.",
@@ -22,14 +23,15 @@ internal sealed class ReplicaHealthCheck(IReplicaHealth replica) : IHealthCheck
             _ => null,
         };
         return Task.FromResult(new HealthCheckResult(
-            ailment is null ? HealthStatus.Healthy : context.Registration.FailureStatus, ailment, replica.Failure, DataOf(replica.Status)));
+            ailment is null ? HealthStatus.Healthy : context.Registration.FailureStatus, ailment, replica.Failure, DataOf(replica)));
     }
 
-    private static Dictionary<string, object>? DataOf(MemberStatus? status) => status is null ? null : new()
+    private static Dictionary<string, object>? DataOf(IReplicaHealth replica) => replica.Status is not { } status ? null : new()
     {
         ["leader"] = status.Leader.Value,
         ["term"] = status.Term,
         ["committed"] = status.CommitIndex,
         ["applied"] = status.AppliedIndex,
+        ["agreed"] = replica.Agreement!.AgreedIndex,
     };
 }

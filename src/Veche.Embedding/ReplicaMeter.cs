@@ -18,7 +18,8 @@ internal sealed class ReplicaMeter : IDisposable
 
     /// <param name="name">Of the replica, as the attribute <c>veche.replica</c>.</param>
     /// <param name="member">The running member; null before and after.</param>
-    public ReplicaMeter(string name, Func<ReplicaHost?> member)
+    /// <param name="typed">Its state machine, if that has versions.</param>
+    public ReplicaMeter(string name, Func<ReplicaHost?> member, TypedStateMachine? typed)
     {
         _replica = new KeyValuePair<string, object?>("veche.replica", name);
         _proposals = _meter.CreateHistogram(
@@ -32,6 +33,12 @@ internal sealed class ReplicaMeter : IDisposable
         Gauge("veche.replica.committed", "{entry}", "Last index known to be committed.", static host => host.Status.CommitIndex);
         Gauge("veche.replica.applied", "{entry}", "Last index applied to the state machine.", static host => host.Status.AppliedIndex);
         Gauge("veche.replica.failed", "1", "1 when the member has stopped itself, else 0.", static host => host.Failure is null ? 0 : 1);
+        Gauge("veche.replica.version", "1", "The version of the rules in force.", _ => typed?.ActiveVersion ?? 1);
+        Gauge("veche.replica.state.agreed", "{entry}", "Last index at which the state was equal to a majority's.", static host => host.Agreement.AgreedIndex);
+        Gauge("veche.replica.state.differs", "1", "1 while the state differs from the majority's, or no state has a majority; else 0.", static host =>
+            (host.Agreement.Differs ?? host.Agreement.NoMajority) is null ? 0 : 1);
+        _meter.CreateObservableCounter(
+            "veche.replica.state.repairs", () => Measure(static host => host.Agreement.Repairs), "{repair}", "States replaced because they differed.");
         Counter("veche.replica.leader_changes", "{change}", "How often a different leader was seen.", static metrics => metrics.LeaderChanges);
         Counter("veche.replica.log.syncs", "{sync}", "Syncs of the log.", static metrics => metrics.LogSyncSeconds.Count);
         Counter("veche.replica.log.sync.time", "s", "Time spent in syncs of the log.", static metrics => metrics.LogSyncSeconds.SumSeconds);

@@ -17,12 +17,12 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
     where TStateMachine : class, IStateMachine
 {
     private readonly SharedStateMachine<TStateMachine> _state;
-    private readonly ReplicaHostOptions _options;
     private readonly TypedStateMachine? _typed;
     private readonly ILogger _log;
     private readonly MemberWatcher _watcher;
     private readonly TaskCompletionSource _caughtUp = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ReplicaMeter _meter;
+    private ReplicaHostOptions _options;
     private volatile ReplicaHost? _host;
     private CommandProposer? _proposer;
 
@@ -37,7 +37,7 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
         _owned = stateMachine as IDisposable;
         _typed = stateMachine as TypedStateMachine;
         _watcher = new MemberWatcher(_log);
-        _meter = new ReplicaMeter(name, () => _host);
+        _meter = new ReplicaMeter(name, () => _host, _typed);
     }
 
     public bool IsLeader => _host is { Failure: null, Status.Role: Role.Leader };
@@ -55,6 +55,8 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
 
     public MemberStatus? Status => _host?.Status;
 
+    public AgreementStatus? Agreement => _host?.Agreement;
+
     private ReplicaHost Member =>
         _host
         ?? throw new InvalidOperationException(
@@ -67,6 +69,9 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
 
     public ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, Guid requestId, CancellationToken cancellationToken = default) =>
         MeasureAsync(command, Stopwatch.GetTimestamp(), Proposer.ProposeAsync(command, requestId, cancellationToken));
+
+    public ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, string key, CancellationToken cancellationToken = default) =>
+        MeasureAsync(command, Stopwatch.GetTimestamp(), Proposer.ProposeAsync(command, key, cancellationToken));
 
     public ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, Leadership leadership, CancellationToken cancellationToken = default)
     {
@@ -135,6 +140,22 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
 
     public Task RemoveMemberAsync(ulong id, CancellationToken cancellationToken = default) => Member.RemoveMemberAsync(new MemberId(id), cancellationToken);
 
+    public Task<long> ExportAsync(Stream destination, CancellationToken cancellationToken = default) => Member.ExportAsync(destination, cancellationToken);
+
+    public Task<long> RestoreAsync(Stream backup, CancellationToken cancellationToken = default)
+    {
+        ThrowIfStarted();
+        return _state.Applied.Index == 0
+            ? ReplicaBackup.RestoreAsync(_options, backup, cancellationToken)
+            : throw new InvalidOperationException($"{typeof(TStateMachine).Name} holds a state already. Restore with an empty store.");
+    }
+
+    public void ForceNewCluster()
+    {
+        ThrowIfStarted();
+        _options = _options with { ForceNewCluster = true };
+    }
+
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
         _host = await Task.Run(() => ReplicaHost.Start(_options, _state, observer: _watcher, logger: _log), cancellationToken).ConfigureAwait(false);
@@ -169,6 +190,14 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
     }
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    private void ThrowIfStarted([CallerMemberName] string method = "")
+    {
+        if (_host is not null)
+        {
+            throw new InvalidOperationException($"The member runs already. Call {method} before the application is started.");
+        }
+    }
 
     /// <summary>The host refuses some commands before it returns a task. Those are measured too.</summary>
     private ValueTask<object?> ProposeBytes(CommandBuffer command, CancellationToken cancellationToken)
@@ -239,6 +268,11 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
             {
                 // Also when the application has disposed of the host itself.
                 _watcher.End();
+            }
+            else if (exception is RefusedException { Reason: RefusalReason.StateDiffers })
+            {
+                // That refusal comes at once.
+                await Task.Delay(TimeSpan.FromMilliseconds(_options.HeartbeatIntervalMs), TimeProvider.System).ConfigureAwait(false);
             }
 
             return false;

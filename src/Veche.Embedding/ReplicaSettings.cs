@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Veche.Hosting;
 using Veche.Raft;
+using Veche.Replica;
 
 namespace Veche.Embedding;
 
@@ -46,6 +47,12 @@ public sealed class ReplicaSettings
     /// <summary>How long a command or a read waits before it fails. Default 7 seconds.</summary>
     public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromSeconds(7);
 
+    /// <inheritdoc cref="ReplicaHostOptions.StateCheckInterval"/>
+    public TimeSpan StateCheckInterval { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <inheritdoc cref="ReplicaHostOptions.StateComparison"/>
+    public StateComparison StateComparison { get; set; }
+
     /// <summary>
     /// Changes what has no place in configuration, such as TLS between members or how often snapshots are taken. Several are applied in order.
     /// </summary>
@@ -82,6 +89,10 @@ public sealed class ReplicaSettings
         Check(
             ElectionTimeout >= TimeSpan.FromMilliseconds(HeartbeatsPerElectionTimeout) && ElectionTimeout <= TimeSpan.FromMinutes(10),
             $"{nameof(ElectionTimeout)} is {ElectionTimeout}; it goes from 10 milliseconds to 10 minutes.");
+        Check(
+            StateCheckInterval >= TimeSpan.Zero && StateCheckInterval <= TimeSpan.FromDays(365),
+            $"{nameof(StateCheckInterval)} is {StateCheckInterval}; it goes from 0, for never, to a year.");
+        Check(Enum.IsDefined(StateComparison), $"{nameof(StateComparison)} is {StateComparison}; there are {string.Join(", ", Enum.GetNames<StateComparison>())}.");
         int electionTimeoutMs = (int)ElectionTimeout.TotalMilliseconds;
         return _change(new ReplicaHostOptions
         {
@@ -94,6 +105,8 @@ public sealed class ReplicaSettings
             ElectionTimeoutMs = electionTimeoutMs,
             HeartbeatIntervalMs = electionTimeoutMs / HeartbeatsPerElectionTimeout,
             RequestTimeoutMs = (int)RequestTimeout.TotalMilliseconds,
+            StateCheckInterval = StateCheckInterval,
+            StateComparison = StateComparison,
         });
     }
 

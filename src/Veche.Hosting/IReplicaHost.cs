@@ -174,4 +174,10 @@ public enum RefusalReason
 
     /// <summary>The member is stopping.</summary>
     Stopping,
+
+    /// <summary>The command uses a name, a property or a value that not all members have yet.</summary>
+    NotActive,
+
+    /// <summary>This member's state differs from that of the majority, and is being replaced. Ask another member.</summary>
+    StateDiffers,
 }

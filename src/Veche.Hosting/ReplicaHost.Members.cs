@@ -59,7 +59,7 @@ public sealed partial class ReplicaHost
             : _options.Roster is null
             ? $"the other members know member {Id.Value} with another log: its data directory was lost, replaced or emptied. It has forgotten its votes and "
                 + "acknowledgements, so they do not admit it. Start it on its own directory. If that is lost, start a member with a new id and Join, "
-                + "and call ReplaceMemberAsync."
+                + "and call ReplaceMemberAsync. After a restore, this also means that the first members were not all restored from the same backup."
             : $"the other members know member {Id} with a log that is not here any more: its disk was lost, replaced or emptied, or only the file log/incarnation is missing. What it had promised them is forgotten, so they cannot trust it. Remove it ('etcdctl member remove {Id}') and add it anew with an empty directory ('etcdctl member add')."));
 
     private PeerIdentities OpenIdentities()

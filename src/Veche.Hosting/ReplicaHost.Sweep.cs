@@ -32,6 +32,8 @@ public sealed partial class ReplicaHost
         _reads.Sweep(nowNs, knowsLeader: !_status.Current.Leader.IsNone);
         _calls.Sweep(nowNs);
         _removal?.Sweep();
+        Activator?.Sweep();
+        _agreement?.Sweep();
         ArmSweeper();
     }
 

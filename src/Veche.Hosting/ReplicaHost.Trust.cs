@@ -5,6 +5,9 @@ namespace Veche.Hosting;
 /// <summary>A state that is damaged or differs from the others' is replaced by another member's, while the member goes on keeping its log.</summary>
 public sealed partial class ReplicaHost
 {
+    /// <summary>What this member knows from comparing its state with the others' (<see cref="ReplicaHostOptions.StateCheckInterval"/>).</summary>
+    public AgreementStatus Agreement => _agreement?.Status ?? new AgreementStatus();
+
     /// <inheritdoc/>
     public void Distrust(string reason, bool isReplaced = false)
     {
@@ -18,4 +21,13 @@ public sealed partial class ReplicaHost
 
     /// <inheritdoc/>
     public void StateVerified() => _loop.Post(new ReplicaInput.StateVerified());
+
+    /// <summary>Has the leader of a term append an entry that is no command, and for which no caller waits.</summary>
+    internal void Append(ReadOnlyMemory<byte> data, long term)
+    {
+        if (HasRoom)
+        {
+            _loop.Submit(new Submission(_commands.NextSequence(), Clock.NowNs + (_options.RequestTimeoutMs * 1_000_000L), data) { OnlyInTerm = term });
+        }
+    }
 }

@@ -62,6 +62,9 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     /// <summary>Null with a roster, which tells a removed member by itself.</summary>
     private readonly RemovalWatch? _removal;
 
+    /// <summary>Null with a roster, whose owner compares the states, and at a witness.</summary>
+    private readonly StateAgreement? _agreement;
+
     private ReplicaHost(
         ReplicaHostOptions options, IStateMachine stateMachine, ICallHandler? calls, IReplicaObserver? observer, ILogger? logger, OpenedStorage storage)
     {
@@ -114,6 +117,10 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         if (options.Roster is null)
         {
             calls = new MembershipCallHandler(this, _probes, _links, _addresses, _life, calls);
+            Activator = stateMachine.Unwrapped is TypedStateMachine typed && !options.IsWitness ? new CodeActivator(this, typed, options, _log) : null;
+            calls = Activator is null ? calls : new EngineCallHandler(Activator, calls);
+            _agreement = options.IsWitness ? null : new StateAgreement(this, stateMachine, storage, _log, _life);
+            calls = _agreement is null ? calls : new EngineCallHandler(_agreement, calls);
             _removal = new RemovalWatch(this, options, _probes, _life, () => Expel(PeerVerdict.Removed));
         }
 
@@ -123,7 +130,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _scrubber = new LogScrubber(storage.Log, options.ScrubBytesPerSecond, _metrics, _life);
         _logThread = new LogThread(storage.Log, _space, new CommitHintWriter(storage, _log), options.Rollbacks, _loop, _metrics, _life);
         _state = new StateThread(Id, stateMachine, _replica.Core.ConfigurationAt(_replica.Applied.Index), storage.Snapshots, _space.State, _commands, _loop,
-            _metrics, _log, _life, reason => Distrust(reason)) { Batcher = _batcher };
+            _metrics, _log, _life, reason => Distrust(reason)) { Batcher = _batcher, Agreement = _agreement };
         _saver = new StateSaver(stateMachine, _state, _space.State, storage.Snapshots, storage.Log, _loop, _metrics, _log, _life);
         _exchange = new SnapshotExchange(options, stateMachine, _state, storage.Snapshots, _links, dialer, _loop, _metrics, _log, _life);
         _listener = new PeerListener(options, _log, new PeerReceiver(Id, _loop, _links, _calls, _exchange, _metrics))
@@ -261,6 +268,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         }
 
         _life.ThrowIfOver();
+        _agreement?.ThrowIfDiffers();
         if (!HasRoom)
         {
             throw new RefusedException(RefusalReason.NoSpace, "the disk is full: free some space, and writes go on by themselves");
@@ -302,6 +310,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     {
         ArgumentOutOfRangeException.ThrowIfNegative(barrier.MaxEntriesBehind);
         _life.ThrowIfOver();
+        _agreement?.ThrowIfDiffers();
         cancellationToken.ThrowIfCancellationRequested();
         ReadWaiter waiter = ReadWaiter.Rent(Clock.NowNs + (_options.RequestTimeoutMs * 1_000_000L));
         ValueTask<long> task = waiter.Task;
@@ -330,6 +339,9 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         new CommandFinder(this, _storage.Log, _life).FindAsync(command, cancellationToken);
 
     internal ReplicaHostOptions Options => _options;
+
+    /// <summary>Null unless the state machine is typed.</summary>
+    internal CodeActivator? Activator { get; }
 
     internal bool IsStopped => _life.IsStopping;
 
@@ -402,6 +414,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         await _links.CloseAsync().ConfigureAwait(false);
         _logThread.Dispose();
         await _state.DisposeAsync().ConfigureAwait(false);
+        await (_agreement?.EndAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         _logThread.NoteAppliedAtStop(_state.AppliedIndex);
         FailEverybody(new RefusedException(RefusalReason.Stopping, "the member is stopping"));
         _storage.Dispose();
@@ -431,6 +444,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
     private void Begin()
     {
+        _agreement?.Begin();
         FollowIdentities();
         _links.Follow(_status.Current.Configuration);
         _listener.Start();

@@ -140,6 +140,14 @@ public sealed record ReplicaHostOptions
     /// </summary>
     public bool StateIsLost { get; init; }
 
+    /// <summary>
+    /// How often the leader has the members compare their states; zero for never. It waits at least 100 times as long as its last hash took. Default 10 seconds.
+    /// </summary>
+    public TimeSpan StateCheckInterval { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>How they compare them. Members with different values compare only results. Default <see cref="StateComparison.AnyOrder"/>.</summary>
+    public StateComparison StateComparison { get; init; }
+
     /// <summary>Keeps what is rolled back. Null, the default, keeps nothing.</summary>
     public IRollbackKeeper? Rollbacks { get; init; }
 

@@ -14,6 +14,7 @@ public sealed class SharedStateMachine<TStateMachine>(TStateMachine inner) : ISt
 {
     private readonly ReaderWriterLockSlim _lock = new();
     private string? _unreadable;
+    private volatile string? _quarantine;
 
     /// <summary>Null while no caller waits for a change.</summary>
     private TaskCompletionSource? _changed;
@@ -30,6 +31,8 @@ public sealed class SharedStateMachine<TStateMachine>(TStateMachine inner) : ISt
     /// <inheritdoc/>
     public bool NeedsTidying => inner.NeedsTidying;
 
+    IStateMachine IStateMachine.Unwrapped => inner.Unwrapped;
+
     /// <summary>Completes after the next batch of entries or the next snapshot. Take it before <see cref="Read"/>, so that no change is missed.</summary>
     public Task NextChangeAsync()
     {
@@ -43,8 +46,8 @@ public sealed class SharedStateMachine<TStateMachine>(TStateMachine inner) : ISt
     /// collection of the state or a query over one.
     /// </summary>
     /// <param name="read">Must change nothing and return soon, because entries wait for it.</param>
-    /// <exception cref="RefusedException">The state machine has thrown in the midst of a change, or its state is damaged; the message
-    /// says what happened.</exception>
+    /// <exception cref="RefusedException">The state machine has thrown in the midst of a change, or its state is damaged or differs;
+    /// the message says what happened.</exception>
     public TResult Read<TResult>(Func<TStateMachine, TResult> read)
     {
         ArgumentNullException.ThrowIfNull(read);
@@ -54,6 +57,11 @@ public sealed class SharedStateMachine<TStateMachine>(TStateMachine inner) : ISt
             if (_unreadable is { } reason)
             {
                 throw new RefusedException(RefusalReason.Stopping, $"the state cannot be read: {reason}");
+            }
+
+            if (_quarantine is { } differs)
+            {
+                throw new RefusedException(RefusalReason.StateDiffers, differs);
             }
 
             TResult result = read(inner);
@@ -118,6 +126,12 @@ public sealed class SharedStateMachine<TStateMachine>(TStateMachine inner) : ISt
 
     /// <inheritdoc/>
     public IStateImage CaptureForWitness() => inner.CaptureForWitness();
+
+    void IStateMachine.Quarantine(string? reason)
+    {
+        _quarantine = reason;
+        Interlocked.Exchange(ref _changed, null)?.SetResult();
+    }
 
     private void EndChange()
     {

@@ -40,6 +40,14 @@ public interface IStateMachine
     /// <exception cref="StateFullException">There is no space; it is called again.</exception>
     void Flush();
 
+    /// <summary>The application's state machine, when this one only wraps it.</summary>
+    internal IStateMachine Unwrapped => this;
+
+    /// <summary>The state differs from the other members' and must not be read, for this reason; null when that is over. Called from any thread.</summary>
+    internal void Quarantine(string? reason)
+    {
+    }
+
     /// <summary>True when there is something to clear away that may wait. Default false.</summary>
     bool NeedsTidying => false;
 

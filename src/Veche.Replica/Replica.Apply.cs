@@ -1,4 +1,5 @@
 using Veche.Raft;
+using Veche.Replica.Integrity;
 
 namespace Veche.Replica;
 
@@ -48,6 +49,11 @@ public sealed partial class Replica
             }
 
             _toApply.Add(entry);
+            if (StateHasher.IsCheck(entry))
+            {
+                // All members hash their states at exactly this index.
+                break;
+            }
         }
 
         output.Apply = _toApply;

@@ -24,6 +24,11 @@ internal sealed class Cluster<TStateMachine>(int size) : IAsyncDisposable
     /// <summary>When set, members that start from now on have these in their settings, and no Join.</summary>
     public int[]? Founders { get; set; }
 
+    public ulong ClusterId { get; set; } = 42;
+
+    /// <summary>Runs for each member that starts from now on, before its application does.</summary>
+    public Func<IReplica<TStateMachine>, Task> BeforeStart { get; set; } = static _ => Task.CompletedTask;
+
     public IReplica<TStateMachine> this[int id] => _hosts[id].Services.GetRequiredService<IReplica<TStateMachine>>();
 
     public string AddressOf(int id) => $"127.0.0.1:{_ports[id - 1]}";
@@ -41,13 +46,22 @@ internal sealed class Cluster<TStateMachine>(int size) : IAsyncDisposable
             {
                 services.AddReplica<TStateMachine>(replica =>
                 {
-                    (replica.Id, replica.ClusterId, replica.Join, replica.DataDirectory) = ((ulong)id, 42, joins, DirectoryOf(id));
+                    (replica.Id, replica.ClusterId, replica.Join, replica.DataDirectory) = ((ulong)id, ClusterId, joins, DirectoryOf(id));
                     replica.Change(options => Options(options with { LogSegmentBytes = 1 << 20 }));
                 });
                 services.AddHealthChecks().AddReplica();
                 Services(id, services);
             });
-            await _hosts[id].StartAsync();
+            try
+            {
+                await BeforeStart(this[id]);
+                await _hosts[id].StartAsync();
+            }
+            catch
+            {
+                await CrashAsync(id);
+                throw;
+            }
         }
     }
 
@@ -60,6 +74,32 @@ internal sealed class Cluster<TStateMachine>(int size) : IAsyncDisposable
             _hosts.Remove(id);
         }
     }
+
+    /// <summary>Crashes members and starts them again, one at a time, and returns when each has caught up.</summary>
+    public async Task RestartAsync(params int[] ids)
+    {
+        foreach (int id in ids)
+        {
+            await CrashAsync(id);
+            await StartAsync(id);
+            await this[id].Host.ReadBarrierAsync();
+            await ConnectedAsync();
+        }
+    }
+
+    public Task ConnectedAsync() =>
+        UntilAsync(() => _hosts.Keys.All(id => _hosts.Keys.All(other => other == id || this[id].Host.IsConnected(this[other].Host.Id))));
+
+    /// <summary>Lets the leader's time pass, by less than an election timeout at once.</summary>
+    public Task AdvanceUntilAsync(Func<bool> holds) => UntilAsync(async () =>
+    {
+        if (!holds() && _hosts.Keys.FirstOrDefault(id => this[id].IsLeader) is not 0 and int leader)
+        {
+            await ManualHosts.AdvanceAsync(this[leader].Host, TimeSpan.FromMilliseconds(20));
+        }
+
+        return holds();
+    });
 
     public async Task<int> LeaderAsync()
     {

@@ -18,8 +18,9 @@ public sealed class ManualTests
             .Append("tests/Veche.Client.Tests")
             .SelectMany(room => Directory.EnumerateFiles(Path.Combine(root!, room), "*.cs", SearchOption.AllDirectories))
 
-            // It has programs that use the packages from outside, and builds and runs them.
+            // They have programs that use the packages from outside, and build and run them.
             .Append(Path.Combine(root!, "eng/check-packages"))
+            .Append(Path.Combine(root!, "eng/suites/inventory.py"))
             .Select(static file => Lines(File.ReadAllText(file)))];
         string[] shown = [.. File.ReadAllText(Path.Combine(root!, "docs", page))
             .Split("```csharp\n")

@@ -15,6 +15,7 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
     private static readonly TimeSpan MaxClockLead = TimeSpan.FromMinutes(5);
 
     private readonly MemberClock _clock = (host as ReplicaHost)?.Clock ?? MemberClock.System;
+    private readonly CodeActivator? _activator = (host as ReplicaHost)?.Activator;
     private ProposerSession _session = new(Guid.CreateVersion7());
 
     /// <summary>Has a command committed and applied once, and returns its result.</summary>
@@ -41,7 +42,7 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
             try
             {
                 (CommandOutcome outcome, bool wasRetried) =
-                    await ProposeUntilKnownAsync(command, id, onlyInTerm, deadlineNs, cancellationToken).ConfigureAwait(false);
+                    await ProposeUntilKnownAsync(command, id, key: null, onlyInTerm, deadlineNs, cancellationToken).ConfigureAwait(false);
                 if (outcome.Status != CommandStatus.Expired)
                 {
                     return stateMachine.Decode(command, outcome);
@@ -68,7 +69,8 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
 
     /// <summary>The same under the caller's idempotency key: a later call with that id, at any member, returns the first result.</summary>
     /// <param name="command">Needs a handler in the state machine. A retry is recognized by its id and command type; its other content is ignored.</param>
-    /// <param name="requestId">A version 7 UUID, such as from <see cref="Guid.CreateVersion7()"/>, at most 5 minutes ahead of this member's clock.</param>
+    /// <param name="requestId">A version 7 UUID, such as from <see cref="Guid.CreateVersion7()"/>, at most 5 minutes ahead of this member's clock. Any
+    /// other UUID is taken as a string key.</param>
     /// <param name="cancellationToken">Ends the wait at once. The command may still take effect, at most once.</param>
     /// <exception cref="RefusedException">This call had no effect.</exception>
     /// <exception cref="OutcomeUnknownException">The outcome is still unknown. Call again with the same id.</exception>
@@ -76,18 +78,53 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
     /// <exception cref="ArgumentException">The id is invalid or belongs to another command type, or the command cannot be proposed.</exception>
     public async ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, Guid requestId, CancellationToken cancellationToken = default)
     {
-        if (requestId.Version == 7 && RequestId.UnixMsOf(requestId) > (DateTimeOffset.UtcNow + MaxClockLead).ToUnixTimeMilliseconds())
+        if (requestId.Version != 7)
+        {
+            return requestId == Guid.Empty
+                ? throw new ArgumentException("The request id is empty. Create one with Guid.CreateVersion7().", nameof(requestId))
+                : await ProposeAsync(command, requestId.ToString(), cancellationToken).ConfigureAwait(false);
+        }
+
+        if (RequestId.UnixMsOf(requestId) > (DateTimeOffset.UtcNow + MaxClockLead).ToUnixTimeMilliseconds())
         {
             throw new ArgumentException(
                 $"The time in the request id {requestId} is more than {MaxClockLead.TotalMinutes} minutes ahead of this member's clock.", nameof(requestId));
         }
 
         (CommandOutcome outcome, _) =
-            await ProposeUntilKnownAsync(command, new RequestId(requestId), onlyInTerm: null, Deadline(), cancellationToken).ConfigureAwait(false);
+            await ProposeUntilKnownAsync(command, new RequestId(requestId), key: null, onlyInTerm: null, Deadline(), cancellationToken).ConfigureAwait(false);
         return outcome.Status switch
         {
             CommandStatus.Expired => throw new RequestExpiredException(requestId),
             CommandStatus.Mismatch => throw new ArgumentException($"The request id {requestId} was used for another type of command.", nameof(requestId)),
+            _ => stateMachine.Decode(command, outcome),
+        };
+    }
+
+    /// <summary>
+    /// The same under any string. A version 7 UUID counts as that UUID. Other strings tell no time, so a retry that comes after the first result was dropped
+    /// (<see cref="ResultRetention"/>) is applied again.
+    /// </summary>
+    /// <param name="command">Needs a handler in the state machine. A retry is recognized by its key and command type; its other content is ignored.</param>
+    /// <param name="key">Not empty, of any length. Only its hash is stored.</param>
+    /// <param name="cancellationToken">Ends the wait at once. The command may still take effect, at most once.</param>
+    /// <exception cref="RefusedException">This call had no effect.</exception>
+    /// <exception cref="OutcomeUnknownException">The outcome is still unknown. Call again with the same key.</exception>
+    /// <exception cref="RequestExpiredException">The key is too old to tell, or its result was too large to keep.</exception>
+    /// <exception cref="ArgumentException">The key is empty or belongs to another command type, or the command cannot be proposed.</exception>
+    public async ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, string key, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(key);
+        if (Guid.TryParseExact(key, "D", out Guid id) && id.Version == 7)
+        {
+            return await ProposeAsync(command, id, cancellationToken).ConfigureAwait(false);
+        }
+
+        (CommandOutcome outcome, _) = await ProposeUntilKnownAsync(command, default, key, onlyInTerm: null, Deadline(), cancellationToken).ConfigureAwait(false);
+        return outcome.Status switch
+        {
+            CommandStatus.Expired => throw new RequestExpiredException(CommandEnvelope.IdOf(key).Session),
+            CommandStatus.Mismatch => throw new ArgumentException("The key was used for another type of command.", nameof(key)),
             _ => stateMachine.Decode(command, outcome),
         };
     }
@@ -98,9 +135,14 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
     private long Deadline() => _clock.NowNs + (long)timeout.TotalNanoseconds;
 
     private async ValueTask<(CommandOutcome Outcome, bool WasRetried)> ProposeUntilKnownAsync(
-        ICommand command, RequestId id, long? onlyInTerm, long deadlineNs, CancellationToken cancellationToken)
+        ICommand command, RequestId id, string? key, long? onlyInTerm, long deadlineNs, CancellationToken cancellationToken)
     {
-        CommandBuffer encoded = stateMachine.Encode(command, id);
+        // Encoded before any wait, so that a bad command is refused at once. It is used only if the state here told what is active.
+        bool knowsActive = _activator is not { HasAttempted: false };
+        CommandBuffer? encodedNow = TryEncode(command, id, key, out NotActiveException? notActive);
+        CommandBuffer encoded = encodedNow is { } ready && knowsActive
+            ? ready
+            : await ActivateAndEncodeAsync(command, id, key, isNeeded: notActive is not null, cancellationToken).ConfigureAwait(false);
         try
         {
             object? outcome = onlyInTerm is null
@@ -112,6 +154,40 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
         {
             return (await RetryAsync(encoded.Memory, unknown, onlyInTerm, deadlineNs, cancellationToken).ConfigureAwait(false), true);
         }
+    }
+
+    private CommandBuffer? TryEncode(ICommand command, RequestId id, string? key, out NotActiveException? notActive)
+    {
+        try
+        {
+            notActive = null;
+            return key is null ? stateMachine.Encode(command, id) : stateMachine.Encode(command, key);
+        }
+        catch (NotActiveException exception)
+        {
+            notActive = exception;
+            return default;
+        }
+    }
+
+    private async Task<CommandBuffer> ActivateAndEncodeAsync(ICommand command, RequestId id, string? key, bool isNeeded, CancellationToken cancellationToken)
+    {
+        string? obstacle = null;
+        NotActiveException? notActive = null;
+
+        // The first attempt may be one that had begun before the last member was upgraded.
+        for (int attempt = 0; attempt < 2; attempt++)
+        {
+            obstacle = _activator is null ? null : await _activator.AttemptAsync(isNeeded).WaitAsync(cancellationToken).ConfigureAwait(false);
+            if (TryEncode(command, id, key, out notActive) is { } encoded)
+            {
+                return encoded;
+            }
+
+            isNeeded = true;
+        }
+
+        throw new RefusedException(RefusalReason.NotActive, obstacle is null ? notActive!.Message : $"{notActive!.Message}, and {obstacle}");
     }
 
     private async Task<CommandOutcome> RetryAsync(

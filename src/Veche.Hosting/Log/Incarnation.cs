@@ -56,6 +56,9 @@ internal sealed class Incarnation
         return new Incarnation(disk, value, numbersByClock);
     }
 
+    /// <summary>For a log that a restore makes.</summary>
+    public static void Create(IDisk disk, ulong value) => Write(disk, value, established: true);
+
     /// <summary>Goes on under the number that the cluster knows, when the file with it is gone and nobody else has relied on it.</summary>
     public void Resume(ulong value)
     {

@@ -67,6 +67,7 @@ internal sealed class OpenedStorage : IDisposable
         try
         {
             disk = options.DataDirectory is { } directory ? new RealDisk(directory) : options.MemoryDisk ?? new MemoryDisk();
+            RequireWhole(disk, options);
             long? lostThroughTerm = Repair(disk, options);
             SnapshotStore snapshots = SnapshotStore.Open(disk, identity);
             LogOptions logOptions = LogOptionsOf(options);
@@ -104,6 +105,22 @@ internal sealed class OpenedStorage : IDisposable
         (Disk as IDisposable)?.Dispose();
     }
 
+    private static void RequireWhole(IDisk disk, ReplicaHostOptions options)
+    {
+        bool forces = options is { ForceNewCluster: true, Roster: null } && !ForcedCluster.IsUsedUp(disk, null, options.Id);
+        string? refusal = RestoredFounders.IsIncomplete(disk) ? "a restore into the data directory did not finish. Restore the backup again."
+            : forces && !disk.List().Any(RestoredFounders.IsOfAMember)
+            ? "the data directory has no log, so this member cannot continue the cluster. Use a member that has its data, or restore a backup."
+            : forces && disk.Exists(StateAgreement.FileName)
+            ? "this member's state differed from that of the majority. Continue the cluster from another member, or delete the file "
+                + $"'{StateAgreement.FileName}' in the data directory to accept this state."
+            : null;
+        if (refusal is not null)
+        {
+            throw new InvalidDataException(refusal);
+        }
+    }
+
     /// <summary>While a repair is under way, the last term in which the member may have promised what it has lost.</summary>
     private static long? Repair(IDisk disk, ReplicaHostOptions options)
     {
@@ -132,6 +149,11 @@ internal sealed class OpenedStorage : IDisposable
     /// <summary>Brings the state machine to where the log can carry it on.</summary>
     private void Fit(IStateMachine stateMachine)
     {
+        if (stateMachine.Unwrapped is TypedStateMachine typed)
+        {
+            typed.Require(typed.Active);
+        }
+
         switch (StoredState.Open(stateMachine, Log, Snapshots))
         {
             case StateAtStart.LogTooShort:

@@ -15,6 +15,9 @@ internal sealed class StatusBoard
     private readonly IReplicaObserver? _observer;
     private volatile MemberStatus _current;
 
+    /// <summary>The last result of <see cref="Including"/>, which all answers of a batch share, and the status that it was made of.</summary>
+    private volatile Tuple<MemberStatus, MemberStatus>? _included;
+
     /// <summary>Since when this member has known no leader; 0 while it knows one.</summary>
     private long _leaderlessSinceNs;
 
@@ -42,12 +45,24 @@ internal sealed class StatusBoard
     public MemberStatus Including(long appliedIndex)
     {
         MemberStatus status = _current;
-        return appliedIndex <= status.AppliedIndex ? status : status with
+        if (appliedIndex <= status.AppliedIndex)
+        {
+            return status;
+        }
+
+        if (_included is var (original, included) && ReferenceEquals(original, status) && included.AppliedIndex >= appliedIndex)
+        {
+            return included;
+        }
+
+        included = status with
         {
             AppliedIndex = appliedIndex,
             CommitIndex = Math.Max(status.CommitIndex, appliedIndex),
             LastIndex = Math.Max(status.LastIndex, appliedIndex),
         };
+        _included = Tuple.Create(status, included);
+        return included;
     }
 
     /// <summary>True when no leader has been known for so long.</summary>

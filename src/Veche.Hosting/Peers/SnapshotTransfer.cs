@@ -26,13 +26,7 @@ internal static class SnapshotTransfer
     public static async Task SendAsync(Stream stream, long term, SnapshotPoint point, Action<Stream> writeImage, CancellationToken cancellationToken)
     {
         await stream.WriteAsync(EncodeHeader(term, point), cancellationToken).ConfigureAwait(false);
-        await LongWork.RunAsync(() =>
-        {
-            using var blocks = new BlockSender(stream);
-            writeImage(blocks);
-            blocks.Complete();
-        }).ConfigureAwait(false);
-
+        await WriteBlocksAsync(stream.Write, writeImage).ConfigureAwait(false);
         await stream.FlushAsync(cancellationToken).ConfigureAwait(false);
         byte[] answer = new byte[1];
         await ReadWithinAsync(MaxSyncTime, stream, answer, cancellationToken).ConfigureAwait(false);
@@ -41,6 +35,14 @@ internal static class SnapshotTransfer
             throw new IOException("the receiver could not keep the snapshot");
         }
     }
+
+    /// <summary>What follows the header, on a thread of its own.</summary>
+    public static Task WriteBlocksAsync(Action<ReadOnlySpan<byte>> write, Action<Stream> writeImage) => LongWork.RunAsync(() =>
+    {
+        using var blocks = new BlockSender(write);
+        writeImage(blocks);
+        blocks.Complete();
+    });
 
     /// <param name="stream">The connection.</param>
     /// <param name="keep">Reads the image to its end, which tells that it is whole, and makes it durable. Runs on a thread of its own.</param>
@@ -81,7 +83,7 @@ internal static class SnapshotTransfer
         }
     }
 
-    private static byte[] EncodeHeader(long term, SnapshotPoint point)
+    public static byte[] EncodeHeader(long term, SnapshotPoint point)
     {
         ReadOnlySpan<byte> configuration = ConfigurationEntry.Encode(point.Configuration).Span;
         byte[] header = new byte[FixedLength + configuration.Length + 4];
@@ -124,7 +126,7 @@ internal static class SnapshotTransfer
         return (term, new SnapshotPoint(position, configuration));
     }
 
-    private sealed class BlockSender(Stream destination) : BlockStream(BlockBytes)
+    private sealed class BlockSender(Action<ReadOnlySpan<byte>> write) : BlockStream(BlockBytes)
     {
         /// <summary>Ends the snapshot. Without it the receiver sees that it was cut short.</summary>
         public void Complete()
@@ -132,13 +134,13 @@ internal static class SnapshotTransfer
             EndContent();
             byte[] end = new byte[HeaderLength + 8];
             BinaryPrimitives.WriteInt64LittleEndian(end.AsSpan(HeaderLength), Length);
-            destination.Write(end);
+            write(end);
         }
 
         protected override void WriteBlock(Span<byte> block)
         {
             BinaryPrimitives.WriteUInt32LittleEndian(block[4..], Checksum.Crc32C(block[HeaderLength..]));
-            destination.Write(block);
+            write(block);
         }
     }
 }

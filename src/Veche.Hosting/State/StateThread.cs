@@ -97,6 +97,9 @@ internal sealed class StateThread : IAsyncDisposable
     /// <summary>Told when callers are answered; null when commands are not held back.</summary>
     public ProposalBatcher? Batcher { get; init; }
 
+    /// <summary>Told of every batch and every install; null when the state machine compares states itself.</summary>
+    public StateAgreement? Agreement { get; init; }
+
     /// <summary>The last entry that this thread has applied, set before its caller is answered; 0 for none. Any thread may read it.</summary>
     public long AppliedIndex => Volatile.Read(ref _appliedIndex);
 
@@ -254,6 +257,9 @@ internal sealed class StateThread : IAsyncDisposable
         _pace.Applied(tookNs);
         Volatile.Write(ref _appliedIndex, _batch.Last.Index);
 
+        // The replica reuses the list once it has heard.
+        bool endsWithCheck = Agreement?.Hasher.Applied(entries, _batch) == true;
+
         // The loop hears of it first: a read that waited for this index need not wait for everybody else's answers.
         _loop.Post(new ReplicaInput.Applied(_batch.Last));
         bool releases = Batcher is not null && _sequences.Count(static sequence => sequence != 0) is > 0 and int callers && Batcher.EndRound(callers);
@@ -278,6 +284,11 @@ internal sealed class StateThread : IAsyncDisposable
         }
 
         NoteAppliedTerm(_batch.Last.Term);
+        if (endsWithCheck)
+        {
+            Agreement!.Checked(_batch.Last.Index);
+        }
+
         _batch.Clear();
     }
 
@@ -318,6 +329,7 @@ internal sealed class StateThread : IAsyncDisposable
         _configuration = point.Configuration;
         ReceivedSnapshots.DeleteBefore(_stateMachine, _snapshots, point.Position.Index);
         _log.SnapshotInstalled(point.Position.Index);
+        Agreement?.Installed();
         _loop.Post(new ReplicaInput.Installed(point));
         NoteAppliedTerm(point.Position.Term);
     }

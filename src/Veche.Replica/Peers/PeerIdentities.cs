@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Veche.Log;
 using Veche.Raft;
+using Veche.Replica.Recovery;
 
 namespace Veche.Replica.Peers;
 
@@ -22,6 +23,7 @@ internal sealed class PeerIdentities
     private readonly IDisk _disk;
     private readonly MemberId _self;
     private readonly Action<Exception> _notSaved;
+    private readonly RestoredFounders? _restored;
     private readonly Lock _lock = new();
     private readonly SortedDictionary<MemberId, PeerIdentity> _known = [];
     private Configuration _configuration = Configuration.Empty;
@@ -33,7 +35,7 @@ internal sealed class PeerIdentities
     /// <exception cref="InvalidDataException">The file is damaged.</exception>
     public PeerIdentities(IDisk disk, MemberId self, Action<Exception> notSaved)
     {
-        (_disk, _self, _notSaved) = (disk, self, notSaved);
+        (_disk, _self, _notSaved, _restored) = (disk, self, notSaved, RestoredFounders.Read(disk));
         if (disk.Exists(FileName))
         {
             Load();
@@ -64,7 +66,7 @@ internal sealed class PeerIdentities
     {
         lock (_lock)
         {
-            return Of(member).Incarnation is var known && (known == 0 || known == incarnation);
+            return Of(member).Incarnation is var known && (known == 0 ? _restored?.Admits(member, incarnation) != false : known == incarnation);
         }
     }
 
@@ -131,7 +133,7 @@ internal sealed class PeerIdentities
 
     private void Pin(MemberId member, ulong incarnation)
     {
-        if (Of(member) is { Incarnation: 0 } known)
+        if (Of(member) is { Incarnation: 0 } known && Matches(member, incarnation))
         {
             Set(known with { Incarnation = incarnation });
         }

@@ -1,10 +1,13 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
 
 namespace Veche.Replica;
 
 /// <summary>
 /// A typed command in the log: magic (4 bytes), session (16, big-endian), sequence (8), completed-below (8), the two session limits (4 each), the length
-/// of the command's name (1), the name in UTF-8, and the serialized command.
+/// of the command's name (1), the name in UTF-8, and the serialized command. One without a name activates <see cref="Capabilities"/>. A negative sequence marks
+/// a request under a string, whose hash takes the place of the session.
 /// </summary>
 internal readonly ref struct CommandEnvelope
 {
@@ -17,6 +20,8 @@ internal readonly ref struct CommandEnvelope
     public UInt128 Session => BinaryPrimitives.ReadUInt128BigEndian(_bytes[4..]);
 
     public long Sequence => BinaryPrimitives.ReadInt64LittleEndian(_bytes[20..]);
+
+    public bool HasStringKey => Sequence < 0;
 
     public long CompletedBelow => BinaryPrimitives.ReadInt64LittleEndian(_bytes[28..]);
 
@@ -46,6 +51,10 @@ internal readonly ref struct CommandEnvelope
         payload.CopyTo(bytes[(NameOffset + name.Length)..]);
         return buffer;
     }
+
+    /// <summary>Stands for a string key. Equal hashes of different keys are as unlikely as equal UUIDs.</summary>
+    public static RequestId IdOf(string key) =>
+        new(new Guid(SHA256.HashData(MemoryMarshal.AsBytes(key.AsSpan())).AsSpan(0, 16)), Sequence: -1, CompletedBelow: -1);
 
     /// <summary>False for a command that was proposed as plain bytes.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out CommandEnvelope envelope)

@@ -9,8 +9,18 @@ internal abstract class CommandHandler(string name)
 
     public byte[] Utf8Name { get; } = Encoding.UTF8.GetBytes(name);
 
+    /// <summary>The command's name, and the paths in its JSON.</summary>
+    public abstract IEnumerable<string> Names { get; }
+
+    /// <summary>The paths in the JSON of its result.</summary>
+    public abstract IEnumerable<string> ResultNames { get; }
+
     /// <exception cref="ArgumentException">The command does not survive serialization.</exception>
     public abstract byte[] Serialize(ICommand command);
+
+    /// <summary>A serialized command as members read it that have only what is active.</summary>
+    /// <exception cref="NotActiveException">It needs more.</exception>
+    public abstract byte[] Restrict(byte[] command, Capabilities active);
 
     /// <summary>Runs the handler and serializes its result, which therefore never refers to the state.</summary>
     public abstract byte[] Apply(ReadOnlySpan<byte> command);
@@ -21,13 +31,19 @@ internal abstract class CommandHandler(string name)
 internal sealed class CommandHandler<TCommand, TResult>(string name, ICommandSerializer serializer, Func<TCommand, TResult> apply) : CommandHandler(name)
     where TCommand : ICommand<TResult>
 {
+    private readonly JsonCommandSerializer? _json = serializer as JsonCommandSerializer;
+
+    public override IEnumerable<string> Names => NamesOf<TCommand>();
+
+    public override IEnumerable<string> ResultNames => NamesOf<TResult>();
+
     public override byte[] Serialize(ICommand command)
     {
         try
         {
             // A committed command that cannot be read would stop every member, so the proposer reads it first.
             byte[] bytes = serializer.Serialize((TCommand)command);
-            serializer.Deserialize<TCommand>(bytes);
+            Read(bytes);
             return bytes;
         }
         catch (Exception exception)
@@ -37,7 +53,14 @@ internal sealed class CommandHandler<TCommand, TResult>(string name, ICommandSer
         }
     }
 
-    public override byte[] Apply(ReadOnlySpan<byte> command) => serializer.Serialize(apply(serializer.Deserialize<TCommand>(command)));
+    public override byte[] Restrict(byte[] command, Capabilities active) =>
+        active.Names.Contains(Name) ? _json?.Restrict<TCommand>(command, Name, active) ?? command : throw new NotActiveException(Name);
+
+    public override byte[] Apply(ReadOnlySpan<byte> command) => serializer.Serialize(apply(Read(command)));
 
     public override object? ReadResult(ReadOnlySpan<byte> result) => serializer.Deserialize<TResult>(result);
+
+    private TCommand Read(ReadOnlySpan<byte> command) => _json is null ? serializer.Deserialize<TCommand>(command) : _json.DeserializeCommand<TCommand>(command);
+
+    private IEnumerable<string> NamesOf<T>() => [Name, .. (_json?.ShapeOf<T>().Paths ?? []).Select(path => Name + path)];
 }

@@ -77,8 +77,8 @@ public abstract class DurableStateMachine : TypedStateMachine
     protected void Resume(byte[] checkpoint)
     {
         ArgumentNullException.ThrowIfNull(checkpoint);
-        using var sessions = new MemoryStream(checkpoint, PositionBytes, checkpoint.Length - PositionBytes);
-        Sessions = RetainedResults.Read(sessions);
+        using var tables = new MemoryStream(checkpoint, PositionBytes, checkpoint.Length - PositionBytes);
+        ReadTables(tables, hasActive: () => tables.Position < tables.Length);
         Applied = new LogPosition(BinaryPrimitives.ReadInt64LittleEndian(checkpoint), BinaryPrimitives.ReadInt64LittleEndian(checkpoint.AsSpan(8)));
         _durableIndex = Applied.Index;
     }
@@ -105,13 +105,13 @@ public abstract class DurableStateMachine : TypedStateMachine
     /// <summary>Not used: <see cref="OpenImage"/> takes its place.</summary>
     protected sealed override Action<Stream>? Freeze() => null;
 
-    private protected sealed override IStateImage CaptureOrSpill(Func<Stream>? spillTo)
+    internal sealed override IStateImage CaptureState(Func<Stream>? spillTo)
     {
         lock (_changing)
         {
             ThrowIfBroken();
             CommitCheckpoint();
-            return WithSessions(OpenImage());
+            return OpenImage();
         }
     }
 
@@ -122,7 +122,7 @@ public abstract class DurableStateMachine : TypedStateMachine
         BinaryPrimitives.WriteInt64LittleEndian(position, Applied.Index);
         BinaryPrimitives.WriteInt64LittleEndian(position[8..], Applied.Term);
         checkpoint.Write(position);
-        Sessions.Freeze()(checkpoint);
+        FreezeTables()(checkpoint);
         try
         {
             BreakOnFailure(() => Commit(checkpoint.ToArray()));

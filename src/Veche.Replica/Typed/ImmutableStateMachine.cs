@@ -11,6 +11,7 @@ namespace Veche.Replica;
 public abstract class ImmutableStateMachine<TState> : TypedStateMachine
 {
     private readonly JsonTypeInfo<TState> _format;
+    private readonly JsonCommandSerializer _json;
 
     /// <summary>Serializes the state, commands and results as JSON.</summary>
     /// <param name="initial">The state before the first command.</param>
@@ -20,14 +21,16 @@ public abstract class ImmutableStateMachine<TState> : TypedStateMachine
     protected ImmutableStateMachine(TState initial, JsonSerializerContext formats, ResultRetention? limits = null)
         : base(formats, limits)
     {
-        var serializer = JsonCommandSerializer.For(formats);
-        serializer.Require<TState>();
-        _format = serializer.InfoOf<TState>();
+        _json = JsonCommandSerializer.For(formats);
+        _json.Require<TState>();
+        _format = _json.InfoOf<TState>();
         State = initial;
     }
 
     /// <summary>The state after the last applied command. A reader may keep it.</summary>
     public TState State { get; protected set; }
+
+    internal sealed override JsonShape StateShape => _json.ShapeOf<TState>();
 
     /// <inheritdoc/>
     protected sealed override void Save(Stream destination) => Freeze()(destination);

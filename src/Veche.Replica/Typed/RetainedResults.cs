@@ -8,7 +8,8 @@ namespace Veche.Replica;
 /// Invariant: a session that was ever in the table is still there, or its id is at most <see cref="_expiredThrough"/>. So no request runs twice, whatever
 /// the callers' clocks say.
 /// </summary>
-internal sealed class RetainedResults
+/// <param name="byArrival">The ids are hashes of string keys. The session that came first is dropped first, and a retry after that runs again.</param>
+internal sealed class RetainedResults(bool byArrival = false)
 {
     private const int OverheadBytes = 64;
     private const int LargestResultShare = 16;
@@ -17,6 +18,7 @@ internal sealed class RetainedResults
     private readonly PriorityQueue<UInt128, UInt128> _oldest = new();
     private UInt128 _expiredThrough;
     private long _bytes;
+    private ulong _arrivals;
 
     /// <summary>No typed command has been applied yet.</summary>
     public bool IsUnused => _sessions.Count == 0 && _expiredThrough == 0;
@@ -31,6 +33,7 @@ internal sealed class RetainedResults
             }
 
             session = Add(command.Session);
+            session.CompletedBelow = byArrival ? command.Sequence : 0;
         }
 
         if (command.Sequence < session.CompletedBelow)
@@ -58,14 +61,14 @@ internal sealed class RetainedResults
     public Action<Stream> Freeze()
     {
         UInt128 expiredThrough = _expiredThrough;
-        (UInt128 Id, long CompletedBelow, Kept[] Results)[] sessions =
-            [.. _sessions.Select(static pair => (pair.Key, pair.Value.CompletedBelow, pair.Value.Results.ToArray()))];
+        (UInt128 Id, UInt128 Rank, long CompletedBelow, Kept[] Results)[] sessions =
+            [.. _sessions.Select(static pair => (pair.Key, pair.Value.Rank, pair.Value.CompletedBelow, pair.Value.Results.ToArray()))];
         return destination =>
         {
             using var writer = new BinaryWriter(destination, Encoding.UTF8, leaveOpen: true);
             Write(writer, expiredThrough);
             writer.Write(sessions.Length);
-            foreach ((UInt128 id, long completedBelow, Kept[] results) in sessions.OrderBy(static session => session.Id))
+            foreach ((UInt128 id, _, long completedBelow, Kept[] results) in sessions.OrderBy(static session => session.Rank))
             {
                 Write(writer, id);
                 writer.Write7BitEncodedInt64(completedBelow);
@@ -82,10 +85,10 @@ internal sealed class RetainedResults
     }
 
     /// <summary>Reads what <see cref="Freeze"/> wrote, and not a byte more.</summary>
-    public static RetainedResults Read(Stream source)
+    public static RetainedResults Read(Stream source, bool byArrival = false)
     {
         using var reader = new BinaryReader(source, Encoding.UTF8, leaveOpen: true);
-        var table = new RetainedResults { _expiredThrough = ReadId(reader) };
+        var table = new RetainedResults(byArrival) { _expiredThrough = ReadId(reader) };
         for (int sessions = reader.ReadInt32(); sessions > 0; sessions--)
         {
             Session session = table.Add(ReadId(reader));
@@ -115,8 +118,9 @@ internal sealed class RetainedResults
 
     private Session Add(UInt128 id)
     {
-        _oldest.Enqueue(id, id);
-        return _sessions[id] = new Session();
+        var session = new Session { Rank = byArrival ? ++_arrivals : id };
+        _oldest.Enqueue(id, session.Rank);
+        return _sessions[id] = session;
     }
 
     private void Keep(Session session, int position, Kept kept)
@@ -152,7 +156,7 @@ internal sealed class RetainedResults
             Session session = _sessions[id];
             Drop(session, session.Results.Count);
             _sessions.Remove(id);
-            _expiredThrough = id;
+            _expiredThrough = byArrival ? 0 : id;
         }
     }
 
@@ -166,6 +170,9 @@ internal sealed class RetainedResults
 
     private sealed class Session
     {
+        /// <summary>The lowest expires first.</summary>
+        public UInt128 Rank { get; init; }
+
         public long CompletedBelow { get; set; }
 
         /// <summary>In order of sequence.</summary>

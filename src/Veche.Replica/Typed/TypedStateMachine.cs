@@ -8,12 +8,14 @@ namespace Veche.Replica;
 /// A state machine with typed commands and results, in which a retried request is applied once and returns its first result. The constructor of a derived
 /// class registers a handler for each command with <see cref="Handle"/>.
 /// </summary>
-public abstract class TypedStateMachine : IStateMachine
+public abstract partial class TypedStateMachine : IStateMachine
 {
     private readonly ICommandSerializer _serializer;
     private readonly ResultRetention _limits;
     private readonly List<CommandHandler> _handlers = [];
     private readonly Dictionary<Type, CommandHandler> _handlersByType = [];
+    private RetainedResults _sessions = new();
+    private RetainedResults _stringKeys = new(byArrival: true);
 
     /// <summary>Serializes commands and results as JSON.</summary>
     /// <param name="formats">Has a <see cref="JsonSerializableAttribute"/> for every command and result type.</param>
@@ -44,13 +46,15 @@ public abstract class TypedStateMachine : IStateMachine
     /// <inheritdoc/>
     public virtual long DurableIndex => 0;
 
-    private protected RetainedResults Sessions { get; set; } = new();
-
-    /// <summary>Begins a snapshot that has a session table before the state. One without is what <see cref="InMemoryStateMachine"/> writes too.</summary>
-    private static ReadOnlySpan<byte> Magic => [0xFF, 0x56, 0x65, 0x63, 0x68, 0x65, 0xD3, 0x01];
+    /// <summary>
+    /// Begins a snapshot that has tables before the state. One without is what <see cref="InMemoryStateMachine"/> writes too. The next byte is the format: 1
+    /// for the sessions alone, 2 with the active capabilities and the string keys after them.
+    /// </summary>
+    private static ReadOnlySpan<byte> Magic => [0xFF, 0x56, 0x65, 0x63, 0x68, 0x65, 0xD3];
 
     /// <summary>Serializes a command for the log. Does not touch the state, and may be called from any thread.</summary>
     /// <exception cref="ArgumentException">The command has no handler or does not survive serialization, or the id is invalid.</exception>
+    /// <exception cref="NotActiveException">The command uses something that not all members have yet.</exception>
     public CommandBuffer Encode(ICommand command, RequestId id)
     {
         if (id.Session.Version != 7)
@@ -60,8 +64,16 @@ public abstract class TypedStateMachine : IStateMachine
 
         ArgumentOutOfRangeException.ThrowIfNegative(id.CompletedBelow);
         ArgumentOutOfRangeException.ThrowIfLessThan(id.Sequence, id.CompletedBelow);
-        CommandHandler handler = HandlerOf(command);
-        return CommandEnvelope.Write(id, _limits, handler.Utf8Name, handler.Serialize(command));
+        return EncodeActive(command, id);
+    }
+
+    /// <summary>The same under any string. A retry is recognized for as long as the first result is kept (<see cref="ResultRetention"/>).</summary>
+    /// <exception cref="ArgumentException">The command has no handler or does not survive serialization, or the key is empty.</exception>
+    /// <exception cref="NotActiveException">The command uses something that not all members have yet, which may be string keys.</exception>
+    public CommandBuffer Encode(ICommand command, string key)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(key);
+        return _active is null ? throw new NotActiveException(Capabilities.StringKeys) : EncodeActive(command, CommandEnvelope.IdOf(key));
     }
 
     /// <summary>Deserializes the result of a command. Does not touch the state, and may be called from any thread.</summary>
@@ -81,9 +93,9 @@ public abstract class TypedStateMachine : IStateMachine
             {
                 try
                 {
-                    batch.SetResult(i, CommandEnvelope.TryRead(entry.Data.Span, out CommandEnvelope command)
-                        ? Sessions.Apply(command, HandlerOf(command.Name))
-                        : Apply(entry.Data.Span));
+                    batch.SetResult(i, !CommandEnvelope.TryRead(entry.Data.Span, out CommandEnvelope command) ? Apply(entry.Data.Span)
+                        : command.Name.IsEmpty ? Activate(command.Payload)
+                        : (command.HasStringKey ? _stringKeys : _sessions).Apply(command, HandlerOf(command.Name)));
                 }
                 catch (Exception exception) when (exception is not StateDamagedException)
                 {
@@ -109,13 +121,29 @@ public abstract class TypedStateMachine : IStateMachine
     /// <inheritdoc/>
     public virtual void Restore(Stream image, LogPosition applied)
     {
-        byte[] start = new byte[Magic.Length];
+        byte[] start = new byte[Magic.Length + 1];
         int read = image.ReadAtLeast(start, start.Length, throwOnEndOfStream: false);
-        bool hasSessions = start.AsSpan(0, read).SequenceEqual(Magic);
-        RetainedResults sessions = hasSessions ? RetainedResults.Read(image) : new RetainedResults();
-        using var state = new PrefixedStream(hasSessions ? default : start.AsMemory(0, read), image);
-        Load(state);
-        Sessions = sessions;
+        int format = read == start.Length && start.AsSpan().StartsWith(Magic) ? start[^1] : 0;
+        if (format > 2)
+        {
+            throw new InvalidDataException($"the snapshot has format {format}, of a later version of Veche. Run that version");
+        }
+
+        (RetainedResults, Capabilities?, RetainedResults) before = (_sessions, _active, _stringKeys);
+        try
+        {
+            // First, so that Load sees the version under which the state was saved.
+            ReadTables(format > 0 ? image : null, hasActive: () => format == 2);
+            Require(_active);
+            using var state = new PrefixedStream(format > 0 ? default : start.AsMemory(0, read), image);
+            Load(state);
+        }
+        catch
+        {
+            (_sessions, _active, _stringKeys) = before;
+            throw;
+        }
+
         Applied = applied;
     }
 
@@ -158,23 +186,39 @@ public abstract class TypedStateMachine : IStateMachine
     /// <inheritdoc cref="InMemoryStateMachine.Freeze"/>
     protected virtual Action<Stream>? Freeze() => null;
 
-    private protected virtual IStateImage CaptureOrSpill(Func<Stream>? spillTo) => WithSessions(StateImage.Of(Applied, Freeze(), Save, spillTo));
+    /// <summary>The application's own state, without the engine's tables.</summary>
+    internal virtual IStateImage CaptureState(Func<Stream>? spillTo) => StateImage.Of(Applied, Freeze(), Save, spillTo);
 
-    private protected IStateImage WithSessions(IStateImage state)
+    /// <summary>Copies the tables now, and returns what writes the copy.</summary>
+    private protected Action<Stream> FreezeTables() =>
+        _active is { } active ? _sessions.Freeze() + (destination => destination.Write(active.ToBytes())) + _stringKeys.Freeze() : _sessions.Freeze();
+
+    /// <param name="source">What <see cref="FreezeTables"/> wrote; null for empty tables.</param>
+    /// <param name="hasActive">Asked after the sessions.</param>
+    private protected void ReadTables(Stream? source, Func<bool> hasActive)
     {
-        if (Sessions.IsUnused)
+        _sessions = source is null ? new RetainedResults() : RetainedResults.Read(source);
+        _active = source is not null && hasActive() ? Capabilities.Read(source) : null;
+        _stringKeys = _active is null ? new RetainedResults(byArrival: true) : RetainedResults.Read(source!, byArrival: true);
+    }
+
+    private IStateImage CaptureOrSpill(Func<Stream>? spillTo)
+    {
+        IStateImage state = CaptureState(spillTo);
+        if (IsUnused)
         {
             // Members that still run the InMemoryStateMachine can load it.
             return state;
         }
 
-        Action<Stream> writeSessions = Sessions.Freeze();
+        Action<Stream> writeTables = FreezeTables();
+        byte format = _active is null ? (byte)1 : (byte)2;
         return new StateImage(Applied, Write, state);
 
         void Write(Stream destination)
         {
-            destination.Write(Magic);
-            writeSessions(destination);
+            destination.Write([.. Magic, format]);
+            writeTables(destination);
             state.WriteTo(destination);
         }
     }

@@ -38,7 +38,7 @@ internal sealed class ManualHosts : IAsyncDisposable
 
     /// <summary>The settings of a host that is one of these.</summary>
     public ReplicaHostOptions Include(ReplicaHostOptions options) =>
-        options with { TimeProvider = new FakeTimeProvider(), HeartbeatIntervalMs = 50, LeaderStallMs = 0, Started = Add };
+        options with { TimeProvider = new FakeTimeProvider(), HeartbeatIntervalMs = 50, LeaderStallMs = 0, StateCheckInterval = TimeSpan.Zero, Started = Add };
 
     /// <summary>Also stops the hosts that still run.</summary>
     public async ValueTask DisposeAsync()

@@ -1,0 +1,26 @@
+using Microsoft.Extensions.Logging;
+
+namespace Veche.Hosting;
+
+/// <summary>The comparison of states.</summary>
+internal sealed partial class HostLog
+{
+    [LoggerMessage(
+        EventId = 766,
+        Level = LogLevel.Error,
+        Message = "{Reason}. Look for a handler that is not deterministic, or that was changed without a new CodeVersion")]
+    public partial void StateDiffers(string reason);
+
+    [LoggerMessage(EventId = 767, Level = LogLevel.Warning, Message = "the state was replaced, and agrees with the majority at index {Index}; serving again")]
+    public partial void StateRepaired(long index);
+
+    [LoggerMessage(
+        EventId = 768,
+        Level = LogLevel.Critical,
+        Message = "{Reason}. No member can be repaired: fix the state machine, and recover the cluster from one member or a backup. "
+            + "If equal states can be saved as different bytes, change StateComparison")]
+    public partial void NoMajority(string reason);
+
+    [LoggerMessage(EventId = 769, Level = LogLevel.Warning, Message = "the state could not be compared with the other members': {Reason}")]
+    public partial void StateNotCompared(string reason);
+}

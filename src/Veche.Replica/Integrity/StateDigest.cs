@@ -1,0 +1,148 @@
+using System.Buffers;
+using System.Text.Json;
+using Veche.Log;
+
+namespace Veche.Replica.Integrity;
+
+/// <summary>Hashes a state while it is saved, as <see cref="StateComparison"/> says. It finds accidents, and is no defence against a member that lies.</summary>
+/// <param name="isExact">Otherwise in any order.</param>
+/// <param name="shape">Of the JSON, where it is known.</param>
+/// <param name="cancellationToken">Makes the next write throw.</param>
+internal sealed class StateDigest(bool isExact, JsonShape? shape, CancellationToken cancellationToken) : BlockStream(64 << 10)
+{
+    private const ulong Seed = 0xCBF29CE484222325;
+
+    private static readonly ulong[] OfByte = [.. Enumerable.Range(1, 256).Select(static value => Mix((ulong)value))];
+
+    private readonly ArrayBufferWriter<byte> _unread = new();
+    private readonly Stack<Container> _enclosing = new();
+    private JsonReaderState _reader = new(new JsonReaderOptions { AllowMultipleValues = true, MaxDepth = 1024 });
+    private Container _current = new() { Inner = shape };
+    private ulong _bytes = Seed;
+    private bool _isJson = !isExact;
+
+    /// <summary>A long value is read again only when its bytes have doubled.</summary>
+    private int _readAgainAt;
+
+    /// <summary>The finalizer of SplitMix64.</summary>
+    public static ulong Mix(ulong value)
+    {
+        value = (value ^ (value >> 30)) * 0xBF58476D1CE4E5B9;
+        value = (value ^ (value >> 27)) * 0x94D049BB133111EB;
+        return value ^ (value >> 31);
+    }
+
+    /// <summary>FNV-1a.</summary>
+    public static ulong InOrder(ReadOnlySpan<byte> bytes, ulong hash = Seed)
+    {
+        foreach (byte value in bytes)
+        {
+            hash = (hash ^ value) * 0x100000001B3;
+        }
+
+        return hash;
+    }
+
+    public static ulong InAnyOrder(ReadOnlySpan<byte> bytes, ulong hash = Seed)
+    {
+        foreach (byte value in bytes)
+        {
+            hash += OfByte[value];
+        }
+
+        return hash;
+    }
+
+    public ulong Complete()
+    {
+        EndContent();
+        ReadJson(isFinal: true);
+        return _isJson ? _current.Hash : _bytes;
+    }
+
+    protected override void WriteBlock(Span<byte> block)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        ReadOnlySpan<byte> content = block[HeaderLength..];
+        _bytes = isExact ? InOrder(content, _bytes) : InAnyOrder(content, _bytes);
+        if (_isJson)
+        {
+            _unread.Write(content);
+            ReadJson(isFinal: false);
+        }
+    }
+
+    private void ReadJson(bool isFinal)
+    {
+        if (!_isJson || (!isFinal && _unread.WrittenCount < _readAgainAt))
+        {
+            return;
+        }
+
+        var reader = new Utf8JsonReader(_unread.WrittenSpan, isFinal, _reader);
+        try
+        {
+            while (reader.Read())
+            {
+                Add(ref reader);
+            }
+        }
+        catch (Exception exception) when (exception is JsonException or InvalidOperationException)
+        {
+            _isJson = false;
+            return;
+        }
+
+        byte[] rest = _unread.WrittenSpan[(int)reader.BytesConsumed..].ToArray();
+        (_reader, _readAgainAt) = (reader.CurrentState, 2 * rest.Length);
+        _unread.ResetWrittenCount();
+        _unread.Write(rest);
+    }
+
+    private void Add(ref Utf8JsonReader reader)
+    {
+        switch (reader.TokenType)
+        {
+            case JsonTokenType.StartObject or JsonTokenType.StartArray:
+                JsonShape? inner = _current.Inner;
+                _enclosing.Push(_current);
+                _current = new Container
+                {
+                    Shape = inner,
+                    Inner = inner?.Element,
+                    IsOrdered = reader.TokenType == JsonTokenType.StartArray && inner is { Element: not null, IsSet: false },
+                    Hash = (ulong)reader.TokenType,
+                };
+                break;
+
+            case JsonTokenType.PropertyName:
+                _current.Name = InOrder(reader.ValueSpan);
+                _current.Inner = _current.Shape is { Element: null } owner ? owner.Properties.GetValueOrDefault(reader.GetString()!).Value : _current.Inner;
+                break;
+
+            case JsonTokenType.EndObject or JsonTokenType.EndArray:
+                ulong hash = _current.Hash;
+                _current = _enclosing.Pop();
+                _current.Add(hash);
+                break;
+
+            default:
+                _current.Add(InOrder(reader.ValueSpan) + (ulong)reader.TokenType);
+                break;
+        }
+    }
+
+    /// <summary>An object or an array that is being read, or the whole text.</summary>
+    private struct Container
+    {
+        public JsonShape? Shape;
+
+        /// <summary>Of the next value.</summary>
+        public JsonShape? Inner;
+        public ulong Name;
+        public ulong Hash;
+        public bool IsOrdered;
+
+        public void Add(ulong value) => Hash = (IsOrdered ? Mix(Hash) : Hash) + Mix(Mix(value) ^ Name);
+    }
+}

@@ -1,0 +1,130 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Veche.Replica;
+
+/// <summary>
+/// The properties, derived types and enum values that a type's JSON can have, each under a path such as <c>.Lines[].Price</c>. Members compare these paths, so
+/// their spelling is a stored format. A type with a converter of its own has none.
+/// </summary>
+internal sealed class JsonShape
+{
+    /// <summary>Bounds the paths of types that refer to each other.</summary>
+    private const int MaxDepth = 10;
+
+    private JsonShape(string path) => Path = path;
+
+    public string Path { get; }
+
+    /// <summary>The order of its elements means nothing, and may differ between equal values.</summary>
+    public bool IsSet { get; private set; }
+
+    /// <summary>Of a collection or a dictionary.</summary>
+    public JsonShape? Element { get; private set; }
+
+    public Dictionary<string, (string Path, JsonShape? Value)> Properties { get; } = [];
+
+    /// <summary>Derived types by their discriminator, and enum values by their JSON.</summary>
+    public Dictionary<string, (string Path, JsonShape? Value)> Variants { get; } = [];
+
+    public string? Discriminator { get; private set; }
+
+    /// <summary>All paths; filled at the root only.</summary>
+    public List<string> Paths { get; } = [];
+
+    public static JsonShape Of(JsonTypeInfo type)
+    {
+        var root = new JsonShape(string.Empty);
+        root.Fill(type, new() { [type.Type] = root }, root.Paths);
+        return root;
+    }
+
+    /// <summary>Takes the properties that are not active out of a value.</summary>
+    /// <param name="value">Is changed.</param>
+    /// <param name="isActive">Judges a path.</param>
+    /// <param name="inactive">Gets the paths of those properties, and of the values that are not active.</param>
+    /// <returns>False when a value is not active, which cannot be left out.</returns>
+    public bool Prune(JsonNode? value, Func<string, bool> isActive, List<string> inactive)
+    {
+        JsonNode? tag = Discriminator is null ? value as JsonValue : (value as JsonObject)?[Discriminator];
+        if (tag is not null && Variants.TryGetValue(tag.ToString(), out (string Path, JsonShape? Value) variant) && variant.Value != this)
+        {
+            if (!isActive(variant.Path))
+            {
+                inactive.Insert(0, variant.Path);
+                return false;
+            }
+
+            return variant.Value?.Prune(value, isActive, inactive) ?? true;
+        }
+
+        if (Element is not null)
+        {
+            IEnumerable<JsonNode?> elements = value as JsonArray ?? (value as JsonObject)?.Select(static pair => pair.Value) ?? [];
+            return elements.All(element => Element.Prune(element, isActive, inactive));
+        }
+
+        foreach ((string name, (string path, JsonShape? shape)) in value is JsonObject ? Properties : [])
+        {
+            if (!isActive(path) && value!.AsObject().Remove(name))
+            {
+                inactive.Add(path);
+            }
+            else if (shape?.Prune(value![name], isActive, inactive) == false)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private void Fill(JsonTypeInfo info, Dictionary<Type, JsonShape> enclosing, List<string> paths)
+    {
+        if (info.Type.IsEnum)
+        {
+            foreach (object number in Enum.GetValuesAsUnderlyingType(info.Type))
+            {
+                string json = JsonSerializer.SerializeToNode(Enum.ToObject(info.Type, number), info)!.ToString();
+                Variants[json] = Part($"{Path}={json}", type: null);
+            }
+        }
+
+        if (info.ElementType is { } element)
+        {
+            IsSet = info.Type.Name.Contains("Set`", StringComparison.Ordinal) || info.Type.Name == "ConcurrentBag`1";
+            Element = Within($"{Path}[]", element);
+        }
+
+        foreach (JsonPropertyInfo property in info.Kind == JsonTypeInfoKind.Object ? info.Properties.Where(static property => property.Get is not null) : [])
+        {
+            Properties[property.Name] = Part($"{Path}.{property.Name}", property.CustomConverter is null ? property.PropertyType : null);
+        }
+
+        Discriminator = info.PolymorphismOptions?.TypeDiscriminatorPropertyName;
+        foreach (JsonDerivedType derived in info.PolymorphismOptions?.DerivedTypes ?? [])
+        {
+            Variants[$"{derived.TypeDiscriminator}"] = Part($"{Path}:{derived.TypeDiscriminator}", derived.DerivedType);
+        }
+
+        (string, JsonShape?) Part(string path, Type? type)
+        {
+            paths.Add(path);
+            return (path, type is null ? null : Within(path, type));
+        }
+
+        JsonShape? Within(string path, Type declared)
+        {
+            Type type = Nullable.GetUnderlyingType(declared) ?? declared;
+            if (!enclosing.TryGetValue(type, out JsonShape? shape) && enclosing.Count < MaxDepth && info.Options.TryGetTypeInfo(type, out JsonTypeInfo? inner))
+            {
+                enclosing[type] = shape = new JsonShape(path);
+                shape.Fill(inner, enclosing, paths);
+                enclosing.Remove(type);
+            }
+
+            return shape;
+        }
+    }
+}

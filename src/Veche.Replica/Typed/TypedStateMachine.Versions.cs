@@ -1,0 +1,88 @@
+namespace Veche.Replica;
+
+/// <summary>New commands, properties and rules take effect at one position of the log, once all members have them.</summary>
+public abstract partial class TypedStateMachine
+{
+    private volatile Capabilities? _active;
+    private Capabilities? _own;
+
+    /// <summary>The last value of <see cref="_active"/> that was seen to include all of this code, so that commands need no check.</summary>
+    private volatile Capabilities? _complete;
+
+    /// <summary>
+    /// The newest rules that this code has, from 1. Raise it when a handler is to do something else with the same command, when <c>Save</c> gets another
+    /// format, or when a command or a property is removed. New commands and new JSON properties are detected without it. Default 1.
+    /// </summary>
+    public virtual int CodeVersion => 1;
+
+    /// <summary>
+    /// The rules in force after the last applied entry. It rises to <see cref="CodeVersion"/> at one position of the log, once all members have that, and is
+    /// part of the state. A handler that branches on it replays each command by the rules that were in force for it.
+    /// </summary>
+    public int ActiveVersion => _active?.Version ?? 1;
+
+    /// <summary>Null until the members have once agreed on what all of them have.</summary>
+    internal Capabilities? Active => _active;
+
+    internal Capabilities Own => _own ??= new Capabilities(
+        CodeVersion >= 1 ? CodeVersion : throw new InvalidOperationException($"{GetType().Name}.{nameof(CodeVersion)} is {CodeVersion}; versions begin at 1."),
+        _handlers.SelectMany(static handler => handler.Names)
+            .Concat((StateShape?.Paths ?? []).Select(static path => Capabilities.State + path))
+            .Append(Capabilities.StringKeys));
+
+    /// <summary>No typed command has been applied, and nothing was activated.</summary>
+    internal bool IsUnused => _active is null && _sessions.IsUnused;
+
+    /// <summary>This code has something that is not active.</summary>
+    internal bool AwaitsActivation => _active is not { } active || (active != _complete && !IsComplete(active));
+
+    /// <summary>Null unless the state is saved as JSON of a known type.</summary>
+    internal virtual JsonShape? StateShape => null;
+
+    /// <summary>Null unless results are JSON.</summary>
+    internal IEnumerable<string>? ResultNames => _serializer is JsonCommandSerializer ? _handlers.SelectMany(static handler => handler.ResultNames) : null;
+
+    /// <summary>The command that activates what these members have in common; null when that is active already.</summary>
+    internal CommandBuffer? Activation(IEnumerable<Capabilities> members)
+    {
+        var common = Capabilities.CommonTo(members);
+        return _active?.Includes(common) == true ? default(CommandBuffer?) : CommandEnvelope.Write(default, _limits, name: [], common.ToBytes());
+    }
+
+    /// <exception cref="InvalidDataException">This code lacks something that is active, so it would misread commands or drop a part of the state.</exception>
+    internal void Require(Capabilities? active)
+    {
+        // Also with nothing active, so that a bad CodeVersion is refused at the start.
+        Capabilities own = Own;
+        if (active is not null && !own.Includes(active))
+        {
+            throw new InvalidDataException(
+                $"{GetType().Name} lacks {own.Lacks(active)}, which the cluster has activated. Run code that has it."
+                + (CodeVersion == active.Version ? $" To remove or rename it on purpose, raise {nameof(CodeVersion)}." : string.Empty));
+        }
+    }
+
+    private bool IsComplete(Capabilities active)
+    {
+        bool isComplete = active.Includes(Own);
+        _complete = isComplete ? active : null;
+        return isComplete;
+    }
+
+    private CommandOutcome Activate(ReadOnlySpan<byte> payload)
+    {
+        using var bytes = new MemoryStream(payload.ToArray());
+        var activation = Capabilities.Read(bytes);
+        Require(activation);
+        _active = _active?.After(activation) ?? activation;
+        return new CommandOutcome(CommandStatus.Applied, default);
+    }
+
+    /// <summary>Before the first activation nothing is known of the other members, and every command is let through.</summary>
+    private CommandBuffer EncodeActive(ICommand command, RequestId id)
+    {
+        CommandHandler handler = HandlerOf(command);
+        byte[] payload = handler.Serialize(command);
+        return CommandEnvelope.Write(id, _limits, handler.Utf8Name, _active is { } active && AwaitsActivation ? handler.Restrict(payload, active) : payload);
+    }
+}

@@ -68,6 +68,15 @@ internal static class ForbiddenMembers
         ["System.Environment.MachineName"] = Rules.Outside,
         ["System.Environment.ProcessId"] = Rules.Outside,
         ["System.IO.Path.GetTempFileName"] = Rules.Outside,
+        ["System.Environment.CurrentManagedThreadId"] = Rules.Threads,
+        ["System.Globalization.CultureInfo.CurrentCulture"] = Rules.Culture,
+        ["System.Globalization.CultureInfo.CurrentUICulture"] = Rules.Culture,
+        ["System.StringComparer.CurrentCulture"] = Rules.Culture,
+        ["System.StringComparer.CurrentCultureIgnoreCase"] = Rules.Culture,
+        ["System.DateTime.ToLocalTime"] = Rules.TimeZone,
+        ["System.DateTimeOffset.LocalDateTime"] = Rules.TimeZone,
+        ["System.DateTimeOffset.ToLocalTime"] = Rules.TimeZone,
+        ["System.TimeZoneInfo.Local"] = Rules.TimeZone,
     };
 
     /// <summary>The rule that using a member breaks; null for none.</summary>

@@ -54,5 +54,30 @@ internal static class Rules
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true);
 
-    public static readonly ImmutableArray<DiagnosticDescriptor> All = ImmutableArray.Create(Clock, Randomness, HashCode, Order, Threads, Outside);
+    public static readonly DiagnosticDescriptor Culture = new(
+        "VECHE007",
+        "The current culture in Apply",
+        "{0} uses the current culture, which differs from member to member; pass CultureInfo.InvariantCulture, or compare strings ordinally",
+        "Determinism",
+        DiagnosticSeverity.Warning,
+        isEnabledByDefault: true);
+
+    public static readonly DiagnosticDescriptor TimeZone = new(
+        "VECHE008",
+        "The local time zone in Apply",
+        "{0} uses the local time zone, which differs from member to member; compute in UTC, or put the offset into the command",
+        "Determinism",
+        DiagnosticSeverity.Warning,
+        isEnabledByDefault: true);
+
+    public static readonly DiagnosticDescriptor Static = new(
+        "VECHE009",
+        "Static state in Apply",
+        "{0} is static and is changed here, but no snapshot restores it; make it an instance field, and save it",
+        "Determinism",
+        DiagnosticSeverity.Warning,
+        isEnabledByDefault: true);
+
+    public static readonly ImmutableArray<DiagnosticDescriptor> All =
+        ImmutableArray.Create(Clock, Randomness, HashCode, Order, Threads, Outside, Culture, TimeZone, Static);
 }

@@ -20,6 +20,8 @@ internal sealed class StateMachineClass
             OperationKind.MethodReference,
             OperationKind.PropertyReference,
             OperationKind.ObjectCreation,
+            OperationKind.FieldReference,
+            OperationKind.Interpolation,
             OperationKind.Argument,
             OperationKind.Spread,
             OperationKind.Loop);
@@ -35,6 +37,11 @@ internal sealed class StateMachineClass
             // A handler is a part of Apply, though the constructor registers it. The method Handle stands for all handlers.
             within = handle;
             _handlers.Enqueue(handle);
+        }
+
+        if (ProcessState.RuleOf(operation) is { } broken)
+        {
+            Add(broken, operation, operation is IInvocationOperation { TargetMethod: var method } ? method.Name : operation.Syntax.ToString());
         }
 
         if (MemberOf(operation) is { } member)

@@ -74,12 +74,50 @@ public sealed partial class DeterminismTests
         string e = string.Join(",", _set);                    // VECHE004
         var f = _map.Where(static one => one.Value > 1).Take(1); // VECHE004
         foreach (var one in _sorted) { _sum += one.Value; }
-        foreach (var one in _map.Where(static one => one.Value > 1).OrderBy(static one => one.Key)) { _sum += one.Value; }
-        foreach (string one in _set.Order()) { _name += one; }
+        foreach (var one in _map.Where(static one => one.Value > 1).OrderBy(static one => one.Key, StringComparer.Ordinal)) { _sum += one.Value; }
+        foreach (string one in _set.Order(StringComparer.Ordinal)) { _name += one; }
         _set.Add(_name);
         _map.Remove(_name);
         _list.Remove(_name);
         return _map.Count + _map.Values.Sum() + _map.Count(static one => one.Value > 1) + (_map.TryGetValue(_name, out int found) ? found : 0) + (_set.Contains(_name) ? 1 : 0);
+        """);
+
+    [Fact]
+    public Task The_current_culture() => FindsAsync("""
+        decimal.TryParse(_name, out decimal a);               // VECHE007
+        string b = a.ToString("F2");                          // VECHE007
+        string c = $"{a} for {_sum}";                         // VECHE007
+        string d = _name.ToUpper();                           // VECHE007
+        bool e = _name.StartsWith("a");                       // VECHE007
+        var f = _list.OrderBy(static one => one);             // VECHE007
+        double g = Convert.ToDouble(_name);                   // VECHE007
+        var h = _list.OrderBy(static one => one.Length);
+        string i = FormattableString.Invariant($"{a}") + DateTime.UnixEpoch.ToString("O") + _name.ToUpperInvariant() + _name.IndexOf('a');
+        return string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{a}") + a.ToString(System.Globalization.CultureInfo.InvariantCulture);
+        """);
+
+    [Fact]
+    public Task The_local_time_zone() => FindsAsync("""
+        var a = DateTimeOffset.UnixEpoch.LocalDateTime;       // VECHE008
+        var b = DateTime.UnixEpoch.ToLocalTime();             // VECHE008
+        var c = TimeZoneInfo.Local;                           // VECHE008
+        return DateTimeOffset.UnixEpoch.UtcDateTime;
+        """);
+
+    [Fact]
+    public Task Static_state() => FindsInClassAsync("""
+        private static readonly Dictionary<string, int> Cache = [];
+        private static readonly System.Collections.Immutable.ImmutableList<int> None = [];
+        private static int _next;
+        protected override object? Apply(ReadOnlySpan<byte> command)
+        {
+            _next++;                                          // VECHE009
+            Interlocked.Increment(ref _next);                 // VECHE009
+            Cache.TryAdd(_name, 1);                           // VECHE009
+            Cache[_name] = 2;                                 // VECHE009
+            _map[_name] = _sum = Cache[_name];
+            return None.Add(_next);
+        }
         """);
 
     [Fact]

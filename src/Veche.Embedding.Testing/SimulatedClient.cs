@@ -8,6 +8,12 @@ namespace Veche.Embedding.Testing;
 public sealed class SimulatedClient<TStateMachine>
     where TStateMachine : class, IStateMachine
 {
+    private static readonly string[] Texts =
+    [
+        "ann", "Ann", "ANN", "ann ", "item", "ITEM", string.Empty, " ", "a,b;c|d", "a=b:c", "a\tb", "line\nbreak", "line\r\nbreak", "\"quoted\\", "nul\0",
+        "null", "-1", "1.5", "Zo\u00EB", "\u6771\u4EAC", "\U0001F600", new string('x', 300),
+    ];
+
     private readonly Request _request;
     private readonly Func<IStateMachine> _read;
 
@@ -29,12 +35,19 @@ public sealed class SimulatedClient<TStateMachine>
 
     /// <summary>
     /// The client's clock, for commands that carry a time. It starts in January 2030 and runs at a speed that depends on the seed, so that a cluster lasts
-    /// from seconds to weeks. Clients' clocks differ a little.
+    /// from seconds to weeks. Clients' clocks differ a little. They count ticks of 100 ns. In some clusters they are so coarse that commands have equal
+    /// times, and in some they have an offset from UTC, as <see cref="DateTimeOffset.Now"/> has.
     /// </summary>
     public DateTimeOffset Now => _request.Now;
 
     /// <summary>The state of the member that this client talks to, as <c>ReadLocal</c> shows it: it may be stale. Do not change or keep it.</summary>
     public TStateMachine State => (TStateMachine)_read();
+
+    /// <summary>
+    /// A string that users type and formats get wrong: empty, 300 characters long, with separators, quotes, line breaks or characters outside ASCII, or equal
+    /// to another but for case. There are about twenty, so they also serve as keys. Never null.
+    /// </summary>
+    public string Text() => Pick(Texts);
 
     /// <summary>One of the choices, at random.</summary>
     /// <exception cref="ArgumentException">There are none.</exception>

@@ -3,7 +3,7 @@ namespace Veche.Embedding.Testing;
 /// <summary>Why a simulation failed.</summary>
 public enum SimulationFailure
 {
-    /// <summary>Two replicas that applied the same commands have different results or states.</summary>
+    /// <summary>Two replicas that applied the same commands have different results or states, or would in separate processes.</summary>
     Divergence,
 
     /// <summary>An invariant was false, or threw.</summary>
@@ -15,7 +15,7 @@ public enum SimulationFailure
     /// <summary>A retry after an unknown outcome took effect a second time.</summary>
     UnsafeRetry,
 
-    /// <summary>The state machine does not keep the contract of <see cref="Replica.IStateMachine"/>.</summary>
+    /// <summary>The state machine does not keep the contract of <see cref="Replica.IStateMachine"/>, or its serializer loses data.</summary>
     BrokenContract,
 
     /// <summary>Nothing was tested: no command was committed or changed the state, or no fault happened.</summary>

@@ -8,9 +8,6 @@ namespace Veche.Embedding.Testing;
 /// <summary>Runs the clusters of a simulation, and gives its verdict.</summary>
 internal sealed class SimulationRun(Subject subject, string reportDirectory, CancellationToken cancellationToken)
 {
-    /// <summary>Unsaved fields are looked for in the first clusters only: it takes several more instances.</summary>
-    private const int InspectedClusters = 10;
-
     private SimulationSummary _summary = new();
     private bool _hasStateChanged;
 
@@ -46,25 +43,19 @@ internal sealed class SimulationRun(Subject subject, string reportDirectory, Can
 
     private void Inspect(Execution execution)
     {
-        if (_hasStateChanged && _summary.Clusters >= InspectedClusters)
+        if (_hasStateChanged)
         {
             return;
         }
 
         IReadOnlyList<ReferenceEntry> entries = execution.Reference.Entries;
         using Instance final = execution.Reference.At(entries.Count);
-        using Instance loaded = execution.Instances.RoundTrip(final);
         using Instance untouched = execution.Instances.Replay(entries.Select(static entry => entry.Entry with { Kind = EntryKind.NoOp, Data = default }));
 
         // The snapshot of a typed state machine always changes, by its session table. For one on disk that is all there is to see.
-        _hasStateChanged = _hasStateChanged
-            || execution.Comparer.CompareFields(final, untouched).Count > 0
+        _hasStateChanged = execution.Comparer.CompareFields(final, untouched).Count > 0
             || execution.Comparer.Compare(final, untouched) is not null
             || ((!subject.IsTyped || final.Machine.IsDurable) && !final.Save().AsSpan().SequenceEqual(untouched.Save()));
-        _summary = _summary.Plus(new SimulationSummary
-        {
-            UnsavedFields = [.. execution.Comparer.CompareFields(loaded, final).Select(static difference => difference.Pattern.Split('[')[0])],
-        });
     }
 
     private string? WhyInconclusive() => _summary switch

@@ -27,8 +27,8 @@ public sealed record SimulationSummary
     public int SnapshotsLoaded { get; init; }
 
     /// <summary>
-    /// Private fields that a snapshot does not restore. No result, readable member, query or invariant depended on them, so they passed as caches.
-    /// Check that they are.
+    /// Private fields that a snapshot does not restore, by their paths, such as <c>_tickets[].Reopened</c>. No result, readable member, query or invariant
+    /// depended on them, so they passed as caches. Check that they are.
     /// </summary>
     public IReadOnlyList<string> UnsavedFields { get; init; } = [];
 

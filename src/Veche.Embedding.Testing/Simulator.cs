@@ -28,7 +28,7 @@ public static class Simulator
 }
 
 /// <summary>
-/// A simulation test. It is immutable: each method returns a new one. Clusters run one after the other on the calling thread, in virtual time.
+/// A simulation test. It is immutable: each method returns a new one. Clusters run one after the other, in virtual time.
 /// </summary>
 /// <typeparam name="TStateMachine">The state machine under test.</typeparam>
 public sealed class Simulator<TStateMachine>
@@ -95,7 +95,7 @@ public sealed class Simulator<TStateMachine>
         return With(_subject with { Queries = [.. _subject.Queries, (name, machine => read((TStateMachine)machine))] });
     }
 
-    /// <summary>Excludes fields and properties that are local to a member, such as metrics, from all comparisons.</summary>
+    /// <summary>Excludes fields and properties that are local to a member, such as metrics, from all comparisons. Static ones too.</summary>
     /// <param name="members">Their names, at any depth. Case and leading underscores do not count.</param>
     public Simulator<TStateMachine> Ignore(params IReadOnlyList<string> members)
     {

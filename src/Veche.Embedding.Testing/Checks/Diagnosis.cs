@@ -6,8 +6,11 @@ namespace Veche.Embedding.Testing.Checks;
 internal sealed class Diagnosis(Subject subject, Counterexample found)
 {
     private const string NotDeterministic =
-        "Apply is not deterministic: new instances that apply the same commands disagree. Look for a clock, Guid.NewGuid, Random or an object's hash code, "
-        + "and move the value into the command.";
+        "Apply is not deterministic: new instances that apply the same commands disagree. Look for a clock, Guid.NewGuid, Random, an object's hash code "
+        + "or an object that the instances share, and move the value into the command.";
+
+    private const string ReadChangesState =
+        "A read changes the state, or fills a cache that Apply does not reset. Reads run at one member only; make the change a command.";
 
     private Script Script => found.Script;
 
@@ -18,6 +21,7 @@ internal sealed class Diagnosis(Subject subject, Counterexample found)
         {
             return found.Violation switch
             {
+                { Cause: { } cause } => cause,
                 { Kind: SimulationFailure.BrokenContract or SimulationFailure.Engine } => null,
                 { Kind: SimulationFailure.UnsafeRetry } => subject.RetriesBlindly
                     ? "A command whose outcome is unknown may have been applied. Propose a typed command with a request id, or remember ids in the state."
@@ -25,7 +29,7 @@ internal sealed class Diagnosis(Subject subject, Counterexample found)
                 { Title: var title } when title.StartsWith(Execution.Generator, StringComparison.Ordinal) => null,
                 _ when !found.Recurs => "The same steps passed when they were executed again, so something is not deterministic. "
                     + "Look for a clock, randomness or shared state in Apply, and move the value into the command.",
-                { IsAtReference: true } => SharedState() ?? ExplainAtReference(),
+                { IsAtReference: true } => ExplainAtReference(),
                 _ => ExplainAtMember(),
             };
         }
@@ -58,7 +62,23 @@ internal sealed class Diagnosis(Subject subject, Counterexample found)
     {
         if (IsApplyNondeterministic())
         {
-            return SharedState() ?? NotDeterministic;
+            return NotDeterministic;
+        }
+
+        if (PassesWithout(Hazards.ShortReads))
+        {
+            return "Load expects Stream.Read to fill its buffer. A real snapshot returns fewer bytes at the end of each block: call ReadExactly.";
+        }
+
+        if (PassesWithout(Hazards.Cultures))
+        {
+            return "The state machine depends on the current culture, which differs between machines. Format and parse with CultureInfo.InvariantCulture, "
+                + "and compare strings with StringComparison.Ordinal.";
+        }
+
+        if (Script.Steps.Any(static step => step.IsOnAnotherThread))
+        {
+            return "Apply depends on the thread that runs it. Look for [ThreadStatic], ThreadLocal or a thread's id.";
         }
 
         if (Script.Has(StepKind.Write) && PassesWithout(StepKind.Write))
@@ -67,12 +87,20 @@ internal sealed class Diagnosis(Subject subject, Counterexample found)
                 + "so it must hold a copy of the state.";
         }
 
-        if (Script.Has(StepKind.Restore))
+        if (Script.Has(StepKind.Restore) && Passes(Script with { Steps = [.. Script.Steps.SelectMany(RestartBeforeRestore)] }))
         {
-            return Passes(Script with { Steps = [.. Script.Steps.SelectMany(RestartBeforeRestore)] })
-                ? "Load does not replace the old state: a new instance loads this snapshot correctly. A member that has fallen behind loads into the instance "
-                    + "that it has, so reset every field in Load."
-                : ExplainRoundTrip();
+            return "Load does not replace the old state: a new instance loads this snapshot correctly. A member that has fallen behind loads into the instance "
+                + "that it has, so reset every field in Load, also caches and indexes.";
+        }
+
+        if (PassesWithout(Hazards.Queries) && DoesReadingChangeAField())
+        {
+            return ReadChangesState;
+        }
+
+        if (Script.Has(StepKind.Restore) || Script.Has(StepKind.Reload))
+        {
+            return new SnapshotDiagnosis(subject, Script).Explain();
         }
 
         return Script switch
@@ -80,32 +108,23 @@ internal sealed class Diagnosis(Subject subject, Counterexample found)
             _ when Script.Has(StepKind.Restart) => "The state on disk does not match Applied after a crash. Write both in one transaction.",
             _ when Script.Has(StepKind.Capture) => "Taking a snapshot changes the state, or fails. Members take theirs at different times.",
             _ when Script.Has(StepKind.Tidy) => "Tidy changes what can be read. Members tidy at different times.",
-            _ when Script.Has(StepKind.Read) && PassesWithout(StepKind.Read) =>
-                "A read changes the state. Reads run at one member only; make the change a command.",
+            _ when Script.Has(StepKind.Read) && PassesWithout(StepKind.Read) => ReadChangesState,
             _ when found.Violation.Kind == SimulationFailure.Divergence =>
                 "Apply depends on how entries are batched, or on WantsResult. Both differ between members.",
             _ => null,
         };
     }
 
-    private string ExplainRoundTrip()
+    private bool DoesReadingChangeAField()
     {
         using var execution = new Execution(subject, Script.Regenerates);
         execution.Run(Script);
-        using Instance saved = execution.Reference.At(execution.LastRestored ?? 0);
-        using Instance loaded = execution.Instances.RoundTrip(saved);
-        if (execution.Comparer.CompareFields(loaded, saved) is [_, ..] lost)
+        return Enumerable.Range(1, execution.Reference.Entries.Count).Any(position =>
         {
-            return $"Save and Load lose state: after them, {string.Join("; ", lost.Take(3))}. Save and load every field that Apply changes, "
-                + "or Ignore() one that is local to a member.";
-        }
-
-        // A new table also reuses no free slots, so it can have the same order now and another after the next insert.
-        string where = execution.Comparer.CompareFields(loaded, saved, hashOrderCounts: true) is [Difference first, ..]
-            ? $", as {first.Pattern.Split('[')[0]} does"
-            : string.Empty;
-        return $"Save and Load keep every field that can be inspected, so Apply probably depends on hash order. A Dictionary or HashSet enumerates differently "
-            + $"after it was rebuilt{where}. Use a sorted collection, or sort before choosing.";
+            using Instance read = execution.Reference.At(position), unread = execution.Reference.At(position);
+            execution.Comparer.Read(read);
+            return execution.Comparer.CompareFields(read, unread).Count > 0;
+        });
     }
 
     /// <summary>Several members apply the log exactly as the reference does.</summary>
@@ -129,7 +148,8 @@ internal sealed class Diagnosis(Subject subject, Counterexample found)
                 }
             }
 
-            return instances.Skip(1).Any(instance => execution.Comparer.Compare(instance, instances[0]) is not null);
+            // In pairs, so that each is read equally often: a query may change it.
+            return instances.Chunk(2).Any(pair => execution.Comparer.Compare(pair[0], pair[1]) is not null);
         }
         finally
         {
@@ -141,21 +161,6 @@ internal sealed class Diagnosis(Subject subject, Counterexample found)
     {
         object? result = instance.Apply([entry.Entry]).ResultOf(0);
         return execution.Comparer.Fields(entry.Command is null ? null : execution.Reference.Decode(entry, result));
-    }
-
-    /// <summary>Names the static fields of the state machine that the script changes.</summary>
-    private string? SharedState()
-    {
-        using var execution = new Execution(subject, Script.Regenerates);
-        IReadOnlyList<DataMember> fields = TypeLayout.Of(execution.Reference.Machine.GetType()).StaticFields;
-        Value[] before = [.. fields.Select(static field => ValueCopier.Fields(field.Get(null)))];
-        execution.Run(Script);
-        string[] changed = [.. fields
-            .Where((field, i) => Difference.Between(ValueCopier.Fields(field.Get(null)), before[i]).Any()).Select(static field => field.Name)];
-        return changed.Length == 0
-            ? null
-            : $"Apply changes the static field {string.Join(" and ", changed)}, which all instances in a process share. "
-                + "Make it an instance field, and save it.";
     }
 
     /// <summary>Whether another command came between what a client read and the command that it made of it.</summary>
@@ -183,9 +188,7 @@ internal sealed class Diagnosis(Subject subject, Counterexample found)
 
     private bool PassesWithout(StepKind kind) => Passes(Script with { Steps = [.. Script.Steps.Where(step => step.Kind != kind)] });
 
-    private bool Passes(Script script)
-    {
-        using var execution = new Execution(subject, script.Regenerates);
-        return execution.Run(script) is null;
-    }
+    private bool PassesWithout(Hazards hazard) => Execution.Passes(subject with { Hazards = subject.Hazards & ~hazard }, Script);
+
+    private bool Passes(Script script) => Execution.Passes(subject, script);
 }

@@ -1,5 +1,4 @@
 using Veche.Embedding.Testing.Values;
-using Veche.Raft;
 using Veche.Replica;
 
 namespace Veche.Embedding.Testing.Checks;
@@ -20,6 +19,7 @@ internal sealed class Execution : IDisposable
     private readonly SortedDictionary<int, Instance> _members = [];
     private readonly Dictionary<long, Snapshot> _snapshots = [];
     private readonly Dictionary<Request, object?> _regenerated = [];
+    private readonly List<Instance> _donors = [];
 
     public Execution(Subject subject, bool regenerates = false)
     {
@@ -42,8 +42,17 @@ internal sealed class Execution : IDisposable
 
     public Script Script => new([.. _log], [.. _steps]) { Regenerates = _regenerates };
 
-    /// <summary>The position of the last snapshot that was loaded; null without one.</summary>
-    public int? LastRestored { get; private set; }
+    /// <summary>The positions of the snapshots that were loaded.</summary>
+    public SortedSet<int> LoadedPositions { get; } = [];
+
+    /// <summary>The paths of the fields that were different after a reload.</summary>
+    public HashSet<string> UnsavedFields { get; } = [];
+
+    public static bool Passes(Subject subject, Script script)
+    {
+        using var execution = new Execution(subject, script.Regenerates);
+        return execution.Run(script) is null;
+    }
 
     /// <summary>Executes a script to its first violation, and returns that; null when it passes.</summary>
     public Violation? Run(Script script)
@@ -107,6 +116,10 @@ internal sealed class Execution : IDisposable
             case StepKind.Apply:
                 Apply(step, instance, name);
                 break;
+            case StepKind.Query when IsQueried:
+                History.Add(() => $"{name} is queried");
+                Comparer.Read(instance);
+                break;
             case StepKind.Capture:
                 int line = History.Add(() => $"{name} takes a snapshot");
                 _snapshots[step.Argument] = new Snapshot(instance, line);
@@ -118,9 +131,17 @@ internal sealed class Execution : IDisposable
             case StepKind.Restore when _snapshots.GetValueOrDefault(step.Argument) is { Bytes: { } bytes } snapshot
                 && snapshot.Position.Index > instance.Position:
                 History.Add(() => $"{name} loads the snapshot of step {snapshot.Line}");
-                LastRestored = (int)snapshot.Position.Index;
                 instance.Restore(bytes, snapshot.Position);
-                CheckState(instance, name);
+                NoteLoaded(instance);
+                if (IsQueried)
+                {
+                    CheckState(instance, name);
+                }
+
+                break;
+            case StepKind.Reload when instance.Position > 0:
+                History.Add(() => $"{name} takes a snapshot, restarts and loads the snapshot");
+                Reload(step.Member, instance, name);
                 break;
             case StepKind.Restart:
                 History.Add(() => $"{name} is killed and restarts");
@@ -132,7 +153,7 @@ internal sealed class Execution : IDisposable
                 break;
             case StepKind.Tidy when instance.Machine.NeedsTidying:
                 History.Add(() => $"{name} calls Tidy");
-                Violation.Guard("Tidy", instance.Machine.Tidy);
+                instance.Tidy();
                 break;
         }
     }
@@ -143,17 +164,26 @@ internal sealed class Execution : IDisposable
         {
             CheckState(instance, History.NameOf(member));
         }
+
+        // A typed result is a copy by construction.
+        foreach (ReferenceEntry entry in _subject.IsTyped ? [] : Reference.Entries)
+        {
+            Reference.CheckResultIsUnchanged(entry);
+        }
     }
 
     public void Dispose()
     {
-        foreach (IDisposable owned in _snapshots.Values.Concat<IDisposable>(_members.Values).Append(Reference))
+        foreach (IDisposable owned in _snapshots.Values.Concat<IDisposable>(_members.Values).Concat(_donors).Append(Reference))
         {
             owned.Dispose();
         }
     }
 
-    private Instance InstanceOf(int member) => _members.TryGetValue(member, out Instance? instance) ? instance : _members[member] = Instances.Create();
+    private bool IsQueried => _subject.Hazards.HasFlag(Hazards.Queries);
+
+    private Instance InstanceOf(int member) =>
+        _members.TryGetValue(member, out Instance? instance) ? instance : _members[member] = Instances.Create(Cultures.Of(member), clock: member + 1);
 
     private void Apply(Step step, Instance instance, string name)
     {
@@ -162,7 +192,7 @@ internal sealed class Execution : IDisposable
         {
             bool isNew = i == Reference.Entries.Count;
             ReferenceEntry entry = isNew ? AddToReference(_log[i]) : Reference.Entries[i];
-            applied.Add((entry, History.AddApply(step.Member, entry, continuesBatch: applied.Count > 0)));
+            applied.Add((entry, History.AddApply(step.Member, entry, continuesBatch: applied.Count > 0, step.IsOnAnotherThread)));
             if (isNew)
             {
                 Reference.ApplyLast();
@@ -174,7 +204,10 @@ internal sealed class Execution : IDisposable
             return;
         }
 
-        ApplyBatch batch = instance.Apply(applied.Select(one => one.Entry.Entry with { WantsResult = step.WantsResults && one.Entry.Command is not null }));
+        ApplyBatch Apply() => instance.Apply(applied.Select(one => one.Entry.Entry with { WantsResult = step.WantsResults && one.Entry.Command is not null }));
+        ApplyBatch batch = step.IsOnAnotherThread
+            ? Task.Factory.StartNew(Apply, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).GetAwaiter().GetResult()
+            : Apply();
         for (int i = 0; i < batch.Count; i++)
         {
             if (batch.Entries[i].WantsResult)
@@ -207,13 +240,7 @@ internal sealed class Execution : IDisposable
             return;
         }
 
-        if (Difference.Between(Comparer.Fields(entry.Result), entry.ResultValue!).Any())
-        {
-            throw Violation.Contract(
-                "a result changes after Apply has returned it",
-                $"#{entry.Number} returned {entry.ResultValue}, and its caller at {name} got {result}. Later commands change that object: return a copy.");
-        }
-
+        Reference.CheckResultIsUnchanged(entry);
         throw Violation.Divergence(difference.Path.Length == 0
             ? $"At {name}, #{entry.Number} returned {result}, expected {entry.ResultValue}."
             : $"At {name}, in the result of #{entry.Number}, {difference}.");
@@ -230,13 +257,59 @@ internal sealed class Execution : IDisposable
         Reference.CheckInvariants(instance, name);
     }
 
-    private void Restart(int member, Instance killed, string name)
+    /// <summary>It runs after every entry, so it compares with the instance that has saved, and replays the log only when they differ.</summary>
+    private void Reload(int member, Instance saved, string name)
     {
-        foreach (Snapshot snapshot in _snapshots.Values.Where(snapshot => snapshot.Source == killed))
+        Instance loaded = _members[member] = Instances.RoundTrip(saved);
+        using (saved)
+        {
+            DropImagesOf(saved);
+            NoteLoaded(loaded);
+            IReadOnlyList<Difference> lost = Comparer.CompareFields(loaded, saved);
+            UnsavedFields.UnionWith(lost.Select(static difference => difference.Field));
+            if (lost.FirstOrDefault(static difference => difference.IsOfComparer) is { } comparer)
+            {
+                // No generator need think of keys that differ only in case.
+                throw new Violation(SimulationFailure.Divergence, "a snapshot loses a comparer", $"At {name}, {comparer}.")
+                {
+                    Cause = "Load creates the collection with another comparer, as a deserializer does. Copy the content into one with the right comparer.",
+                };
+            }
+
+            if (lost.Count > 0 && IsQueried && Comparer.CompareVisible(loaded, saved) is not null)
+            {
+                CheckState(loaded, name);
+            }
+
+            Reference.CheckInvariants(loaded, name);
+        }
+    }
+
+    private void NoteLoaded(Instance loaded)
+    {
+        LoadedPositions.Add(loaded.Position);
+        if (_subject.Repaired.Count > 0)
+        {
+            Instance intact = Reference.At(loaded.Position);
+            _donors.Add(intact);
+            foreach (DataMember field in _subject.Repaired)
+            {
+                field.Set!(loaded.Machine, field.Get(intact.Machine));
+            }
+        }
+    }
+
+    private void DropImagesOf(Instance stopped)
+    {
+        foreach (Snapshot snapshot in _snapshots.Values.Where(snapshot => snapshot.Source == stopped))
         {
             snapshot.Dispose();
         }
+    }
 
+    private void Restart(int member, Instance killed, string name)
+    {
+        DropImagesOf(killed);
         (long flushed, int position) = (killed.Flushed, killed.Position);
         Instance restarted = _members[member] = Instances.Restart(killed);
         if (restarted.Position < flushed || restarted.Position > position)
@@ -256,26 +329,5 @@ internal sealed class Execution : IDisposable
     {
         int? number = Reference.Entries.FirstOrDefault(entry => entry.Item.Request == request && entry.Command is not null)?.Number;
         return $"a client reads {History.NameOf(member)}{(number is null ? string.Empty : $" and decides on #{number}")}";
-    }
-
-    /// <summary>Pinned by Capture, and bytes once it is written.</summary>
-    private sealed class Snapshot(Instance source, int line) : IDisposable
-    {
-        private IStateImage? _image = source.Capture();
-
-        public Instance Source => source;
-
-        /// <summary>Where the history mentions it.</summary>
-        public int Line => line;
-
-        public LogPosition Position { get; } = source.Machine.Applied;
-
-        public byte[]? Bytes { get; private set; }
-
-        public bool IsPinned => _image is not null;
-
-        public void Write() => Bytes = Instance.Write(Interlocked.Exchange(ref _image, null)!);
-
-        public void Dispose() => Interlocked.Exchange(ref _image, null)?.Dispose();
     }
 }

@@ -19,14 +19,14 @@ internal sealed class History
     }
 
     /// <summary>The line can be given a member's own result later.</summary>
-    public Action<Value> AddApply(int member, ReferenceEntry entry, bool continuesBatch)
+    public Action<Value> AddApply(int member, ReferenceEntry entry, bool continuesBatch, bool isOnAnotherThread)
     {
         Value? actual = null;
         Add(() =>
         {
             string what = entry.Command is null ? $"a {(entry.Entry.Kind == Raft.EntryKind.NoOp ? "new leader's empty" : "membership")} entry" : $"{entry}";
             string result = (actual ?? entry.ResultValue) is { } value ? $" -> {value}" : string.Empty;
-            return $"{NameOf(member)} applies {what}{result}{(continuesBatch ? " (same batch)" : string.Empty)}";
+            return $"{NameOf(member)} applies {what}{result}{(continuesBatch ? " (same batch)" : isOnAnotherThread ? " (on another thread)" : string.Empty)}";
         });
         return value => actual = value;
     }

@@ -1,16 +1,20 @@
+using System.Globalization;
 using Veche.Raft;
 using Veche.Replica;
 
 namespace Veche.Embedding.Testing.Checks;
 
 /// <summary>One instance of the user's state machine. Every call is checked against the contract of <see cref="IStateMachine"/>.</summary>
-internal sealed class Instance(IStateMachine machine, SimulatedMember member) : IDisposable
+internal sealed class Instance(IStateMachine machine, SimulatedMember member, CultureInfo? culture, bool readsShort) : IDisposable
 {
     private bool _isClosed;
 
     public IStateMachine Machine => machine;
 
     public SimulatedMember Member => member;
+
+    /// <summary>Of its process; null for that of the test.</summary>
+    public CultureInfo? Culture => culture;
 
     /// <summary>How many entries it has applied.</summary>
     public int Position => (int)machine.Applied.Index;
@@ -28,7 +32,7 @@ internal sealed class Instance(IStateMachine machine, SimulatedMember member) : 
 
         if (batch.Count > 0)
         {
-            Violation.Guard("Apply", () => machine.Apply(batch));
+            Call("Apply", () => machine.Apply(batch));
             Expect("Applied", machine.Applied, batch.Last, "Apply");
         }
 
@@ -37,15 +41,15 @@ internal sealed class Instance(IStateMachine machine, SimulatedMember member) : 
 
     public IStateImage Capture()
     {
-        IStateImage image = Violation.Guard("taking a snapshot", machine.Capture);
+        IStateImage image = Cultures.Call(culture, () => Violation.Guard("taking a snapshot", machine.Capture));
         Expect("The image's Applied", image.Applied, machine.Applied, "Capture");
         return image;
     }
 
-    public static byte[] Write(IStateImage image)
+    public byte[] Write(IStateImage image)
     {
         using var bytes = new SequentialStream();
-        Violation.Guard("taking a snapshot", () =>
+        Call("taking a snapshot", () =>
         {
             using (image)
             {
@@ -59,20 +63,22 @@ internal sealed class Instance(IStateMachine machine, SimulatedMember member) : 
 
     public void Restore(byte[] snapshot, LogPosition position)
     {
-        using var bytes = new SequentialStream(snapshot);
-        Violation.Guard("loading a snapshot", () => machine.Restore(bytes, position));
+        using var bytes = new SequentialStream(snapshot, readsShort);
+        Call("loading a snapshot", () => machine.Restore(bytes, position));
         Expect("Applied", machine.Applied, position, "Restore");
     }
 
     public void Flush()
     {
-        Violation.Guard("Flush", machine.Flush);
+        Call("Flush", machine.Flush);
         Flushed = machine.DurableIndex;
         if (Flushed != Position)
         {
             throw Violation.Contract("DurableIndex is wrong", $"After Flush, DurableIndex is {Flushed} and Applied is {machine.Applied}.");
         }
     }
+
+    public void Tidy() => Call("Tidy", machine.Tidy);
 
     /// <summary>Disposes the state machine and leaves its directory.</summary>
     public void Close()
@@ -98,6 +104,12 @@ internal sealed class Instance(IStateMachine machine, SimulatedMember member) : 
         Close();
         member.DeleteDirectory();
     }
+
+    private void Call(string what, Action call) => Cultures.Call(culture, () =>
+    {
+        Violation.Guard(what, call);
+        return true;
+    });
 
     private static void Expect(string what, LogPosition actual, LogPosition expected, string call)
     {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Veche.Raft;
 using Veche.Replica;
 
@@ -9,9 +10,11 @@ internal sealed class Instances(Subject subject)
     private IStateMachine? _last;
     private int _created;
 
-    public Instance Create()
+    /// <param name="culture">Null for that of the test.</param>
+    /// <param name="clock">Chooses its clock, which is then the same in every execution of a script; null for the next one.</param>
+    public Instance Create(CultureInfo? culture = null, int? clock = null)
     {
-        Instance instance = Open(new SimulatedMember(_created++), isRestart: false);
+        Instance instance = Open(new SimulatedMember(clock ?? _created++), subject.Hazards.HasFlag(Hazards.Cultures) ? culture : null, isRestart: false);
         if (instance.Position != 0)
         {
             instance.Dispose();
@@ -26,10 +29,11 @@ internal sealed class Instances(Subject subject)
     public Instance Replay(IEnumerable<Committed> entries) => Prepare(instance => instance.Apply(entries));
 
     /// <summary>A new instance that has loaded this snapshot.</summary>
-    public Instance Load(byte[] snapshot, LogPosition position) => Prepare(instance => instance.Restore(snapshot, position));
+    public Instance Load(byte[] snapshot, LogPosition position, CultureInfo? culture = null) =>
+        Prepare(instance => instance.Restore(snapshot, position), culture);
 
     /// <summary>A new instance that has loaded a snapshot of this one.</summary>
-    public Instance RoundTrip(Instance original) => Load(original.Save(), original.Machine.Applied);
+    public Instance RoundTrip(Instance original) => Load(original.Save(), original.Machine.Applied, Cultures.After(original.Culture));
 
     /// <summary>A new instance on the files as <c>kill -9</c> leaves them: they are copied before the old one can flush in Dispose.</summary>
     public Instance Restart(Instance killed)
@@ -47,12 +51,12 @@ internal sealed class Instances(Subject subject)
         }
 
         killed.Dispose();
-        return Open(member, isRestart: true);
+        return Open(member, Cultures.After(killed.Culture), isRestart: true);
     }
 
-    private Instance Prepare(Action<Instance> prepare)
+    private Instance Prepare(Action<Instance> prepare, CultureInfo? culture = null)
     {
-        Instance instance = Create();
+        Instance instance = Create(culture);
         try
         {
             prepare(instance);
@@ -65,19 +69,20 @@ internal sealed class Instances(Subject subject)
         }
     }
 
-    private Instance Open(SimulatedMember member, bool isRestart)
+    private Instance Open(SimulatedMember member, CultureInfo? culture, bool isRestart)
     {
         try
         {
             // A factory that cannot even make an empty state machine throws its own exception: there is no history to show.
-            IStateMachine? machine = isRestart ? Violation.Guard("starting after a crash", () => subject.Create(member)) : subject.Create(member);
+            IStateMachine? machine = Cultures.Call(
+                culture, () => isRestart ? Violation.Guard("starting after a crash", () => subject.Create(member)) : subject.Create(member));
             if (machine is null || ReferenceEquals(machine, _last))
             {
                 throw new InvalidOperationException($"The factory must return a new {subject.Name} on every call: each replica needs its own.");
             }
 
             _last = machine;
-            return new Instance(machine, member);
+            return new Instance(machine, member, culture, subject.Hazards.HasFlag(Hazards.ShortReads));
         }
         catch
         {

@@ -33,6 +33,8 @@ internal sealed record ReferenceEntry(Committed Entry, LogItem Item, object? Com
 internal sealed class Reference(Subject subject, Instances instances, StateComparer comparer) : IDisposable
 {
     private readonly Instance _instance = instances.Create();
+    private readonly StaticStateCheck _statics = new(subject);
+    private readonly SerializationCheck _serialization = new(subject);
     private readonly List<ReferenceEntry> _entries = [];
     private readonly List<AppliedCommand> _applied = [];
     private readonly Dictionary<Request, int> _numbers = [];
@@ -58,11 +60,17 @@ internal sealed class Reference(Subject subject, Instances instances, StateCompa
         try
         {
             ReferenceEntry last = _entries[^1];
-            object? result = _instance.Apply([last.Entry]).ResultOf(0);
+            if (_entries.Count == 1)
+            {
+                _serialization.Watch(Machine);
+            }
+
+            object? result = _statics.Around(Machine, () => _instance.Apply([last.Entry]).ResultOf(0));
             if (last.Command is not null)
             {
                 last.Result = Decode(last, result);
                 last.ResultValue = comparer.Fields(last.Result);
+                _serialization.Check(last, Machine);
                 Count(last);
             }
 
@@ -111,6 +119,17 @@ internal sealed class Reference(Subject subject, Instances instances, StateCompa
                 $"the invariant \"{name}\" is broken",
                 $"{verdict} at {who}. The state is {comparer.Fields(instance.Machine)}.",
                 thrown);
+        }
+    }
+
+    /// <summary>A caller reads its result on its own thread, while Apply goes on.</summary>
+    public void CheckResultIsUnchanged(ReferenceEntry entry)
+    {
+        if (entry.ResultValue is { } returned && comparer.Fields(entry.Result) is var now && Difference.Between(now, returned).Any())
+        {
+            throw Violation.Contract(
+                "a result changes after Apply has returned it",
+                $"#{entry.Number} returned {returned}, which is {now} by now. Later commands change that object: return a copy.");
         }
     }
 

@@ -8,6 +8,9 @@ internal enum StepKind
     /// <summary>A client's generator reads the state.</summary>
     Read,
 
+    /// <summary>The queries run, and the public properties are read.</summary>
+    Query,
+
     /// <summary>Captures the snapshot with the argument's number.</summary>
     Capture,
 
@@ -15,6 +18,9 @@ internal enum StepKind
     Write,
 
     Restore,
+
+    /// <summary>A new instance loads the member's current state, and takes its place.</summary>
+    Reload,
 
     /// <summary>The process is killed and starts again with a new instance.</summary>
     Restart,
@@ -25,7 +31,8 @@ internal enum StepKind
 }
 
 /// <summary>One call of a member into its state machine.</summary>
-internal readonly record struct Step(StepKind Kind, int Member, long Argument = 0, bool WantsResults = true, Request? Request = null);
+internal readonly record struct Step(
+    StepKind Kind, int Member, long Argument = 0, bool WantsResults = true, Request? Request = null, bool IsOnAnotherThread = false);
 
 /// <summary>
 /// All that a cluster did to its state machines, without Raft and the network. Any part of a script is again something that a cluster could do, which is what

@@ -23,6 +23,7 @@ internal sealed class Shrinker(Subject subject, Counterexample found, Cancellati
             return _best;
         }
 
+        Try(_best.Script with { Steps = [.. _best.Script.Steps.Select(static step => step with { IsOnAnotherThread = false })] });
         for (int before = int.MaxValue; Size < before;)
         {
             before = Size;

@@ -9,38 +9,64 @@ namespace Veche.Embedding.Testing.Checks;
 /// </summary>
 internal sealed class StateComparer(Subject subject, Instances instances)
 {
+    private List<Difference>? _betweenEmptyInstances;
+
     /// <summary>The first difference in words; null when there is none.</summary>
     public string? Compare(Instance actual, Instance expected)
     {
-        foreach ((string name, Func<IStateMachine, object?> read) in subject.Queries)
+        if (CompareVisible(actual, expected) is { } visible)
         {
-            Value Query(Instance instance) => Violation.Guard($"the query \"{name}\"", () => Fields(read(instance.Machine)));
-            if (Difference.Between(Query(actual), Query(expected)).FirstOrDefault() is { } difference)
-            {
-                return $"the query \"{name}\"{(difference.Path.Length > 0 ? " at " : string.Empty)}{difference}";
-            }
-        }
-
-        if (CompareReadable(actual, expected) is { } readable)
-        {
-            return readable.ToString();
+            return visible;
         }
 
         // Twice: a timestamp that Save writes and Load keeps may have ticked between the two snapshots.
         return CompareSaved(actual, expected) is not null && CompareSaved(actual, expected) is { } saved ? $"in its snapshot, {saved}" : null;
     }
 
-    /// <summary>Differences in all fields, private ones too. They explain a failure, and are not one by themselves.</summary>
-    public IReadOnlyList<Difference> CompareFields(Instance actual, Instance expected, bool hashOrderCounts = false)
+    /// <summary>The first difference that a query or a public member shows.</summary>
+    public string? CompareVisible(Instance actual, Instance expected)
     {
-        using Instance one = instances.Create(), other = instances.Create();
-        return [.. Without(Difference.Between(Fields(actual.Machine), Fields(expected.Machine), hashOrderCounts), () =>
-            Difference.Between(Fields(one.Machine), Fields(other.Machine)))];
+        foreach ((string name, Func<IStateMachine, object?> read) in subject.Queries)
+        {
+            if (Difference.Between(Query(actual, name, read), Query(expected, name, read)).FirstOrDefault() is { } difference)
+            {
+                return $"the query \"{name}\"{(difference.Path.Length > 0 ? " at " : string.Empty)}{difference}";
+            }
+        }
+
+        return CompareReadable(actual, expected)?.ToString();
     }
+
+    /// <summary>Reads all that an application can read, for what that does to the instance.</summary>
+    public void Read(Instance instance)
+    {
+        foreach ((string name, Func<IStateMachine, object?> read) in subject.Queries)
+        {
+            Query(instance, name, read);
+        }
+
+        Readable(instance);
+    }
+
+    /// <summary>Differences in all fields, private ones too. They explain a failure, and are not one by themselves.</summary>
+    public IReadOnlyList<Difference> CompareFields(Instance actual, Instance expected) => CompareFields(Fields(actual.Machine), Fields(expected.Machine));
+
+    /// <inheritdoc cref="CompareFields(Instance, Instance)"/>
+    public IReadOnlyList<Difference> CompareFields(Value actual, Value expected, bool hashOrderCounts = false) =>
+        [.. Without(Difference.Between(actual, expected, hashOrderCounts), () => _betweenEmptyInstances ??= CompareEmptyInstances())];
 
     public Value Readable(Instance instance) => ValueCopier.Readable(instance.Machine, subject.IsIgnored);
 
     public Value Fields(object? value) => ValueCopier.Fields(value, subject.IsIgnored);
+
+    private Value Query(Instance instance, string name, Func<IStateMachine, object?> read) =>
+        Violation.Guard($"the query \"{name}\"", () => Fields(read(instance.Machine)));
+
+    private List<Difference> CompareEmptyInstances()
+    {
+        using Instance one = instances.Create(), other = instances.Create();
+        return [.. Difference.Between(Fields(one.Machine), Fields(other.Machine))];
+    }
 
     private Difference? CompareReadable(Instance actual, Instance expected) => Without(Difference.Between(Readable(actual), Readable(expected)), () =>
     {

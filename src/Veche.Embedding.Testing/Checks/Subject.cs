@@ -1,3 +1,4 @@
+using Veche.Embedding.Testing.Values;
 using Veche.Raft;
 using Veche.Replica;
 
@@ -21,6 +22,12 @@ internal sealed record Subject(string Name, Func<SimulatedMember, IStateMachine>
     public bool RetriesBlindly { get; init; }
 
     public int CommandsPerCluster { get; init; } = 60;
+
+    /// <summary>An experiment of the diagnosis takes one away.</summary>
+    public Hazards Hazards { get; init; } = Hazards.ShortReads | Hazards.Cultures | Hazards.Queries;
+
+    /// <summary>For an experiment: fields that get the reference's value after each snapshot that is loaded.</summary>
+    public IReadOnlyList<DataMember> Repaired { get; init; } = [];
 
     public bool IsTyped => Encoder is null;
 
@@ -48,6 +55,18 @@ internal sealed record Subject(string Name, Func<SimulatedMember, IStateMachine>
         CommandOutcome outcome => new NotApplied(outcome.Status),
         _ => result,
     };
+}
+
+/// <summary>What real members do to a state machine, and a unit test does not.</summary>
+[Flags]
+internal enum Hazards
+{
+    ShortReads = 1,
+
+    Cultures = 2,
+
+    /// <summary>Members are read between commands, and not only at the end.</summary>
+    Queries = 4,
 }
 
 /// <summary>The result of a typed command that its state machine has recognised as a retry.</summary>

@@ -16,6 +16,9 @@ internal sealed class Violation(SimulationFailure kind, string title, string det
     /// <summary>It happened at the reference, so no snapshot or restart is to blame.</summary>
     public bool IsAtReference { get; set; }
 
+    /// <summary>The cause, when the check itself knows it.</summary>
+    public string? Cause { get; init; }
+
     public static Violation Divergence(string detail) => new(SimulationFailure.Divergence, "replicas diverge", detail);
 
     public static Violation Contract(string title, string detail) => new(SimulationFailure.BrokenContract, title, detail);

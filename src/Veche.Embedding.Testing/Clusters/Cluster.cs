@@ -66,6 +66,7 @@ internal sealed class Cluster
         Partitions = _faults.Partitions,
         MembershipChanges = _faults.MembershipChanges,
         SnapshotsLoaded = _members.Sum(static member => member.SnapshotsLoaded),
+        UnsavedFields = [.. Execution.UnsavedFields],
     };
 
     /// <exception cref="Violation">A check failed.</exception>
@@ -81,6 +82,7 @@ internal sealed class Cluster
         RunUntil(() => _workload.IsDone);
         Trace.Note(NowNs, -1, "the clients are done; no new faults begin", EventKind.Recovery);
         RunUntil(HasConverged);
+        ReplayLog(reloading: _members.Count + 1, onAnotherThread: _members.Count + 2);
         Execution.CheckAllStates();
 
         // So that even a single cluster has saved and loaded its state.
@@ -133,6 +135,20 @@ internal sealed class Cluster
 
     public static Violation EngineFailure(string title, string detail, Exception? thrown = null) =>
         new(SimulationFailure.Engine, title, $"{detail} This is a bug in Veche, not in the state machine: please report it with the seed.", thrown);
+
+    /// <summary>Two more members apply the whole log. One goes through a snapshot after every entry, so that Save meets each state, however rare.</summary>
+    private void ReplayLog(int reloading, int onAnotherThread)
+    {
+        Execution.Do(new Step(StepKind.Apply, onAnotherThread, Execution.Log.Count, IsOnAnotherThread: true));
+
+        // Real files are too slow for every entry.
+        int stride = Execution.Reference.Machine.IsDurable ? Execution.Log.Count : 1;
+        for (int index = stride; index <= Execution.Log.Count; index += stride)
+        {
+            Execution.Do(new Step(StepKind.Apply, reloading, index));
+            Execution.Do(new Step(StepKind.Reload, reloading));
+        }
+    }
 
     private void RunUntil(Func<bool> isDone)
     {

@@ -33,5 +33,11 @@ internal sealed class ClusterPlan(Random random)
     /// <summary>How much faster the clients' clocks run than the network's, so that timeouts of minutes and days expire in some clusters.</summary>
     public int ClockSpeed { get; } = Pick(random, 1, 60, 3600, 500_000);
 
+    /// <summary>The resolution of the clients' clocks, in the network's time. A coarse one gives several commands the same time.</summary>
+    public long ClockResolutionNs { get; } = Pick(random, 1, 1, 1, 50_000_000);
+
+    /// <summary>The clients' clocks show their local time, as <see cref="DateTimeOffset.Now"/> does.</summary>
+    public bool HasTimeZones { get; } = Pick(random, false, false, true);
+
     private static T Pick<T>(Random random, params T[] choices) => choices[random.Next(choices.Length)];
 }

@@ -79,6 +79,11 @@ internal sealed partial class Member
             Do(StepKind.Tidy);
         }
 
+        if (cluster.Chance(0.05))
+        {
+            Do(StepKind.Query);
+        }
+
         foreach ((Proposal proposal, long index) in answered)
         {
             proposal.End(Outcome.Done, cluster.Execution.Reference.Entries[(int)index - 1]);

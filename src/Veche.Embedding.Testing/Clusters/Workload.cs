@@ -68,9 +68,7 @@ internal sealed class Workload(Cluster cluster, FaultInjector faults)
         }
 
         LastCommandNs = cluster.NowNs;
-        const long SkewNsPerClient = 3_000_000;
-        long clockMs = (long)((cluster.NowNs + (client * SkewNsPerClient)) / 1e6 * cluster.Plan.ClockSpeed);
-        var request = new Request(++_requests, client, cluster.Random.Next(), Request.Epoch.AddTicks(clockMs * TimeSpan.TicksPerMillisecond));
+        var request = new Request(++_requests, client, cluster.Random.Next(), ClockOf(client));
         request.Command = cluster.Execution.Generate(member.Number, request);
         if (request.Command is null)
         {
@@ -82,6 +80,16 @@ internal sealed class Workload(Cluster cluster, FaultInjector faults)
         }
 
         faults.MaybeInject();
+    }
+
+    private DateTimeOffset ClockOf(int client)
+    {
+        const long SkewNsPerClient = 3_000_000;
+        ReadOnlySpan<int> offsetsInMinutes = [330, -480, 0, 60, 765];
+        long nowNs = (cluster.NowNs + (client * SkewNsPerClient)) / cluster.Plan.ClockResolutionNs * cluster.Plan.ClockResolutionNs;
+        return Request.Epoch
+            .AddTicks((long)((double)nowNs * cluster.Plan.ClockSpeed / TimeSpan.NanosecondsPerTick))
+            .ToOffset(TimeSpan.FromMinutes(cluster.Plan.HasTimeZones ? offsetsInMinutes[client % offsetsInMinutes.Length] : 0));
     }
 
     private void Propose(Request request, Member member, int attempt)

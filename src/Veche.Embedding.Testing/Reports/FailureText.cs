@@ -19,7 +19,7 @@ internal sealed record FailureText(string Name, int Seed, Counterexample Found, 
     public string Explanation()
     {
         var text = new StringBuilder().Append(Shrunk.Violation.Message).Append('\n');
-        if (Shrunk.Violation.Kind == SimulationFailure.Divergence)
+        if (Shrunk.Violation is { Kind: SimulationFailure.Divergence, Cause: null })
         {
             text.Append("(Expected is what a new instance gets from the same commands, without snapshots or restarts.)\n");
         }

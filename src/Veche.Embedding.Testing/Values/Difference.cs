@@ -13,13 +13,19 @@ internal sealed class Difference(Difference? parent, object name, Value? actual,
     /// <summary>The path with <c>[]</c> for every key and index.</summary>
     public string Pattern => Describe(static _ => "[]");
 
+    /// <summary>The pattern of the innermost field, such as <c>_stock[].Count</c>.</summary>
+    public string Field => Pattern.TrimEnd('[', ']');
+
+    public Value? Actual => actual;
+
+    public Value? Expected => expected;
+
+    /// <summary>Two collections of one size, of which only one ignores the case of its keys.</summary>
+    public bool IsOfComparer => actual?.Kind == expected?.Kind && actual?.Parts.Count == expected?.Parts.Count && actual?.IgnoresCase != expected?.IgnoresCase;
+
     private Difference? Parent => parent;
 
     private object Name => name;
-
-    private Value? Actual => actual;
-
-    private Value? Expected => expected;
 
     /// <summary>All differences, the shallowest first. Two graphs are equal when no path tells them apart, however they share objects.</summary>
     public static IEnumerable<Difference> Between(Value actual, Value expected, bool hashOrderCounts = false)
@@ -54,11 +60,14 @@ internal sealed class Difference(Difference? parent, object name, Value? actual,
         }
     }
 
-    public override string ToString() => $"{Path} is {Actual?.ToString() ?? "missing"}, expected {Expected?.ToString() ?? "no such key"}";
+    public override string ToString() => IsOfComparer
+        ? $"{Path} {(Actual!.IgnoresCase ? "ignores" : "no longer ignores")} the case of its keys"
+        : $"{Path} is {Actual?.ToString() ?? "missing"}, expected {Expected?.ToString() ?? "no such key"}";
 
     private static bool HaveSameShape(Value left, Value right, bool hashOrderCounts) => left.Kind == right.Kind && left.Kind switch
     {
         ValueKind.Scalar => Equals(left.Scalar, right.Scalar),
+        _ when left.IgnoresCase != right.IgnoresCase => false,
         ValueKind.Map => !hashOrderCounts || HaveSameNames(left.Parts, right.Parts),
         _ => left.TypeName == right.TypeName && left.Parts.Count == right.Parts.Count,
     };

@@ -10,7 +10,11 @@ namespace Veche.Embedding.Testing.Values;
 /// <param name="Name">As in the source code.</param>
 /// <param name="Get">Reads it from an instance.</param>
 /// <param name="IsComputed">A property with a body, which may return a new object every time.</param>
-internal sealed record DataMember(string Name, Func<object?, object?> Get, bool IsComputed = false);
+internal sealed record DataMember(string Name, Func<object?, object?> Get, bool IsComputed = false)
+{
+    /// <summary>Null for a property.</summary>
+    public Action<object?, object?>? Set { get; init; }
+}
 
 /// <summary>What reflection says about a type.</summary>
 internal sealed class TypeLayout
@@ -26,7 +30,9 @@ internal sealed class TypeLayout
         Type[] owners = [.. Ancestry(type).Where(static owner => IsPair(owner) || !(IsFramework(owner) || IsBaseStateMachine(owner))).Reverse()];
         FieldInfo[] fields = [.. owners.SelectMany(static owner => owner.GetFields(Declared | BindingFlags.Instance))];
         Fields = [.. fields.Select(ToMember)];
-        StaticFields = [.. owners.SelectMany(static owner => owner.GetFields(Declared | BindingFlags.Static)).Select(ToMember)];
+        Comparer = Kind is ValueKind.Map or ValueKind.Set
+            ? Array.Find(type.GetProperties(), static property => property.Name is "Comparer" or "KeyComparer")
+            : null;
         Readable =
         [
             .. fields.Where(static field => field.IsPublic || field.IsAssembly).Select(ToMember),
@@ -44,7 +50,8 @@ internal sealed class TypeLayout
     /// <summary>All instance fields, except those of the framework's and the engine's base classes.</summary>
     public IReadOnlyList<DataMember> Fields { get; }
 
-    public IReadOnlyList<DataMember> StaticFields { get; }
+    /// <summary>Of a set or a map that has one.</summary>
+    public PropertyInfo? Comparer { get; }
 
     /// <summary>Public and internal fields and properties: what an application can read.</summary>
     public IReadOnlyList<DataMember> Readable { get; }
@@ -52,6 +59,11 @@ internal sealed class TypeLayout
     public static TypeLayout Of(Type type) => Known.GetOrAdd(type, static type => new TypeLayout(type));
 
     public static bool IsGeneric(Type type, Type definition) => type.IsGenericType && type.GetGenericTypeDefinition() == definition;
+
+    public static IEnumerable<Type> Ancestry(Type type) => type.BaseType is null ? [type] : Ancestry(type.BaseType).Prepend(type);
+
+    /// <summary>The compiler names the field behind a property or a primary constructor's parameter <c>&lt;Name&gt;…</c>.</summary>
+    public static string NameOf(FieldInfo field) => field.Name.StartsWith('<') ? field.Name[1..].Split('>')[0] : field.Name;
 
     private static ValueKind KindOf(Type type)
     {
@@ -104,8 +116,5 @@ internal sealed class TypeLayout
     private static bool IsReadable(PropertyInfo property) =>
         property.GetMethod is { IsPublic: true } or { IsAssembly: true } && property.GetIndexParameters().Length == 0 && !property.PropertyType.IsByRefLike;
 
-    private static IEnumerable<Type> Ancestry(Type type) => type.BaseType is null ? [type] : Ancestry(type.BaseType).Prepend(type);
-
-    /// <summary>The compiler names the field behind a property or a primary constructor's parameter <c>&lt;Name&gt;…</c>.</summary>
-    private static DataMember ToMember(FieldInfo field) => new(field.Name.StartsWith('<') ? field.Name[1..].Split('>')[0] : field.Name, field.GetValue);
+    private static DataMember ToMember(FieldInfo field) => new(NameOf(field), field.GetValue) { Set = field.SetValue };
 }

@@ -35,6 +35,9 @@ internal sealed class Value(ValueKind kind, object? scalar = null, string typeNa
 
     public string TypeName => typeName;
 
+    /// <summary>A set or a map for which "a" and "A" are one key.</summary>
+    public bool IgnoresCase { get; init; }
+
     /// <summary>In their original order.</summary>
     public List<Part> Parts => field ??= [];
 
@@ -45,6 +48,21 @@ internal sealed class Value(ValueKind kind, object? scalar = null, string typeNa
         ValueKind.Set when Parts.Count > 1 => [.. Parts.OrderBy(static part => part.Value.Render(), StringComparer.Ordinal)],
         _ => Parts,
     };
+
+    /// <summary>This value and all inside it, each once.</summary>
+    public IEnumerable<Value> Reachable()
+    {
+        HashSet<Value> seen = [this];
+        Queue<Value> pending = new(seen);
+        while (pending.TryDequeue(out Value? value))
+        {
+            yield return value;
+            foreach (Part part in value.Parts.Where(part => seen.Add(part.Value)))
+            {
+                pending.Enqueue(part.Value);
+            }
+        }
+    }
 
     /// <summary>For messages.</summary>
     public override string ToString() => Render() is var text && text.Length > MaxShownLength ? $"{text[..MaxShownLength]}…" : text;

@@ -18,23 +18,27 @@ internal sealed class ValueCopier
     private readonly Queue<(object Original, Value Copy, int ComputedDepth)> _pending = new();
     private readonly Func<string, bool> _isIgnored;
     private readonly bool _readableOnly;
+    private readonly bool _keepsOrder;
     private int _count;
 
-    private ValueCopier(Func<string, bool> isIgnored, bool readableOnly)
+    private ValueCopier(Func<string, bool> isIgnored, bool readableOnly, bool keepsOrder)
     {
         _isIgnored = isIgnored;
         _readableOnly = readableOnly;
+        _keepsOrder = keepsOrder;
     }
 
     /// <summary>Copies all fields, private ones too.</summary>
     public static Value Fields(object? original, Func<string, bool>? isIgnored = null) => original is null or string or int or long or bool
         ? new Value(ValueKind.Scalar, original)
-        : new ValueCopier(isIgnored ?? (static _ => false), readableOnly: false).Copy(original);
+        : new ValueCopier(isIgnored ?? (static _ => false), readableOnly: false, keepsOrder: true).Copy(original);
 
     /// <summary>
-    /// Copies what an application can read. Order does not count here: a property such as <c>_orders.Values.ToList()</c> has the order of a hash table.
+    /// Copies what an application can read. By default order does not count: a property such as
+    /// <c>_orders.Values.ToList()</c> has the order of a hash table.
     /// </summary>
-    public static Value Readable(object original, Func<string, bool> isIgnored) => new ValueCopier(isIgnored, readableOnly: true).Copy(original);
+    public static Value Readable(object? original, Func<string, bool> isIgnored, bool keepsOrder = false) =>
+        new ValueCopier(isIgnored, readableOnly: true, keepsOrder).Copy(original);
 
     private Value Copy(object? original)
     {
@@ -76,8 +80,11 @@ internal sealed class ValueCopier
 
         if (!_copies.TryGetValue(original, out Value? copy))
         {
-            ValueKind kind = _readableOnly && layout.Kind == ValueKind.Sequence ? ValueKind.Set : layout.Kind;
-            _copies[original] = copy = new Value(kind, typeName: kind == ValueKind.Object ? layout.Name : string.Empty);
+            ValueKind kind = !_keepsOrder && layout.Kind == ValueKind.Sequence ? ValueKind.Set : layout.Kind;
+            _copies[original] = copy = new Value(kind, typeName: kind == ValueKind.Object ? layout.Name : string.Empty)
+            {
+                IgnoresCase = !_readableOnly && layout.Comparer?.GetValue(original) is StringComparer comparer && comparer.Equals("a", "A"),
+            };
             _pending.Enqueue((original, copy, computedDepth));
         }
 
@@ -137,6 +144,7 @@ internal sealed class ValueCopier
         byte[] bytes => Bytes(bytes),
         StringBuilder text => text.ToString(),
         JsonNode json => new Verbatim(json.ToJsonString()),
+        JsonElement { ValueKind: JsonValueKind.Object or JsonValueKind.Array } json => Simplify(JsonNode.Parse(json.GetRawText())),
         JsonElement json => new Verbatim(json.ToString()),
         Exception exception => new Verbatim($"{exception.GetType().Name}: {exception.Message}"),
         _ when !original.GetType().IsGenericType => original,

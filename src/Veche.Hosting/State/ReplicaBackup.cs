@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using Veche.Hosting.Peers;
 using Veche.Log;
 using Veche.Raft;
-using Veche.Replica;
 using Veche.Replica.Recovery;
 
 namespace Veche.Hosting;

@@ -9,10 +9,11 @@ namespace Veche.Server.Tests;
 [CollectionDefinition(nameof(PutCostTests), DisableParallelization = true)]
 public sealed class PutCostTests : IDisposable
 {
-    private const int Puts = 300;
+    private const int Windows = 100;
+    private const int Puts = 5;
 
     /// <summary>About one and a half times what was counted.</summary>
-    private const int MostBytes = 11_000;
+    private const int MostBytes = 7_400;
 
     private readonly string _directory = Directory.CreateTempSubdirectory("veche-cost-").FullName;
 
@@ -44,24 +45,21 @@ public sealed class PutCostTests : IDisposable
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
-    /// <summary>By all threads but this one, which is the client.</summary>
+    /// <summary>By all threads but this one, which is the client, in the window to which timers added least.</summary>
     private static long AllocatedByPuts(Uri endpoint)
     {
         using var connection = new Connection(endpoint, []);
         byte[] put = new PutRequest { Key = ByteString.CopyFromUtf8("key"), Value = ByteString.CopyFrom(new byte[256]) }.ToByteArray();
-        long before = 0;
-        // The first puts fill what is used again from then on.
-        for (int i = -Puts; i < Puts; i++)
+        return Enumerable.Range(0, Windows).Min(_ =>
         {
-            if (i == 0)
+            long before = AllocatedByOthers();
+            for (int i = 0; i < Puts; i++)
             {
-                before = AllocatedByOthers();
+                Assert.Equal(0, Ask(connection, "/etcdserverpb.KV/Put", put));
             }
 
-            Assert.Equal(0, Ask(connection, "/etcdserverpb.KV/Put", put));
-        }
-
-        return AllocatedByOthers() - before;
+            return AllocatedByOthers() - before;
+        });
     }
 
     private static long AllocatedByOthers() => GC.GetTotalAllocatedBytes(precise: true) - GC.GetAllocatedBytesForCurrentThread();

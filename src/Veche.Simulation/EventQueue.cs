@@ -12,26 +12,8 @@ internal enum EventKind : byte
     /// <summary>A member's disk has done what it was given.</summary>
     LogDone,
 
-    /// <summary>A member's state machine has applied what it was given.</summary>
-    ApplyDone,
-
-    /// <summary>Entries have been read back from a member's log.</summary>
-    LogReadDone,
-
-    /// <summary>A snapshot is to replace a member's state.</summary>
-    InstallDone,
-
-    /// <summary>A member's state is to be saved.</summary>
-    SaveDone,
-
-    /// <summary>A snapshot for another member is to be captured.</summary>
-    CaptureDone,
-
     /// <summary>A snapshot reaches the member it is for.</summary>
     SnapshotArrives,
-
-    /// <summary>A sender hears what became of its snapshot.</summary>
-    SnapshotSent,
 
     /// <summary>A request reaches a member.</summary>
     Request,
@@ -54,7 +36,7 @@ internal enum EventKind : byte
     /// <summary>A member hears that its connection to another broke.</summary>
     Unreachable,
 
-    /// <summary>A member does something rare of its own: <see cref="ScheduledEvent.Payload"/> is what.</summary>
+    /// <summary>A member does something of its own: <see cref="ScheduledEvent.Payload"/> is what.</summary>
     Own,
 
     /// <summary>Anything rare: <see cref="ScheduledEvent.Payload"/> is what to do.</summary>

@@ -2,6 +2,7 @@ using Veche.Embedding.Testing.Checks;
 using Veche.Embedding.Testing.Reports;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Simulation.Hosts;
 
 namespace Veche.Embedding.Testing.Clusters;
 
@@ -9,7 +10,6 @@ namespace Veche.Embedding.Testing.Clusters;
 internal sealed partial class Member
 {
     private Configuration _appliedConfiguration = founders;
-    private long _stateFreeAtNs;
 
     public int SnapshotsLoaded { get; private set; }
 
@@ -30,36 +30,14 @@ internal sealed partial class Member
         return Machine;
     }
 
-    private void CarryOutStateWork()
+    protected override bool TryInstall(SnapshotPoint point)
     {
-        if (_output.Apply is { } apply)
-        {
-            Entry[] entries = [.. apply];
-            OnStateThread(() => Apply(entries));
-        }
-
-        if (_output.Install is { } install)
-        {
-            OnStateThread(() =>
-            {
-                Load(install.Position);
-                _appliedConfiguration = install.Configuration;
-                Step(new ReplicaInput.Installed(install));
-            });
-        }
-
-        if (_output.SaveState)
-        {
-            OnStateThread(Save);
-        }
-
-        foreach (SnapshotSend send in _output.SnapshotSends)
-        {
-            OnStateThread(() => SendSnapshot(send));
-        }
+        Load(point.Position);
+        _appliedConfiguration = point.Configuration;
+        return true;
     }
 
-    private void Apply(Entry[] entries)
+    protected override bool TryApply(List<Entry> entries)
     {
         List<(Proposal Proposal, long Index)> answered = [];
         foreach (Entry entry in entries)
@@ -89,58 +67,55 @@ internal sealed partial class Member
             proposal.End(Outcome.Done, cluster.Execution.Reference.Entries[(int)index - 1]);
         }
 
-        Step(new ReplicaInput.Applied(entries[^1].Position));
+        return true;
     }
 
-    private void Save()
+    protected override void Save(Action<long> saved)
     {
         if (Machine.IsDurable)
         {
             Do(StepKind.Flush);
-            Step(new ReplicaInput.StateSaved(Machine.DurableIndex));
+            saved(Machine.DurableIndex);
             return;
         }
 
-        TakeSnapshot((point, snapshot) =>
+        (SnapshotPoint point, long snapshot) = TakeSnapshot();
+        WriteLater(snapshot, () =>
         {
-            _disk.Snapshots[point.Position] = snapshot;
-            Step(new ReplicaInput.StateSaved(point.Position.Index));
+            TryKeep(point, snapshot);
+            saved(point.Position.Index);
         });
     }
 
-    private void SendSnapshot(SnapshotSend send)
+    protected override (SnapshotPoint Point, long Content)? Capture(SnapshotSend send) => TakeSnapshot();
+
+    protected override void Carry(SnapshotInTransit<long> transit) => WriteLater(transit.Content, () =>
     {
-        Member to = cluster.Members[NumberOf(send.To)];
-        Step(new ReplicaInput.SnapshotSending(send.To, Machine.Applied.Index));
-        TakeSnapshot((point, snapshot) =>
-        {
-            bool isDelivered = false;
-            long? arrivalNs = cluster.Network.Carry(this, to, point, () =>
-            {
-                if (to.Replica is not null)
-                {
-                    isDelivered = true;
-                    to._disk.Snapshots[point.Position] = snapshot;
-                    to.Step(new ReplicaInput.SnapshotReceived(Id, send.Term, point));
-                }
-            });
-            At(arrivalNs ?? cluster.In(20, 50), () => Step(new ReplicaInput.SnapshotSent(send.To, isDelivered, point.Position.Index)));
-        });
+        Member to = cluster.Members[NumberOf(transit.Send.To)];
+        At(cluster.Network.Carry(this, to, transit.Point, () => to.Receive(transit)) ?? cluster.In(20, 50), () => EndSend(transit));
+    });
+
+    protected override bool TryKeep(SnapshotPoint point, long content)
+    {
+        _disk.Snapshots[point.Position] = content;
+        return true;
     }
 
-    /// <summary>Captures now and writes later, while Apply goes on.</summary>
-    private void TakeSnapshot(Action<SnapshotPoint, long> written)
+    private (SnapshotPoint Point, long Snapshot) TakeSnapshot()
     {
         long snapshot = cluster.NextNumber();
         var point = new SnapshotPoint(Machine.Applied, _appliedConfiguration);
         cluster.Trace.Note(cluster.NowNs, number, $"takes a snapshot at {point.Position.Index}");
         Do(StepKind.Capture, snapshot);
-        At(cluster.In(1, 30), () =>
-        {
-            Do(StepKind.Write, snapshot);
-            written(point, snapshot);
-        });
+        return (point, snapshot);
     }
+
+    /// <summary>Apply goes on meanwhile.</summary>
+    private void WriteLater(long snapshot, Action written) => At(cluster.In(1, 30), () =>
+    {
+        Do(StepKind.Write, snapshot);
+        written();
+    });
 
     private void Load(LogPosition snapshot)
     {
@@ -150,7 +125,4 @@ internal sealed partial class Member
     }
 
     private void Do(StepKind kind, long argument = 0) => cluster.Execution.Do(new Step(kind, number, argument));
-
-    /// <summary>One thread owns the state machine, so its work happens in order. A slow turn lets a larger batch gather.</summary>
-    private void OnStateThread(Action action) => At(_stateFreeAtNs = Math.Max(_stateFreeAtNs, cluster.In(0.1, cluster.Chance(0.1) ? 20 : 1)), action);
 }

@@ -2,28 +2,24 @@ using Veche.Embedding.Testing.Checks;
 using Veche.Embedding.Testing.Reports;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Simulation.Hosts;
 
 namespace Veche.Embedding.Testing.Clusters;
 
-/// <summary>A real <see cref="Veche.Replica.Replica"/>, with what <c>ReplicaHost</c> does around it on threads done here by events.</summary>
-internal sealed partial class Member(Cluster cluster, int number, Configuration founders)
+/// <summary>A member whose snapshots are the numbers under which the execution knows them.</summary>
+internal sealed partial class Member(Cluster cluster, int number, Configuration founders) : SimulatedHost<long>(IdOf(number))
 {
     private readonly MemberDisk _disk = new(founders);
-    private readonly ReplicaOutput _output = new();
     private readonly SortedDictionary<long, Proposal> _awaited = [];
     private int _starts;
     private long _diskFreeAtNs;
-    private long _tickAtNs;
     private Standing _standing;
 
     public int Number => number;
 
-    public MemberId Id => IdOf(number);
-
-    /// <summary>Null while it is down.</summary>
-    public Veche.Replica.Replica? Replica { get; private set; }
-
     public bool IsRetired { get; private set; }
+
+    protected override long NowNs => cluster.NowNs;
 
     public static MemberId IdOf(int number) => new((ulong)number + 1);
 
@@ -52,9 +48,9 @@ internal sealed partial class Member(Cluster cluster, int number, Configuration 
             MaxEntriesPerApply = cluster.Plan.MaxEntriesPerApply,
             StateIsDurable = machine.IsDurable,
         };
-        Replica = new Veche.Replica.Replica(options, _disk.Open(), machine.Applied, forwardEpoch: (long)_starts << 32, cluster.NowNs);
-        _appliedConfiguration = Replica.Core.ConfigurationAt(machine.Applied.Index);
-        (_standing, _tickAtNs) = (default, 0);
+        BeginProcess(new Veche.Replica.Replica(options, _disk.Open(), machine.Applied, forwardEpoch: (long)_starts << 32, cluster.NowNs));
+        _appliedConfiguration = Replica!.Core.ConfigurationAt(machine.Applied.Index);
+        _standing = default;
         Step(ReplicaInput.Tick.Instance);
     }
 
@@ -73,80 +69,43 @@ internal sealed partial class Member(Cluster cluster, int number, Configuration 
         Step(new ReplicaInput.Submit([new Submission(proposal.Sequence, proposal.DeadlineNs, CommandHeader.Wrap(Id, proposal.Sequence, proposal.Data.Span))]));
     }
 
-    /// <summary>Gives the replica one input, unless it is down.</summary>
-    public void Step(ReplicaInput input)
-    {
-        if (Replica is null)
-        {
-            return;
-        }
+    protected override void At(long timeNs, Action action) => cluster.At(timeNs, InThisProcess(action));
 
+    /// <summary>A slow turn lets a larger batch gather.</summary>
+    protected override long DrawDurationNs(HostWork work) => cluster.In(0.1, cluster.Chance(0.1) ? 20 : 1) - NowNs;
+
+    protected override void StepReplica(Veche.Replica.Replica replica, ReplicaInput input, ReplicaOutput output)
+    {
         try
         {
-            Replica.Step(input, cluster.NowNs, _output);
+            replica.Step(input, NowNs, output);
         }
         catch (Exception exception) when (exception is InvariantBrokenException or InvalidOperationException)
         {
             throw Cluster.EngineFailure("a replica failed", $"{History.NameOf(number)}: {exception.Message}", exception);
         }
 
-        Standing now = Standing.Of(Replica);
+        Standing now = Standing.Of(replica);
         if (now != _standing)
         {
             cluster.Trace.Standing(cluster.NowNs, number, now, (now.Role, now.Term, now.Leader) != (_standing.Role, _standing.Term, _standing.Leader));
             _standing = now;
         }
-
-        CarryOut();
-        CarryOutStateWork();
-        _output.Clear();
     }
 
-    private void CarryOut()
+    protected override void Write(List<LogWrite> writes) => writes.ForEach(write => OnDisk(() =>
     {
-        foreach (LogWrite write in _output.Writes)
-        {
-            OnDisk(() =>
-            {
-                _disk.Write(write);
-                Step(new ReplicaInput.Persisted(write.WriteId));
-            });
-        }
+        _disk.Write(write);
+        Step(new ReplicaInput.Persisted(write.WriteId));
+    }));
 
-        if (_output.Compact is { } compact)
-        {
-            OnDisk(() => _disk.Compact(compact));
-        }
+    protected override void Compact(SnapshotPoint through) => OnDisk(() => _disk.Compact(through));
 
-        foreach (LogRead read in _output.LogReads)
-        {
-            OnDisk(() => Step(new ReplicaInput.LogReadDone(read, _disk.Read(read.FirstIndex, read.LastIndex))));
-        }
+    protected override List<Entry> Read(LogRead read) => _disk.Read(read.FirstIndex, read.LastIndex);
 
-        foreach (PeerMessage message in _output.Sends)
-        {
-            cluster.Network.Send(this, message);
-        }
+    protected override void Send(PeerMessage message) => cluster.Network.Send(this, message);
 
-        foreach (RefusedSubmission refused in _output.Refused)
-        {
-            At(cluster.NowNs, () => OnRefused(refused));
-        }
-
-        if (_output.DeadlineNs != long.MaxValue && (_tickAtNs <= cluster.NowNs || _output.DeadlineNs < _tickAtNs))
-        {
-            long tickAtNs = _tickAtNs = Math.Max(_output.DeadlineNs, cluster.NowNs + 1);
-            At(tickAtNs, () => OnTick(tickAtNs));
-        }
-    }
-
-    private void OnTick(long dueNs)
-    {
-        if (dueNs == _tickAtNs || _tickAtNs <= cluster.NowNs)
-        {
-            Step(ReplicaInput.Tick.Instance);
-        }
-    }
+    protected override void Answer(ReplicaOutput output) => output.Refused.ForEach(refused => At(NowNs, () => OnRefused(refused)));
 
     private void OnRefused(RefusedSubmission refused)
     {
@@ -168,7 +127,7 @@ internal sealed partial class Member(Cluster cluster, int number, Configuration 
     private void Stop(string why, ShownRole role)
     {
         cluster.Trace.Note(cluster.NowNs, number, why, EventKind.Stop, role);
-        Replica = null;
+        EndProcess();
         foreach (Proposal proposal in _awaited.Values)
         {
             proposal.End(Outcome.Unknown);
@@ -179,17 +138,4 @@ internal sealed partial class Member(Cluster cluster, int number, Configuration 
 
     /// <summary>The disk does one thing after the other.</summary>
     private void OnDisk(Action action) => At(_diskFreeAtNs = Math.Max(_diskFreeAtNs, cluster.In(0.2, 2)), action);
-
-    /// <summary>Schedules work of this process: it is lost when the process is killed.</summary>
-    private void At(long timeNs, Action action)
-    {
-        Veche.Replica.Replica? process = Replica;
-        cluster.At(timeNs, () =>
-        {
-            if (Replica == process)
-            {
-                action();
-            }
-        });
-    }
 }

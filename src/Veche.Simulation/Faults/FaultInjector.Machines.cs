@@ -65,7 +65,7 @@ internal sealed partial class FaultInjector
             {
                 if (!IsOver && usurper.State == MemberState.Up)
                 {
-                    usurper.Turn(new ReplicaInput.Campaign());
+                    usurper.Step(new ReplicaInput.Campaign());
                 }
             });
         }
@@ -188,7 +188,7 @@ internal sealed partial class FaultInjector
 
         _world.Count("early campaigns");
         _world.Breaks(FaultKind.EarlyTimeout, member.Number, "campaigns before its time");
-        member.Turn(new ReplicaInput.Campaign());
+        member.Step(new ReplicaInput.Campaign());
     }
 
     private void JumpClock(Member member)

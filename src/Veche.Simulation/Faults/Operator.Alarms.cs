@@ -55,7 +55,7 @@ internal sealed partial class Operator
             }
 
             LetSomebodyElseLead(leader);
-            leader.Turn(new ReplicaInput.Transfer(++_token, MemberId.None));
+            leader.Step(new ReplicaInput.Transfer(++_token, MemberId.None));
         }
     }
 

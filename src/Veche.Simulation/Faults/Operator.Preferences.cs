@@ -43,6 +43,6 @@ internal sealed partial class Operator
             change.Quorums is { } sizes
                 ? $"is asked for quorums: {sizes}"
                 : $"is asked for priority {change.Priorities[0].Priority} of {change.Priorities[0].Member}");
-        leader.Turn(new ReplicaInput.Reconfigure(++_token, change));
+        leader.Step(new ReplicaInput.Reconfigure(++_token, change));
     }
 }

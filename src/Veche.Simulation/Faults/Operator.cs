@@ -42,7 +42,7 @@ internal sealed partial class Operator(World world, SimulationRandom random)
         {
             MemberId to = random.Chance(0.5) ? MemberId.None : random.Pick(leader.Core.Configuration.AllMembers);
             world.Count("transfers asked for");
-            leader.Turn(new ReplicaInput.Transfer(++_token, to));
+            leader.Step(new ReplicaInput.Transfer(++_token, to));
         }
     }
 
@@ -237,7 +237,7 @@ internal sealed partial class Operator(World world, SimulationRandom random)
 
         world.Count(changed.IsWitness && joins ? "witnesses asked to join" : "changes asked for");
         world.Note(leader.Number, $"is asked to {operation} {member}");
-        leader.Turn(new ReplicaInput.Reconfigure(++_token, change));
+        leader.Step(new ReplicaInput.Reconfigure(++_token, change));
     }
 
     private bool RemainsSafeWithout(Configuration configuration, MemberId leaving)

@@ -78,7 +78,7 @@ internal sealed partial class Member
         long taken = Math.Max(_archive!.ArchivedThrough - 1, AppliedIndex - archive.MaxKeptEntries);
         if (taken > 0)
         {
-            Turn(new ReplicaInput.LogTaken(taken));
+            Step(new ReplicaInput.LogTaken(taken));
         }
 
         if (IsRunning)

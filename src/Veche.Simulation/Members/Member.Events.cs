@@ -1,6 +1,7 @@
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Simulation.Clients;
+using Veche.Simulation.Hosts;
 
 namespace Veche.Simulation.Members;
 
@@ -12,35 +13,13 @@ internal sealed partial class Member
         switch (next.Kind)
         {
             case EventKind.Deliver:
-                Turn((ReplicaInput.Received)next.Payload!);
-                break;
-            case EventKind.Tick:
-                OnTick();
+                Step((ReplicaInput.Received)next.Payload!);
                 break;
             case EventKind.LogDone:
                 OnLogDone(next.Number);
                 break;
-            case EventKind.ApplyDone:
-                OnApply((List<Entry>)next.Payload!);
-                break;
-            case EventKind.LogReadDone:
-                OnLogRead((LogRead)next.Payload!);
-                break;
-            case EventKind.InstallDone:
-                OnInstall((SnapshotPoint)next.Payload!);
-                break;
-            case EventKind.SaveDone:
-                OnSave(isWritten: next.Number != 0);
-                break;
-            case EventKind.CaptureDone:
-                OnCapture((SnapshotSend)next.Payload!);
-                break;
             case EventKind.SnapshotArrives:
-                OnSnapshotArrives((SnapshotInTransit)next.Payload!);
-                break;
-            case EventKind.SnapshotSent:
-                var transit = (SnapshotInTransit)next.Payload!;
-                Turn(new ReplicaInput.SnapshotSent(transit.Send.To, transit.Delivered, transit.Point.Position.Index));
+                Receive((SnapshotInTransit<byte[]>)next.Payload!);
                 break;
             case EventKind.Request:
                 OnRequest((Operation)next.Payload!);
@@ -58,7 +37,7 @@ internal sealed partial class Member
                 ((Action)next.Payload!)();
                 break;
             case EventKind.Unreachable:
-                Turn(new ReplicaInput.Unreachable(new MemberId((ulong)next.Number)));
+                Step(new ReplicaInput.Unreachable(new MemberId((ulong)next.Number)));
                 break;
         }
     }

@@ -98,7 +98,7 @@ internal sealed partial class Member
     {
         if (!isInTurn)
         {
-            Turn(new ReplicaInput.Read(_requests.Add(new RequestTable.PendingRead(null, 0, then))));
+            Step(new ReplicaInput.Read(_requests.Add(new RequestTable.PendingRead(null, 0, then))));
             return;
         }
 

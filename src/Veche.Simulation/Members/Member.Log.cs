@@ -26,7 +26,7 @@ internal sealed partial class Member
             long lastWrite = LogThread.End();
             if (lastWrite > 0)
             {
-                Turn(new ReplicaInput.Persisted(lastWrite));
+                Step(new ReplicaInput.Persisted(lastWrite));
             }
             else
             {
@@ -44,7 +44,7 @@ internal sealed partial class Member
         }
     }
 
-    private void OnLogRead(LogRead read)
+    protected override List<Entry>? Read(LogRead read)
     {
         List<Entry> entries = [];
         try
@@ -54,10 +54,10 @@ internal sealed partial class Member
         catch (IOException exception)
         {
             Fail(exception.Message);
-            return;
+            return null;
         }
 
-        Turn(new ReplicaInput.LogReadDone(read, entries));
+        return entries;
     }
 
     private bool PrepareNextSegment()

@@ -141,13 +141,13 @@ internal sealed partial class Member
         if (_store!.AwaitsState)
         {
             Enter("the state was damaged when the member was started", null);
-            Turn(new ReplicaInput.StateDistrusted(IsReplaced: false));
+            Step(new ReplicaInput.StateDistrusted(IsReplaced: false));
         }
         else if (_store.IsQuarantined(Id.Value))
         {
             Enter("the state was replaced before the restart", null, isReplaced: true);
             _quarantine!.Replaced(0, LocalNow);
-            Turn(new ReplicaInput.StateDistrusted(IsReplaced: true));
+            Step(new ReplicaInput.StateDistrusted(IsReplaced: true));
         }
     }
 
@@ -156,7 +156,7 @@ internal sealed partial class Member
         if (Enter(reason, doubtful))
         {
             FailEverything();
-            Turn(new ReplicaInput.StateDistrusted(IsReplaced: false));
+            Step(new ReplicaInput.StateDistrusted(IsReplaced: false));
         }
     }
 
@@ -187,9 +187,9 @@ internal sealed partial class Member
             _followedNs = _world.NowNs;
         }
 
-        if (_trust != _replica!.Trust)
+        if (_trust != Replica!.Trust)
         {
-            _trust = _replica.Trust;
+            _trust = Replica.Trust;
             if (_trust == StateTrust.Verifying)
             {
                 _quarantine!.Replaced(AppliedIndex, LocalNow);
@@ -221,7 +221,7 @@ internal sealed partial class Member
             }
 
             _campaignsThrough = long.MaxValue;
-            Turn(new ReplicaInput.StateVerified());
+            Step(new ReplicaInput.StateVerified());
         }
     }
 

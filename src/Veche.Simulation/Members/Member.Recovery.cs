@@ -56,7 +56,7 @@ internal sealed partial class Member
     {
         try
         {
-            CommitHint.Write(Disk, Peers!.LogIncarnation, _replica!.Applied);
+            CommitHint.Write(Disk, Peers!.LogIncarnation, Replica!.Applied);
         }
         catch (IOException)
         {

@@ -158,7 +158,7 @@ internal sealed partial class Member
     }
 
     /// <summary>The replica says that it holds everything again.</summary>
-    private void EndRepair()
+    protected override void EndRepair()
     {
         if (Durable.TermAt(Durable.LastIndex) <= _lostThroughTerm)
         {

@@ -44,7 +44,7 @@ internal sealed partial class Member
             case OperationKind.Get or OperationKind.GetAll or OperationKind.ReadTransact:
             case OperationKind.Range when !operation.IsSerializable:
                 long readId = _requests.Add(new RequestTable.PendingRead(operation, _world.Judge.Canon.CommittedIndex));
-                Turn(new ReplicaInput.Read(readId, AllowLease: _plan.LeaseClockDriftBoundMs is not null && _random.Chance(0.7)));
+                Step(new ReplicaInput.Read(readId, AllowLease: _plan.LeaseClockDriftBoundMs is not null && _random.Chance(0.7)));
                 break;
             case OperationKind.GetSerializable or OperationKind.Range:
                 ServeAfter(operation);
@@ -179,7 +179,7 @@ internal sealed partial class Member
             return;
         }
 
-        Turn(new ReplicaInput.Submit([submission]));
+        Step(new ReplicaInput.Submit([submission]));
     }
 
     /// <summary>In the middle of a turn, so that it goes in with the next.</summary>
@@ -254,9 +254,9 @@ internal sealed partial class Member
         Reply(operation, refusal is null ? Outcome.Done : Outcome.Refused);
     }
 
-    private void ServeReads()
+    private void ServeReads(List<long> ready)
     {
-        foreach (long readId in _output.ReadyReads)
+        foreach (long readId in ready)
         {
             if (_requests.TakeRead(readId) is not { } read)
             {
@@ -337,9 +337,9 @@ internal sealed partial class Member
         Reply(operation, Outcome.Done);
     }
 
-    private void TakeRefused()
+    private void TakeRefused(List<RefusedSubmission> refusals)
     {
-        foreach (RefusedSubmission refused in _output.Refused)
+        foreach (RefusedSubmission refused in refusals)
         {
             if (_requests.Find(refused.Sequence) is not { } waiter)
             {
@@ -362,11 +362,11 @@ internal sealed partial class Member
         }
     }
 
-    private void Resubmit()
+    protected override void AfterStep()
     {
         if (IsRunning && _requests.TakeNext() is { } submissions)
         {
-            Turn(new ReplicaInput.Submit(submissions));
+            Step(new ReplicaInput.Submit(submissions));
         }
     }
 

@@ -4,6 +4,7 @@ using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Images;
 using Veche.Simulation.Clients;
+using Veche.Simulation.Hosts;
 using Veche.Simulation.Verdicts;
 using Veche.Store;
 using Veche.Store.Leases;
@@ -71,7 +72,7 @@ internal sealed partial class Member : IEventSink
         _store.ConvertToFormat1();
     }
 
-    private void OnApply(List<Entry> entries)
+    protected override bool TryApply(List<Entry> entries)
     {
         _batchSequences.Clear();
         foreach (Entry entry in entries)
@@ -100,7 +101,7 @@ internal sealed partial class Member : IEventSink
             // What was to be applied is in the log, and is applied to the state that takes this one's place.
             _batch.Clear();
             Suspect(exception.Message, null);
-            return;
+            return false;
         }
 
         SeeToFinding();
@@ -115,15 +116,14 @@ internal sealed partial class Member : IEventSink
 
         CheckLeaseTimes();
         ServeThoseWithTokens();
-        LogPosition last = _batch.Last;
         _batch.Clear();
-        Turn(new ReplicaInput.Applied(last));
+        return true;
     }
 
-    private void OnInstall(SnapshotPoint point)
+    protected override bool TryInstall(SnapshotPoint point)
     {
         _installing = null;
-        bool isReseeded = _replica!.Trust == StateTrust.Reseeding && Durable.Holds(point.Position.Index, point.Position.Term);
+        bool isReseeded = Replica!.Trust == StateTrust.Reseeding && Durable.Holds(point.Position.Index, point.Position.Term);
         if (Durable.Base.Index < point.Position.Index && !isReseeded)
         {
             throw new ViolationException(
@@ -143,7 +143,7 @@ internal sealed partial class Member : IEventSink
         catch (Exception exception) when (exception is IOException or InvalidDataException)
         {
             Fail(exception.Message);
-            return;
+            return false;
         }
 
         if (isReseeded)
@@ -165,19 +165,18 @@ internal sealed partial class Member : IEventSink
         ServeThoseWithTokens();
         _world.Count("snapshots installed");
         _world.Note(Number, $"installs the snapshot at {point.Position.Index}");
-        Turn(new ReplicaInput.Installed(point));
+        return true;
     }
 
     /// <summary>The state is to be saved: pinned first, and written some time later, beside whatever is applied meanwhile.</summary>
-    private void OnSave(bool isWritten)
+    protected override void Save(Action<long> saved)
     {
-        if (!isWritten)
-        {
-            PinState();
-            _world.After(this, EventKind.SaveDone, _random.Exponential(_random.Chance(0.2) ? 500_000_000 : 20_000_000), 1, null);
-            return;
-        }
+        PinState();
+        At(NowNs + _random.Exponential(_random.Chance(0.2) ? 500_000_000 : 20_000_000), () => saved(EndSave()));
+    }
 
+    private long EndSave()
+    {
         _savePending = false;
         long durable;
         try
@@ -191,17 +190,15 @@ internal sealed partial class Member : IEventSink
         }
 
         _savedThrough = Math.Max(_savedThrough, durable);
-        Turn(new ReplicaInput.StateSaved(durable));
+        return durable;
     }
 
-    private void OnCapture(SnapshotSend send)
+    protected override (SnapshotPoint Point, byte[] Content)? Capture(SnapshotSend send)
     {
-        Member? receiver = _world.Find(send.To);
-        if (receiver is null || IsStateWrong)
+        if (_world.Find(send.To) is null || IsStateWrong)
         {
             // A wrong one that nobody has noticed yet would spread, until nobody could tell any more who is right: that is not asked of anybody.
-            Turn(new ReplicaInput.SnapshotSent(send.To, Delivered: false, 0));
-            return;
+            return null;
         }
 
         var content = new MemoryStream();
@@ -215,25 +212,24 @@ internal sealed partial class Member : IEventSink
             write(content);
         }
 
-        SnapshotPoint point = PointAt(applied);
-        Turn(new ReplicaInput.SnapshotSending(send.To, applied.Index));
-        _world.Delivery.SendSnapshot(this, receiver, new SnapshotInTransit(this, send, point, content.ToArray()));
+        return (PointAt(applied), content.ToArray());
     }
 
-    private void OnSnapshotArrives(SnapshotInTransit transit)
+    protected override void Carry(SnapshotInTransit<byte[]> transit) => _world.Delivery.SendSnapshot(this, _world.Find(transit.Send.To)!, transit);
+
+    protected override bool TryKeep(SnapshotPoint point, byte[] content)
     {
         try
         {
-            ReceivedSnapshots.Keep(_store!, _snapshots!, transit.Point, new MemoryStream(transit.Content));
+            ReceivedSnapshots.Keep(_store!, _snapshots!, point, new MemoryStream(content));
         }
         catch (IOException exception)
         {
             _world.Note(Number, $"cannot store a snapshot: {exception.Message}");
-            return;
+            return false;
         }
 
-        transit.Delivered = true;
-        Turn(new ReplicaInput.SnapshotReceived(transit.Sender.Id, transit.Send.Term, transit.Point));
+        return true;
     }
 
     private void PinState()
@@ -405,18 +401,4 @@ internal sealed partial class Member : IEventSink
             }
         }
     }
-}
-
-/// <summary>A snapshot on its way.</summary>
-internal sealed class SnapshotInTransit(Member sender, SnapshotSend send, SnapshotPoint point, byte[] content)
-{
-    public Member Sender => sender;
-
-    public SnapshotSend Send => send;
-
-    public SnapshotPoint Point => point;
-
-    public byte[] Content => content;
-
-    public bool Delivered { get; set; }
 }

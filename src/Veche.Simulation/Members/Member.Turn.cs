@@ -1,5 +1,6 @@
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Simulation.Hosts;
 using Veche.Simulation.Tracing;
 using Veche.Simulation.Verdicts;
 
@@ -10,7 +11,6 @@ internal sealed partial class Member
 {
     private long _commitSeen;
     private bool _leads;
-    private long _applierFreeAtNs;
 
     /// <summary>What the trace last said of it.</summary>
     private Standing _standing;
@@ -20,14 +20,24 @@ internal sealed partial class Member
     /// <summary>It would answer a read by its lease now.</summary>
     public bool HoldsLease => Core.HoldsLeaseAt(LocalNow);
 
-    /// <summary>One input. Whatever it breaks ends the world.</summary>
-    public void Turn(ReplicaInput input)
+    protected override long NowNs => _world.NowNs;
+
+    protected override long LocalNow => Clock.Local(_world.NowNs);
+
+    protected override long WorldTimeOf(long localNs) => Clock.True(localNs);
+
+    protected override void At(long timeNs, Action action) => _world.At(this, EventKind.Own, timeNs, 0, action);
+
+    protected override long DrawDurationNs(HostWork work) => _plan.DrawDurationNs(work, _random);
+
+    /// <summary>Whatever an input breaks ends the world.</summary>
+    protected override void StepReplica(Veche.Replica.Replica replica, ReplicaInput input, ReplicaOutput output)
     {
         long now = LocalNow;
         _rules!.Before(Core);
         try
         {
-            _replica!.Step(input, now, _output);
+            replica.Step(input, now, output);
         }
         catch (InvariantBrokenException exception)
         {
@@ -36,26 +46,27 @@ internal sealed partial class Member
 
         _rules.After(Core, input, now);
         TrustChanged();
-        Look();
-        CarryOut();
+        Look(output);
+        _installing = output.Install ?? _installing;
+        _savePending |= output.SaveState;
     }
 
-    private void Look()
+    private void Look(ReplicaOutput output)
     {
         RaftCore core = Core;
-        foreach (LogWrite write in _output.Writes)
+        foreach (LogWrite write in output.Writes)
         {
-            AcknowledgementJudge.Removes(core, write, LogThread.Issued, _commitSeen, _output.Rollbacks);
+            AcknowledgementJudge.Removes(core, write, LogThread.Issued, _commitSeen, output.Rollbacks);
             _world.Judge.Writes(core, write, LogThread.Issued);
             _world.PreferenceRules.Writes(core, write);
         }
 
-        if (_output.Writes.Count > 0)
+        if (output.Writes.Count > 0)
         {
             _world.Judge.GoesBy(core, LogThread.Issued);
         }
 
-        if (_output.LeadershipChanged)
+        if (output.LeadershipChanged)
         {
             bool leads = core.Role == Role.Leader;
             if (leads)
@@ -86,7 +97,12 @@ internal sealed partial class Member
             _commitSeen = core.CommitIndex;
         }
 
-        LookAtAcknowledgements(core);
+        foreach (SnapshotSend send in output.SnapshotSends)
+        {
+            StateRules.Gives(core, Replica!.Trust, send);
+        }
+
+        LookAtAcknowledgements(core, output);
         if (_world.Trace is { } trace)
         {
             LookAtStanding(trace);
@@ -94,9 +110,9 @@ internal sealed partial class Member
     }
 
     /// <summary>What a leader says to those who submitted, here or at others. What a member hears of its own from another leader was judged there.</summary>
-    private void LookAtAcknowledgements(RaftCore core)
+    private void LookAtAcknowledgements(RaftCore core, ReplicaOutput output)
     {
-        foreach (AcknowledgedSubmission acknowledged in _output.Acknowledged)
+        foreach (AcknowledgedSubmission acknowledged in output.Acknowledged)
         {
             if (core.Role == Role.Leader && core.Term == acknowledged.Position.Term)
             {
@@ -104,7 +120,7 @@ internal sealed partial class Member
             }
         }
 
-        foreach (PeerMessage message in _output.Sends)
+        foreach (PeerMessage message in output.Sends)
         {
             if (message.Body is AcknowledgedCommands commands)
             {
@@ -126,50 +142,30 @@ internal sealed partial class Member
         }
     }
 
-    private void CarryOut()
+    protected override void Write(List<LogWrite> writes)
     {
-        RaftCore core = Core;
-        foreach (LogWrite write in _output.Writes)
+        foreach (LogWrite write in writes)
         {
             Peers?.Observe(write);
             LogThread.Write(write);
         }
+    }
 
-        foreach (PeerMessage message in _output.Sends)
-        {
-            Send(core, message);
-        }
+    protected override void BeginSync() => LogThread.Begin();
 
-        if (_output.Apply is { } apply)
-        {
-            AfterApplies(EventKind.ApplyDone, (_plan.ApplyUs * 1000) + _random.Exponential(_plan.ApplyUs * 500), apply);
-        }
-
-        CarryOutWhatIsRare(core);
-        if (_output.ReadyReads.Count > 0)
-        {
-            ServeReads();
-        }
-
-        if (_output.Refused.Count > 0)
-        {
-            TakeRefused();
-        }
-
-        foreach (AdministrationOutcome outcome in _output.Administration)
+    protected override void Answer(ReplicaOutput output)
+    {
+        ServeReads(output.ReadyReads);
+        TakeRefused(output.Refused);
+        foreach (AdministrationOutcome outcome in output.Administration)
         {
             _world.Operator.Ended(this, outcome);
         }
-
-        long deadlineNs = _output.DeadlineNs;
-        _output.Clear();
-        LogThread.Begin();
-        Arm(deadlineNs);
-        Resubmit();
     }
 
-    private void Send(RaftCore core, PeerMessage message)
+    protected override void Send(PeerMessage message)
     {
+        RaftCore core = Core;
         _world.Judge.Sends(message, Durable);
         _world.MessageRules.Sends(core, message, Durable);
         _world.StateRules.Sends(core, _campaignsThrough, _world.NowNs - _followedNs, message);
@@ -181,45 +177,8 @@ internal sealed partial class Member
         _world.Delivery.Send(this, message);
     }
 
-    private void CarryOutWhatIsRare(RaftCore core)
-    {
-        if (_output.Install is { } install)
-        {
-            _installing = install;
-            AfterApplies(EventKind.InstallDone, 1_000_000 + _random.Exponential(5_000_000), install);
-        }
-
-        if (_output.Recovered)
-        {
-            EndRepair();
-        }
-
-        if (_output.SaveState)
-        {
-            _savePending = true;
-            _world.After(this, EventKind.SaveDone, 1_000_000 + _random.Exponential(20_000_000), 0, null);
-        }
-
-        if (_output.Compact is { } compact)
-        {
-            CheckCompaction(compact);
-            LogThread.Compact(compact);
-        }
-
-        foreach (LogRead read in _output.LogReads)
-        {
-            _world.After(this, EventKind.LogReadDone, 50_000 + _random.Exponential(200_000), 0, read);
-        }
-
-        foreach (SnapshotSend send in _output.SnapshotSends)
-        {
-            StateRules.Gives(core, _replica!.Trust, send);
-            _world.After(this, EventKind.CaptureDone, _random.Exponential(2_000_000), 0, send);
-        }
-    }
-
     /// <summary>What leaves the log must survive in the state, with the configuration that was in force.</summary>
-    private void CheckCompaction(SnapshotPoint point)
+    protected override void Compact(SnapshotPoint point)
     {
         if (point.Position.Index > _savedThrough)
         {
@@ -233,40 +192,7 @@ internal sealed partial class Member
                 "a log was compacted with another configuration than was committed",
                 $"{Id} forgets its log through {point.Position} with {point.Configuration}; it should be {_world.Judge.Canon.ConfigurationAt(point.Position.Index)}");
         }
-    }
 
-    /// <summary>One thread owns the state machine, so what it is given happens in the order it was given.</summary>
-    private void AfterApplies(EventKind kind, long delayNs, object payload)
-    {
-        _applierFreeAtNs = Math.Max(_world.NowNs, _applierFreeAtNs) + delayNs;
-        _world.At(this, kind, _applierFreeAtNs, 0, payload);
-    }
-
-    private void Arm(long localDeadlineNs)
-    {
-        if (localDeadlineNs == long.MaxValue || !IsRunning)
-        {
-            return;
-        }
-
-        long deadlineNs = Math.Max(_world.NowNs, Clock.True(localDeadlineNs));
-        if (_armedForNs > _world.NowNs && _armedForNs <= deadlineNs)
-        {
-            return;
-        }
-
-        _armedForNs = deadlineNs;
-        _world.At(this, EventKind.Tick, deadlineNs, 0, null);
-    }
-
-    private void OnTick()
-    {
-        // An event of an earlier deadline still rings: an early tick is harmless.
-        if (_world.NowNs >= _armedForNs)
-        {
-            _armedForNs = 0;
-        }
-
-        Turn(ReplicaInput.Tick.Instance);
+        LogThread.Compact(point);
     }
 }

@@ -3,6 +3,7 @@ using Veche.Raft;
 using Veche.Replica;
 using Veche.Simulation.Disks;
 using Veche.Simulation.Faults;
+using Veche.Simulation.Hosts;
 using Veche.Simulation.Tracing;
 using Veche.Simulation.Verdicts;
 using Veche.Store;
@@ -34,21 +35,19 @@ public enum MemberState : byte
 /// A machine with a member's process on it: the same replica, log, snapshots and store that a server runs, with the disk, the clock and the
 /// threads around them replaced by the world's.
 /// </summary>
-internal sealed partial class Member
+internal sealed partial class Member : SimulatedHost<byte[]>
 {
     private readonly World _world;
     private readonly SimulationRandom _random;
-    private readonly ReplicaOutput _output = new();
     private readonly bool _joins;
     private ReplicaOptions? _options;
     private WriteAheadLog? _log;
     private SnapshotStore? _snapshots;
-    private Veche.Replica.Replica? _replica;
     private KeyValueStore? _store;
-    private long _armedForNs;
     private Configuration? _lastConfiguration;
 
     public Member(World world, int number, MemberId id, bool joins, MemberPlan plan, SimulationRandom random, IReadOnlyDictionary<MemberId, string>? urls)
+        : base(id)
     {
         _world = world;
         _plan = plan;
@@ -58,7 +57,6 @@ internal sealed partial class Member
         _requests = new RequestTable(id);
         LogThread = new LogThread(world, this, random);
         Number = number;
-        Id = id;
         ClusterId = world.ClusterId;
         Peers = urls is null ? null : new Peers(world, this, urls);
         IsWitness = world.Judge.Canon.Witnesses.Contains(id);
@@ -67,8 +65,6 @@ internal sealed partial class Member
 
     /// <summary>Its place in the world, from 0.</summary>
     public int Number { get; }
-
-    public MemberId Id { get; }
 
     public ulong ClusterId { get; }
 
@@ -108,17 +104,13 @@ internal sealed partial class Member
     public Queue<ScheduledEvent> PutOff { get; } = new();
 
     /// <summary>The configuration it goes by, or went by when it last ran.</summary>
-    public Configuration? LastConfiguration => _replica?.Core.Configuration ?? _lastConfiguration;
+    public Configuration? LastConfiguration => Replica?.Core.Configuration ?? _lastConfiguration;
 
-    public bool IsRunning => _replica is not null;
-
-    public RaftCore Core => _replica!.Core;
+    public RaftCore Core => Replica!.Core;
 
     public KeyValueStore Store => _store!;
 
-    public long AppliedIndex => _replica?.Applied.Index ?? 0;
-
-    private long LocalNow => Clock.Local(_world.NowNs);
+    public long AppliedIndex => Replica?.Applied.Index ?? 0;
 
     /// <summary>Starts the process on what the disk holds.</summary>
     public void Start()
@@ -278,10 +270,10 @@ internal sealed partial class Member
 
     private void CloseParts()
     {
-        _lastConfiguration = _replica?.Core.Configuration ?? _lastConfiguration;
+        _lastConfiguration = Replica?.Core.Configuration ?? _lastConfiguration;
         FailEverything();
         _wasQuarantined = IsQuarantined;
-        _replica = null;
+        EndProcess();
         _log = null;
         _pinned?.Dispose();
         _pinned = null;
@@ -295,7 +287,6 @@ internal sealed partial class Member
         _hub = null;
         LogThread.Close();
         _savePending = false;
-        _output.Clear();
     }
 
     private void OpenState()
@@ -332,7 +323,7 @@ internal sealed partial class Member
         LogPosition applied = _store!.AwaitsState ? start.Base.Position : _store.Applied;
         _savedThrough = applied.Index;
         _rules = new StepRules(_options.Raft, LocalNow);
-        _replica = new Veche.Replica.Replica(_options, start, applied, epoch, LocalNow);
+        BeginProcess(new Veche.Replica.Replica(_options, start, applied, epoch, LocalNow));
         _appliedConfiguration = Core.ConfigurationAt(applied.Index);
         AttachQuarantine();
         LookForWhatIsWrong();
@@ -341,13 +332,12 @@ internal sealed partial class Member
         _store.EventSink = this;
         _store.LeaseObserver = _lessor;
         _leads = false;
-        _armedForNs = 0;
         _commitSeen = Core.CommitIndex;
         CheckState();
         State = MemberState.Up;
         _standing = default;
         _world.Note(Number, "starts", TraceKind.Start, TraceRole.Follower);
-        Turn(ReplicaInput.Tick.Instance);
+        Step(ReplicaInput.Tick.Instance);
         DistrustIfDue();
         if (Peers is not null)
         {

@@ -1,4 +1,5 @@
 using Veche.Simulation.Disks;
+using Veche.Simulation.Hosts;
 
 namespace Veche.Simulation.Members;
 
@@ -137,4 +138,13 @@ public sealed record MemberPlan
             RepairsLogs = random.Chance(0.7)
         };
     }
+
+    internal long DrawDurationNs(HostWork work, SimulationRandom random) => work switch
+    {
+        HostWork.Apply => (ApplyUs * 1000) + random.Exponential(ApplyUs * 500),
+        HostWork.Install => 1_000_000 + random.Exponential(5_000_000),
+        HostWork.Save => 1_000_000 + random.Exponential(20_000_000),
+        HostWork.ReadLog => 50_000 + random.Exponential(200_000),
+        _ => random.Exponential(2_000_000),
+    };
 }

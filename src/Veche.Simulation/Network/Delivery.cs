@@ -1,5 +1,6 @@
 using Veche.Replica;
 using Veche.Simulation.Clients;
+using Veche.Simulation.Hosts;
 using Veche.Simulation.Members;
 
 namespace Veche.Simulation.Network;
@@ -44,7 +45,7 @@ internal sealed class Delivery(World world, EventQueue queue, SimulationRandom r
         }
     }
 
-    public void SendSnapshot(Member from, Member to, SnapshotInTransit transit)
+    public void SendSnapshot(Member from, Member to, SnapshotInTransit<byte[]> transit)
     {
         long bytesNs = transit.Content.Length * 10L;
         long? arrivalNs = Arrival(from, to);
@@ -55,7 +56,8 @@ internal sealed class Delivery(World world, EventQueue queue, SimulationRandom r
         }
 
         // The sender hears back either way: of the end, or of a broken connection.
-        world.At(from, EventKind.SnapshotSent, (arrivalNs ?? world.NowNs) + bytesNs + 1_000_000 + random.Exponential(5_000_000), 0, transit);
+        long endNs = (arrivalNs ?? world.NowNs) + bytesNs + 1_000_000 + random.Exponential(5_000_000);
+        world.At(from, EventKind.Own, endNs, 0, (Action)(() => from.EndSend(transit)));
     }
 
     public void Call(Member from, Member to, CallMessage call)

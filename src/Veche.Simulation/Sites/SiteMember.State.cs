@@ -2,6 +2,7 @@ using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Simulation.Disks;
+using Veche.Simulation.Hosts;
 using Veche.Store;
 
 namespace Veche.Simulation.Sites;
@@ -13,7 +14,6 @@ internal sealed partial class SiteMember
     private VirtualStoreHome? _home;
     private KeyValueStore? _store;
     private SnapshotStore? _snapshots;
-    private long _storeFreeAtNs;
 
     public KeyValueStore Store => _store!;
 
@@ -29,27 +29,7 @@ internal sealed partial class SiteMember
         world.Judge.Holds(this);
     }
 
-    private void CarryOutStateWork()
-    {
-        if (_output.Apply is { } apply)
-        {
-            OnStoreThread(() => Apply(apply));
-        }
-
-        if (_output.Install is { } install)
-        {
-            OnStoreThread(() => Install(install));
-        }
-
-        if (_output.SaveState)
-        {
-            OnStoreThread(Save);
-        }
-
-        _output.SnapshotSends.ForEach(send => OnStoreThread(() => SendSnapshot(send)));
-    }
-
-    private void Apply(List<Entry> entries)
+    protected override bool TryApply(List<Entry> entries)
     {
         entries.ForEach(entry => world.Judge.Commits(site, entry));
         long[] sequences = [.. entries.Select(entry => ApplyBatches.Add(_batch, entry, Id, _proposals.ContainsKey))];
@@ -61,14 +41,18 @@ internal sealed partial class SiteMember
 
         world.Judge.Holds(this);
         (long Sequence, object? Result)[] answers = [.. sequences.Select((sequence, i) => (sequence, sequence == 0 ? null : _batch.ResultOf(i)))];
-        LogPosition last = _batch.Last;
         _batch.Clear();
-        Step(new ReplicaInput.Applied(last));
-        Array.ForEach(answers, answer => Answer(answer.Sequence, answer.Result));
-        Standby!.Applied();
+
+        // After the replica has heard of the batch.
+        Later(0, () =>
+        {
+            Array.ForEach(answers, answer => Answer(answer.Sequence, answer.Result));
+            Standby!.Applied();
+        });
+        return true;
     }
 
-    private void Install(SnapshotPoint point)
+    protected override bool TryInstall(SnapshotPoint point)
     {
         using (Stream image = _snapshots!.OpenRead(point.Position))
         {
@@ -78,10 +62,10 @@ internal sealed partial class SiteMember
         _snapshots.DeleteOlderThan(point.Position);
         world.Count("snapshots installed");
         world.Judge.Holds(this);
-        Step(new ReplicaInput.Installed(point));
+        return true;
     }
 
-    private void Save()
+    protected override void Save(Action<long> saved)
     {
         if (Store.IsDurable)
         {
@@ -90,31 +74,25 @@ internal sealed partial class SiteMember
         else
         {
             (SnapshotPoint point, byte[] content) = Capture();
-            Keep(point, content);
+            TryKeep(point, content);
             _snapshots!.DeleteOlderThan(point.Position);
         }
 
-        Step(new ReplicaInput.StateSaved(Store.Applied.Index));
+        saved(Store.Applied.Index);
     }
 
-    private void SendSnapshot(SnapshotSend send)
+    protected override (SnapshotPoint Point, byte[] Content)? Capture(SnapshotSend send) => Capture();
+
+    protected override void Carry(SnapshotInTransit<byte[]> transit)
     {
-        SiteMember to = site.Find(send.To);
-        (SnapshotPoint point, byte[] content) = Capture();
-        Step(new ReplicaInput.SnapshotSending(send.To, point.Position.Index));
-        bool isDelivered = false;
-        long? arrivalNs = world.Network.Arrival(number, to.Number, world.NowNs);
+        SiteMember to = site.Find(transit.Send.To);
+        long? arrivalNs = world.Network.Arrival(number, to.Number, NowNs);
         if (arrivalNs is { } arrival)
         {
-            to.Later(arrival - world.NowNs, () =>
-            {
-                isDelivered = true;
-                to.Keep(point, content);
-                to.Step(new ReplicaInput.SnapshotReceived(Id, send.Term, point));
-            });
+            to.At(arrival, () => to.Receive(transit));
         }
 
-        Later((arrivalNs - world.NowNs ?? 0) + 5_000_000, () => Step(new ReplicaInput.SnapshotSent(send.To, isDelivered, point.Position.Index)));
+        At((arrivalNs ?? NowNs) + 5_000_000, () => EndSend(transit));
     }
 
     private (SnapshotPoint Point, byte[] Content) Capture()
@@ -125,17 +103,11 @@ internal sealed partial class SiteMember
         return (new SnapshotPoint(image.Applied, site.Founders), content.ToArray());
     }
 
-    private void Keep(SnapshotPoint point, byte[] content)
+    protected override bool TryKeep(SnapshotPoint point, byte[] content)
     {
         using SnapshotWriter writer = _snapshots!.Begin(point);
         writer.Content.Write(content);
         writer.Commit();
-    }
-
-    /// <summary>One thread owns the store, so its work happens in order.</summary>
-    private void OnStoreThread(Action action)
-    {
-        _storeFreeAtNs = Math.Max(_storeFreeAtNs, world.NowNs) + (Plan.ApplyUs * 1000) + random.Exponential(Plan.ApplyUs * 500);
-        Later(_storeFreeAtNs - world.NowNs, action);
+        return true;
     }
 }

@@ -5,6 +5,7 @@ using Veche.Raft;
 using Veche.Replica;
 using Veche.Simulation.Disks;
 using Veche.Simulation.Faults;
+using Veche.Simulation.Hosts;
 using Veche.Simulation.Members;
 using Veche.Simulation.Tracing;
 
@@ -13,36 +14,31 @@ namespace Veche.Simulation.Sites;
 /// <summary>
 /// A member of one of two clusters: a real replica, log and store on a virtual disk. Raft's own rules are judged in a <see cref="World"/>, not here.
 /// </summary>
-internal sealed partial class SiteMember(SiteWorld world, Site site, int number, SimulationRandom random)
+internal sealed partial class SiteMember(SiteWorld world, Site site, int number, SimulationRandom random) : SimulatedHost<byte[]>(World.IdOf(number))
 {
     private readonly VirtualDisk _disk = new();
-    private readonly ReplicaOutput _output = new();
     private readonly SortedDictionary<long, (Submission Submission, Action<object?> Done)> _proposals = [];
     private readonly SortedDictionary<long, Action<bool>> _reads = [];
     private readonly List<LogWrite> _unsynced = [];
     private WriteAheadLog? _log;
-    private Veche.Replica.Replica? _replica;
     private long _starts;
     private long _sequence;
-    private long _tickAtNs;
     private bool _isDiskBusy;
     private SnapshotPoint? _compaction;
 
     /// <summary>Its place in the world, from 0.</summary>
     public int Number => number;
 
-    public MemberId Id { get; } = World.IdOf(number);
-
     public Site Site => site;
 
-    public bool IsRunning => _replica is not null;
+    public bool Leads => Replica?.Core.Role == Role.Leader;
 
-    public bool Leads => _replica?.Core.Role == Role.Leader;
-
-    public long Term => _replica!.Core.Term;
+    public long Term => Replica!.Core.Term;
 
     /// <summary>What its process does about the other cluster; null while it is down.</summary>
     public StandbyProcess? Standby { get; private set; }
+
+    protected override long NowNs => world.NowNs;
 
     private MemberPlan Plan => world.Plan.Member;
 
@@ -75,8 +71,7 @@ internal sealed partial class SiteMember(SiteWorld world, Site site, int number,
             SnapshotEntries = Plan.SnapshotEntries,
             TrailingEntries = Plan.TrailingEntries,
         };
-        _replica = new Veche.Replica.Replica(options, recovery.Start, Store.Applied, _sequence, world.NowNs);
-        _tickAtNs = 0;
+        BeginProcess(new Veche.Replica.Replica(options, recovery.Start, Store.Applied, _sequence, world.NowNs));
         world.Note(number, $"starts in {site}", TraceKind.Start, TraceRole.Follower);
         Standby = new StandbyProcess(world, this, random);
         Step(ReplicaInput.Tick.Instance);
@@ -98,7 +93,8 @@ internal sealed partial class SiteMember(SiteWorld world, Site site, int number,
         // Before the store is closed, which would flush it.
         _home?.ProcessEnded();
         Store.Dispose();
-        (_replica, _log, _store, Standby, _compaction, _isDiskBusy) = (null, null, null, null, null, false);
+        EndProcess();
+        (_log, _store, Standby, _compaction, _isDiskBusy) = (null, null, null, null, false);
         _unsynced.Clear();
         _proposals.Clear();
         _reads.Clear();
@@ -133,77 +129,46 @@ internal sealed partial class SiteMember(SiteWorld world, Site site, int number,
     }
 
     /// <summary>Schedules work of this process: it is lost when the process ends.</summary>
-    public void Later(long delayNs, Action action)
-    {
-        Veche.Replica.Replica? process = _replica;
-        world.Later(delayNs, () =>
-        {
-            if (process is not null && process == _replica)
-            {
-                action();
-            }
-        });
-    }
+    public void Later(long delayNs, Action action) => world.Later(delayNs, InThisProcess(action));
 
-    /// <summary>Gives the replica one input, unless the member is down.</summary>
-    public void Step(ReplicaInput input)
-    {
-        if (_replica is null)
-        {
-            return;
-        }
+    protected override void At(long timeNs, Action action) => Later(timeNs - NowNs, action);
 
-        _replica.Step(input, world.NowNs, _output);
-        if (_output.LeadershipChanged)
+    protected override long DrawDurationNs(HostWork work) => Plan.DrawDurationNs(work, random);
+
+    protected override void StepReplica(Veche.Replica.Replica replica, ReplicaInput input, ReplicaOutput output)
+    {
+        replica.Step(input, NowNs, output);
+        if (output.LeadershipChanged)
         {
             world.Count("terms led", Leads ? 1 : 0);
-            world.Note(number, $"{_replica.Core.Role} of term {Term}", TraceKind.Role, Leads ? TraceRole.Leader : TraceRole.Follower);
+            world.Note(number, $"{replica.Core.Role} of term {Term}", TraceKind.Role, Leads ? TraceRole.Leader : TraceRole.Follower);
         }
-
-        CarryOut();
-        CarryOutStateWork();
-        _output.Clear();
     }
 
-    private void CarryOut()
+    protected override void Write(List<LogWrite> writes) => _unsynced.AddRange(writes);
+
+    protected override void Compact(SnapshotPoint through) => _compaction = through;
+
+    protected override List<Entry> Read(LogRead read)
     {
-        _unsynced.AddRange(_output.Writes);
-        _compaction = _output.Compact ?? _compaction;
-        BeginSync();
-        foreach (PeerMessage message in _output.Sends)
-        {
-            SiteMember to = site.Find(message.To);
-            world.Send(number, to.Number, () => to.Step(new ReplicaInput.Received(message)));
-        }
-
-        foreach (LogRead read in _output.LogReads)
-        {
-            Later(random.Exponential(200_000), () =>
-            {
-                List<Entry> entries = [];
-                _log!.Read(read.FirstIndex, read.LastIndex, read.MaxBytes, entries);
-                Step(new ReplicaInput.LogReadDone(read, entries));
-            });
-        }
-
-        _output.ReadyReads.ForEach(id => Later(0, () => EndRead(id, true)));
-        _output.Refused.ForEach(refused => Later(0, () => OnRefused(refused)));
-        if (_output.DeadlineNs != long.MaxValue && (_tickAtNs <= world.NowNs || _output.DeadlineNs < _tickAtNs))
-        {
-            long dueNs = _tickAtNs = Math.Max(_output.DeadlineNs, world.NowNs + 1);
-            Later(dueNs - world.NowNs, () => OnTick(dueNs));
-        }
+        List<Entry> entries = [];
+        _log!.Read(read.FirstIndex, read.LastIndex, read.MaxBytes, entries);
+        return entries;
     }
 
-    private void OnTick(long dueNs)
+    protected override void Send(PeerMessage message)
     {
-        if (dueNs == _tickAtNs || _tickAtNs <= world.NowNs)
-        {
-            Step(ReplicaInput.Tick.Instance);
-        }
+        SiteMember to = site.Find(message.To);
+        world.Send(number, to.Number, () => to.Step(new ReplicaInput.Received(message)));
     }
 
-    private void BeginSync()
+    protected override void Answer(ReplicaOutput output)
+    {
+        output.ReadyReads.ForEach(id => Later(0, () => EndRead(id, true)));
+        output.Refused.ForEach(refused => Later(0, () => OnRefused(refused)));
+    }
+
+    protected override void BeginSync()
     {
         if (_isDiskBusy || (_unsynced.Count == 0 && _compaction is null))
         {

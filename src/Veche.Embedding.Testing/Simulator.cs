@@ -109,6 +109,25 @@ public sealed class Simulator<TStateMachine>
     /// </summary>
     public Simulator<TStateMachine> RetryBlindly() => With(_subject with { RetriesBlindly = true });
 
+    /// <summary>
+    /// Adds a rolling deployment: after a third of the commands, the members restart on the new code one at a time. The new code must apply the old code's
+    /// commands as the old code does, and each must load the other's snapshots.
+    /// </summary>
+    /// <param name="create">Returns a new, empty state machine of the next version on every call. It may be of another class.</param>
+    public Simulator<TStateMachine> UpgradeTo(Func<IStateMachine> create)
+    {
+        ArgumentNullException.ThrowIfNull(create);
+        return UpgradeTo(_ => create());
+    }
+
+    /// <summary>Adds a rolling deployment of a state machine that needs a directory or a clock.</summary>
+    /// <param name="create">Returns a state machine of the next version on every call. Its directory has the files that the old version left.</param>
+    public Simulator<TStateMachine> UpgradeTo(Func<SimulatedMember, IStateMachine> create)
+    {
+        ArgumentNullException.ThrowIfNull(create);
+        return With(_subject with { CreateUpgraded = create });
+    }
+
     /// <summary>Sets how often the generator is called in each cluster.</summary>
     /// <param name="count">From 1 to 1,000. Default 60.</param>
     public Simulator<TStateMachine> CommandsPerCluster(int count)

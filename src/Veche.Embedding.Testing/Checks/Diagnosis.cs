@@ -76,6 +76,14 @@ internal sealed class Diagnosis(Subject subject, Counterexample found)
                 + "and compare strings with StringComparison.Ordinal.";
         }
 
+        if (Script.Has(StepKind.Upgrade))
+        {
+            return Script.Has(StepKind.Restore) || found.Violation.Title.Contains("snapshot", StringComparison.Ordinal)
+                ? "The versions do not read each other's snapshots alike. During a deployment each member loads those of the other version."
+                : "The new code applies a command differently. That splits the cluster during a deployment, and rewrites history when a member replays its "
+                    + "log. Keep the old rule until a new version is active.";
+        }
+
         if (Script.Steps.Any(static step => step.IsOnAnotherThread))
         {
             return "Apply depends on the thread that runs it. Look for [ThreadStatic], ThreadLocal or a thread's id.";

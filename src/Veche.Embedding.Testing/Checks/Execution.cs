@@ -19,7 +19,7 @@ internal sealed class Execution : IDisposable
     private readonly SortedDictionary<int, Instance> _members = [];
     private readonly Dictionary<long, Snapshot> _snapshots = [];
     private readonly Dictionary<Request, object?> _regenerated = [];
-    private readonly List<Instance> _donors = [];
+    private readonly List<Instance> _helpers = [];
 
     public Execution(Subject subject, bool regenerates = false)
     {
@@ -96,7 +96,14 @@ internal sealed class Execution : IDisposable
                 History.Add(() => DescribeRead(member, request));
             }
 
-            return MachineOf(member);
+            if (InstanceOf(member) is not { IsUpgraded: true } upgraded)
+            {
+                return MachineOf(member);
+            }
+
+            // The generator knows the old class only.
+            _helpers.Add(Reference.At(upgraded.Position));
+            return _helpers[^1].Machine;
         });
     });
 
@@ -116,7 +123,7 @@ internal sealed class Execution : IDisposable
             case StepKind.Apply:
                 Apply(step, instance, name);
                 break;
-            case StepKind.Query when IsQueried:
+            case StepKind.Query when IsQueried && !instance.IsUpgraded:
                 History.Add(() => $"{name} is queried");
                 Comparer.Read(instance);
                 break;
@@ -139,13 +146,17 @@ internal sealed class Execution : IDisposable
                 }
 
                 break;
-            case StepKind.Reload when instance.Position > 0:
+            case StepKind.Reload when instance is { Position: > 0, IsUpgraded: false }:
                 History.Add(() => $"{name} takes a snapshot, restarts and loads the snapshot");
                 Reload(step.Member, instance, name);
                 break;
             case StepKind.Restart:
                 History.Add(() => $"{name} is killed and restarts");
-                Restart(step.Member, instance, name);
+                Restart(step.Member, instance, name, upgrades: false);
+                break;
+            case StepKind.Upgrade:
+                History.Add(() => $"{name} restarts on the new code");
+                Restart(step.Member, instance, name, upgrades: true);
                 break;
             case StepKind.Flush:
                 History.Add(() => $"{name} flushes");
@@ -174,7 +185,7 @@ internal sealed class Execution : IDisposable
 
     public void Dispose()
     {
-        foreach (IDisposable owned in _snapshots.Values.Concat<IDisposable>(_members.Values).Concat(_donors).Append(Reference))
+        foreach (IDisposable owned in _snapshots.Values.Concat<IDisposable>(_members.Values).Concat(_helpers).Append(Reference))
         {
             owned.Dispose();
         }
@@ -248,6 +259,14 @@ internal sealed class Execution : IDisposable
 
     private void CheckState(Instance instance, string name)
     {
+        if (instance.IsUpgraded)
+        {
+            // Queries and invariants know the old class only, and an old member must be able to load this snapshot anyway.
+            using Instance old = Instances.RoundTrip(instance);
+            CheckState(old, $"{name} (its snapshot, loaded by the old code)");
+            return;
+        }
+
         using Instance expected = Reference.At(instance.Position);
         if (Comparer.Compare(instance, expected) is { } difference)
         {
@@ -291,7 +310,7 @@ internal sealed class Execution : IDisposable
         if (_subject.Repaired.Count > 0)
         {
             Instance intact = Reference.At(loaded.Position);
-            _donors.Add(intact);
+            _helpers.Add(intact);
             foreach (DataMember field in _subject.Repaired)
             {
                 field.Set!(loaded.Machine, field.Get(intact.Machine));
@@ -307,11 +326,11 @@ internal sealed class Execution : IDisposable
         }
     }
 
-    private void Restart(int member, Instance killed, string name)
+    private void Restart(int member, Instance killed, string name, bool upgrades)
     {
         DropImagesOf(killed);
         (long flushed, int position) = (killed.Flushed, killed.Position);
-        Instance restarted = _members[member] = Instances.Restart(killed);
+        Instance restarted = _members[member] = Instances.Restart(killed, upgrades);
         if (restarted.Position < flushed || restarted.Position > position)
         {
             throw Violation.Contract(

@@ -13,6 +13,9 @@ internal sealed class Instance(IStateMachine machine, SimulatedMember member, Cu
 
     public SimulatedMember Member => member;
 
+    /// <summary>It runs the new code of a rolling deployment.</summary>
+    public bool IsUpgraded { get; init; }
+
     /// <summary>Of its process; null for that of the test.</summary>
     public CultureInfo? Culture => culture;
 

@@ -36,7 +36,7 @@ internal sealed class Instances(Subject subject)
     public Instance RoundTrip(Instance original) => Load(original.Save(), original.Machine.Applied, Cultures.After(original.Culture));
 
     /// <summary>A new instance on the files as <c>kill -9</c> leaves them: they are copied before the old one can flush in Dispose.</summary>
-    public Instance Restart(Instance killed)
+    public Instance Restart(Instance killed, bool upgrades)
     {
         var member = new SimulatedMember(_created++);
         try
@@ -51,7 +51,7 @@ internal sealed class Instances(Subject subject)
         }
 
         killed.Dispose();
-        return Open(member, Cultures.After(killed.Culture), isRestart: true);
+        return Open(member, Cultures.After(killed.Culture), isRestart: true, upgrades || killed.IsUpgraded);
     }
 
     private Instance Prepare(Action<Instance> prepare, CultureInfo? culture = null)
@@ -69,20 +69,21 @@ internal sealed class Instances(Subject subject)
         }
     }
 
-    private Instance Open(SimulatedMember member, CultureInfo? culture, bool isRestart)
+    private Instance Open(SimulatedMember member, CultureInfo? culture, bool isRestart, bool isUpgraded = false)
     {
+        Func<SimulatedMember, IStateMachine> create = isUpgraded ? subject.CreateUpgraded! : subject.Create;
         try
         {
             // A factory that cannot even make an empty state machine throws its own exception: there is no history to show.
             IStateMachine? machine = Cultures.Call(
-                culture, () => isRestart ? Violation.Guard("starting after a crash", () => subject.Create(member)) : subject.Create(member));
+                culture, () => isRestart ? Violation.Guard("starting after a crash", () => create(member)) : create(member));
             if (machine is null || ReferenceEquals(machine, _last))
             {
                 throw new InvalidOperationException($"The factory must return a new {subject.Name} on every call: each replica needs its own.");
             }
 
             _last = machine;
-            return new Instance(machine, member, culture, subject.Hazards.HasFlag(Hazards.ShortReads));
+            return new Instance(machine, member, culture, subject.Hazards.HasFlag(Hazards.ShortReads)) { IsUpgraded = isUpgraded };
         }
         catch
         {

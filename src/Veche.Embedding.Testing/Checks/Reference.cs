@@ -91,7 +91,7 @@ internal sealed class Reference(Subject subject, Instances instances, StateCompa
 
     public void CheckInvariants(Instance instance, string who)
     {
-        if (subject.Invariants.Count == 0)
+        if (subject.Invariants.Count == 0 || instance.IsUpgraded)
         {
             return;
         }

@@ -25,6 +25,9 @@ internal enum StepKind
     /// <summary>The process is killed and starts again with a new instance.</summary>
     Restart,
 
+    /// <summary>A restart on the new code, which the member keeps from then on.</summary>
+    Upgrade,
+
     Flush,
 
     Tidy,

@@ -24,6 +24,10 @@ internal sealed class Shrinker(Subject subject, Counterexample found, Cancellati
         }
 
         Try(_best.Script with { Steps = [.. _best.Script.Steps.Select(static step => step with { IsOnAnotherThread = false })] });
+        Try(_best.Script with
+        {
+            Steps = [.. _best.Script.Steps.Select(static step => step.Kind == StepKind.Upgrade ? step with { Kind = StepKind.Restart } : step)],
+        });
         for (int before = int.MaxValue; Size < before;)
         {
             before = Size;

@@ -19,6 +19,9 @@ internal sealed record Subject(string Name, Func<SimulatedMember, IStateMachine>
 
     public IReadOnlyList<string> Ignored { get; init; } = [];
 
+    /// <summary>Creates the next version, to which each cluster is upgraded; null without a deployment.</summary>
+    public Func<SimulatedMember, IStateMachine>? CreateUpgraded { get; init; }
+
     public bool RetriesBlindly { get; init; }
 
     public int CommandsPerCluster { get; init; } = 60;

@@ -29,6 +29,25 @@ internal sealed class FaultInjector(Cluster cluster)
         }
     }
 
+    /// <summary>Restarts the members on the new code one at a time, also those that join meanwhile. Other faults go on.</summary>
+    public void Deploy()
+    {
+        if (Active.Where(static member => !member.IsUpgraded).ToArray() is not [_, ..] old)
+        {
+            return;
+        }
+
+        Member member = cluster.Pick(old);
+        cluster.Trace.Note(cluster.NowNs, member.Number, "gets the new code");
+        member.IsUpgraded = true;
+        member.Kill();
+        Hold(cluster.In(5, 50), () =>
+        {
+            member.Start();
+            Hold(cluster.In(20, 300), Deploy);
+        });
+    }
+
     private void Inject()
     {
         if (cluster.Running is not [_, ..] running)

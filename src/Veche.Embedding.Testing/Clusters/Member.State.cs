@@ -13,13 +13,16 @@ internal sealed partial class Member
 
     public int SnapshotsLoaded { get; private set; }
 
+    /// <summary>From its next restart on, it runs the new code.</summary>
+    public bool IsUpgraded { get; set; }
+
     private IStateMachine Machine => cluster.Execution.MachineOf(number);
 
     private IStateMachine OpenState(bool isRestart)
     {
         if (isRestart)
         {
-            Do(StepKind.Restart);
+            Do(IsUpgraded ? StepKind.Upgrade : StepKind.Restart);
         }
 
         if (!(Machine.IsDurable && Machine.Applied.Index >= _disk.BaseIndex) && _disk.UsableSnapshot is { } snapshot)

@@ -80,6 +80,10 @@ internal sealed class Workload(Cluster cluster, FaultInjector faults)
         }
 
         faults.MaybeInject();
+        if (cluster.Subject.CreateUpgraded is not null && _requests == (cluster.Subject.CommandsPerCluster / 3) + 1)
+        {
+            faults.Deploy();
+        }
     }
 
     private DateTimeOffset ClockOf(int client)

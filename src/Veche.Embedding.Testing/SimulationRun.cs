@@ -50,7 +50,8 @@ internal sealed class SimulationRun(Subject subject, string reportDirectory, Can
 
         IReadOnlyList<ReferenceEntry> entries = execution.Reference.Entries;
         using Instance final = execution.Reference.At(entries.Count);
-        using Instance untouched = execution.Instances.Replay(entries.Select(static entry => entry.Entry with { Kind = EntryKind.NoOp, Data = default }));
+        using Instance untouched = execution.Instances.Replay(
+            entries.Select(static entry => entry.Activates is null ? entry.Entry with { Kind = EntryKind.NoOp, Data = default } : entry.Entry), entries.Count);
 
         // The snapshot of a typed state machine always changes, by its session table. For one on disk that is all there is to see.
         _hasStateChanged = execution.Comparer.CompareFields(final, untouched).Count > 0

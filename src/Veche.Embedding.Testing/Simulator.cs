@@ -111,7 +111,7 @@ public sealed class Simulator<TStateMachine>
 
     /// <summary>
     /// Adds a rolling deployment: after a third of the commands, the members restart on the new code one at a time. The new code must apply the old code's
-    /// commands as the old code does, and each must load the other's snapshots.
+    /// commands as the old code does, and each must load the other's snapshots. Once all have it, what it adds is activated, and the commands go on.
     /// </summary>
     /// <param name="create">Returns a new, empty state machine of the next version on every call. It may be of another class.</param>
     public Simulator<TStateMachine> UpgradeTo(Func<IStateMachine> create)

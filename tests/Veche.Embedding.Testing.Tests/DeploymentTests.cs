@@ -1,4 +1,6 @@
+using System.Text.Json.Serialization;
 using Veche.Replica;
+
 using static Veche.Embedding.Testing.SimulationFailure;
 using static Veche.Embedding.Testing.Tests.Simulations;
 
@@ -29,6 +31,72 @@ public sealed class DeploymentTests
     public void A_changed_snapshot_format_is_found() =>
         OfAccount<Account>().UpgradeTo(static () => new CountsInCents(savesCents: true)).Fails(Divergence, "restarts on the new code", "snapshots alike");
 
+    [Fact]
+    public void A_rule_and_a_format_that_wait_for_their_version_pass() =>
+        Assert.Equal(10, OfTill(version: 1).UpgradeTo(static () => new Till(version: 2)).Run(seeds: 10).Clusters);
+
+    [Fact]
+    public void A_rule_that_follows_the_code_instead_of_the_active_version_is_found() =>
+        OfTill(version: 1).UpgradeTo(static () => new Till(version: 2) { IsUnguarded = true }).Fails(Divergence, "restarts on the new code", "ActiveVersion");
+
+    [Fact]
+    public void A_field_that_only_the_new_rule_uses_and_Save_forgets_is_found() =>
+        OfTill(version: 1).UpgradeTo(static () => new Till(version: 2) { ForgetsFees = true }).Fails(Divergence, "the activation of version 2", "Fees");
+
+    [Fact]
+    public void A_command_that_is_removed_without_a_new_version_is_found() =>
+        OfTill(version: 1).UpgradeTo(static () => new Till(version: 1, hasRefunds: false)).Fails(SimulationFailure.Exception, "lacks refund");
+
+    [Fact]
+    public void A_simulation_of_the_new_code_alone_has_the_new_rules() => OfTill(version: 2)
+        .Invariant("no fees", static till => till.Fees == 0)
+        .Fails(BrokenInvariant, "the activation of version 2");
+
+    private static Simulator<Till> OfTill(int version) => Simulator.For(() => new Till(version))
+        .Commands(static client => new Pay(client.Random.Next(1, 9)))
+        .Invariant("no money is lost", static (till, history) => till.Total + till.Fees == history.Sum(static applied => ((Pay)applied.Command).Amount));
+
+    /// <summary>From version 2 on, a payment costs 1.</summary>
+    private sealed class Till : TypedStateMachine
+    {
+        public Till(int version, bool hasRefunds = true)
+            : base(TillFormats.Default)
+        {
+            CodeVersion = version;
+            Handle<Pay, long>("pay", Apply);
+            if (hasRefunds)
+            {
+                Handle("refund", (Refund refund) => Total -= refund.Amount);
+            }
+        }
+
+        public override int CodeVersion { get; }
+
+        public bool IsUnguarded { private get; init; }
+
+        public bool ForgetsFees { private get; init; }
+
+        public long Total { get; private set; }
+
+        public long Fees { get; private set; }
+
+        protected override void Save(Stream destination) =>
+            destination.Write([.. BitConverter.GetBytes(Total), .. ActiveVersion >= 2 ? BitConverter.GetBytes(ForgetsFees ? 0 : Fees) : []]);
+
+        protected override void Load(Stream source)
+        {
+            var reader = new BinaryReader(source);
+            (Total, Fees) = (reader.ReadInt64(), ActiveVersion >= 2 ? reader.ReadInt64() : 0);
+        }
+
+        private long Apply(Pay pay)
+        {
+            int fee = (IsUnguarded ? CodeVersion : ActiveVersion) >= 2 ? 1 : 0;
+            Fees += fee;
+            return Total += pay.Amount - fee;
+        }
+    }
+
     private sealed class KeepsOneInStock : Warehouse
     {
         protected override bool IsAvailable(Reserve reserve) => StockOf(reserve.Sku) > reserve.Count;
@@ -46,3 +114,10 @@ public sealed class DeploymentTests
         protected override void Load(Stream source) => Cents = new BinaryReader(source).ReadInt64() * (savesCents ? 1 : 100);
     }
 }
+
+internal sealed record Pay(long Amount) : ICommand<long>;
+
+internal sealed record Refund(long Amount) : ICommand<long>;
+
+[JsonSerializable(typeof(Pay)), JsonSerializable(typeof(Refund))]
+internal sealed partial class TillFormats : JsonSerializerContext;

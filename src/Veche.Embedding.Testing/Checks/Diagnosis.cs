@@ -76,12 +76,16 @@ internal sealed class Diagnosis(Subject subject, Counterexample found)
                 + "and compare strings with StringComparison.Ordinal.";
         }
 
-        if (Script.Has(StepKind.Upgrade))
+        // After the activation only the new code runs, and the usual causes apply.
+        if (Script.Has(StepKind.Upgrade) && !Script.Log.Any(static item => item.ActivatesUpgrade))
         {
             return Script.Has(StepKind.Restore) || found.Violation.Title.Contains("snapshot", StringComparison.Ordinal)
                 ? "The versions do not read each other's snapshots alike. During a deployment each member loads those of the other version."
+                : found.Violation.Message.Contains(Execution.LoadedByOldCode, StringComparison.Ordinal)
+                ? "The results agree, and the states do not: a command has another effect, or the versions do not read each other's snapshots alike. "
+                    + "Raise CodeVersion, and keep the old rule and format while ActiveVersion is lower."
                 : "The new code applies a command differently. That splits the cluster during a deployment, and rewrites history when a member replays its "
-                    + "log. Keep the old rule until a new version is active.";
+                    + "log. Raise CodeVersion, and keep the old rule while ActiveVersion is lower.";
         }
 
         if (Script.Steps.Any(static step => step.IsOnAnotherThread))

@@ -12,6 +12,8 @@ internal sealed class Execution : IDisposable
     /// <summary>What a violation's title calls the user's generator.</summary>
     public const string Generator = "the generator";
 
+    public const string LoadedByOldCode = "(its snapshot, loaded by the old code)";
+
     private readonly Subject _subject;
     private readonly bool _regenerates;
     private readonly List<LogItem> _log = [];
@@ -40,7 +42,7 @@ internal sealed class Execution : IDisposable
 
     public IReadOnlyList<LogItem> Log => _log;
 
-    public Script Script => new([.. _log], [.. _steps]) { Regenerates = _regenerates };
+    public Script Script => new([.. _log], [.. _steps]) { Regenerates = _regenerates, BeginsActivated = _subject.BeginsActivated(Reference.Machine) };
 
     /// <summary>The positions of the snapshots that were loaded.</summary>
     public SortedSet<int> LoadedPositions { get; } = [];
@@ -83,6 +85,13 @@ internal sealed class Execution : IDisposable
 
     public IStateMachine MachineOf(int member) => InstanceOf(member).Machine;
 
+    /// <summary>The command that activates the new code; null unless both versions are typed.</summary>
+    public ReadOnlyMemory<byte>? ActivationOfUpgrade()
+    {
+        using Instance upgraded = Instances.Create(position: int.MaxValue);
+        return (Reference.Machine, upgraded.Machine) is (TypedStateMachine, TypedStateMachine typed) ? Reference.ActivationOf(typed) : default(ReadOnlyMemory<byte>?);
+    }
+
     /// <summary>Has the generator make a request's command, with a member's state to look at.</summary>
     public object? Generate(int member, Request request) => Violation.Guard(Generator, () =>
     {
@@ -102,7 +111,7 @@ internal sealed class Execution : IDisposable
             }
 
             // The generator knows the old class only.
-            _helpers.Add(Reference.At(upgraded.Position));
+            _helpers.Add(Reference.At(Math.Min(upgraded.Position, Instances.UpgradedFrom - 1)));
             return _helpers[^1].Machine;
         });
     });
@@ -123,7 +132,7 @@ internal sealed class Execution : IDisposable
             case StepKind.Apply:
                 Apply(step, instance, name);
                 break;
-            case StepKind.Query when IsQueried && !instance.IsUpgraded:
+            case StepKind.Query when IsQueried:
                 History.Add(() => $"{name} is queried");
                 Comparer.Read(instance);
                 break;
@@ -136,7 +145,7 @@ internal sealed class Execution : IDisposable
                 pinned.Write();
                 break;
             case StepKind.Restore when _snapshots.GetValueOrDefault(step.Argument) is { Bytes: { } bytes } snapshot
-                && snapshot.Position.Index > instance.Position:
+                && snapshot.Position.Index > instance.Position && (instance.IsUpgraded || !IsUpgradeActive(snapshot.Position.Index)):
                 History.Add(() => $"{name} loads the snapshot of step {snapshot.Line}");
                 instance.Restore(bytes, snapshot.Position);
                 NoteLoaded(instance);
@@ -146,7 +155,7 @@ internal sealed class Execution : IDisposable
                 }
 
                 break;
-            case StepKind.Reload when instance is { Position: > 0, IsUpgraded: false }:
+            case StepKind.Reload when instance.Position > 0 && instance.IsUpgraded == IsUpgradeActive(instance.Position):
                 History.Add(() => $"{name} takes a snapshot, restarts and loads the snapshot");
                 Reload(step.Member, instance, name);
                 break;
@@ -193,13 +202,15 @@ internal sealed class Execution : IDisposable
 
     private bool IsQueried => _subject.Hazards.HasFlag(Hazards.Queries);
 
+    private bool IsUpgradeActive(long position) => position >= Instances.UpgradedFrom;
+
     private Instance InstanceOf(int member) =>
         _members.TryGetValue(member, out Instance? instance) ? instance : _members[member] = Instances.Create(Cultures.Of(member), clock: member + 1);
 
     private void Apply(Step step, Instance instance, string name)
     {
         List<(ReferenceEntry Entry, Action<Value> ShowResult)> applied = [];
-        for (int i = instance.Position; i < _log.Count && _log[i].Position.Index <= step.Argument; i++)
+        for (int i = instance.Position; i < _log.Count && _log[i].Position.Index <= step.Argument && (instance.IsUpgraded || !_log[i].ActivatesUpgrade); i++)
         {
             bool isNew = i == Reference.Entries.Count;
             ReferenceEntry entry = isNew ? AddToReference(_log[i]) : Reference.Entries[i];
@@ -259,11 +270,11 @@ internal sealed class Execution : IDisposable
 
     private void CheckState(Instance instance, string name)
     {
-        if (instance.IsUpgraded)
+        if (instance.IsUpgraded && !IsUpgradeActive(instance.Position))
         {
             // Queries and invariants know the old class only, and an old member must be able to load this snapshot anyway.
             using Instance old = Instances.RoundTrip(instance);
-            CheckState(old, $"{name} (its snapshot, loaded by the old code)");
+            CheckState(old, $"{name} {LoadedByOldCode}");
             return;
         }
 

@@ -24,7 +24,9 @@ internal sealed class History
         Value? actual = null;
         Add(() =>
         {
-            string what = entry.Command is null ? $"a {(entry.Entry.Kind == Raft.EntryKind.NoOp ? "new leader's empty" : "membership")} entry" : $"{entry}";
+            string what = entry.Activates is { } version ? $"the activation of version {version}"
+                : entry.Command is null ? $"a {(entry.Entry.Kind == Raft.EntryKind.NoOp ? "new leader's empty" : "membership")} entry"
+                : $"{entry}";
             string result = (actual ?? entry.ResultValue) is { } value ? $" -> {value}" : string.Empty;
             return $"{NameOf(member)} applies {what}{result}{(continuesBatch ? " (same batch)" : isOnAnotherThread ? " (on another thread)" : string.Empty)}";
         });

@@ -10,11 +10,19 @@ internal sealed class Instances(Subject subject)
     private IStateMachine? _last;
     private int _created;
 
+    /// <summary>From this position on, a state belongs to the new code of a deployment.</summary>
+    public int UpgradedFrom { get; set; } = int.MaxValue;
+
+    /// <summary>Positions whose instances are of each version that has been active.</summary>
+    public int[] Versions => UpgradedFrom == int.MaxValue ? [0] : [0, UpgradedFrom];
+
     /// <param name="culture">Null for that of the test.</param>
     /// <param name="clock">Chooses its clock, which is then the same in every execution of a script; null for the next one.</param>
-    public Instance Create(CultureInfo? culture = null, int? clock = null)
+    /// <param name="position">Where it is to stand, which chooses its version.</param>
+    public Instance Create(CultureInfo? culture = null, int? clock = null, long position = 0)
     {
-        Instance instance = Open(new SimulatedMember(clock ?? _created++), subject.Hazards.HasFlag(Hazards.Cultures) ? culture : null, isRestart: false);
+        Instance instance = Open(
+            new SimulatedMember(clock ?? _created++), subject.Hazards.HasFlag(Hazards.Cultures) ? culture : null, isRestart: false, position >= UpgradedFrom);
         if (instance.Position != 0)
         {
             instance.Dispose();
@@ -25,15 +33,18 @@ internal sealed class Instances(Subject subject)
         return instance;
     }
 
-    /// <summary>A new instance that has applied these entries in one batch.</summary>
-    public Instance Replay(IEnumerable<Committed> entries) => Prepare(instance => instance.Apply(entries));
+    /// <summary>A new instance that has applied these entries in one batch, of the version that is active at a position.</summary>
+    public Instance Replay(IEnumerable<Committed> entries, int position = 0) => Prepare(instance => instance.Apply(entries), position);
 
     /// <summary>A new instance that has loaded this snapshot.</summary>
     public Instance Load(byte[] snapshot, LogPosition position, CultureInfo? culture = null) =>
-        Prepare(instance => instance.Restore(snapshot, position), culture);
+        Prepare(instance => instance.Restore(snapshot, position), position.Index, culture);
 
     /// <summary>A new instance that has loaded a snapshot of this one.</summary>
-    public Instance RoundTrip(Instance original) => Load(original.Save(), original.Machine.Applied, Cultures.After(original.Culture));
+    /// <param name="original">Until the new code of a deployment is active, the old code loads its snapshot.</param>
+    /// <param name="position">Chooses the version instead.</param>
+    public Instance RoundTrip(Instance original, int? position = null) =>
+        Prepare(instance => instance.Restore(original.Save(), original.Machine.Applied), position ?? original.Position, Cultures.After(original.Culture));
 
     /// <summary>A new instance on the files as <c>kill -9</c> leaves them: they are copied before the old one can flush in Dispose.</summary>
     public Instance Restart(Instance killed, bool upgrades)
@@ -54,9 +65,9 @@ internal sealed class Instances(Subject subject)
         return Open(member, Cultures.After(killed.Culture), isRestart: true, upgrades || killed.IsUpgraded);
     }
 
-    private Instance Prepare(Action<Instance> prepare, CultureInfo? culture = null)
+    private Instance Prepare(Action<Instance> prepare, long position, CultureInfo? culture = null)
     {
-        Instance instance = Create(culture);
+        Instance instance = Create(culture, position: position);
         try
         {
             prepare(instance);
@@ -69,7 +80,7 @@ internal sealed class Instances(Subject subject)
         }
     }
 
-    private Instance Open(SimulatedMember member, CultureInfo? culture, bool isRestart, bool isUpgraded = false)
+    private Instance Open(SimulatedMember member, CultureInfo? culture, bool isRestart, bool isUpgraded)
     {
         Func<SimulatedMember, IStateMachine> create = isUpgraded ? subject.CreateUpgraded! : subject.Create;
         try

@@ -15,6 +15,9 @@ internal sealed record ReferenceEntry(Committed Entry, LogItem Item, object? Com
 
     public bool IsRetry { get; init; }
 
+    /// <summary>The version that it activates; null for any other entry.</summary>
+    public int? Activates { get; init; }
+
     /// <summary>The object that Apply returned.</summary>
     public object? Result { get; set; }
 
@@ -32,25 +35,45 @@ internal sealed record ReferenceEntry(Committed Entry, LogItem Item, object? Com
 /// </summary>
 internal sealed class Reference(Subject subject, Instances instances, StateComparer comparer) : IDisposable
 {
-    private readonly Instance _instance = instances.Create();
+    private readonly Instance _original = instances.Create();
     private readonly StaticStateCheck _statics = new(subject);
     private readonly SerializationCheck _serialization = new(subject);
     private readonly List<ReferenceEntry> _entries = [];
     private readonly List<AppliedCommand> _applied = [];
     private readonly Dictionary<Request, int> _numbers = [];
     private readonly Dictionary<Request, ReferenceEntry> _firstApplied = [];
+    private Instance? _upgraded;
 
     public IReadOnlyList<ReferenceEntry> Entries => _entries;
 
-    public IStateMachine Machine => _instance.Machine;
+    /// <summary>The clients' code, which stays the old one.</summary>
+    public IStateMachine Machine => _original.Machine;
+
+    private Instance Current => _upgraded ?? _original;
+
+    /// <summary>The command that activates all that a typed state machine has.</summary>
+    public static ReadOnlyMemory<byte> ActivationOf(TypedStateMachine machine) => machine.Activation([machine.Own])!.Value.Memory.ToArray();
 
     /// <summary>Adds the next entry, for <see cref="ApplyLast"/>.</summary>
     public ReferenceEntry Add(LogItem item, object? command)
     {
+        var position = new LogPosition(_entries.Count + 1, item.Position.Term);
+        if (item.ActivatesUpgrade)
+        {
+            instances.UpgradedFrom = Math.Min(instances.UpgradedFrom, _entries.Count + 1);
+            _upgraded ??= instances.Replay(_entries.Select(static entry => entry.Entry), instances.UpgradedFrom);
+            return AddActivation(position, item, item.Data);
+        }
+
+        // A new cluster begins with the newest rules. Here its first leader's empty entry says so.
+        if (_entries.Count == 0 && subject.BeginsActivated(Machine))
+        {
+            return AddActivation(position, item, ActivationOf((TypedStateMachine)Machine));
+        }
+
         bool isRetry = command is not null && !_numbers.TryAdd(item.Request!, _numbers.Count + 1);
         EntryKind kind = item.Kind == EntryKind.Command && command is null ? EntryKind.NoOp : item.Kind;
-        var entry = new Committed(
-            new LogPosition(_entries.Count + 1, item.Position.Term), kind, kind == EntryKind.NoOp ? default : item.Data, command is not null);
+        var entry = new Committed(position, kind, kind == EntryKind.NoOp ? default : item.Data, command is not null);
         _entries.Add(new ReferenceEntry(entry, item, command) { Number = command is null ? 0 : _numbers[item.Request!], IsRetry = isRetry });
         return _entries[^1];
     }
@@ -65,7 +88,7 @@ internal sealed class Reference(Subject subject, Instances instances, StateCompa
                 _serialization.Watch(Machine);
             }
 
-            object? result = _statics.Around(Machine, () => _instance.Apply([last.Entry]).ResultOf(0));
+            object? result = _statics.Around(Current.Machine, () => Current.Apply([last.Entry]).ResultOf(0));
             if (last.Command is not null)
             {
                 last.Result = Decode(last, result);
@@ -75,7 +98,7 @@ internal sealed class Reference(Subject subject, Instances instances, StateCompa
             }
 
             last.AppliedCount = _applied.Count;
-            CheckInvariants(_instance, "every member");
+            CheckInvariants(Current, "every member");
         }
         catch (Violation violation)
         {
@@ -87,7 +110,7 @@ internal sealed class Reference(Subject subject, Instances instances, StateCompa
     public object? Decode(ReferenceEntry entry, object? result) => Violation.Guard("decoding a result", () => subject.Decode(Machine, entry.Command!, result));
 
     /// <summary>A new instance in the state after so many entries.</summary>
-    public Instance At(int position) => instances.Replay(_entries.Take(position).Select(static entry => entry.Entry));
+    public Instance At(int position) => instances.Replay(_entries.Take(position).Select(static entry => entry.Entry), position);
 
     public void CheckInvariants(Instance instance, string who)
     {
@@ -133,7 +156,18 @@ internal sealed class Reference(Subject subject, Instances instances, StateCompa
         }
     }
 
-    public void Dispose() => _instance.Dispose();
+    public void Dispose()
+    {
+        _original.Dispose();
+        _upgraded?.Dispose();
+    }
+
+    private ReferenceEntry AddActivation(LogPosition position, LogItem item, ReadOnlyMemory<byte> data)
+    {
+        var entry = new Committed(position, EntryKind.Command, data, WantsResult: false);
+        _entries.Add(new ReferenceEntry(entry, item, Command: null) { Activates = ((TypedStateMachine)Current.Machine).CodeVersion });
+        return _entries[^1];
+    }
 
     private void Count(ReferenceEntry entry)
     {

@@ -49,5 +49,8 @@ internal sealed record Script(IReadOnlyList<LogItem> Log, IReadOnlyList<Step> St
     /// </summary>
     public bool Regenerates { get; init; }
 
+    /// <summary>Its first entry activates the rules.</summary>
+    public bool BeginsActivated { get; init; }
+
     public bool Has(StepKind kind) => Steps.Any(step => step.Kind == kind);
 }

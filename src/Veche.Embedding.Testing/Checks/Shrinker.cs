@@ -33,6 +33,8 @@ internal sealed class Shrinker(Subject subject, Counterexample found, Cancellati
             before = Size;
             Remove(static script => script.Log, static (script, log) => script with { Log = log });
             Remove(static script => script.Steps, static (script, steps) => script with { Steps = steps });
+            ShortenBatches();
+            Remove(static script => script.Log, static (script, log) => script with { Log = log });
             RemovePairsOfEntries();
             MergeMembers();
         }
@@ -59,6 +61,19 @@ internal sealed class Shrinker(Subject subject, Counterexample found, Cancellati
             {
                 IReadOnlyList<T> items = get(_best.Script);
                 Try(set(_best.Script, [.. items.Take(end - length), .. items.Skip(end)]));
+            }
+        }
+    }
+
+    /// <summary>A snapshot that is taken earlier may need fewer commands.</summary>
+    private void ShortenBatches()
+    {
+        for (int at = 0; at < _best.Script.Steps.Count; at++)
+        {
+            Step step = _best.Script.Steps[at];
+            if (step.Kind == StepKind.Apply && _best.Script.Log.LastOrDefault(item => item.Position.Index <= step.Argument) is { } last)
+            {
+                Try(_best.Script with { Steps = [.. _best.Script.Steps.Select((each, i) => i == at ? step with { Argument = last.Position.Index - 1 } : each)] });
             }
         }
     }
@@ -93,7 +108,9 @@ internal sealed class Shrinker(Subject subject, Counterexample found, Cancellati
     private bool Try(Script script)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (++_executions > MaxExecutions)
+
+        // Without the activation, other rules would apply.
+        if ((script.BeginsActivated && !script.Log.Take(1).SequenceEqual(_best.Script.Log.Take(1))) || ++_executions > MaxExecutions)
         {
             return false;
         }

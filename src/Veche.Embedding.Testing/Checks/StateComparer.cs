@@ -9,7 +9,7 @@ namespace Veche.Embedding.Testing.Checks;
 /// </summary>
 internal sealed class StateComparer(Subject subject, Instances instances)
 {
-    private List<Difference>? _betweenEmptyInstances;
+    private readonly Dictionary<int, List<Difference>> _betweenEmptyInstances = [];
 
     /// <summary>The first difference in words; null when there is none.</summary>
     public string? Compare(Instance actual, Instance expected)
@@ -26,7 +26,7 @@ internal sealed class StateComparer(Subject subject, Instances instances)
     /// <summary>The first difference that a query or a public member shows.</summary>
     public string? CompareVisible(Instance actual, Instance expected)
     {
-        foreach ((string name, Func<IStateMachine, object?> read) in subject.Queries)
+        foreach ((string name, Func<IStateMachine, object?> read) in QueriesOf(actual))
         {
             if (Difference.Between(Query(actual, name, read), Query(expected, name, read)).FirstOrDefault() is { } difference)
             {
@@ -40,7 +40,7 @@ internal sealed class StateComparer(Subject subject, Instances instances)
     /// <summary>Reads all that an application can read, for what that does to the instance.</summary>
     public void Read(Instance instance)
     {
-        foreach ((string name, Func<IStateMachine, object?> read) in subject.Queries)
+        foreach ((string name, Func<IStateMachine, object?> read) in QueriesOf(instance))
         {
             Query(instance, name, read);
         }
@@ -53,7 +53,7 @@ internal sealed class StateComparer(Subject subject, Instances instances)
 
     /// <inheritdoc cref="CompareFields(Instance, Instance)"/>
     public IReadOnlyList<Difference> CompareFields(Value actual, Value expected, bool hashOrderCounts = false) =>
-        [.. Without(Difference.Between(actual, expected, hashOrderCounts), () => _betweenEmptyInstances ??= CompareEmptyInstances())];
+        [.. Without(Difference.Between(actual, expected, hashOrderCounts), () => instances.Versions.SelectMany(CompareEmptyInstances))];
 
     public Value Readable(Instance instance) => ValueCopier.Readable(instance.Machine, subject.IsIgnored);
 
@@ -62,16 +62,24 @@ internal sealed class StateComparer(Subject subject, Instances instances)
     private Value Query(Instance instance, string name, Func<IStateMachine, object?> read) =>
         Violation.Guard($"the query \"{name}\"", () => Fields(read(instance.Machine)));
 
-    private List<Difference> CompareEmptyInstances()
+    /// <summary>Queries know the old class only.</summary>
+    private IReadOnlyList<(string Name, Func<IStateMachine, object?> Read)> QueriesOf(Instance instance) => instance.IsUpgraded ? [] : subject.Queries;
+
+    private List<Difference> CompareEmptyInstances(int position)
     {
-        using Instance one = instances.Create(), other = instances.Create();
-        return [.. Difference.Between(Fields(one.Machine), Fields(other.Machine))];
+        if (!_betweenEmptyInstances.TryGetValue(position, out List<Difference>? differences))
+        {
+            using Instance one = instances.Create(position: position), other = instances.Create(position: position);
+            _betweenEmptyInstances[position] = differences = [.. Difference.Between(Fields(one.Machine), Fields(other.Machine))];
+        }
+
+        return differences;
     }
 
     private Difference? CompareReadable(Instance actual, Instance expected) => Without(Difference.Between(Readable(actual), Readable(expected)), () =>
     {
         // What differs between empty instances, or between two reads of one, is no replicated state: an instance's id, its uptime.
-        using Instance one = instances.Create(), other = instances.Create();
+        using Instance one = instances.Create(position: actual.Position), other = instances.Create(position: actual.Position);
         return [.. Difference.Between(Readable(one), Readable(other)), .. Difference.Between(Readable(expected), Readable(expected))];
     }).FirstOrDefault();
 
@@ -86,17 +94,17 @@ internal sealed class StateComparer(Subject subject, Instances instances)
 
         using Instance actualLoaded = instances.Load(actualBytes, actual.Machine.Applied);
         using Instance expectedLoaded = instances.Load(expectedBytes, expected.Machine.Applied);
-        return Without(Difference.Between(Fields(actualLoaded.Machine), Fields(expectedLoaded.Machine)), SnapshotMetadata).FirstOrDefault();
+        return Without(Difference.Between(Fields(actualLoaded.Machine), Fields(expectedLoaded.Machine)), () => SnapshotMetadata(actual.Position)).FirstOrDefault();
     }
 
     /// <summary>What differs between snapshots of an empty state describes the snapshot: when it was taken, by whom, its serial number.</summary>
-    private List<Difference> SnapshotMetadata()
+    private List<Difference> SnapshotMetadata(int position)
     {
         // A member never saves before its first entry.
         Committed[] first = [new Committed(new Raft.LogPosition(1, 1), Raft.EntryKind.NoOp, default, WantsResult: false)];
-        using Instance one = instances.Replay(first), other = instances.Replay(first);
+        using Instance one = instances.Replay(first, position), other = instances.Replay(first, position);
         other.Save();
-        using Instance oneLoaded = instances.RoundTrip(one), otherLoaded = instances.RoundTrip(other);
+        using Instance oneLoaded = instances.RoundTrip(one, position), otherLoaded = instances.RoundTrip(other, position);
         return [.. Difference.Between(Fields(oneLoaded.Machine), Fields(otherLoaded.Machine))];
     }
 

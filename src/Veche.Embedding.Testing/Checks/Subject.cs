@@ -34,6 +34,9 @@ internal sealed record Subject(string Name, Func<SimulatedMember, IStateMachine>
 
     public bool IsTyped => Encoder is null;
 
+    /// <summary>Otherwise an activation changes nothing, and would only lengthen the histories.</summary>
+    public bool BeginsActivated(IStateMachine machine) => machine is TypedStateMachine typed && (typed.CodeVersion > 1 || CreateUpgraded is not null);
+
     /// <summary>Ignoring <c>Hits</c> also ignores the field <c>_hits</c> behind it.</summary>
     public bool IsIgnored(string member) =>
         Ignored.Count > 0 && Ignored.Any(name => name.AsSpan().TrimStart('_').Equals(member.AsSpan().TrimStart('_'), StringComparison.OrdinalIgnoreCase));
@@ -105,4 +108,8 @@ internal sealed class Request(int number, int client, int randomSeed, DateTimeOf
 /// <param name="Data">What the state machine sees.</param>
 /// <param name="Request">Null unless it is a command.</param>
 /// <param name="Attempt">0 for a request's first proposal.</param>
-internal sealed record LogItem(LogPosition Position, EntryKind Kind, ReadOnlyMemory<byte> Data, Request? Request = null, int Attempt = 0);
+internal sealed record LogItem(LogPosition Position, EntryKind Kind, ReadOnlyMemory<byte> Data, Request? Request = null, int Attempt = 0)
+{
+    /// <summary>It activates the new code of a deployment, which only upgraded members can apply. No client has proposed it.</summary>
+    public bool ActivatesUpgrade => Kind == EntryKind.Command && Request is null;
+}

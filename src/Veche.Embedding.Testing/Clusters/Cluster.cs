@@ -49,6 +49,9 @@ internal sealed class Cluster
 
     public long NowNs { get; private set; }
 
+    /// <summary>All members have the new code, and so do those that join.</summary>
+    public bool IsDeployed { get; set; }
+
     /// <summary>All that there ever were, by number.</summary>
     public IReadOnlyList<Member> Members => _members;
 
@@ -82,6 +85,11 @@ internal sealed class Cluster
         RunUntil(() => _workload.IsDone);
         Trace.Note(NowNs, -1, "the clients are done; no new faults begin", EventKind.Recovery);
         RunUntil(HasConverged);
+        for (int extra = 0; extra < 3 && IsDeployed; extra++)
+        {
+            Execution.Do(new Step(StepKind.Upgrade, _members.Count + extra));
+        }
+
         ReplayLog(reloading: _members.Count + 1, onAnotherThread: _members.Count + 2);
         Execution.CheckAllStates();
 

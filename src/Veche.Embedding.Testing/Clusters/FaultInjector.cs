@@ -34,6 +34,8 @@ internal sealed class FaultInjector(Cluster cluster)
     {
         if (Active.Where(static member => !member.IsUpgraded).ToArray() is not [_, ..] old)
         {
+            cluster.IsDeployed = true;
+            Activate();
             return;
         }
 
@@ -44,8 +46,20 @@ internal sealed class FaultInjector(Cluster cluster)
         Hold(cluster.In(5, 50), () =>
         {
             member.Start();
-            Hold(cluster.In(20, 300), Deploy);
+            Hold(cluster.In(5, 50), Deploy);
         });
+    }
+
+    /// <summary>As the leader does when all members have the new code. It is proposed until it is committed, and may be committed twice.</summary>
+    private void Activate()
+    {
+        if (cluster.Execution.Log.Any(static item => item.ActivatesUpgrade) || cluster.Execution.ActivationOfUpgrade() is not { } activation)
+        {
+            return;
+        }
+
+        cluster.Leader?.Submit(cluster.NextNumber(), cluster.In(ClusterPlan.RequestTimeoutMs, ClusterPlan.RequestTimeoutMs), activation);
+        Hold(cluster.In(50, 100), Activate);
     }
 
     private void Inject()

@@ -14,13 +14,13 @@ internal sealed partial class Member
     public int SnapshotsLoaded { get; private set; }
 
     /// <summary>From its next restart on, it runs the new code.</summary>
-    public bool IsUpgraded { get; set; }
+    public bool IsUpgraded { get; set; } = cluster.IsDeployed;
 
     private IStateMachine Machine => cluster.Execution.MachineOf(number);
 
     private IStateMachine OpenState(bool isRestart)
     {
-        if (isRestart)
+        if (isRestart || IsUpgraded)
         {
             Do(IsUpgraded ? StepKind.Upgrade : StepKind.Restart);
         }

@@ -66,8 +66,11 @@ internal sealed partial class Member(Cluster cluster, int number, Configuration 
     public void Propose(Proposal proposal)
     {
         _awaited[proposal.Sequence] = proposal;
-        Step(new ReplicaInput.Submit([new Submission(proposal.Sequence, proposal.DeadlineNs, CommandHeader.Wrap(Id, proposal.Sequence, proposal.Data.Span))]));
+        Submit(proposal.Sequence, proposal.DeadlineNs, proposal.Data);
     }
+
+    public void Submit(long sequence, long deadlineNs, ReadOnlyMemory<byte> data) =>
+        Step(new ReplicaInput.Submit([new Submission(sequence, deadlineNs, CommandHeader.Wrap(Id, sequence, data.Span))]));
 
     protected override void At(long timeNs, Action action) => cluster.At(timeNs, InThisProcess(action));
 

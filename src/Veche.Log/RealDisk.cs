@@ -13,6 +13,12 @@ public sealed class RealDisk : IDisk, IDisposable
     private readonly string _directory;
     private readonly FileStream _lock;
 
+    /// <summary>Shared by calls that change the directory, and exclusive for giving it up.</summary>
+#pragma warning disable CA2213 // A call that comes after Dispose needs it too.
+    private readonly ReaderWriterLockSlim _changing = new();
+#pragma warning restore CA2213
+    private bool _isGivenUp;
+
     /// <summary>Opens a directory, creating it (for its owner alone) when it is missing.</summary>
     /// <exception cref="DirectoryInUseException">Another process has it.</exception>
     /// <exception cref="IOException">It cannot be created or written.</exception>
@@ -66,14 +72,18 @@ public sealed class RealDisk : IDisk, IDisposable
     public bool Exists(string name) => File.Exists(PathOf(name));
 
     /// <inheritdoc/>
-    public IDiskFile Open(string name) => new RealFile(
-        _directory, Do(() => File.OpenHandle(PathOf(name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete)));
+    public IDiskFile Open(string name)
+    {
+        SafeFileHandle? handle = null;
+        Change(() => handle = File.OpenHandle(PathOf(name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
+        return new RealFile(_directory, handle!);
+    }
 
     /// <inheritdoc/>
-    public void Rename(string from, string to) => Do(() => File.Move(PathOf(from), PathOf(to), overwrite: true));
+    public void Rename(string from, string to) => Change(() => File.Move(PathOf(from), PathOf(to), overwrite: true));
 
     /// <inheritdoc/>
-    public void Delete(string name) => Do(() => File.Delete(PathOf(name)));
+    public void Delete(string name) => Change(() => File.Delete(PathOf(name)));
 
     /// <inheritdoc/>
     public void SyncDirectory() => SyncDirectory(_directory);
@@ -82,8 +92,14 @@ public sealed class RealDisk : IDisk, IDisposable
     /// <exception cref="IOException">It failed.</exception>
     public static void SyncDirectory(string directory) => DiskSync.SyncDirectory(directory);
 
-    /// <inheritdoc/>
-    public void Dispose() => _lock.Dispose();
+    /// <summary>Gives the directory up. From then on no file is opened, renamed or deleted: another owner may have it.</summary>
+    public void Dispose()
+    {
+        _changing.EnterWriteLock();
+        _isGivenUp = true;
+        _changing.ExitWriteLock();
+        _lock.Dispose();
+    }
 
     private string PathOf(string name) => Path.Combine(_directory, name);
 
@@ -105,6 +121,24 @@ public sealed class RealDisk : IDisk, IDisposable
         action();
         return true;
     });
+
+    private void Change(Action action)
+    {
+        _changing.EnterReadLock();
+        try
+        {
+            if (_isGivenUp)
+            {
+                throw new IOException($"the data directory {_directory} was closed");
+            }
+
+            Do(action);
+        }
+        finally
+        {
+            _changing.ExitReadLock();
+        }
+    }
 
     /// <summary>By the error of Linux, macOS or Windows.</summary>
     private static bool IsLocked(IOException exception) => exception.HResult is 11 or 35 or unchecked((int)0x80070020);

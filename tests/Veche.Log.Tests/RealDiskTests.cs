@@ -7,6 +7,20 @@ public sealed class RealDiskTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("veche-log-").FullName;
 
+    /// <summary>A member that stops does not wait for a snapshot that is being written.</summary>
+    [Fact]
+    public void A_directory_that_was_given_up_is_not_changed()
+    {
+        var disk = new RealDisk(_directory);
+        disk.Open("kept").Dispose();
+        disk.Dispose();
+
+        Assert.Throws<IOException>(() => disk.Open("new"));
+        Assert.Throws<IOException>(() => disk.Rename("kept", "renamed"));
+        Assert.Throws<IOException>(() => disk.Delete("kept"));
+        Assert.Equal(["kept"], disk.List());
+    }
+
     [Fact]
     public void A_log_in_a_real_directory_survives_reopening()
     {

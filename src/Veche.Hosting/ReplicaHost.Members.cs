@@ -66,7 +66,16 @@ public sealed partial class ReplicaHost
     {
         try
         {
-            return new PeerIdentities(_storage.Disk, Id, exception => _log.IdentitiesNotSaved(exception.Message));
+            var identities = new PeerIdentities(_storage.Disk, Id, exception => _log.IdentitiesNotSaved(exception.Message))
+            {
+                HasEntries = () => Status.LastIndex > 0,
+            };
+            if (_storage.Start is { Entries.Count: 0, Base.Position.Index: 0, LostThroughTerm: null } blank)
+            {
+                identities.Found(blank.Base.Configuration.AllMembers);
+            }
+
+            return identities;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
         {

@@ -61,6 +61,26 @@ public sealed class IdentityTests
         Assert.Equal(2, await cluster[2].ProposeAsync(new Count(1)));
     }
 
+    [Fact]
+    public async Task A_first_member_that_founded_the_cluster_alone_is_no_voter_of_the_others()
+    {
+        await using var cluster = new Cluster<Tally>(3) { Founders = [1] };
+        await cluster.StartAsync(1);
+        await cluster[1].ProposeAsync(new Count(1000));
+        await cluster.CrashAsync(1);
+
+        // The operator has corrected the settings, and left the directory.
+        cluster.Founders = null;
+        await cluster.StartAsync(2, 3);
+        await cluster[2].ProposeAsync(new Count(1));
+        await cluster[2].ProposeAsync(new Count(2));
+        await cluster.StartAsync(1);
+        bool IsRefused() => cluster.Applications.Logged.Any(static line => line.Contains("different ids in Members", StringComparison.Ordinal));
+        await UntilAsync(() => IsRefused() || cluster[1].Host.Status.Leader.Value > 1 || cluster[1].Failure is not null);
+        Assert.True(IsRefused());
+        Assert.Equal(3, await cluster[3].ReadAsync(static tally => tally.State));
+    }
+
     [Theory]
     [InlineData(true, new[] { 2 })]
     [InlineData(false, new[] { 2, 3 })]

@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Text;
 using System.Text.Json.Serialization;
 using Veche.Replica.Integrity;
@@ -6,6 +7,22 @@ namespace Veche.Replica.Tests;
 
 public sealed partial class StateDigestTests
 {
+    [Theory]
+    [InlineData(false, false, true)]
+    [InlineData(true, false, false)]
+    [InlineData(true, true, true)]
+    public void A_compressed_state_is_compared_only_exactly(bool compresses, bool isExact, bool isComparable)
+    {
+        using var digest = new StateDigest(isExact, shape: null, CancellationToken.None);
+        using (Stream destination = compresses ? new GZipStream(digest, CompressionLevel.Fastest, leaveOpen: true) : Stream.Null)
+        {
+            (compresses ? destination : digest).Write("state"u8);
+        }
+
+        digest.Complete();
+        Assert.Equal(isComparable, digest.IsComparable);
+    }
+
     [Theory]
     [InlineData(true, """{"Stock":{"a":1,"b":2}}""", """{"Stock":{"b":2,"a":1}}""")]
     [InlineData(true, """{"Tags":["a","b"]}""", """{"Tags":["b","a"]}""")]

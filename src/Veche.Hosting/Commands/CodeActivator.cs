@@ -88,8 +88,7 @@ internal sealed class CodeActivator(IReplicaHost host, TypedStateMachine stateMa
             log.Activated(stateMachine.ActiveVersion);
         }
 
-        return others.Zip(answers)
-            .Where(pair => pair.Second?.Includes(stateMachine.Own) == false)
+        return stateMachine.Own.Behind(others.Zip(answers).Where(static pair => pair.Second is not null), static pair => pair.Second)
             .Select(pair => $"member {pair.First.Value} lacks {pair.Second!.Lacks(stateMachine.Own)}")
             .FirstOrDefault();
     }

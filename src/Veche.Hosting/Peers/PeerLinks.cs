@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Peers;
 using Veche.Replica.Wire;
 
 namespace Veche.Hosting.Peers;
@@ -23,8 +24,14 @@ internal sealed class PeerLinks(ReplicaHostOptions options, PeerAddresses addres
     public DnsEndPoint? AddressOf(MemberId member) => Find(member)?.Address ?? addresses.Book.CandidatesOf(member).FirstOrDefault();
 
     /// <summary>A member has connected and said where it listens.</summary>
+    /// <exception cref="OtherFoundersException">Nothing that it sends may count.</exception>
     public void Greeted(MemberId member, Greeting greeting)
     {
+        if (dialer.Identities?.Compare(member, greeting.Identities) is { } founders and not Founders.Same)
+        {
+            throw new OtherFoundersException(member, isConflict: founders == Founders.Other);
+        }
+
         addresses.Book.Advertised(member, greeting.Addresses);
         Find(member)?.RetryNow();
         dialer.Identities?.Learn(member, greeting.Identities);

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -12,6 +13,8 @@ namespace Veche.Hosting.Peers;
 /// <summary>Accepts connections of other members, greets them, and hands on what they bring.</summary>
 internal sealed class PeerListener : IAsyncDisposable
 {
+    private const int MaxForeignPeersLogged = 100;
+
     /// <summary>Connections open at once; far more than members times purposes.</summary>
     private const int MaxConnections = 1024;
 
@@ -29,6 +32,7 @@ internal sealed class PeerListener : IAsyncDisposable
     private readonly List<Socket> _listening = [];
     private readonly List<Task> _accepting = [];
     private readonly Lock _lock = new();
+    private readonly ConcurrentDictionary<MemberId, bool> _foreignPeers = [];
     
     /// <summary>Open connections, and who is at the other end once it has said so.</summary>
     private readonly Dictionary<Socket, Caller> _open = [];
@@ -250,6 +254,14 @@ internal sealed class PeerListener : IAsyncDisposable
             or System.Security.Authentication.AuthenticationException)
         {
             if (!_stop.IsCancellationRequested && exception is System.Security.Authentication.AuthenticationException)
+            {
+                _log.PeerRefused(remote, exception.Message);
+            }
+        }
+        catch (OtherFoundersException exception)
+        {
+            // Once, because the peer connects again and again.
+            if (exception.IsConflict && _foreignPeers.Count < MaxForeignPeersLogged && _foreignPeers.TryAdd(exception.Member, true))
             {
                 _log.PeerRefused(remote, exception.Message);
             }

@@ -11,7 +11,7 @@ internal sealed partial class HostLog
         Message = "{Reason}. Look for a handler that is not deterministic, or that was changed without a new CodeVersion")]
     public partial void StateDiffers(string reason);
 
-    [LoggerMessage(EventId = 767, Level = LogLevel.Warning, Message = "the state was replaced, and agrees with the majority at index {Index}; serving again")]
+    [LoggerMessage(EventId = 767, Level = LogLevel.Warning, Message = "the state was replaced at index {Index}, and agrees with the majority; serving again")]
     public partial void StateRepaired(long index);
 
     [LoggerMessage(

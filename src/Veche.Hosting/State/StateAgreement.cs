@@ -9,7 +9,7 @@ namespace Veche.Hosting;
 
 /// <summary>
 /// Compares the states of members whose state machine does not do that itself. The leader puts a check into the log, each member hashes its state there and
-/// tells the others, and <see cref="HashVote{TCursor}"/> decides. A member that differs serves nothing until another's state has replaced its own and agrees.
+/// tells the others, and <see cref="Quarantine{TCursor}"/> decides.
 /// </summary>
 internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachine, OpenedStorage storage, HostLog log, Lifetime life) : IEngineCalls
 {
@@ -22,7 +22,7 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
     private const long AskAgainNs = 1_000_000_000;
 
     private readonly Lock _lock = new();
-    private readonly HashVote<byte> _vote = new(host.Id.Value, state: 0, first: 0);
+    private readonly Quarantine<byte> _quarantine = new(host.Id.Value, state: 0, first: 0);
     private readonly long _startedNs = host.Clock.NowNs;
 
     /// <summary>Checks through here are only replayed.</summary>
@@ -34,7 +34,6 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
     private long _askedNs;
     private long _agreedIndex;
     private bool _hasHashed;
-    private bool _awaitsState;
 
     public AgreementStatus Status => _status;
 
@@ -69,6 +68,11 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
         long intervalNs = (long)host.Options.StateCheckInterval.TotalNanoseconds;
         long nowNs = host.Clock.NowNs;
 
+        if (status.Trust == StateTrust.Verifying)
+        {
+            VerifyInAnyCase(status.AppliedIndex);
+        }
+
         // After a restart, other code may have replayed the log.
         bool wantsCheck = status.Trust == StateTrust.Verifying || (intervalNs > 0 && !Volatile.Read(ref _hasHashed) && nowNs - _startedNs >= AskAgainNs);
         if (status.Leader.IsNone || !OthersIn(status.Configuration).Any())
@@ -99,7 +103,7 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
         Count(report with { Member = from.Value });
         lock (_lock)
         {
-            return _vote.OwnReport(report.Index) is { } own ? Write(own) : [];
+            return _quarantine.Vote.OwnReport(report.Index) is { } own ? Write(own) : [];
         }
     }
 
@@ -116,8 +120,8 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
         ulong state;
         lock (_lock)
         {
-            _vote.Opened(index, from: 0).ForEach(finding => Note(finding));
-            state = _vote.State;
+            _quarantine.Vote.Opened(index, from: 0).ForEach(Note);
+            state = _quarantine.Vote.State;
         }
 
         Volatile.Write(ref _checkedNs, host.Clock.NowNs);
@@ -134,13 +138,13 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
     }
 
     /// <summary>Called by the thread that applies, when another member's state has replaced this one's.</summary>
-    public void Installed()
+    public void Installed(long index)
     {
         Hasher.Installed();
         lock (_lock)
         {
-            _vote.Renew(_vote.State + 1);
-            _awaitsState = false;
+            _quarantine.Vote.Renew(_quarantine.Vote.State + 1);
+            _quarantine.Replaced(index);
         }
     }
 
@@ -211,8 +215,13 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
         bool isVerified;
         lock (_lock)
         {
-            finding = _vote.Reported(report, [.. members.Voters.Where(voter => !members.IsWitness(voter)).Select(static voter => voter.Value)]);
-            isVerified = finding is not null && Note(finding);
+            finding = _quarantine.Reported(report, [.. members.Voters.Where(voter => !members.IsWitness(voter)).Select(static voter => voter.Value)]);
+            if (finding is not null)
+            {
+                Note(finding);
+            }
+
+            isVerified = TryLift();
         }
 
         if (finding?.Verdict == HashVerdict.Differs)
@@ -225,8 +234,8 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
         }
     }
 
-    /// <summary>Under the lock. True when a state that has replaced this member's is found to be right.</summary>
-    private bool Note(HashFinding<byte> finding)
+    /// <summary>Under the lock.</summary>
+    private void Note(HashFinding<byte> finding)
     {
         if (finding.Verdict == HashVerdict.Undecided)
         {
@@ -234,24 +243,24 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
             log.NoMajority(finding.Reason);
         }
 
-        if (finding.Verdict != HashVerdict.Agrees || _awaitsState)
-        {
-            return false;
-        }
-
-        if (finding.IsCompared && finding.Index > _agreedIndex)
+        if (finding.IsCompared && _quarantine.Phase != QuarantineStep.Replacing && finding.Index > _agreedIndex)
         {
             _agreedIndex = finding.Index;
-            _status = _status with { NoMajority = null, AgreedIndex = host.Options.StateComparison == StateComparison.ResultsOnly ? 0 : finding.Index };
+            bool hasHashed = _quarantine.Vote.OwnReport(finding.Index)!.Format != StateHasher.NotCompared;
+            _status = _status with { NoMajority = null, AgreedIndex = hasHashed ? finding.Index : _status.AgreedIndex };
         }
+    }
 
-        bool isVerified = host.Status.Trust == StateTrust.Verifying;
+    /// <summary>Under the lock.</summary>
+    private bool TryLift()
+    {
+        bool isVerified = _quarantine.TryLift();
         if (isVerified && _status.Differs is not null)
         {
             Mark(differs: false);
             stateMachine.Quarantine(null);
             _status = _status with { Differs = null, Repairs = _status.Repairs + 1 };
-            log.StateRepaired(finding.Index);
+            log.StateRepaired(_quarantine.ReplacedAt);
         }
 
         return isVerified;
@@ -262,12 +271,11 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
         string reason = $"this member's state differs from that of the majority, and is being replaced: {finding}";
         lock (_lock)
         {
-            if (_awaitsState)
+            if (!_quarantine.Enter(reason, doubtful: null, _quarantine.Vote.State + 1))
             {
                 return;
             }
 
-            _awaitsState = true;
             stateMachine.Quarantine(reason);
             _status = _status with { Differs = reason, NoMajority = null };
             Mark(differs: true);
@@ -275,6 +283,18 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
 
         log.StateDiffers(reason);
         host.Distrust(reason);
+    }
+
+    /// <summary>The host also replaces a state that its state machine has found damaged.</summary>
+    private void VerifyInAnyCase(long replacedAt)
+    {
+        lock (_lock)
+        {
+            if (_quarantine.Phase == QuarantineStep.None && _quarantine.Enter("its state was damaged", doubtful: null, _quarantine.Vote.State + 1))
+            {
+                _quarantine.Replaced(replacedAt);
+            }
+        }
     }
 
     private void Mark(bool differs)

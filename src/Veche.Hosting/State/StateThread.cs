@@ -329,7 +329,7 @@ internal sealed class StateThread : IAsyncDisposable
         _configuration = point.Configuration;
         ReceivedSnapshots.DeleteBefore(_stateMachine, _snapshots, point.Position.Index);
         _log.SnapshotInstalled(point.Position.Index);
-        Agreement?.Installed();
+        Agreement?.Installed(point.Position.Index);
         _loop.Post(new ReplicaInput.Installed(point));
         NoteAppliedTerm(point.Position.Term);
     }

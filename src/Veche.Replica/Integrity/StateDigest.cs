@@ -14,15 +14,23 @@ internal sealed class StateDigest(bool isExact, JsonShape? shape, CancellationTo
 
     private static readonly ulong[] OfByte = [.. Enumerable.Range(1, 256).Select(static value => Mix((ulong)value))];
 
+    /// <summary>How gzip, zlib, zip, Zstandard, LZ4 and SQLite files begin.</summary>
+    private static readonly byte[][] Containers =
+        [[0x1F, 0x8B, 0x08], [0x78, 0x9C], [0x78, 0xDA], [0x50, 0x4B, 0x03, 0x04], [0x28, 0xB5, 0x2F, 0xFD], [0x04, 0x22, 0x4D, 0x18], [.. "SQLite format"u8]];
+
     private readonly ArrayBufferWriter<byte> _unread = new();
     private readonly Stack<Container> _enclosing = new();
     private JsonReaderState _reader = new(new JsonReaderOptions { AllowMultipleValues = true, MaxDepth = 1024 });
     private Container _current = new() { Inner = shape };
     private ulong _bytes = Seed;
     private bool _isJson = !isExact;
+    private bool? _isContainer;
 
     /// <summary>A long value is read again only when its bytes have doubled.</summary>
     private int _readAgainAt;
+
+    /// <summary>False for a format in which another order gives other bytes altogether. Known after <see cref="Complete"/>.</summary>
+    public bool IsComparable => isExact || _isContainer != true;
 
     /// <summary>The finalizer of SplitMix64.</summary>
     public static ulong Mix(ulong value)
@@ -64,12 +72,26 @@ internal sealed class StateDigest(bool isExact, JsonShape? shape, CancellationTo
     {
         cancellationToken.ThrowIfCancellationRequested();
         ReadOnlySpan<byte> content = block[HeaderLength..];
+        _isContainer ??= IsContainer(content);
         _bytes = isExact ? InOrder(content, _bytes) : InAnyOrder(content, _bytes);
         if (_isJson)
         {
             _unread.Write(content);
             ReadJson(isFinal: false);
         }
+    }
+
+    private static bool IsContainer(ReadOnlySpan<byte> start)
+    {
+        foreach (byte[] magic in Containers)
+        {
+            if (start.StartsWith(magic))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private void ReadJson(bool isFinal)

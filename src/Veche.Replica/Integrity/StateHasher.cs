@@ -8,6 +8,9 @@ namespace Veche.Replica.Integrity;
 /// </summary>
 internal sealed class StateHasher
 {
+    /// <summary>The format of a report that says nothing of the state.</summary>
+    public const ulong NotCompared = 0;
+
     private readonly IStateMachine _stateMachine;
     private readonly TypedStateMachine? _typed;
     private readonly StateComparison _comparison;
@@ -22,7 +25,7 @@ internal sealed class StateHasher
 
         // New code may write an equal state or result as other bytes. JSON tells by its names; any other format is compared within one build only.
         string[] build = [stateMachine.Unwrapped.GetType().Module.ModuleVersionId.ToString()];
-        _format = comparison == StateComparison.ResultsOnly ? 0 : FormatOf([$"{comparison}", .. (IEnumerable<string>?)_typed?.StateShape?.Paths ?? build]);
+        _format = comparison == StateComparison.ResultsOnly ? NotCompared : FormatOf([$"{comparison}", .. (IEnumerable<string>?)_typed?.StateShape?.Paths ?? build]);
         _resultsFormat = FormatOf(_typed?.ResultNames ?? build);
         _results.Since = stateMachine.Applied.Index == 0 ? 1 : 0;
     }
@@ -70,7 +73,8 @@ internal sealed class StateHasher
             {
                 using var digest = new StateDigest(_comparison == StateComparison.Exact, _typed?.StateShape, cancellationToken);
                 image.WriteTo(digest);
-                return report with { Stored = digest.Complete() };
+                ulong hash = digest.Complete();
+                return digest.IsComparable ? report with { Stored = hash } : report with { Format = NotCompared };
             }
         };
     }

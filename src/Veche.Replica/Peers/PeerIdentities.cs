@@ -5,11 +5,27 @@ using Veche.Replica.Recovery;
 
 namespace Veche.Replica.Peers;
 
+/// <summary>How a peer's first members compare with a member's own.</summary>
+internal enum Founders
+{
+    /// <summary>Or not known at one of the two.</summary>
+    Same,
+
+    /// <summary>The peer has no entries, and takes this member's founders if it is added.</summary>
+    NotYetSame,
+
+    Other,
+}
+
 /// <summary>
-/// Which log each other member has, and which ids were removed, for a state machine that does not replicate this itself. A member that returns with another log
-/// has forgotten its votes and acknowledgements, so it is not admitted. Members tell each other what they know when they connect. Thread-safe.
+/// Which log each other member has, and which ids were removed, as far as the state machine does not replicate this itself.
+/// A member that returns with another log has forgotten its votes and acknowledgements, so it is not admitted. Members tell each other what they know when
+/// they connect. Thread-safe.
 /// </summary>
-/// <remarks>The file beside the log: version (1 byte), a <see cref="PeerIdentity"/> for each id, CRC-32C (4).</remarks>
+/// <remarks>
+/// The file beside the log: version (1 byte), a <see cref="PeerIdentity"/> for each id, CRC-32C (4).
+/// Id 0 has a checksum of the first members' ids in place of an incarnation.
+/// </remarks>
 internal sealed class PeerIdentities
 {
     public const string FileName = "peers";
@@ -20,9 +36,9 @@ internal sealed class PeerIdentities
     private const string TemporaryName = "peers.tmp";
     private const byte Version = 1;
 
-    private readonly IDisk _disk;
+    private readonly IDisk? _disk;
     private readonly MemberId _self;
-    private readonly Action<Exception> _notSaved;
+    private readonly Action<Exception>? _notSaved;
     private readonly RestoredFounders? _restored;
     private readonly Lock _lock = new();
     private readonly SortedDictionary<MemberId, PeerIdentity> _known = [];
@@ -38,17 +54,32 @@ internal sealed class PeerIdentities
         (_disk, _self, _notSaved, _restored) = (disk, self, notSaved, RestoredFounders.Read(disk));
         if (disk.Exists(FileName))
         {
-            Load();
+            Load(disk);
+        }
+
+        if (_restored is not null && Of(MemberId.None).Incarnation == 0)
+        {
+            Found(_restored.Members);
         }
     }
 
+    /// <summary>In memory alone, for the time until the state machine has replicated a member's incarnation.</summary>
+    public PeerIdentities()
+    {
+    }
+
+    /// <summary>Whether this member's log has, or has had, an entry.</summary>
+    public Func<bool> HasEntries { get; init; } = static () => false;
+
+    /// <summary>What this member tells its peers. Id 0 has the standing of a member when its log has entries.</summary>
     public IReadOnlyList<PeerIdentity> All
     {
         get
         {
+            PeerStanding own = HasEntries() ? PeerStanding.Member : PeerStanding.Unknown;
             lock (_lock)
             {
-                return [.. _known.Values];
+                return [.. _known.Values.Select(known => known.Member.IsNone ? known with { Standing = own } : known)];
             }
         }
     }
@@ -85,12 +116,59 @@ internal sealed class PeerIdentities
         }
     }
 
+    /// <summary>The state machine knows this member's incarnation from now on.</summary>
+    public void Forget(MemberId member)
+    {
+        lock (_lock)
+        {
+            _isUnsaved |= _known.Remove(member);
+        }
+    }
+
+    /// <summary>Notes the first members of a log that is still blank; none for a member that joins.</summary>
+    public void Found(IEnumerable<MemberId> founders)
+    {
+        byte[] ids = [.. founders.Order().SelectMany(static founder => BitConverter.GetBytes(founder.Value))];
+        lock (_lock)
+        {
+            Set(new PeerIdentity(MemberId.None, ids.Length == 0 ? 0 : (1ul << 32) | Checksum.Crc32C(ids), PeerStanding.Unknown));
+            Save();
+        }
+    }
+
+    /// <summary>
+    /// Compares a peer's first members with this member's. If they differ, the two quorums need not intersect, and entries of both logs would pass for equal
+    /// by index and term.
+    /// </summary>
+    public Founders Compare(MemberId from, IReadOnlyList<PeerIdentity> told)
+    {
+        bool hasEntries = HasEntries();
+        PeerIdentity theirs = told.FirstOrDefault(static identity => identity.Member.IsNone);
+        bool theyHaveEntries = theirs.Standing == PeerStanding.Member;
+        lock (_lock)
+        {
+            ulong own = Of(MemberId.None).Incarnation;
+
+            // A member with a blank log that waits to be added, with Join or with the others in its settings, becomes a part of their history.
+            if (theirs.Incarnation != 0 && !hasEntries && theyHaveEntries && Counts(from))
+            {
+                Set(theirs with { Standing = PeerStanding.Unknown });
+                Save();
+                return Founders.Same;
+            }
+
+            return own == 0 || theirs.Incarnation == 0 || own == theirs.Incarnation ? Founders.Same
+                : hasEntries && !theyHaveEntries ? Founders.NotYetSame
+                : Founders.Other;
+        }
+    }
+
     /// <summary>Takes from a peer what is not known here: incarnations of members that never connected, and removals before this member's time.</summary>
     public void Learn(MemberId from, IReadOnlyList<PeerIdentity> told)
     {
         lock (_lock)
         {
-            foreach (PeerIdentity identity in Counts(from) ? told : [])
+            foreach (PeerIdentity identity in Counts(from) ? told.Where(static identity => !identity.Member.IsNone) : [])
             {
                 Pin(identity.Member, identity.Incarnation);
 
@@ -148,9 +226,9 @@ internal sealed class PeerIdentities
         }
     }
 
-    private void Load()
+    private void Load(IDisk disk)
     {
-        using IDiskFile file = _disk.Open(FileName);
+        using IDiskFile file = disk.Open(FileName);
         byte[] bytes = new byte[Math.Min(file.Length, LengthOf(MaxCount))];
         if (file.Read(0, bytes) < LengthOf(0) || bytes.Length % PeerIdentity.Length != LengthOf(0) || bytes[0] != Version
             || BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(^4..)) != Checksum.Crc32C(bytes.AsSpan(..^4)))
@@ -168,7 +246,7 @@ internal sealed class PeerIdentities
 
     private void Save()
     {
-        if (!_isUnsaved)
+        if (!_isUnsaved || _disk is null)
         {
             return;
         }
@@ -196,7 +274,7 @@ internal sealed class PeerIdentities
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            _notSaved(exception);
+            _notSaved!(exception);
         }
     }
 

@@ -14,6 +14,8 @@ internal sealed class RestoredFounders(uint tag, IReadOnlyList<MemberId> members
     private const string FileName = "restored";
     private const string IncompleteName = "restoring";
 
+    public IReadOnlyList<MemberId> Members => members;
+
     public static bool IsIncomplete(IDisk disk) => disk.Exists(IncompleteName);
 
     /// <summary>Null when the member was not restored.</summary>

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Veche.Replica;
 
-/// <summary>What the code of a typed state machine understands, or what a cluster has activated because all of its members do.</summary>
+/// <summary>What a member's code understands, or what a cluster has activated because all of its members do.</summary>
 /// <param name="version">Of the rules, from 1.</param>
 /// <param name="names">Commands, and the paths of properties and values in commands and in the state, such as <c>deposit.Bonus</c>.</param>
 internal sealed class Capabilities(int version, IEnumerable<string> names)
@@ -37,6 +37,10 @@ internal sealed class Capabilities(int version, IEnumerable<string> names)
 
     /// <summary>A later version may drop names. Within one version they are only added.</summary>
     public bool Includes(Capabilities other) => Version > other.Version || (Version == other.Version && Names.IsSupersetOf(other.Names));
+
+    /// <summary>The members that keep this from being used: those that lack some of it, and those that do not say what they have.</summary>
+    public IEnumerable<TMember> Behind<TMember>(IEnumerable<TMember> members, Func<TMember, Capabilities?> of) =>
+        members.Where(member => of(member)?.Includes(this) != true);
 
     /// <summary>What is active after an activation. One that comes late or twice takes nothing back.</summary>
     public Capabilities After(Capabilities activation) =>

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Veche.Replica;
 
 namespace Veche.Server.Membership;
 
@@ -20,8 +21,8 @@ internal sealed record SharedFeature(string What, int Level)
     /// <param name="others">Name and version of each other member; without a version when it does not answer.</param>
     public Status? Judge(IEnumerable<(string Name, MemberVersion? Version)> others)
     {
-        string[] behind = [.. others
-            .Where(other => other.Version is null || other.Version.FeatureLevel < Level)
+        string[] behind = [.. new Capabilities(Level, [])
+            .Behind(others, static other => other.Version is { } version ? new Capabilities(version.FeatureLevel, []) : null)
             .Select(static other => other.Version is { } version
                 ? $"{other.Name} speaks {version.Etcd} at level {version.FeatureLevel}"
                 : $"{other.Name} does not answer")];

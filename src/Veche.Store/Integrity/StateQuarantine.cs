@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Veche.Api.Commands;
+using Veche.Replica.Integrity;
 
 namespace Veche.Store.Integrity;
 
@@ -25,9 +26,8 @@ public enum QuarantinePhase
 public sealed record QuarantineProposal(StateHash Command, long Episode);
 
 /// <summary>
-/// What a member does about its own state: has the states compared while it leads, and when its own is damaged or the odd one out, keeps it from being shown
-/// until another member's has taken its place and was found to be right. Decides only: time, and what becomes of its proposals, come from outside, and what it
-/// decides is carried out there. Not for several threads at once.
+/// The engine's quarantine for the store, whose checks, reports and alarms go through the log: says what is to be proposed, and when. Time, and what becomes
+/// of its proposals, come from outside. Not thread-safe.
 /// </summary>
 /// <param name="self">The member.</param>
 /// <param name="state">See <see cref="StateVote.Renew"/>.</param>
@@ -41,9 +41,7 @@ public sealed class StateQuarantine(ulong self, ulong state, long? checkInterval
     /// <summary>A check that was to verify a new state has been missed, by this member or too many others, when nothing has come of it for so long.</summary>
     public const long VerifyAgainAfterNs = 2_000_000_000;
 
-    private readonly StateVote _vote = new(self, state);
-    private ByteString? _doubtful;
-    private long _replacedAt;
+    private readonly Quarantine<ByteString> _quarantine = new(self, state, ByteString.Empty);
     private long _episode;
     private long _raiseAtNs = long.MaxValue;
     private long _verifyAtNs = long.MaxValue;
@@ -53,19 +51,19 @@ public sealed class StateQuarantine(ulong self, ulong state, long? checkInterval
     private bool _tellsUndecided;
 
     /// <summary>Why nothing is to be served; null when everything is.</summary>
-    public string? Reason { get; private set; }
+    public string? Reason => _quarantine.Reason;
 
     /// <summary>How far it is.</summary>
-    public QuarantinePhase Phase { get; private set; }
+    public QuarantinePhase Phase => (QuarantinePhase)_quarantine.Phase;
 
     /// <summary>Which state this is: what is said of it carries this number.</summary>
-    public ulong State { get; private set; } = state;
+    public ulong State => _quarantine.Vote.State;
 
     /// <summary>The newest entry at which the state was compared and found to be a majority's; 0 for none yet.</summary>
     public long AgreedAt { get; private set; }
 
     /// <summary>Where the state that took the other's place stood when it came.</summary>
-    public long ReplacedAt => _replacedAt;
+    public long ReplacedAt => _quarantine.ReplacedAt;
 
     /// <summary>The state was found wrong: nothing of it may be shown from here on, it is to be marked as damaged, and another one asked for.</summary>
     /// <param name="reason">What was found.</param>
@@ -75,16 +73,12 @@ public sealed class StateQuarantine(ulong self, ulong state, long? checkInterval
     /// <returns>False when that is known already, and being seen to.</returns>
     public bool Enter(string reason, ByteString? doubtful, ulong next, long nowNs)
     {
-        if (Phase == QuarantinePhase.Replacing)
+        if (!_quarantine.Enter(reason, doubtful is null ? null : Tuple.Create(doubtful), next))
         {
             return false;
         }
 
-        Reason = reason;
-        Phase = QuarantinePhase.Replacing;
-        Renew(next);
         _episode++;
-        _doubtful = doubtful ?? _doubtful;
         _raiseAtNs = nowNs;
         _isRaised = false;
         _verifyAtNs = _liftAtNs = long.MaxValue;
@@ -96,21 +90,15 @@ public sealed class StateQuarantine(ulong self, ulong state, long? checkInterval
     /// said of that one no longer counts.
     /// </summary>
     /// <param name="next">The number of this one; differs from every number before, across restarts.</param>
-    public void Renew(ulong next)
-    {
-        State = next;
-        _vote.Renew(next);
-    }
+    public void Renew(ulong next) => _quarantine.Vote.Renew(next);
 
     /// <summary>Another member's state has taken the place of the one that was found wrong. Does nothing unless one was.</summary>
     /// <param name="index">Where the new one stands.</param>
     /// <param name="nowNs">The time.</param>
     public void Replaced(long index, long nowNs)
     {
-        if (Phase == QuarantinePhase.Replacing)
+        if (_quarantine.Replaced(index))
         {
-            Phase = QuarantinePhase.Verifying;
-            _replacedAt = index;
             _verifyAtNs = nowNs;
         }
     }
@@ -126,22 +114,22 @@ public sealed class StateQuarantine(ulong self, ulong state, long? checkInterval
     public IReadOnlyList<StateFinding> Hear(StateHash hash, long index, IReadOnlyCollection<ulong> voters, bool leads, long nowNs)
     {
         List<StateFinding> findings = [];
+        bool wasVerifying = Phase == QuarantinePhase.Verifying;
         switch (hash.BodyCase)
         {
             case StateHash.BodyOneofCase.Check:
-                findings.AddRange(_vote.Opened(index, hash.Check.From));
+                findings.AddRange(_quarantine.Vote.Opened(index, hash.Check.From).Select(StateVote.Translate));
                 break;
-            case StateHash.BodyOneofCase.Report when _vote.Reported(hash.Report, voters) is { Verdict: var verdict } finding:
-                if (verdict != StateVerdict.Agrees)
+            case StateHash.BodyOneofCase.Report when _quarantine.Reported(StateVote.HashesOf(hash.Report), voters) is { } finding:
+                if (finding.Verdict != HashVerdict.Agrees)
                 {
-                    findings.Add(finding);
+                    findings.Add(StateVote.Translate(finding));
                     break;
                 }
 
                 AgreedAt = finding.Index;
-                if (Phase == QuarantinePhase.Verifying && finding.Index > _replacedAt && (_doubtful is null || _doubtful.Equals(finding.From)))
+                if (wasVerifying && Phase == QuarantinePhase.Lifting)
                 {
-                    Phase = QuarantinePhase.Lifting;
                     _verifyAtNs = long.MaxValue;
                     _liftAtNs = nowNs;
                 }
@@ -179,7 +167,7 @@ public sealed class StateQuarantine(ulong self, ulong state, long? checkInterval
         if (nowNs >= _verifyAtNs)
         {
             _verifyAtNs = nowNs + VerifyAgainAfterNs;
-            Propose(Check(_doubtful ?? _vote.Next));
+            Propose(Check(_quarantine.VerifyFrom));
         }
 
         if (nowNs >= _liftAtNs && _isRaised)
@@ -200,7 +188,7 @@ public sealed class StateQuarantine(ulong self, ulong state, long? checkInterval
             _checkAtNs = nowNs + checkIntervalNs;
             if (leads && Phase == QuarantinePhase.None)
             {
-                Propose(Check(_vote.Next));
+                Propose(Check(_quarantine.Vote.Next));
             }
         }
     }
@@ -237,15 +225,7 @@ public sealed class StateQuarantine(ulong self, ulong state, long? checkInterval
             return false;
         }
 
-        if (Phase != QuarantinePhase.Lifting)
-        {
-            return false;
-        }
-
-        Phase = QuarantinePhase.None;
-        Reason = null;
-        _doubtful = null;
-        return true;
+        return _quarantine.TryLift();
     }
 
     private StateHash Check(ByteString from) => new() { Check = new StateHash.Types.Check { From = from, MaxBytes = maxCheckBytes } };

@@ -66,13 +66,14 @@ public sealed class StateVote(ulong self, ulong state)
     /// <param name="voters">Whose majority decides.</param>
     public StateFinding? Reported(StateHash.Types.Report report, IReadOnlyCollection<ulong> voters)
     {
-        var hashes = new HashReport<ByteString>(
-            report.Member, report.State, report.Index, report.Format, report.Stored, report.Next, report.Format, report.AppliedSince, report.Applied);
         lock (_lock)
         {
-            return _vote.Reported(hashes, voters) is { } finding ? Translate(finding) : null;
+            return _vote.Reported(HashesOf(report), voters) is { } finding ? Translate(finding) : null;
         }
     }
 
-    private static StateFinding Translate(HashFinding<ByteString> finding) => new(finding.Index, finding.From, (StateVerdict)finding.Verdict, finding.Reason);
+    internal static HashReport<ByteString> HashesOf(StateHash.Types.Report report) =>
+        new(report.Member, report.State, report.Index, report.Format, report.Stored, report.Next, report.Format, report.AppliedSince, report.Applied);
+
+    internal static StateFinding Translate(HashFinding<ByteString> finding) => new(finding.Index, finding.From, (StateVerdict)finding.Verdict, finding.Reason);
 }

@@ -21,7 +21,7 @@ public sealed class MemberRoster(KeyValueStore store)
     private readonly List<MemberRecord> _records = [new(0, Configuration.Empty, new MembershipChange())];
 
     /// <summary>Until the log names a peer's incarnation, the first one that connects counts.</summary>
-    private readonly Dictionary<MemberId, ulong> _firstSeen = [];
+    private readonly PeerIdentities _unpublished = new();
 
     /// <summary>The context of the entry that makes a member the only one.</summary>
     /// <param name="self">That member.</param>
@@ -128,13 +128,7 @@ public sealed class MemberRoster(KeyValueStore store)
             }
 
             ulong known = IncarnationOf(member);
-            if (known == 0)
-            {
-                _firstSeen.TryAdd(member, incarnation);
-                known = _firstSeen[member];
-            }
-
-            return known == incarnation ? HandshakeStatus.Welcome : HandshakeStatus.LostItsDisk;
+            return (known == 0 ? _unpublished.Admit(member, incarnation) : known == incarnation) ? HandshakeStatus.Welcome : HandshakeStatus.LostItsDisk;
         }
     }
 
@@ -143,9 +137,9 @@ public sealed class MemberRoster(KeyValueStore store)
     {
         lock (_lock)
         {
-            List<MemberId> published = [.. _firstSeen.Keys.Where(member => IncarnationOf(member) != 0).Order()];
-            List<MemberId> wrong = published.FindAll(member => IncarnationOf(member) != _firstSeen[member]);
-            published.ForEach(member => _firstSeen.Remove(member));
+            List<MemberId> published = [.. _unpublished.All.Select(static peer => peer.Member).Where(member => IncarnationOf(member) != 0)];
+            List<MemberId> wrong = published.FindAll(member => !_unpublished.Matches(member, IncarnationOf(member)));
+            published.ForEach(_unpublished.Forget);
             return wrong;
         }
     }

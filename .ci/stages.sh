@@ -3,6 +3,7 @@
 
 : "${results:?.ci/run sources this file}"
 declare -a stages
+declare -A wanted
 veche=src/Veche.Cli/bin/Release/net10.0/veche
 native=artifacts/native/veche
 # Only the stages with "fresh" in their name use it. Their output shows the seeds, and VECHE_FIRST_SEED repeats them.
@@ -36,7 +37,10 @@ stage tests any "build" "the README's test command"
 stage_tests() { timed_tests tests; }
 
 stage slow-tests any "build" "the tests of whole processes and of real timeouts, and the wide sweeps"
-stage_slow_tests() { timed_tests slow-tests -p:Slow=true --max-parallel-test-modules 1; }
+stage_slow_tests() {
+    [ -z "${wanted["native-build"]:-}" ] || begin_native_build
+    timed_tests slow-tests -p:Slow=true --max-parallel-test-modules 1
+}
 
 # timed_tests NAME [OPTION...] runs tests that are built, and prints the slowest.
 timed_tests() {
@@ -170,7 +174,21 @@ stage_conformance_etcd() {
 }
 
 stage native-build any "build" "the native program compiles without a warning"
-stage_native_build() { check "native build" eng/publish-native "$(dirname "$native")"; }
+stage_native_build() {
+    if [ -n "${native_build:-}" ]; then
+        wait "$native_build"
+        check "native build" sh -c 'cat "$1" && exit "$2"' - "$results/native-build.log" $?
+    else
+        check "native build" eng/publish-native "$(dirname "$native")"
+    fi
+}
+
+# The stages from slow-tests on often wait. The compiler gets only the processor time that they leave, and shares no file with their builds.
+begin_native_build() {
+    chrt --idle 0 eng/publish-native "$(dirname "$native")" --artifacts-path "$results/native-build" --disable-build-servers -p:RunAnalyzers=false \
+        >"$results/native-build.log" 2>&1 </dev/null &
+    native_build=$!
+}
 
 stage native root "native-build etcd-tools" "the native program, used as an operator does"
 stage_native() { check_sum "the native program" eng/check-native --binary "$native"; }

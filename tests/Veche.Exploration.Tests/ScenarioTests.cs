@@ -8,7 +8,6 @@ public class ScenarioTests
     [InlineData("crash", 20938, 102836)]
     [InlineData("replication", 17171, 68992)]
     [InlineData("commit-crash", 5259, 18558)]
-    [InlineData("figure8", 345717, 1770374)]
     [InlineData("membership", 72790, 263776)]
     [InlineData("changes", 2614, 7890)]
     [InlineData("quorums", 3901, 11627)]
@@ -24,6 +23,7 @@ public class ScenarioTests
 
     [Theory]
     [Trait("Category", "Slow")]
+    [InlineData("figure8", 345717, 1770374)]
     [InlineData("read", 354603, 1442414)]
     [InlineData("priority", 357962, 2009573)]
     [InlineData("witness", 174516, 645175)]

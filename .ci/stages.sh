@@ -177,11 +177,14 @@ stage native-build any "build" "the native program compiles without a warning"
 stage_native_build() {
     if [ -n "${native_build:-}" ]; then
         wait "$native_build"
-        check "native build" sh -c 'cat "$1" && exit "$2"' - "$results/native-build.log" $?
+        check "native build" replay "$results/native-build.log" $?
     else
         check "native build" eng/publish-native "$(dirname "$native")"
     fi
 }
+
+# replay LOG STATUS
+replay() { cat "$1" && return "$2"; }
 
 # The stages from slow-tests on often wait. The compiler gets only the processor time that they leave, and shares no file with their builds.
 begin_native_build() {

@@ -20,6 +20,7 @@ internal sealed class ReplicaHealthCheck(IReplicaHealth replica) : IHealthCheck
             { Status.Trust: StateTrust.Reseeding } => "The state is damaged and is being replaced by that of another member.",
             { Status.Ailments: not Ailments.None and var ailments } => $"{ailments} makes no progress.",
             { HasCaughtUp: false } => "The member has not caught up with the leader since its start.",
+            { Agreement.IsPending: true } => "The state has not been compared with the other members' yet.",
             _ => null,
         };
         return Task.FromResult(new HealthCheckResult(

@@ -97,7 +97,10 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
         return _state.Read(read);
     }
 
-    public TResult ReadLocal<TResult>(Func<TStateMachine, TResult> read) => _state.Read(read);
+    public TResult ReadLocal<TResult>(Func<TStateMachine, TResult> read) =>
+        _host?.Failure is MemberExpelledException { Verdict: PeerVerdict.LostItsDisk } foreign
+            ? throw new RefusedException(RefusalReason.Stopping, $"the state is not the cluster's: {foreign.Message}")
+            : _state.Read(read);
 
     public async IAsyncEnumerable<TResult> WatchAsync<TResult>(
         Func<TStateMachine, TResult> read, [EnumeratorCancellation] CancellationToken cancellationToken = default)

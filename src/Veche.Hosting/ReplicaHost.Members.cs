@@ -1,3 +1,4 @@
+using Veche.Hosting.Peers;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Peers;
@@ -7,6 +8,8 @@ namespace Veche.Hosting;
 /// <summary>Who may speak with whom.</summary>
 public sealed partial class ReplicaHost
 {
+    private readonly ForeignPeers _foreignPeers = new();
+
     /// <summary>A number that was made together with this member's log, and is lost together with it. In memory it is another one in every process.</summary>
     public ulong Incarnation => _storage.Incarnation.Value;
 
@@ -59,7 +62,7 @@ public sealed partial class ReplicaHost
             : _options.Roster is null
             ? $"the other members know member {Id.Value} with another log: its data directory was lost, replaced or emptied. It has forgotten its votes and "
                 + "acknowledgements, so they do not admit it. Start it on its own directory. If that is lost, start a member with a new id and Join, "
-                + "and call ReplaceMemberAsync. After a restore, this also means that the first members were not all restored from the same backup."
+                + "and call ReplaceMemberAsync. After a restore, this also means that this member was not restored from the same backup."
             : $"the other members know member {Id} with a log that is not here any more: its disk was lost, replaced or emptied, or only the file log/incarnation is missing. What it had promised them is forgotten, so they cannot trust it. Remove it ('etcdctl member remove {Id}') and add it anew with an empty directory ('etcdctl member add')."));
 
     private PeerIdentities OpenIdentities()
@@ -80,6 +83,20 @@ public sealed partial class ReplicaHost
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             throw new HostStartException(exception.Message, exception);
+        }
+    }
+
+    /// <summary>A member that has founded a cluster alone would go on serving it, beside the one that counts it as a member.</summary>
+    private void OnOtherFounders(string remote, OtherFoundersException refusal)
+    {
+        (bool isNew, bool outnumber) = refusal.IsConflict ? _foreignPeers.Refused(refusal.Member, Status.Configuration) : default;
+        if (outnumber)
+        {
+            _life.Fail(new MemberExpelledException(PeerVerdict.LostItsDisk, $"{refusal.Message}. Most members differ from this one, so it stops."));
+        }
+        else if (isNew)
+        {
+            _log.PeerRefused(remote, refusal.Message);
         }
     }
 

@@ -6,7 +6,12 @@ namespace Veche.Hosting;
 public sealed partial class ReplicaHost
 {
     /// <summary>What this member knows from comparing its state with the others' (<see cref="ReplicaHostOptions.StateCheckInterval"/>).</summary>
-    public AgreementStatus Agreement => _agreement?.Status ?? new AgreementStatus();
+    public AgreementStatus Agreement => _agreement switch
+    {
+        null => new AgreementStatus(),
+        { AwaitsFirstVerdict: true } => _agreement.Status with { IsPending = true },
+        _ => _agreement.Status,
+    };
 
     /// <inheritdoc/>
     public void Distrust(string reason, bool isReplaced = false)

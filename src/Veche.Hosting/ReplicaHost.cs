@@ -136,6 +136,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _listener = new PeerListener(options, _log, new PeerReceiver(Id, _loop, _links, _calls, _exchange, _metrics))
         {
             IsExpelled = () => options.Roster is null && _life.Failure is MemberExpelledException,
+            OtherFounders = OnOtherFounders,
             Identities = _identities,
             Introduce = Introduce,
         };

@@ -33,6 +33,8 @@ public sealed class AgreementTests : IAsyncDisposable
         new Release(UnguardedFee: 1).Deploy(_cluster);
         await _cluster.RestartAsync(3);
         await Bank.AssertBalanceAsync(_cluster, 99, 3);
+        await UntilAsync(async () => (await _cluster.HealthAsync(3)).Description?.Contains("caught up", StringComparison.Ordinal) != true);
+        Assert.Contains("not been compared", (await _cluster.HealthAsync(3)).Description, StringComparison.Ordinal);
         if (await _cluster.LeaderAsync() is var leader && leads != (leader == 3))
         {
             await _cluster[leader].Host.TransferLeadershipAsync(_cluster[leads ? 3 : 1].Host.Id);

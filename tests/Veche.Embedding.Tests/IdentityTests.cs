@@ -75,9 +75,9 @@ public sealed class IdentityTests
         await cluster[2].ProposeAsync(new Count(1));
         await cluster[2].ProposeAsync(new Count(2));
         await cluster.StartAsync(1);
-        bool IsRefused() => cluster.Applications.Logged.Any(static line => line.Contains("different ids in Members", StringComparison.Ordinal));
-        await UntilAsync(() => IsRefused() || cluster[1].Host.Status.Leader.Value > 1 || cluster[1].Failure is not null);
-        Assert.True(IsRefused());
+        await UntilAsync(() => cluster[1].Host.Status.Leader.Value > 1 || cluster[1].Failure is not null);
+        Assert.Contains("different ids in Members", (await cluster.HealthAsync(1)).Description, StringComparison.Ordinal);
+        Assert.Throws<RefusedException>(() => cluster[1].ReadLocal(static tally => tally.State));
         Assert.Equal(3, await cluster[3].ReadAsync(static tally => tally.State));
     }
 

@@ -50,10 +50,9 @@ public sealed class RecoveryTests : IAsyncDisposable
         }
 
         await (slip == "no backup" ? _cluster.StartAsync(3) : RestoreAsync(slip == "a later backup" ? later : backup, 3));
-        await UntilAsync(() => Enumerable.Range(1, 3).Any(id => _cluster[id].Failure is not null) || _cluster[3].Host.IsConnected(_cluster[1].Host.Id));
-        Assert.Contains(
-            Enumerable.Range(1, 3),
-            id => _cluster[id].Failure is MemberExpelledException { Message: var message } && message.Contains("same backup", StringComparison.Ordinal));
+        await UntilAsync(() => Enumerable.Range(1, 3).Any(id => _cluster[id].Failure is not null) || _cluster[3].Host.Status.Leader.Value is 1 or 2);
+        Assert.Contains("same backup", Assert.IsType<MemberExpelledException>(_cluster[3].Failure).Message, StringComparison.Ordinal);
+        await Bank.AssertBalanceAsync(_cluster, 100, 1, 2);
     }
 
     [Fact]

@@ -85,7 +85,7 @@ internal sealed class Cluster
         RunUntil(() => _workload.IsDone);
         Trace.Note(NowNs, -1, "the clients are done; no new faults begin", EventKind.Recovery);
         RunUntil(HasConverged);
-        for (int extra = 0; extra < 3 && IsDeployed; extra++)
+        for (int extra = 0; extra < 4 && IsDeployed; extra++)
         {
             Execution.Do(new Step(StepKind.Upgrade, _members.Count + extra));
         }
@@ -155,6 +155,15 @@ internal sealed class Cluster
         {
             Execution.Do(new Step(StepKind.Apply, reloading, index));
             Execution.Do(new Step(StepKind.Reload, reloading));
+
+            // In some clusters each state is also loaded over the one before it, so that Load meets every removal.
+            if (Seed % 16 == 1 && stride == 1)
+            {
+                long snapshot = NextNumber();
+                Execution.Do(new Step(StepKind.Capture, reloading, snapshot));
+                Execution.Do(new Step(StepKind.Write, reloading, snapshot));
+                Execution.Do(new Step(StepKind.Restore, onAnotherThread + 1, snapshot));
+            }
         }
     }
 

@@ -4,8 +4,8 @@ namespace Veche.Hosting.Peers;
 
 /// <summary>Ends the connection of a member whose log began with other first members.</summary>
 internal sealed class OtherFoundersException(MemberId member, bool isConflict) : Exception(
-    $"member {member.Value} and this member were first started with different ids in Members, so their logs do not belong together. Empty the directory "
-    + "of the one that was wrong. Start it with the same first members as the others, or with Join under a new id")
+    $"member {member.Value} and this member were first started with different ids in Members, or not restored from the same backup, so their logs do not "
+    + "belong together. Replace the one that was wrong: start a member with a new id and Join, and call ReplaceMemberAsync")
 {
     public MemberId Member => member;
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -13,8 +12,6 @@ namespace Veche.Hosting.Peers;
 /// <summary>Accepts connections of other members, greets them, and hands on what they bring.</summary>
 internal sealed class PeerListener : IAsyncDisposable
 {
-    private const int MaxForeignPeersLogged = 100;
-
     /// <summary>Connections open at once; far more than members times purposes.</summary>
     private const int MaxConnections = 1024;
 
@@ -32,7 +29,6 @@ internal sealed class PeerListener : IAsyncDisposable
     private readonly List<Socket> _listening = [];
     private readonly List<Task> _accepting = [];
     private readonly Lock _lock = new();
-    private readonly ConcurrentDictionary<MemberId, bool> _foreignPeers = [];
     
     /// <summary>Open connections, and who is at the other end once it has said so.</summary>
     private readonly Dictionary<Socket, Caller> _open = [];
@@ -51,6 +47,9 @@ internal sealed class PeerListener : IAsyncDisposable
 
     /// <summary>Judges peers unless the options have a roster or a judge.</summary>
     public PeerIdentities? Identities { get; init; }
+
+    /// <summary>Told of each connection that was ended for that reason, and where it came from.</summary>
+    public Action<string, OtherFoundersException>? OtherFounders { get; init; }
 
     /// <summary>What this member tells a leader that wants to add it.</summary>
     public Func<Handshake, ReadOnlyMemory<byte>>? Introduce { get; init; }
@@ -260,11 +259,7 @@ internal sealed class PeerListener : IAsyncDisposable
         }
         catch (OtherFoundersException exception)
         {
-            // Once, because the peer connects again and again.
-            if (exception.IsConflict && _foreignPeers.Count < MaxForeignPeersLogged && _foreignPeers.TryAdd(exception.Member, true))
-            {
-                _log.PeerRefused(remote, exception.Message);
-            }
+            OtherFounders?.Invoke(remote, exception);
         }
 #pragma warning disable CA1031 // Whatever it was, for instance from a callback of TLS, ends this connection alone, and the operator should know.
         catch (Exception exception)

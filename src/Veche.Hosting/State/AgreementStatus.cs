@@ -12,6 +12,9 @@ public sealed record AgreementStatus
     /// <summary>The last index at which this member's state was found equal to a majority's; 0 for none since its start, or if only results are compared.</summary>
     public long AgreedIndex { get; init; }
 
+    /// <summary>Its first check since its start is still to come. That ends without a verdict when the others give no hashes for 5 seconds.</summary>
+    public bool IsPending { get; init; }
+
     /// <summary>How often its state was replaced and then found equal, since its start.</summary>
     public long Repairs { get; init; }
 }

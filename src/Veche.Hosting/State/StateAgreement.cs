@@ -21,6 +21,9 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
 
     private const long AskAgainNs = 1_000_000_000;
 
+    /// <summary>Members of an earlier version never answer, nor do those that are down.</summary>
+    private const long FirstVerdictNs = 5_000_000_000;
+
     private readonly Lock _lock = new();
     private readonly Quarantine<byte> _quarantine = new(host.Id.Value, state: 0, first: 0);
     private readonly long _startedNs = host.Clock.NowNs;
@@ -34,8 +37,13 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
     private long _askedNs;
     private long _agreedIndex;
     private bool _hasHashed;
+    private long _verdictDueSinceNs = host.Clock.NowNs;
+    private volatile bool _isSettled = host.Options.StateCheckInterval <= TimeSpan.Zero;
 
     public AgreementStatus Status => _status;
+
+    /// <summary>The first check since the start is still to come. Other code may have replayed the log.</summary>
+    public bool AwaitsFirstVerdict => !_isSettled && OthersIn(host.Status.Configuration).Any();
 
     /// <summary>For the thread that applies alone.</summary>
     public StateHasher Hasher { get; } = new(stateMachine, host.Options.StateComparison);
@@ -67,6 +75,15 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
         MemberStatus status = host.Status;
         long intervalNs = (long)host.Options.StateCheckInterval.TotalNanoseconds;
         long nowNs = host.Clock.NowNs;
+
+        if (status.Leader.IsNone || !_hashing.IsCompleted || status.AppliedIndex < Math.Min(status.CommitIndex, _lastIndexAtStart))
+        {
+            _verdictDueSinceNs = nowNs;
+        }
+        else if (nowNs - _verdictDueSinceNs >= FirstVerdictNs)
+        {
+            _isSettled = true;
+        }
 
         if (status.Trust == StateTrust.Verifying)
         {
@@ -231,6 +248,12 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
         else if (isVerified)
         {
             host.StateVerified();
+        }
+
+        // Last, so that a state that differs is never shown as settled and sound.
+        if (finding is not null)
+        {
+            _isSettled = true;
         }
     }
 

@@ -23,9 +23,11 @@ internal sealed class StateHasher
     {
         (_stateMachine, _typed, _comparison) = (stateMachine, stateMachine.Unwrapped as TypedStateMachine, comparison);
 
-        // New code may write an equal state or result as other bytes. JSON tells by its names; any other format is compared within one build only.
+        // New code may write an equal state or result as other bytes. JSON tells by its names. A typed state machine changes any other format
+        // of its state only with its active version, which is the same for all at one index. Without versions, only one build is compared.
         string[] build = [stateMachine.Unwrapped.GetType().Module.ModuleVersionId.ToString()];
-        _format = comparison == StateComparison.ResultsOnly ? NotCompared : FormatOf([$"{comparison}", .. (IEnumerable<string>?)_typed?.StateShape?.Paths ?? build]);
+        _format = comparison == StateComparison.ResultsOnly ? NotCompared
+            : FormatOf([$"{comparison}", .. (IEnumerable<string>?)_typed?.StateShape?.Paths ?? (_typed is null ? build : [])]);
         _resultsFormat = FormatOf(_typed?.ResultNames ?? build);
         _results.Since = stateMachine.Applied.Index == 0 ? 1 : 0;
     }

@@ -129,9 +129,10 @@ internal sealed class PeerIdentities
     public void Found(IEnumerable<MemberId> founders)
     {
         byte[] ids = [.. founders.Order().SelectMany(static founder => BitConverter.GetBytes(founder.Value))];
+        uint checksum = Checksum.Crc32C(ids) ^ (_restored?.Tag ?? 0);
         lock (_lock)
         {
-            Set(new PeerIdentity(MemberId.None, ids.Length == 0 ? 0 : (1ul << 32) | Checksum.Crc32C(ids), PeerStanding.Unknown));
+            Set(new PeerIdentity(MemberId.None, ids.Length == 0 ? 0 : (1ul << 32) | checksum, PeerStanding.Unknown));
             Save();
         }
     }

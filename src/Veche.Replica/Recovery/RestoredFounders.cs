@@ -5,14 +5,16 @@ using Veche.Raft;
 namespace Veche.Replica.Recovery;
 
 /// <summary>
-/// The first members of a cluster that was restored from a backup. Their logs would pass for equal whatever each was restored from, so the upper half of each
-/// one's incarnation names the backup, and they admit each other only with the same.
+/// The first members of a cluster that was restored from a backup. Their logs would pass for equal whatever each was restored from, so the backup's tag
+/// is a part of the checksum of the founders. Their incarnations are even, and all others odd, so a first member that was not restored is not admitted.
 /// </summary>
 /// <remarks>The file beside the log: the backup's tag (4 bytes), then the ids (8 each). It has its name once the restore is complete.</remarks>
 internal sealed class RestoredFounders(uint tag, IReadOnlyList<MemberId> members)
 {
     private const string FileName = "restored";
     private const string IncompleteName = "restoring";
+
+    public uint Tag => tag;
 
     public IReadOnlyList<MemberId> Members => members;
 
@@ -41,9 +43,9 @@ internal sealed class RestoredFounders(uint tag, IReadOnlyList<MemberId> members
         disk.SyncDirectory();
     }
 
-    public ulong IncarnationWith(uint random) => ((ulong)tag << 32) | random | 1;
+    public ulong IncarnationWith(uint random) => ((ulong)tag << 32) | (random & ~1u) | 2;
 
-    public bool Admits(MemberId member, ulong incarnation) => incarnation >> 32 == tag || !members.Contains(member);
+    public bool Admits(MemberId member, ulong incarnation) => incarnation % 2 == 0 || !members.Contains(member);
 
     /// <summary>Marks the directory as incomplete, and removes what an earlier restore has left there.</summary>
     public void Begin(IDisk disk)

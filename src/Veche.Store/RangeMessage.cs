@@ -8,8 +8,8 @@ namespace Veche.Store;
 
 /// <summary>
 /// The answer to a range as the bytes of one message, a <see cref="RangeResponse"/>, that are made piece by piece: all of the one state it was opened on,
-/// whatever is applied or compacted meanwhile, and never more than its beginning and a piece of it in memory. A message says first how long it is, so what
-/// follows the beginning is walked over twice: <see cref="Measure"/>, then <see cref="WriteNext"/> until it answers false. Not for several threads at once.
+/// whatever is applied or compacted meanwhile, and never more than one window of it in memory. A message says first how long it is, so what
+/// follows the first window is walked over twice: <see cref="Measure"/>, then <see cref="WriteNext"/> until it answers false. Not for several threads at once.
 /// </summary>
 public sealed class RangeMessage : IAnswerMessage
 {
@@ -23,8 +23,8 @@ public sealed class RangeMessage : IAnswerMessage
     private readonly IEngineView _view;
     private readonly PageCounts _pages;
     private readonly long? _pastRevision;
-    private readonly Beginning _beginning = new();
-    private byte[] _value = [];
+    private readonly Window _window = new();
+    private readonly PendingValues _values;
     private ByteString _from;
     private long _keys;
     private long _keysWritten;
@@ -41,6 +41,7 @@ public sealed class RangeMessage : IAnswerMessage
         _source = source;
         _view = view;
         _pages = pages;
+        _values = new PendingValues(view);
         _from = request.Key;
         _pastRevision = request.Revision <= 0 || request.Revision == source.Revision ? null : request.Revision;
         Header = new ResponseHeader { Revision = source.Revision };
@@ -49,7 +50,7 @@ public sealed class RangeMessage : IAnswerMessage
     /// <inheritdoc/>
     public ResponseHeader Header { get; }
 
-    /// <summary>What is kept of the beginning while it is measured, in bytes: a page of a usual size is then read only once. Default 4 MiB.</summary>
+    /// <summary>Bytes of the message that are in memory at a time: a page of a usual size is then read only once. Default 4 MiB.</summary>
     public int MaxBeginningBytes { get; set; } = 4 << 20;
 
     /// <summary>Called once, when the message is disposed. Default: none.</summary>
@@ -62,8 +63,8 @@ public sealed class RangeMessage : IAnswerMessage
         ByteString? last = null;
         ByteString? next = null;
         ByteString? behindBeginning = null;
-        WriteField(_beginning, HeaderTag, Header.ToByteArray());
-        long bytes = _beginning.Length;
+        WriteField(_window, HeaderTag, Header.ToByteArray());
+        long bytes = _window.Length;
         Visit(record =>
         {
             if (_keys == limit)
@@ -79,10 +80,9 @@ public sealed class RangeMessage : IAnswerMessage
                 last = KeyOf(record);
             }
 
-            if (behindBeginning is null && _beginning.Length + FieldLength(ValueReference.FullLength(record)) <= MaxBeginningBytes)
+            if (behindBeginning is null && _window.Length + FieldLength(ValueReference.FullLength(record)) <= MaxBeginningBytes)
             {
-                WriteField(_beginning, KeyValuesTag, ValueReference.Resolve(_view, record, ref _value));
-                _keysWritten++;
+                Add(record);
             }
             else
             {
@@ -91,7 +91,8 @@ public sealed class RangeMessage : IAnswerMessage
 
             return true;
         });
-        _beginning.Complete();
+        _values.Resolve();
+        _window.Complete();
         _from = behindBeginning ?? _from;
         _more = next is not null;
         _count = next is null ? _keys : RangeQuery.CountWithRest(_request, _source, next, last!, _keys, _pages);
@@ -109,12 +110,12 @@ public sealed class RangeMessage : IAnswerMessage
             throw new InvalidOperationException("The message has not been measured.");
         }
 
-        if (_beginning.WriteNext(into, Math.Max(1, maxBytes)))
+        if (_window.Length == 0 && _keysWritten < _keys)
         {
-            return true;
+            Refill(Math.Max(MaxBeginningBytes, maxBytes));
         }
 
-        if (_keysWritten < _keys && WriteKeys(into, maxBytes))
+        if (_window.WriteNext(into, Math.Max(1, maxBytes)))
         {
             return true;
         }
@@ -135,7 +136,7 @@ public sealed class RangeMessage : IAnswerMessage
     /// <inheritdoc/>
     public void Dispose()
     {
-        _beginning.Dispose();
+        _window.Dispose();
         Ended?.Invoke();
         Ended = null;
         if (_ownsView)
@@ -144,30 +145,39 @@ public sealed class RangeMessage : IAnswerMessage
         }
     }
 
-    /// <summary>A walk of its own for each piece: one that waits for a slow client would keep the engine from letting go of what it has written.</summary>
-    private bool WriteKeys(IBufferWriter<byte> into, int maxBytes)
+    /// <summary>A walk of its own for each window: one that waits for a slow client would keep the engine from letting go of what it has written.</summary>
+    private void Refill(int maxBytes)
     {
-        long full = _bytesWritten + maxBytes;
-        bool isFull = false;
         Visit(record =>
         {
-            if (_keysWritten == _keys)
+            if (_window.Length > 0 && _window.Length + FieldLength(ValueReference.FullLength(record)) > maxBytes)
             {
-                return false;
-            }
-
-            if (_bytesWritten >= full)
-            {
-                isFull = true;
                 _from = KeyOf(record);
                 return false;
             }
 
-            _keysWritten++;
-            WriteField(into, KeyValuesTag, ValueReference.Resolve(_view, record, ref _value));
-            return true;
+            Add(record);
+            return _keysWritten < _keys;
         });
-        return isFull;
+        _values.Resolve();
+        _window.Complete();
+    }
+
+    /// <summary>For a reference it leaves a gap, which <see cref="PendingValues.Resolve"/> fills.</summary>
+    private void Add(ReadOnlySpan<byte> record)
+    {
+        _keysWritten++;
+        if (!ValueReference.Is(record))
+        {
+            WriteField(_window, KeyValuesTag, record);
+            return;
+        }
+
+        int length = ValueReference.FullLength(record);
+        WriteNumber(_window, KeyValuesTag, (ulong)length);
+        _values.Add(record, _window.GetMemory(length)[..length]);
+        _window.Advance(length);
+        _bytesWritten += length;
     }
 
     private void Visit(MvccReader.RecordVisitor visit)
@@ -230,8 +240,8 @@ public sealed class RangeMessage : IAnswerMessage
         _bytesWritten += length;
     }
 
-    /// <summary>The beginning of the message, in buffers that others use before and after.</summary>
-    private sealed class Beginning : IBufferWriter<byte>, IDisposable
+    /// <summary>The part of the message that is read and not yet sent, in pooled buffers.</summary>
+    private sealed class Window : IBufferWriter<byte>, IDisposable
     {
         private const int SmallBufferBytes = 64 << 10;
 
@@ -287,6 +297,7 @@ public sealed class RangeMessage : IAnswerMessage
                 next.Buffer.AsSpan(_written, length).CopyTo(into.GetSpan(length));
                 into.Advance(length);
                 left -= length;
+                Length -= length;
                 _written += length;
                 if (_written == next.Length)
                 {

@@ -15,7 +15,7 @@ internal static class ValueReference
     /// <summary>
     /// Values of this many bytes or more are referenced. A smaller one is stored twice: a list reads it in the order of keys, and a get with one look-up.
     /// </summary>
-    public const int MinValueBytes = 2048;
+    public const int MinValueBytes = 1024;
 
     private const int HeaderLength = 1 + 8 + 8 + 4;
     private const int LengthDelimited = 2;
@@ -76,7 +76,7 @@ internal static class ValueReference
         }
 
         ReadOnlySpan<byte> found = view.Get(KeyLayout.WriteHistory(stackalloc byte[KeyLayout.MaxHistoryLength], VersionOf(record), tombstone: false), ref buffer);
-        return Matches(found, record) ? found : throw Missing(record, view.ReportDamage);
+        return Matches(found, Inline(record), FullLength(record)) ? found : throw Missing(VersionOf(record), view.ReportDamage);
     }
 
     /// <summary>The same for a reference on the writer's thread, which needs no view.</summary>
@@ -84,18 +84,16 @@ internal static class ValueReference
     public static ReadOnlySpan<byte> Resolve(IKeyValueEngine engine, ReadOnlySpan<byte> reference)
     {
         byte[]? found = engine.Get(KeyLayout.WriteHistory(stackalloc byte[KeyLayout.MaxHistoryLength], VersionOf(reference), tombstone: false));
-        return Matches(found, reference) ? found : throw Missing(reference, engine.Damaged);
+        return Matches(found, Inline(reference), FullLength(reference)) ? found : throw Missing(VersionOf(reference), engine.Damaged);
     }
 
-    private static bool Matches(ReadOnlySpan<byte> found, ReadOnlySpan<byte> reference)
-    {
-        ReadOnlySpan<byte> expected = Inline(reference);
-        return found.Length == FullLength(reference) && found.EndsWith(expected[expected.CommonPrefixLength(found)..]);
-    }
+    /// <summary>Whether what History has is the key-value that a reference describes.</summary>
+    public static bool Matches(ReadOnlySpan<byte> found, ReadOnlySpan<byte> inline, int fullLength) =>
+        found.Length == fullLength && found.EndsWith(inline[inline.CommonPrefixLength(found)..]);
 
-    private static StateDamagedException Missing(ReadOnlySpan<byte> reference, Action<string>? report)
+    public static StateDamagedException Missing(Revision version, Action<string>? report)
     {
-        string reason = $"the history does not have the current value of a key, which was written at revision {VersionOf(reference).Main}";
+        string reason = $"the history does not have the current value of a key, which was written at revision {version.Main}";
         report?.Invoke(reason);
         return new StateDamagedException(reason);
     }

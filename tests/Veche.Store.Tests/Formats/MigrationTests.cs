@@ -108,6 +108,9 @@ public sealed class MigrationTests : IDisposable
         using var store = new StoreHarness(KeyValueStore.Open(options));
         store.Store.Damaged = reported.Add;
         Assert.Equal([Assert.Throws<StateDamagedException>(() => store.Range("a")).Message], reported);
+        using RangeMessage list = store.Store.OpenRangeMessage(new() { Key = B("a"), RangeEnd = B("c") });
+        Assert.Throws<StateDamagedException>(() => list.Measure());
+        Assert.Equal([reported[0], reported[0]], reported);
     }
 
     private static ObservedHome InFormat1()

@@ -1,0 +1,110 @@
+using System.Buffers;
+using Veche.Replica;
+using Veche.Store.Engine;
+
+namespace Veche.Store.Mvcc;
+
+/// <summary>
+/// Resolves many <see cref="ValueReference"/>s together, in the order of the history, so that each block is read once. Not for several threads at once.
+/// </summary>
+internal sealed class PendingValues(IEngineView view)
+{
+    /// <summary>A look-up costs about as much as iterating over this many bytes, or over <see cref="VersionsPerLookUp"/> versions.</summary>
+    private const int BytesPerLookUp = 24 << 10;
+    private const int VersionsPerLookUp = 12;
+
+    /// <summary>A seek visits every level and reads ahead. It pays only for this many values that lie close together.</summary>
+    private const int MinValuesPerSeek = 8;
+
+    private Pending[] _pending = [];
+    private int _count;
+    private byte[] _buffer = [];
+
+    /// <param name="reference">What to resolve.</param>
+    /// <param name="target">Gets the key-value in <see cref="Resolve"/>, and has its length. Until then it holds the reference's inline part.</param>
+    /// <exception cref="StateDamagedException">The reference contradicts itself.</exception>
+    public void Add(ReadOnlySpan<byte> reference, Memory<byte> target)
+    {
+        ReadOnlySpan<byte> inline = ValueReference.Inline(reference);
+        if (!inline.TryCopyTo(target.Span))
+        {
+            throw ValueReference.Missing(ValueReference.VersionOf(reference), view.ReportDamage);
+        }
+
+        if (_count == _pending.Length)
+        {
+            Pending[] larger = ArrayPool<Pending>.Shared.Rent(Math.Max(64, 4 * _count));
+            _pending.CopyTo(larger, 0);
+            Replace(larger);
+        }
+
+        _pending[_count++] = new Pending(ValueReference.VersionOf(reference), target, inline.Length);
+    }
+
+    /// <summary>Fills the targets that were added since the last call.</summary>
+    /// <exception cref="StateDamagedException">History does not have one of them.</exception>
+    public void Resolve()
+    {
+        Span<Pending> pending = _pending.AsSpan(0, _count);
+        pending.Sort();
+        Span<byte> room = stackalloc byte[KeyLayout.MaxHistoryLength];
+        using IEngineIterator? history = pending.Length > MinValuesPerSeek ? view.OpenIterator() : null;
+        bool isIterating = false;
+        for (int i = 0; i < pending.Length; i++)
+        {
+            (Revision version, Memory<byte> target, int inlineBytes) = pending[i];
+            ReadOnlySpan<byte> key = KeyLayout.WriteHistory(room, version, tombstone: false);
+            int reach = Math.Clamp(BytesPerLookUp / (target.Length + 1), 1, VersionsPerLookUp);
+            int maxSteps = MinValuesPerSeek * reach;
+            bool isDense = i + MinValuesPerSeek < pending.Length && Distance(version, pending[i + MinValuesPerSeek].Version) <= maxSteps;
+            isIterating = isIterating && Distance(pending[i - 1].Version, version) <= (isDense ? maxSteps : reach) && StepTo(history!, key, maxSteps);
+            if (!isIterating && isDense)
+            {
+                history!.Seek(key);
+                isIterating = StepTo(history, key, maxSteps: 0);
+            }
+
+            ReadOnlySpan<byte> found = isIterating ? history!.Value : view.Get(key, ref _buffer);
+            if (!ValueReference.Matches(found, target.Span[..inlineBytes], target.Length))
+            {
+                throw ValueReference.Missing(version, view.ReportDamage);
+            }
+
+            found.CopyTo(target.Span);
+        }
+
+        Replace([]);
+        _count = 0;
+    }
+
+    /// <summary>How many versions were written from one to the other, at least.</summary>
+    private static long Distance(Revision from, Revision to) => from.Main == to.Main ? to.Sub - from.Sub : to.Main - from.Main + to.Sub;
+
+    private static bool StepTo(IEngineIterator history, ReadOnlySpan<byte> key, int maxSteps)
+    {
+        for (int steps = 0; history.IsValid; steps++)
+        {
+            int order = history.Key.SequenceCompareTo(key);
+            if (order >= 0 || steps == maxSteps)
+            {
+                return order == 0;
+            }
+
+            history.Next();
+        }
+
+        return false;
+    }
+
+    private void Replace(Pending[] next)
+    {
+        _pending.AsSpan(0, _count).Clear();
+        ArrayPool<Pending>.Shared.Return(_pending);
+        _pending = next;
+    }
+
+    private readonly record struct Pending(Revision Version, Memory<byte> Target, int InlineBytes) : IComparable<Pending>
+    {
+        public int CompareTo(Pending other) => Version.CompareTo(other.Version);
+    }
+}

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Hashing;
 using Google.Protobuf;
 using Veche.Api.Commands;
@@ -61,13 +62,18 @@ public sealed class StateCheck : IDisposable
     {
         ulong hash = 0;
         long bytes = 0;
+        byte[] resolved = [];
+        var copy = new ArrayBufferWriter<byte>();
         using IEngineIterator iterator = _view.OpenIterator();
         using IEngineIterator newest = _view.OpenIterator();
         iterator.Seek(_request.From.IsEmpty ? [0] : _request.From.Span);
         while (iterator.IsValid)
         {
-            byte[] key = iterator.Key.ToArray();
-            byte[] value = (key[0] == KeyLayout.Current ? ValueReference.Resolve(_view, iterator.Value) : iterator.Value).ToArray();
+            copy.ResetWrittenCount();
+            copy.Write(iterator.Key);
+            copy.Write(iterator.Key[0] == KeyLayout.Current ? ValueReference.Resolve(_view, iterator.Value, ref resolved) : iterator.Value);
+            ReadOnlySpan<byte> key = copy.WrittenSpan[..iterator.Key.Length];
+            ReadOnlySpan<byte> value = copy.WrittenSpan[key.Length..];
             iterator.Next();
             if (!Counts(key, value, iterator, newest))
             {
@@ -75,7 +81,7 @@ public sealed class StateCheck : IDisposable
             }
 
             // How long the indexed key-value is was not kept in the first days; that it is a tombstone always was.
-            ReadOnlySpan<byte> counted = key[0] == KeyLayout.Index ? value.AsSpan(0, 1) : value;
+            ReadOnlySpan<byte> counted = key[0] == KeyLayout.Index ? value[..1] : value;
             hash = XxHash3.HashToUInt64(counted, (long)XxHash3.HashToUInt64(key, (long)hash));
             bytes += key.Length + value.Length;
             if (bytes >= _request.MaxBytes)

@@ -53,20 +53,22 @@ internal sealed class HistoryReclaimer(IKeyValueEngine engine)
         for (iterator.Seek(_reclaimFrom); iterator.IsValid && iterator.Key[0] == KeyLayout.Index; iterator.Next())
         {
             ReadOnlySpan<byte> key = iterator.Key;
-            if (candidate is { } previous && !KeyLayout.IsSameUserKey(previous.IndexKey.Span, key))
+            Revision revision = KeyLayout.ReadIndexRevision(key);
+            if (candidate is { } previous && (revision.Main > through || !KeyLayout.IsSameUserKey(previous.IndexKey.Span, key)))
             {
                 DropIfDead(previous, through, view, room);
                 removed += previous.Dead ? 1 : 0;
                 candidate = null;
-                if (looked >= maxVersions || removed >= maxRemoved)
-                {
-                    _reclaimFrom = key.ToArray();
-                    return false;
-                }
+            }
+
+            // Also among versions that are newer than the compaction: they may be all that there are.
+            if (candidate is null && looked > 0 && (looked >= maxVersions || removed >= maxRemoved))
+            {
+                _reclaimFrom = key.ToArray();
+                return false;
             }
 
             looked++;
-            Revision revision = KeyLayout.ReadIndexRevision(key);
             ReadOnlySpan<byte> value = iterator.Value;
             int? length = KeyLayout.ReadIndexedLength(value);
             if (revision.Main <= through)

@@ -140,4 +140,7 @@ internal sealed partial class HostLog(ILogger? logger, MemberId self) : IPeerLog
         Level = LogLevel.Warning,
         Message = "the log was damaged and is being copied from the other members; until that is done, this member does not vote")]
     public partial void LogIsRefilled();
+
+    [LoggerMessage(EventId = 840, Level = LogLevel.Warning, Message = "stalled for {Milliseconds} ms in {Cause}; GC pauses took {PausedMs} ms of that")]
+    public partial void Stalled(long milliseconds, string cause, long pausedMs);
 }

@@ -129,9 +129,10 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _status = new StatusBoard(_replica, Clock, _links, _metrics, _log, observer) { MembersChanged = FollowIdentities };
         _space = new DiskSpace(options, stateMachine, storage.Log, storage.Disk, _status, _life, _metrics, _log, HandOverAsync);
         _scrubber = new LogScrubber(storage.Log, options.ScrubBytesPerSecond, _metrics, _life);
-        _logThread = new LogThread(storage.Log, _space, new CommitHintWriter(storage, _log), options.Rollbacks, _loop, _metrics, _life);
+        _logThread = new LogThread(
+            storage.Log, _space, new CommitHintWriter(storage, _log), options.Rollbacks, _loop, _metrics, _life, new StallWatch(Clock, _log));
         _state = new StateThread(Id, stateMachine, _replica.Core.ConfigurationAt(_replica.Applied.Index), storage.Snapshots, _space.State, _commands, _loop,
-            _metrics, _log, _life, reason => Distrust(reason)) { Batcher = _batcher, Agreement = _agreement };
+            _metrics, _log, _life, new StallWatch(Clock, _log), reason => Distrust(reason)) { Batcher = _batcher, Agreement = _agreement };
         _saver = new StateSaver(stateMachine, _state, _space.State, storage.Snapshots, storage.Log, _loop, _metrics, _log, _life);
         _exchange = new SnapshotExchange(options, stateMachine, _state, storage.Snapshots, _links, dialer, _loop, _metrics, _log, _life)
         {

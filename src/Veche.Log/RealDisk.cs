@@ -152,8 +152,8 @@ public sealed class RealDisk : IDisk, IDisposable
     {
         private const int ZeroChunkBytes = 1 << 20;
 
-        /// <summary>Linux caches a file in units as large as the writes that made it, and each later sync walks over a whole unit.</summary>
-        private const int ZeroWriteBytes = 32 << 10;
+        /// <summary>Linux caches a file in units as large as the writes that made it, and a later write makes a whole unit dirty.</summary>
+        private const int ZeroWriteBytes = 4 << 10;
 
         public long Length => RandomAccess.GetLength(handle);
 

@@ -15,6 +15,7 @@ public sealed partial class WriteAheadLog : IDisposable
     private readonly LogOptions _options;
     private readonly Lock _indexLock = new();
     private readonly Lock _filesLock = new();
+    private readonly Lock _deletionLock = new();
     private readonly List<Segment> _segments;
     private readonly LogIndex _index;
     private readonly SpareSegment _spare;
@@ -30,6 +31,7 @@ public sealed partial class WriteAheadLog : IDisposable
     private HardState _hardState;
     private Configuration _baseConfiguration;
     private SegmentTraffic _traffic;
+    private long _firstNeededSequence;
     private bool _dirty;
     private Exception? _failure;
 
@@ -123,7 +125,6 @@ public sealed partial class WriteAheadLog : IDisposable
         }
 
         Encode(write, size);
-        _traffic.Entries += write.Entries.Count;
     }
 
     /// <summary>Makes everything written durable.</summary>
@@ -141,6 +142,13 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <param name="through">An entry of the log; one before its beginning is gone already, and nothing happens.</param>
     /// <param name="configuration">The configuration in force there.</param>
     public void Compact(LogPosition through, Configuration configuration)
+    {
+        Forget(through, configuration);
+        Guard(DeleteUnusedSegments);
+    }
+
+    /// <summary><see cref="Compact"/>, but the files stay until <see cref="DeleteUnusedSegments"/>.</summary>
+    internal void Forget(LogPosition through, Configuration configuration)
     {
         ThrowIfFailed();
         if (through.Index <= Base.Index)
@@ -169,9 +177,10 @@ public sealed partial class WriteAheadLog : IDisposable
         lock (_indexLock)
         {
             _index.Compact(through);
-        }
 
-        Guard(DropUnusedSegments);
+            // Only right after a flush: then the head of the current segment is durable, and repeats what earlier ones say of term, vote and beginning.
+            _firstNeededSequence = _segments.First(segment => ReferenceEquals(segment, _current) || !_index.IsFreeOf(segment)).Sequence;
+        }
     }
 
     /// <summary>
@@ -186,6 +195,12 @@ public sealed partial class WriteAheadLog : IDisposable
     public void Dispose()
     {
         MarkDurable();
+        lock (_deletionLock)
+        {
+            // What is left goes with the next compaction, as after a crash.
+            _firstNeededSequence = 0;
+        }
+
         lock (_filesLock)
         {
             foreach (Segment segment in _segments)
@@ -378,37 +393,40 @@ public sealed partial class WriteAheadLog : IDisposable
         // Even when nothing is left in the files before it, they stay: its head is to be durable before what it repeats may go.
     }
 
-    /// <summary>
-    /// Called right after a flush only: then the head of the current segment is durable, and repeats what earlier ones say of term, vote and beginning.
-    /// </summary>
-    private void DropUnusedSegments()
+    /// <summary>May run on another thread beside writes: freeing a segment's pages and blocks takes as long as hundreds of syncs.</summary>
+    /// <exception cref="IOException">A file cannot be deleted.</exception>
+    internal void DeleteUnusedSegments()
     {
-        lock (_filesLock)
+        lock (_deletionLock)
         {
             bool dropped = false;
-            while (true)
+            while (OldestIfUnused() is { } oldest)
             {
-                Segment oldest;
-                lock (_indexLock)
+                lock (_filesLock)
                 {
-                    oldest = _segments[0];
-                    if (ReferenceEquals(oldest, _current) || !_index.IsFreeOf(oldest))
-                    {
-                        break;
-                    }
-
-                    _segments.RemoveAt(0);
+                    oldest.Dispose();
                 }
 
-                oldest.Dispose();
                 _disk.Delete(oldest.Name);
                 dropped = true;
+                lock (_indexLock)
+                {
+                    _segments.RemoveAt(0);
+                }
             }
 
             if (dropped)
             {
                 _disk.SyncDirectory();
             }
+        }
+    }
+
+    private Segment? OldestIfUnused()
+    {
+        lock (_indexLock)
+        {
+            return _segments[0].Sequence < _firstNeededSequence ? _segments[0] : null;
         }
     }
 

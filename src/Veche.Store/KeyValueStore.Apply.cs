@@ -13,13 +13,15 @@ using Veche.Store.Watching;
 namespace Veche.Store;
 
 /// <summary>Committed commands into the state. A batch goes to the engine as one, together with the position it ends at.</summary>
-public sealed partial class KeyValueStore
+public sealed partial class KeyValueStore : IReportsWaits
 {
     private readonly byte[] _metaBytes = new byte[StoreMeta.Length];
     private MvccWriter? _writer;
 
     /// <summary>The last change failed halfway: part of it is still in the engine's batch and in memory.</summary>
     private bool _isHalfDone;
+
+    Action<StallCause?>? IReportsWaits.WaitsFor { get; set; }
 
     /// <inheritdoc/>
     public void Apply(ApplyBatch batch)
@@ -46,7 +48,7 @@ public sealed partial class KeyValueStore
         }
 
         // Before anything is changed, so that the host can repeat the call when the volume is full. Outside the lock, so that no reader waits for the disk.
-        _engine.FlushIfFull();
+        _engine.FlushIfFull(((IReportsWaits)this).WaitsFor);
         _isHalfDone = true;
     }
 

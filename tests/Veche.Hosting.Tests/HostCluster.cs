@@ -22,6 +22,8 @@ internal sealed class HostCluster(int size, string? directory = null) : IAsyncDi
 
     public Func<ReplicaHostOptions, ReplicaHostOptions> Configure { get; set; } = static options => options;
 
+    public RecordedLog Log { get; } = new();
+
     public ReplicaHost this[int number] => _hosts[number];
 
     public ReplicaHostOptions OptionsOf(int number) => Configure(Hosts.Include(new ReplicaHostOptions
@@ -35,7 +37,7 @@ internal sealed class HostCluster(int size, string? directory = null) : IAsyncDi
     }));
 
     public ReplicaHost Start(int number, IStateMachine? stateMachine = null) =>
-        _hosts[number] = ReplicaHost.Start(OptionsOf(number), stateMachine ?? new Adder());
+        _hosts[number] = ReplicaHost.Start(OptionsOf(number), stateMachine ?? new Adder(), logger: Log);
 
     public async Task StopAsync(int number)
     {

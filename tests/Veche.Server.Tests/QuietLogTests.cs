@@ -30,7 +30,7 @@ public sealed class QuietLogTests
         }
 
         // A machine that is too busy for a member is no ordinary use.
-        Assert.DoesNotContain(log.Warnings, static text => !text.Contains("this member is unhealthy", StringComparison.Ordinal));
+        Assert.All(log.Warnings, static text => Assert.Matches("this member is unhealthy|^stalled for", text));
     }
 
     [Fact]

@@ -116,7 +116,7 @@ internal sealed class DiskSpace(
     {
         try
         {
-            wal.Compact(point.Position, point.Configuration);
+            wal.Forget(point.Position, point.Configuration);
             return true;
         }
         catch (LogFullException)

@@ -7,7 +7,7 @@ namespace Veche.Hosting;
 
 /// <summary>
 /// The thread of the log (<c>veche-log</c>): everything that has gathered goes out in one write and one sync. The loop gives it work. The next segment is
-/// prepared, and entries are read back, on other threads.
+/// prepared, old ones are deleted, and entries are read back, on other threads.
 /// </summary>
 internal sealed class LogThread : IDisposable
 {
@@ -19,11 +19,14 @@ internal sealed class LogThread : IDisposable
     private readonly ReplicaMetrics _metrics;
     private readonly Lifetime _life;
     private readonly WorkQueue<Work> _queue;
+    private readonly StallWatch _stalls;
     private int _isPreparing;
 
     public LogThread(
-        WriteAheadLog wal, DiskSpace space, CommitHintWriter hint, IRollbackKeeper? rollbacks, ReplicaLoop loop, ReplicaMetrics metrics, Lifetime life)
+        WriteAheadLog wal, DiskSpace space, CommitHintWriter hint, IRollbackKeeper? rollbacks, ReplicaLoop loop, ReplicaMetrics metrics, Lifetime life,
+        StallWatch stalls)
     {
+        _stalls = stalls;
         _wal = wal;
         _space = space;
         _hint = hint;
@@ -95,6 +98,7 @@ internal sealed class LogThread : IDisposable
         long lastWrite = 0;
         long bytes = 0;
         long startedNs = MonotonicClock.Read();
+        _stalls.Begin(StallCause.Sync);
         foreach (Work item in work)
         {
             if (item.Write is { } write)
@@ -113,6 +117,7 @@ internal sealed class LogThread : IDisposable
                     }
 
                     startedNs = MonotonicClock.Read();
+                    _stalls.Begin(StallCause.Sync);
                 }
 
                 lastWrite = write.WriteId;
@@ -140,12 +145,15 @@ internal sealed class LogThread : IDisposable
                         return;
                     }
                 }
+
+                RunBeside(_wal.DeleteUnusedSegments);
             }
         }
 
+        _stalls.End();
         if (_wal.HasRoom && !_wal.HasNextSegment && Interlocked.Exchange(ref _isPreparing, 1) == 0)
         {
-            _ = LongWork.RunAsync(PrepareNextSegment);
+            RunBeside(PrepareNextSegment);
         }
     }
 
@@ -197,9 +205,15 @@ internal sealed class LogThread : IDisposable
 
     private void PrepareNextSegment()
     {
+        _wal.PrepareNextSegment();
+        Volatile.Write(ref _isPreparing, 0);
+    }
+
+    private void RunBeside(Action work) => _ = LongWork.RunAsync(() =>
+    {
         try
         {
-            _wal.PrepareNextSegment();
+            work();
         }
 #pragma warning disable CA1031 // A log that cannot go on ends the member.
         catch (Exception exception)
@@ -207,7 +221,5 @@ internal sealed class LogThread : IDisposable
         {
             _life.Fail(exception);
         }
-
-        Volatile.Write(ref _isPreparing, 0);
-    }
+    });
 }

@@ -1,3 +1,4 @@
+using Veche.Hosting.Threads;
 using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
@@ -20,6 +21,7 @@ internal sealed class StateThread : IAsyncDisposable
     private readonly ReplicaMetrics _metrics;
     private readonly HostLog _log;
     private readonly Lifetime _life;
+    private readonly StallWatch _stalls;
     private readonly Action<string> _distrust;
     private readonly WorkQueue<Work> _queue;
 
@@ -53,6 +55,7 @@ internal sealed class StateThread : IAsyncDisposable
     /// <param name="metrics">Timings.</param>
     /// <param name="log">For the operator.</param>
     /// <param name="life">Ended when the thread fails.</param>
+    /// <param name="stalls">Logs work that takes long.</param>
     /// <param name="distrust">Called with the reason when the state is found to be damaged.</param>
     public StateThread(
         MemberId self,
@@ -65,6 +68,7 @@ internal sealed class StateThread : IAsyncDisposable
         ReplicaMetrics metrics,
         HostLog log,
         Lifetime life,
+        StallWatch stalls,
         Action<string> distrust)
     {
         _self = self;
@@ -79,7 +83,14 @@ internal sealed class StateThread : IAsyncDisposable
         _life = life;
         _distrust = distrust;
         _isAwaited = commands.Contains;
-        _applyBatch = () => _stateMachine.Apply(_batch);
+        _stalls = stalls;
+        (stateMachine as IReportsWaits)?.WaitsFor = stalls.WaitsFor;
+        _applyBatch = () =>
+        {
+            stalls.Begin(StallCause.Apply);
+            stateMachine.Apply(_batch);
+            stalls.End();
+        };
         _tidySlice = TidySlice;
         _queue = new WorkQueue<Work>("veche-apply", Do, life.Fail);
         _tidyTimer = new Timer(_ => _queue.Post(new Work(Tidy: true)));
@@ -218,7 +229,9 @@ internal sealed class StateThread : IAsyncDisposable
     private void TidySlice()
     {
         long startedNs = MonotonicClock.Read();
+        _stalls.Begin(StallCause.Collection);
         _stateMachine.Tidy();
+        _stalls.End();
         _pace.Tidied(MonotonicClock.Read() - startedNs);
     }
 

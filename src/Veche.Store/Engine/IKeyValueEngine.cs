@@ -1,3 +1,4 @@
+using Veche.Replica;
 using Veche.Store.Integrity;
 
 namespace Veche.Store.Engine;
@@ -38,7 +39,7 @@ internal interface IKeyValueEngine : IDisposable
 
     /// <summary>Flushes when what was committed has reached the limit of memory. The writer calls it before each batch, with no lock held.</summary>
     /// <exception cref="IOException">It could not be flushed. What was committed stays in memory, and the call may be repeated.</exception>
-    void FlushIfFull()
+    void FlushIfFull(Action<StallCause?>? waitsFor = null)
     {
         // Where a flush gives no memory back, there is no limit.
     }

@@ -37,7 +37,7 @@ internal sealed class FailingEngine : IKeyValueEngine
 
     public void Flush() => Flushing?.Invoke();
 
-    public void FlushIfFull() => Flushing?.Invoke();
+    public void FlushIfFull(Action<StallCause?>? waitsFor = null) => Flushing?.Invoke();
 
     public void Dispose() => _engine.Dispose();
 

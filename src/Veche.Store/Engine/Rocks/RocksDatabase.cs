@@ -47,6 +47,9 @@ internal sealed unsafe class RocksDatabase
         set => _errors.ManifestUncertain = value;
     }
 
+    /// <summary>What a flush would spend its time on now.</summary>
+    public StallCause FlushWaitsFor => !IsStalled ? StallCause.Flush : _errors.IsDefragmenting ? StallCause.Collection : StallCause.Merge;
+
     /// <summary>Compactions that have failed since the database was opened, manual ones too.</summary>
     private long FailedCompactions => Property("rocksdb.background-errors");
 

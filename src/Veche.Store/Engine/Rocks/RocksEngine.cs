@@ -228,7 +228,7 @@ internal sealed class RocksEngine : IKeyValueEngine
         }
     }
 
-    public void FlushIfFull()
+    public void FlushIfFull(Action<StallCause?>? waitsFor = null)
     {
         if (!_mayBeFull)
         {
@@ -237,6 +237,7 @@ internal sealed class RocksEngine : IKeyValueEngine
 
         if (UnflushedBytes >= RocksSizes.MostUnflushedBytes)
         {
+            waitsFor?.Invoke(_shared.FlushWaitsFor);
             lock (_flushLock)
             {
                 // The flush that held the lock may have freed enough.
@@ -245,6 +246,8 @@ internal sealed class RocksEngine : IKeyValueEngine
                     Flush();
                 }
             }
+
+            waitsFor?.Invoke(null);
         }
 
         _mayBeFull = false;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
-namespace Veche.Server.Tests;
+namespace Veche.Tests;
 
 /// <summary>Keeps every line with its level.</summary>
 internal sealed class RecordedLog : ILoggerFactory, ILogger

@@ -1,0 +1,94 @@
+using System.Buffers;
+using Google.Protobuf;
+using Veche.Api;
+using Veche.Api.Commands;
+using Veche.Replica;
+
+namespace Veche.Store.Tests.Formats;
+
+/// <summary>Lists of values that are stored once.</summary>
+public sealed class ListTests : IDisposable
+{
+    private readonly string _directory = Directory.CreateTempSubdirectory("veche-list-").FullName;
+
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
+
+    /// <summary>Each listed value is followed in the history by those of other keys.</summary>
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(5, 0)]
+    [InlineData(50, 100)]
+    public void Values_that_lie_close_together_are_read_without_look_ups_in_whatever_order_they_were_written(int others, int lookUps)
+    {
+        using var home = new ObservedHome();
+        using StoreHarness store = home.Open();
+        Command other = StoreHarness.PutOf("other", "");
+        store.DoAll([.. Enumerable.Range(0, 100).SelectMany(i => Enumerable.Repeat(other, others).Prepend(new() { Put = Put(i * 37 % 100, 1024) }))]);
+        home.HistoryReads = 0;
+
+        Assert.Equal(100, List(store, new RangeRequest { Key = B("k"), RangeEnd = B("l") }, windowBytes: 1 << 20).Kvs.Count);
+
+        Assert.Equal((100, lookUps), (home.References, home.HistoryReads));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(100_000)]
+    [InlineData(16 << 20)]
+    public void A_list_equals_single_reads_over_files_memory_transactions_deletions_and_compaction(int windowBytes)
+    {
+        using var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { DataDirectory = _directory }));
+        var random = new Random(windowBytes);
+        for (int round = 0; round < 12; round++)
+        {
+            long before = store.Store.CurrentRevision;
+            for (int i = 0; i < 20; i++)
+            {
+                IEnumerable<PutRequest> puts = Enumerable.Range(random.Next(300), random.Next(8) == 0 ? 110 : 1)
+                    .Select(key => Put(key, random.Next(200) == 0 ? 600_000 : random.Next(4000)));
+                Assert.IsType<TxnResponse>(store.Txn(new TxnRequest { Success = { puts.Select(static put => new RequestOp { RequestPut = put }) } }));
+                store.Delete($"k{random.Next(300)}");
+            }
+
+            if (round % 3 == 1)
+            {
+                store.Store.Flush();
+                store.Compact(before);
+                store.Store.ReclaimSlice(int.MaxValue);
+            }
+
+            var request = new RangeRequest { Key = B("k"), RangeEnd = B("l"), Revision = round % 2 * before, Limit = round % 4 * 90 };
+            Assert.True(store.Store.Range(request).Equals(List(store, request, windowBytes)), $"round {round}");
+        }
+    }
+
+    [Fact]
+    public void A_batch_that_has_to_wait_for_a_flush_reports_it()
+    {
+        using var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { DataDirectory = _directory }));
+        List<StallCause?> waits = [];
+        ((IReportsWaits)store.Store).WaitsFor = waits.Add;
+        for (int i = 0; i < 30; i++)
+        {
+            store.Do(new Command { Put = Put(i, 1 << 20) });
+        }
+
+        Assert.Equal([StallCause.Flush, null], waits);
+    }
+
+    private static PutRequest Put(int key, int bytes) =>
+        new() { Key = B($"k{key}"), Value = UnsafeByteOperations.UnsafeWrap(StoreFiles.Noise(key + bytes, bytes)) };
+
+    private static RangeResponse List(StoreHarness store, RangeRequest request, int windowBytes)
+    {
+        using RangeMessage message = store.Store.OpenRangeMessage(request);
+        message.MaxBeginningBytes = windowBytes;
+        var bytes = new ArrayBufferWriter<byte>((int)message.Measure() + 32);
+        while (message.WriteNext(bytes, 20_000))
+        {
+            // Each call writes a piece.
+        }
+
+        return RangeResponse.Parser.ParseFrom(bytes.WrittenSpan);
+    }
+}

@@ -57,7 +57,7 @@ internal static class Load
     {
         using var preparation = new Preparation(options.Endpoints);
         await preparation.WakeAsync(keys);
-        long[] revisions = options.Workload is "put" or "watch" or "keep-alive" ? [] : await preparation.FillAsync(keys);
+        long[] revisions = options.Workload is "put" or "watch" or "keep-alive" ? [] : await preparation.FillAsync(keys, options.IsShuffled);
         long[] leases = options.Workload == "keep-alive" ? await preparation.GrantAsync(options.Clients) : [];
         await preparation.CatchUpAsync(keys);
         return options.Workload switch

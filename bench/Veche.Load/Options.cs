@@ -31,6 +31,7 @@ internal sealed partial class Options
         Rate = Number("rate", 0, 0, 1_000_000);
         Keys = Number("keys", 10_000, 1, 99_999_999);
         ValueBytes = Number("value-bytes", 256, 1, Wire.Connection.LongestMessage - 1000);
+        IsShuffled = Number("shuffled", 0, 0, 1) == 1;
         ObjectsFile = Text("objects", string.Empty);
         Processes = [.. Text("pids", string.Empty).Split(',', StringSplitOptions.RemoveEmptyEntries).Select(static pid => int.Parse(pid, CultureInfo.InvariantCulture))];
         Metadata = [.. CommaOutsideBrackets().Split(Text("metadata", string.Empty)).Where(static part => part.Length > 0).Select(static part => part.Split(':', 2)).Select(static part => (part[0], part[1]))];
@@ -60,6 +61,9 @@ internal sealed partial class Options
     public int Keys { get; }
 
     public int ValueBytes { get; }
+
+    /// <summary>The store is filled in random order, as updates leave it. Default: in the order of keys.</summary>
+    public bool IsShuffled { get; }
 
     /// <summary>A file with the values for the workloads put and update (<see cref="Workloads.ObjectPuts.Read"/>). Default empty: random bytes.</summary>
     public string ObjectsFile { get; }

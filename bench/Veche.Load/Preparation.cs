@@ -24,11 +24,17 @@ internal sealed class Preparation(Uri[] endpoints) : IDisposable
         Task.WhenAll(_channels.Select(channel => new KV.KVClient(channel).RangeAsync(new RangeRequest { Key = keys.Key(0) }).ResponseAsync));
 
     /// <summary>Puts each key once. Returns the revision of each.</summary>
-    public async Task<long[]> FillAsync(KeySpace keys)
+    public async Task<long[]> FillAsync(KeySpace keys, bool isShuffled)
     {
+        int[] order = [.. Enumerable.Range(0, keys.Count)];
+        if (isShuffled)
+        {
+            new Random(1).Shuffle(order);
+        }
+
         long[] revisions = new long[keys.Count];
         int size = Math.Clamp(TransactionBytes / (keys.ValueBytes + 100), 1, TransactionPuts);
-        await Parallel.ForEachAsync(Enumerable.Range(0, keys.Count).Chunk(size), new ParallelOptions { MaxDegreeOfParallelism = AtATime }, async (numbers, cancel) =>
+        await Parallel.ForEachAsync(order.Chunk(size), new ParallelOptions { MaxDegreeOfParallelism = AtATime }, async (numbers, cancel) =>
         {
             var request = new TxnRequest
             {

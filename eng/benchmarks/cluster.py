@@ -39,6 +39,10 @@ class Cluster(Store):
     def pids(self) -> str:
         return ",".join(str(process.pid) for process in self.processes.values())
 
+    def stalls(self) -> list[str]:
+        """The lines in which members have logged one."""
+        return [f"{name}: {line}" for name in self.names for line in self.log_text(name).splitlines() if "stalled for" in line]
+
     def perf(self, *arguments: str) -> subprocess.Popen[str]:
         """Starts perf on the members, and returns when it is attached. communicate() ends it, and gives what it said."""
         # perf gives up when a thread ends between being listed and being attached to, and members start threads for single jobs.

@@ -39,7 +39,7 @@ ROWS = [
     row(1000, "watch", "a put that 1,000 watchers of its prefix have been told of", connections=20),
     row(1, "list", "10,000 objects of 1 KiB in one answer", value_bytes=1024),
     # 500 a second: 20 seconds go by before a connection is used again.
-    row(8, "serializable-range", "a read now and then, on one of 10,000 open connections, 500 a second in all", name="connections:10000", connections=10_000, rate=500),
+    row(8, "serializable-range", "a read now and then, on one of 10,000 open connections, 500 a second in all, for 20 s or more", name="connections:10000", connections=10_000, rate=500),
     row(256, "put", "a put of 1 KiB", name="put-1k:256", value_bytes=1024),
     row(256, "put", "a put of 16 KiB", name="put-16k:256", value_bytes=16_384),
 ]
@@ -59,6 +59,8 @@ LARGE = [
     large("keys-4k", 1, 100_000, "a list without the values, which have 4 KiB", workload="keys", value_bytes=4096),
     large("keys-16k", 1, 100_000, "a list without the values, which have 16 KiB", workload="keys", value_bytes=16_384),
     large("list-4k", 1, 10_000, "a list with the values, which have 4 KiB", workload="list", value_bytes=4096),
+    large("list-4k-shuffled", 1, 10_000, "a list with values of 4 KiB that were written in random order", workload="list", value_bytes=4096, shuffled=1),
+    large("list-1k-shuffled", 1, 100_000, "a list with values of 1 KiB that were written in random order", workload="list", value_bytes=1024, shuffled=1),
 ]
 QUICK = ["put:1", "put:256", "range:256", "txn:256", "watch:1000"]
 

@@ -26,10 +26,10 @@ PATCH = """A rule is changed
 
 
 class BoardTests(unittest.TestCase):
-    def board(self, second_rule, mutation, *options):
-        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+    def board(self, second_rule, mutation, *options, recorded=""):
+        root = self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         files = {"bin/dotnet": DOTNET, "veche": VECHE, "src/Veche.Raft/rules": f"first rule\n{second_rule}\n",
-                 "tests/Mutations/changed.patch": PATCH.format(mutation)}
+                 "tests/Mutations/changed.patch": PATCH.format(mutation), "tests/Mutations/results.tsv": recorded}
         for name, text in files.items():
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             (root / name).write_text(text)
@@ -44,6 +44,16 @@ class BoardTests(unittest.TestCase):
     def test_a_violation_that_the_mutation_causes_is_a_catch(self):
         self.assertEqual((0, "caught"), self.board("second rule", "a bug"))
         self.assertEqual((0, "caught"), self.board("second rule", "a bug", "--explorer"))
+
+    def test_a_recorded_seed_stays_while_it_catches_the_mutation(self):
+        row = "changed\tcaught\ta rule\telections, seed 77, 78 worlds\t12.3"
+        self.board("second rule", "a bug", "--out", "page.md", recorded=f"{row}\ndeleted\tmissed\tnot caught\t\t1.0\n")
+        self.assertEqual([row], (self.root / "tests/Mutations/results.tsv").read_text().splitlines()[1:])
+        self.assertIn("| all | 1 | 1 | 0 | 0 |", (self.root / "page.md").read_text())
+
+    def test_the_page_names_a_miss(self):
+        self.board("second rule", "harmless", "--out", "page.md")
+        self.assertIn("| all | 1 | 0 | 1 | 0 |\n\n**changed**: not caught.", (self.root / "page.md").read_text())
 
     def test_a_mutation_without_a_violation_is_missed(self):
         self.assertEqual((1, "MISSED"), self.board("second rule", "harmless"))

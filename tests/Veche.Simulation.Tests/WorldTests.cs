@@ -9,7 +9,7 @@ public sealed partial class WorldTests
 
     /// <summary>The seeds that the mutation board has recorded. So these tests catch every bug that the simulator has caught there.</summary>
     public static TheoryData<ulong, string?> MutationSeeds => new(
-        RecordedSeed().Matches(File.ReadAllText(Path.Combine(Repository.Root, "docs", "results", "mutations.md")))
+        RecordedSeed().Matches(File.ReadAllText(Path.Combine(Repository.Root, "tests", "Mutations", "results.tsv")))
             .Select(static match => (
                 ulong.Parse(match.Groups["seed"].Value, CultureInfo.InvariantCulture),
                 match.Groups["scenario"] is { Success: true } scenario ? scenario.Value : null))
@@ -55,6 +55,6 @@ public sealed partial class WorldTests
         Assert.Equal(first.Counts, second.Counts);
     }
 
-    [GeneratedRegex(@"\| (?:(?<scenario>[a-z-]+), )?seed (?<seed>\d+), \d+ worlds \|")]
+    [GeneratedRegex(@"\t(?:(?<scenario>[a-z-]+), )?seed (?<seed>\d+), \d+ worlds\t")]
     private static partial Regex RecordedSeed();
 }

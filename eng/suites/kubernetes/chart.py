@@ -200,7 +200,7 @@ def check_released(part: Part, cluster: Playground) -> None:
     cluster.await_ready(pods)
     cluster.veche(pods[0], "put greeting hello").require()
     cluster.shell(f"helm upgrade old {CHART} --reuse-values && kubectl rollout status statefulset/old-veche").require()
-    part.succeeds("an installation of the released chart, without TLS, upgrades to autopilot", cluster.veche(pods[0], "autopilot wait --size=3"))
+    part.succeeds("a chart installation that lacks autopilot and TLS upgrades to autopilot", cluster.veche(pods[0], "autopilot wait --size=3"))
     cluster.await_ready(pods)
     cluster.shell(f"helm upgrade old {CHART} --reuse-values --set replicas=1").require()
     until("two pods to be gone", lambda: sorted(cluster.pods()) == pods[:1])

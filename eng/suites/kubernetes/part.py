@@ -69,10 +69,11 @@ class Part:
         held = not ended.ok and message in ended.said
         self.check(name, held, "" if held else f"exit status {ended.status}: {ended.said[-600:]}")
 
-    def report_checks(self) -> None:
-        self.report += ["| check | result |", "|---|---|"]
+    def report_checks(self, is_brief: bool = False) -> None:
+        """A brief report leaves out the checks that passed and have nothing else to show."""
         for name, held, seen in self.checks.rows:
-            self.report.append(f"| {name} | {'passed' if held else 'FAILED'}{': ' + ' '.join(seen.split()) if seen else ''} |")
+            if seen or not held or not is_brief:
+                self.report.append(f"- {'' if held else '**FAILED:** '}{name}" + (f" ({' '.join(seen.split())})" if seen else ""))
 
     def spawn(self, name: str, command: Sequence[str], environment: Mapping[str, str] | None = None) -> subprocess.Popen[bytes]:
         """Starts a process that logs to NAME.log. It ends with the part at the latest."""
@@ -121,5 +122,5 @@ def run_inside(options: argparse.Namespace, body: Callable[[Part], None], is_sho
         traceback.print_exc()
         part.check(f"the part {name} runs to its end", False, error)
     if reports_checks:
-        part.report_checks()
+        part.report_checks(is_brief=True)
     Path(home, "result.json").write_text(json.dumps([part.checks.passed, part.checks.failed, part.report]))

@@ -36,5 +36,6 @@ def update(page: Path, name: str, section: Section, binary: str) -> None:
     head = ("# Kubernetes, Vault and Traefik on Veche\n\n"
             "Made by `eng/conformance/kubernetes --binary FILE --out docs/results/kubernetes.md` "
             f"with Kubernetes {KUBERNETES} from conda-forge and Debian's etcd {VERSION}, on {os.cpu_count()} cores of {processor()} "
-            f"and {platform.freedesktop_os_release()['PRETTY_NAME']}. All processes share those cores, so times are rough. No check depends on one.")
+            f"and {platform.freedesktop_os_release()['PRETTY_NAME']}. All processes share those cores, so times are rough. No check depends on one. "
+            "A listed check passed unless it is marked.")
     page.write_text("\n\n".join([head, *(f"## {heading}\n{texts[heading].strip()}" for heading in HEADINGS.values() if heading in texts)]) + "\n")

@@ -1,4 +1,4 @@
-// A silo of Orleans that keeps everything shared in a cluster. Start it twice and kill one: the other one's alarms ring on. docs/client.md explains it.
+// A silo of Orleans that keeps everything shared in a cluster. Start it twice and kill one: the other one's alarms ring on. docs/client-integrations.md explains it.
 //     dotnet run --project samples/Veche.Samples.Silo --Veche:Endpoints:0 http://127.0.0.1:2379 --Alarms tea,bread
 //     dotnet run --project samples/Veche.Samples.Silo --Veche:Endpoints:0 http://127.0.0.1:2379 --Orleans:Endpoints:SiloPort 11112
 //     --Orleans:Endpoints:GatewayPort 30001

@@ -1,4 +1,5 @@
-// A web application that runs any number of times and shares what it has to through a cluster. docs/client.md explains it; eng/check-packages runs it.
+// A web application that runs any number of times and shares what it has to through a cluster.
+// docs/client-integrations.md explains it; eng/check-packages runs it.
 //     dotnet run --project samples/Veche.Samples.Web --Veche:Endpoints:0 http://127.0.0.1:2379
 using Medallion.Threading;
 using Microsoft.AspNetCore.DataProtection;

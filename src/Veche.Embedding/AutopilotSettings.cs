@@ -47,7 +47,7 @@ public sealed class AutopilotSettings
             ReplaceAfter)
         {
             MayFound = !replica.Join,
-            Runbook = "ForceNewCluster, in docs/embedding.md",
+            Runbook = "ForceNewCluster, in docs/embedding-operations.md",
         };
     }
 

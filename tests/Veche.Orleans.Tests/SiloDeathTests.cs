@@ -7,7 +7,7 @@ using Veche.Samples.Silo;
 
 namespace Veche.Orleans.Tests;
 
-/// <summary>A silo in a process of its own, which is killed. It is the sample that docs/client.md shows.</summary>
+/// <summary>A silo in a process of its own, which is killed. It is the sample that docs/client-integrations.md shows.</summary>
 [Trait("Category", "Slow")]
 public sealed class SiloDeathTests
 {

@@ -136,7 +136,7 @@ internal static class Checkup
         : patient.Members.Any(static member => member.Status.Response?.Errors.Any(FenceAlarm.IsFence) == true)
         ? new Finding("alarms", Verdict.Wrong, string.Join(", ", patient.Alarms), FenceAlarm.Warning)
         : new Finding(
-            "alarms", Verdict.Wrong, string.Join(", ", patient.Alarms), "docs/operations.md explains each; run `veche alarm disarm` once the cause is fixed");
+            "alarms", Verdict.Wrong, string.Join(", ", patient.Alarms), "docs/runbooks.md explains each; run `veche alarm disarm` once the cause is fixed");
 
     private static Finding Damage(Patient patient)
     {

@@ -17,9 +17,9 @@ internal static class ObservabilitySettings
         new("listen-metrics-urls", List, Observability, "3.4", "additional URLs that serve only /metrics and /health"),
         new("veche-ui", Switch, Observability, null, "serve the dashboard at /ui; false disables it (default: true)") { See = "dashboard.md" },
         new("veche-canary-interval", Duration, Observability, null,
-            "how often this member writes a canary value and reads it back, at least 100ms; 0s disables it (default: 0s)") { See = "operations.md" },
+            "how often this member writes a canary value and reads it back, at least 100ms; 0s disables it (default: 0s)") { See = "integrity.md" },
         new("veche-canary-prefix", Text, Observability, null, "key prefix of the canaries; the member's ID follows it (default: veche/canary/)"),
         new("veche-audit-dir", Text, Observability, null,
-            "directory of this member's audit trail: one line for every log entry, without gaps (default: no trail)") { See = "operations.md" },
+            "directory of this member's audit trail: one line for every log entry, without gaps (default: no trail)") { See = "integrity.md" },
     ];
 }

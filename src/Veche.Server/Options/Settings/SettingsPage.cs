@@ -63,9 +63,13 @@ internal static class SettingsPage
     private static string Table(IGrouping<SettingGroup, Setting> group)
     {
         var text = new StringBuilder($"| flag | {(group.Key == SettingGroup.WithoutEffect ? "why" : "meaning")} | etcd |\n|---|---|---|\n");
-        foreach (Setting setting in group)
+
+        // Flags without effect share a row when their reason is the same.
+        bool sharesRows = group.Key == SettingGroup.WithoutEffect;
+        foreach (IEnumerable<Setting> row in group.GroupBy(one => (sharesRows ? one.Help : one.Name, one.Since, one.See)))
         {
-            string names = string.Join(", ", setting.Aliases.Prepend(setting.Name).Select(static name => $"`--{name}`"));
+            Setting setting = row.First();
+            string names = string.Join(", ", row.SelectMany(static one => one.Aliases.Prepend(one.Name)).Select(static name => $"`--{name}`"));
             string see = setting.See is { } page ? $"; see [{page.Split('.')[0]}]({page})" : string.Empty;
             text.Append(CultureInfo.InvariantCulture, $"| {names} | {setting.Help}{see} | {setting.Since ?? "no"} |\n");
         }

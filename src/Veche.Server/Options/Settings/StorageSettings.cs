@@ -33,7 +33,7 @@ internal static class StorageSettings
             { Aliases = ["experimental-bootstrap-defrag-threshold-megabytes"] },
         new("experimental-stop-grpc-service-on-defrag", Switch, Storage, "3.5", "serve no gRPC clients while the data is defragmented"),
         new("veche-store-format", Number, Storage, null,
-            "newest format of the store's files: 2 stores large values once; 1 converts the store back at startup, for an earlier release (default: 2)")
+            "newest format of the store's files: 2 stores large values once; 1 converts the store back at startup, for feature levels below 3 (default: 2)")
             { See = "versions.md" },
     ];
 
@@ -41,7 +41,7 @@ internal static class StorageSettings
     [
         new("veche-archive", Text, Storage, null,
             "directory or s3://BUCKET/FOLDER of the cluster's archive, the same for all members, from which `veche restore --from` restores any point in time (default: no archive)")
-            { See = "operations.md" },
+            { See = "backup.md" },
         new("veche-archive-interval", Duration, Storage, null, "how often new entries are archived, at least 100ms (default: 5s)"),
         new("veche-archive-retention", Duration, Storage, null, "how far back the archive keeps every point in time, such as 30d; 0s keeps all (default: 0s)"),
         new("veche-archive-key-file", Text, Storage, null, "file with the archive's encryption key: 32 bytes in Base64 (default: not encrypted)"),

@@ -1,10 +1,13 @@
 namespace Veche.Extensions.Tests;
 
-/// <summary>docs/client.md and docs/embedding.md show code that the build compiles.</summary>
+/// <summary>The README and the pages on the client and on embedding show code that the build compiles.</summary>
 public sealed class ManualTests
 {
     [Theory]
-    [InlineData("client.md", 10)]
+    [InlineData("../README.md", 1)]
+    [InlineData("client.md", 5)]
+    [InlineData("client-integrations.md", 5)]
+    [InlineData("embedding-operations.md", 1)]
     [InlineData("embedding.md", 5)]
     public void Each_piece_of_code_is_in_a_sample_or_a_test(string page, int atLeast)
     {

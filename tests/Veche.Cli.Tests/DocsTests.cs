@@ -9,6 +9,30 @@ public sealed partial class DocsTests
 {
     private static readonly string[] Folders = ["src", "tests", "eng", "deploy", "docs", "samples", "bench", "formal", ".ci"];
 
+    /// <summary>Pages in which a reader looks up one entry. So are results, and pages whose name ends in <c>-reference.md</c>.</summary>
+    private static readonly string[] References = ["docs/configuration.md", "docs/metrics.md", "docs/runbooks.md"];
+
+    [Fact]
+    public void No_page_is_longer_than_its_limit() => None(
+        from page in Pages()
+        let words = Words(page)
+        let limit = MaxWords(NameOf(page).Replace('\\', '/'))
+        where words > limit
+        select $"{NameOf(page)}: {words} words, at most {limit}",
+        "Shorten or split these pages");
+
+    [Fact]
+    public void The_manual_is_no_longer_than_its_limit() => Assert.InRange(Manual().Sum(Words), 1, 82_400);
+
+    [Fact]
+    public void Every_page_is_in_the_index()
+    {
+        string folder = Path.GetFullPath(Path.Combine(Repository.Root, "docs"));
+        string index = Path.Combine(folder, "README.md");
+        IEnumerable<string> listed = Link().Matches(File.ReadAllText(index)).Select(link => Path.GetFullPath(link.Groups["page"].Value, folder));
+        None(Manual().Select(Path.GetFullPath).Except(listed.Append(index)).Select(NameOf), "Add these pages to docs/README.md");
+    }
+
     [Fact]
     public void Links_lead_to_pages_and_headings() => None(
         from page in Pages()
@@ -134,17 +158,28 @@ public sealed partial class DocsTests
         return Option().Matches(line).Select(static option => option.Value).Where(option => !options.Contains(option));
     }
 
-    private static void None(IEnumerable<string> missing)
+    private static void None(IEnumerable<string> missing, string message = "The docs name what is not there")
     {
         string[] lines = [.. missing];
-        Assert.True(lines.Length == 0, $"The docs name what is not there:\n{string.Join('\n', lines)}");
+        Assert.True(lines.Length == 0, $"{message}:\n{string.Join('\n', lines)}");
     }
 
     private static IEnumerable<Command> Below(Command command) => command.Subcommands.SelectMany(static inner => Below(inner).Prepend(inner));
 
-    private static IEnumerable<string> Pages() =>
-        Directory.EnumerateFiles(Repository.Root, "*.md")
-            .Concat(Directory.EnumerateFiles(Path.Combine(Repository.Root, "docs"), "*.md", SearchOption.AllDirectories));
+    private static IEnumerable<string> Pages() => Directory.EnumerateFiles(Repository.Root, "*.md").Concat(Manual());
+
+    private static IEnumerable<string> Manual() => Directory.EnumerateFiles(Path.Combine(Repository.Root, "docs"), "*.md", SearchOption.AllDirectories);
+
+    /// <summary>As <c>wc -w</c> counts them, code and the bars of tables included.</summary>
+    private static int Words(string page) => File.ReadAllText(page).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Length;
+
+    private static int MaxWords(string name) => name switch
+    {
+        "README.md" => 800,
+        _ when References.Contains(name) || name.EndsWith("-reference.md", StringComparison.Ordinal) => int.MaxValue,
+        _ when name.StartsWith("docs/", StringComparison.Ordinal) && !name.StartsWith("docs/results/", StringComparison.Ordinal) => 2_500,
+        _ => int.MaxValue,
+    };
 
     private static IEnumerable<string> Sources() =>
         Directory.EnumerateFiles(Path.Combine(Repository.Root, "src"), "*.cs", SearchOption.AllDirectories)
@@ -160,11 +195,12 @@ public sealed partial class DocsTests
 
     private static string WithoutBlocks(string text) => Block().Replace(text, string.Empty);
 
-    /// <summary>As GitHub names them in links.</summary>
+    /// <summary>As GitHub names them in links, and the anchors that keep links to a moved section working.</summary>
     private static IEnumerable<string> Headings(string page) =>
         Heading()
             .Matches(WithoutBlocks(File.ReadAllText(page)))
-            .Select(static heading => NoPartOfALink().Replace(heading.Groups["text"].Value.ToLowerInvariant(), string.Empty).Replace(' ', '-'));
+            .Select(static heading => NoPartOfALink().Replace(heading.Groups["text"].Value.ToLowerInvariant(), string.Empty).Replace(' ', '-'))
+            .Concat(Anchor().Matches(File.ReadAllText(page)).Select(static anchor => anchor.Groups["id"].Value));
 
     private static string NameOf(string file) => Path.GetRelativePath(Repository.Root, file);
 
@@ -185,6 +221,9 @@ public sealed partial class DocsTests
 
     [GeneratedRegex("^#+ (?<text>.+)$", RegexOptions.ExplicitCapture | RegexOptions.Multiline)]
     private static partial Regex Heading();
+
+    [GeneratedRegex(@"<a id=""(?<id>[\w-]+)"">", RegexOptions.ExplicitCapture)]
+    private static partial Regex Anchor();
 
     [GeneratedRegex(@"[^\w\- ]")]
     private static partial Regex NoPartOfALink();

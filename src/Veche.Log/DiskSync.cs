@@ -30,7 +30,7 @@ public static class DiskSync
     {
         if (OperatingSystem.IsWindows())
         {
-            // NTFS journals names by itself.
+            SyncDirectoryOnWindows(directory);
             return;
         }
 
@@ -54,6 +54,25 @@ public static class DiskSync
         {
             // Not by its name: the log renames files that are open.
             Check(error, "fdatasync", $"a file in {directory}");
+        }
+    }
+
+    /// <summary>NTFS writes its journal lazily. A flush of a directory persists it and those above it (MS-FSA, "Flushing Cached Data").</summary>
+    private static void SyncDirectoryOnWindows(string directory)
+    {
+        const FileOptions BackupSemantics = (FileOptions)0x02000000;
+        const int InvalidFunction = 1, NotSupported = 50;
+        try
+        {
+            using SafeFileHandle handle = File.OpenHandle(directory, FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete, BackupSemantics);
+            int error = Sync(handle, dataOnly: false);
+
+            // Shares may have no flush for directories.
+            Check(error is InvalidFunction or NotSupported ? 0 : error, "FlushFileBuffers", directory);
+        }
+        catch (UnauthorizedAccessException)
+        {
+            // A user may create a folder in C:\ but not flush C:\. The first flush of that folder includes its name.
         }
     }
 

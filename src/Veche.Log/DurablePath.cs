@@ -61,6 +61,27 @@ public static class DurablePath
         DiskSync.SyncDirectory(ParentOf(path));
     }
 
+    /// <summary>
+    /// Without a sync. Windows refuses to replace a file that is open, or to rename a directory with one. Readers and virus scanners let go soon, so there it
+    /// is tried for two seconds.
+    /// </summary>
+    internal static void Rename(string from, string to, Action<int>? sleepMs = null)
+    {
+        const int AccessDenied = unchecked((int)0x80070005), SharingViolation = unchecked((int)0x80070020);
+        for (int pauseMs = 1; ; pauseMs *= 2)
+        {
+            try
+            {
+                RenameOnce(from, to);
+                return;
+            }
+            catch (SystemException exception) when (OperatingSystem.IsWindows() && pauseMs <= 1024 && exception.HResult is AccessDenied or SharingViolation)
+            {
+                (sleepMs ?? Thread.Sleep)(pauseMs);
+            }
+        }
+    }
+
     /// <summary>One level at a time: after a failure or a kill only the deepest directory can be unsynced, and the next call begins with it.</summary>
     private static void CreateDirectory(string path, bool ownerOnly)
     {
@@ -91,7 +112,7 @@ public static class DurablePath
         }
     }
 
-    private static void Rename(string from, string to)
+    private static void RenameOnce(string from, string to)
     {
         if (Directory.Exists(from))
         {

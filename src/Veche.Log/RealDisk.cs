@@ -49,7 +49,7 @@ public sealed class RealDisk : IDisk, IDisposable
     }
 
     /// <inheritdoc/>
-    public long FreeBytes => Do(() => new DriveInfo(_directory).AvailableFreeSpace);
+    public long FreeBytes => Do(() => Volume.FreeBytes(_directory));
 
     /// <inheritdoc/>
     public IReadOnlyList<string> List()
@@ -80,7 +80,7 @@ public sealed class RealDisk : IDisk, IDisposable
     }
 
     /// <inheritdoc/>
-    public void Rename(string from, string to) => Change(() => File.Move(PathOf(from), PathOf(to), overwrite: true));
+    public void Rename(string from, string to) => Change(() => DurablePath.Rename(PathOf(from), PathOf(to)));
 
     /// <inheritdoc/>
     public void Delete(string name) => Change(() => File.Delete(PathOf(name)));
@@ -143,9 +143,6 @@ public sealed class RealDisk : IDisk, IDisposable
     /// <summary>By the error of Linux, macOS or Windows.</summary>
     private static bool IsLocked(IOException exception) => exception.HResult is 11 or 35 or unchecked((int)0x80070020);
 
-    /// <summary>No space, or none within the quota, by the errors of Linux, macOS or Windows.</summary>
-    private static bool IsFull(IOException exception) => exception.HResult is 28 or 122 or 69 or unchecked((int)0x80070070);
-
     private static IOException Failed(string call) => new($"{call} failed: {Marshal.GetLastPInvokeErrorMessage()}", Marshal.GetLastPInvokeError());
 
     private sealed class RealFile(string directory, SafeFileHandle handle) : IDiskFile
@@ -194,7 +191,7 @@ public sealed class RealDisk : IDisk, IDisposable
             {
                 WriteZeros(length);
             }
-            catch (IOException exception) when (IsFull(exception))
+            catch (IOException exception) when (Volume.IsFull(exception))
             {
                 throw new LogFullException(exception.Message);
             }

@@ -239,7 +239,7 @@ public sealed partial class KeyValueStore : IReportsWaits
             _auth = _authWriter?.Current ?? _auth;
             _standby = _standbyWriter.State;
             _historyFloor = _standbyWriter.Effects.HasFlag(StandbyEffects.RevisionJumped) ? compacted : _historyFloor;
-            _state = StoreState.Of(_engine, meta);
+            Volatile.Write(ref _state, StoreState.Of(_engine, meta));
         }
 
         Advanced?.Invoke();

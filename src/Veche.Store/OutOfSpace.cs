@@ -6,15 +6,12 @@ namespace Veche.Store;
 /// <summary>Tells a full volume or a used-up disk quota from other failures of a write.</summary>
 public static class OutOfSpace
 {
-    private const int Enospc = 28;
-    private const int Edquot = 122;
-
     /// <summary>True when the exception, or one inside it, says that a write found no space.</summary>
     public static bool IsCauseOf(Exception exception)
     {
         for (Exception? cause = exception; cause is not null; cause = cause.InnerException)
         {
-            if (cause is StateFullException or LogFullException || (cause is IOException && (cause.HResult is Enospc or Edquot || IsNamedIn(cause.Message))))
+            if (cause is StateFullException or LogFullException || Volume.IsFull(cause) || (cause is IOException && IsNamedIn(cause.Message)))
             {
                 return true;
             }

@@ -297,7 +297,9 @@ internal sealed partial class StoreHome(string? directory) : IStoreHome
             return null;
         }
 
-        string name = File.ReadAllText(path).Trim();
+        // Another thread may just be renaming it. Windows then admits only a reader that shares deletion.
+        using var reader = new StreamReader(path, new FileStreamOptions { Share = FileShare.Read | FileShare.Delete });
+        string name = reader.ReadToEnd().Trim();
         return name.StartsWith(Prefix, StringComparison.Ordinal) && int.TryParse(name.AsSpan(Prefix.Length), out _)
             ? name
             : throw new IOException($"{path} is damaged: it should name a directory such as {Prefix}1. Put the name of the newest one there.");

@@ -18,6 +18,8 @@ internal sealed class StateWaiters(KeyValueStore store)
     /// <summary>The state has moved on. Called by whoever applies, so it is quick while nobody waits.</summary>
     public void Advanced()
     {
+        // The store writes its state and then reads this flag, and a waiter does the reverse. Without a full fence, each could miss the other's write.
+        Interlocked.MemoryBarrier();
         if (!_isAwaited)
         {
             return;

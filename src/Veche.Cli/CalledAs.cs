@@ -6,6 +6,6 @@ internal static class CalledAs
     private const string OwnCommandLine = "/proc/self/cmdline";
 
     /// <summary>Without directory and extension.</summary>
-    public static string Name =>
-        Path.GetFileNameWithoutExtension(File.Exists(OwnCommandLine) ? File.ReadAllText(OwnCommandLine).Split('\0')[0] : Environment.GetCommandLineArgs()[0]);
+    public static string Name => Path.GetFileNameWithoutExtension(
+        OperatingSystem.IsLinux() && File.Exists(OwnCommandLine) ? File.ReadAllText(OwnCommandLine).Split('\0')[0] : Environment.GetCommandLineArgs()[0]);
 }

@@ -4,6 +4,7 @@ using Veche.Cli.Input;
 using Veche.Cli.Memory;
 using Veche.Cli.Proxies;
 
+using WindowsConsole? console = WindowsConsole.UseUtf8();
 string calledAs = CalledAs.Name;
 if (args.Length > 0 && args[0] == GatewayCommand.Name)
 {

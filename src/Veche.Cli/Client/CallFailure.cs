@@ -52,6 +52,9 @@ internal static class CallFailure
             {
                 case AuthenticationException tls when tls.Message.Contains("frame size", StringComparison.Ordinal):
                     return "it answers in plain text, not https";
+                case SocketException { SocketErrorCode: SocketError.ConnectionRefused }:
+                    // `veche dev` looks for these words. Windows has others, in the user's language.
+                    return "connection refused";
                 case SocketException socket:
                     return socket.Message.ToLowerInvariant();
                 case CertificateOutOfDateException outOfDate:

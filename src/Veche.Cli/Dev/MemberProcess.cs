@@ -38,6 +38,7 @@ internal sealed class MemberProcess(DevMember member, Func<ProcessStartInfo> sta
         OpenLog();
         ProcessStartInfo info = start();
         info.RedirectStandardError = true;
+        info.StandardErrorEncoding = Encoding.UTF8;
         info.RedirectStandardInput = true;
         var process = new Process { StartInfo = info };
         process.ErrorDataReceived += (_, line) => Note(line.Data);
@@ -62,6 +63,13 @@ internal sealed class MemberProcess(DevMember member, Func<ProcessStartInfo> sta
     {
         if (_process is not { HasExited: false } process)
         {
+            return;
+        }
+
+        if (OperatingSystem.IsWindows())
+        {
+            // Windows has no signal for a single process. The member recovers from its log.
+            Kill();
             return;
         }
 

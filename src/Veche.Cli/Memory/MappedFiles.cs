@@ -26,7 +26,7 @@ internal static partial class MappedFiles
     /// <summary>Gives back every page that is the same as in its file. Does nothing where the system is not Linux.</summary>
     public static void GiveBack()
     {
-        if (!File.Exists(Mappings))
+        if (!OperatingSystem.IsLinux() || !File.Exists(Mappings))
         {
             return;
         }

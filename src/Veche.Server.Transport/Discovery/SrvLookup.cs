@@ -26,7 +26,8 @@ internal static class SrvLookup
     public static async Task<(IReadOnlyList<SrvPlace> Places, string Asked)> FindAsync(
         IEnumerable<(string Scheme, string Service)> services, string domain, string? name, IPEndPoint? server, CancellationToken cancellationToken)
     {
-        IPEndPoint[] servers = server is not null ? [server] : File.Exists(ResolverFile) ? NameServersIn(File.ReadLines(ResolverFile)) : [];
+        IPEndPoint[] servers = server is not null ? [server]
+            : !OperatingSystem.IsWindows() && File.Exists(ResolverFile) ? NameServersIn(File.ReadLines(ResolverFile)) : [];
         var resolver = new LookupClient(servers.Length > 0 ? new LookupClientOptions(servers) : new LookupClientOptions());
         string suffix = name is null ? string.Empty : "-" + name;
         List<SrvPlace> places = [];

@@ -23,7 +23,7 @@ internal static class ClientTls
             {
                 X509Certificate2Collection chain = Read(reading = certificateFile);
                 options.ClientCertificateContext =
-                    SslStreamCertificateContext.Create(X509Certificate2.CreateFromPemFile(certificateFile, keyFile), chain, offline: true);
+                    SslStreamCertificateContext.Create(PemCertificate.Load(certificateFile, keyFile), chain, offline: true);
             }
 
             if (caFile is not null)

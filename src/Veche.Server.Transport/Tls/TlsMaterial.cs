@@ -143,7 +143,7 @@ internal sealed class TlsMaterial
     private static SslStreamCertificateContext LoadCertificate(string certificateFile, string keyFile, string side) => Try(
         () =>
         {
-            var certificate = X509Certificate2.CreateFromPemFile(certificateFile, keyFile);
+            X509Certificate2 certificate = PemCertificate.Load(certificateFile, keyFile);
             var chain = new X509Certificate2Collection();
             chain.ImportFromPemFile(certificateFile);
             chain.RemoveAt(0);

@@ -25,7 +25,7 @@ internal sealed class ProcessMetrics(MetricFactory make)
     public void Read()
     {
         _memory.Set(Environment.WorkingSet);
-        if (!Directory.Exists(OpenFiles))
+        if (!OperatingSystem.IsLinux() || !Directory.Exists(OpenFiles))
         {
             return;
         }
@@ -51,7 +51,7 @@ internal sealed class ProcessMetrics(MetricFactory make)
 
     private static long ConnectionsWithin(double openFiles) => (long)Math.Max(openFiles / 4, Math.Min(openFiles * 3 / 4, openFiles - FilesBeside));
 
-    private static double? MostOpenFiles() => File.Exists(Limits) ? LimitOf(File.ReadLines(Limits)) : null;
+    private static double? MostOpenFiles() => OperatingSystem.IsLinux() && File.Exists(Limits) ? LimitOf(File.ReadLines(Limits)) : null;
 
     /// <summary>The soft limit, in a line such as "Max open files  1024  4096  files"; null when it says "unlimited" or nothing.</summary>
     internal static double? LimitOf(IEnumerable<string> lines) =>

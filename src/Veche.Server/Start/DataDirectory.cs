@@ -116,19 +116,19 @@ internal static class DataDirectory
                 CultureInfo.InvariantCulture,
                 $"there is not enough space for a member in {directory} ({FreeMib(directory)}): free some space or raise the quota, or choose another --data-dir"),
         Cause.ReadOnly => $"{directory} is on a file system that is mounted read-only: mount it for writing, or choose another --data-dir",
-        Cause.Denied => $"user {Environment.UserName} may not write {directory}: give it to that user (chown -R {Environment.UserName} {directory}), or choose another --data-dir",
+        Cause.Denied when !OperatingSystem.IsWindows() => $"user {Environment.UserName} may not write {directory}: give it to that user (chown -R {Environment.UserName} {directory}), or choose another --data-dir",
         _ => exception.Message,
     };
 
-    /// <summary>By the errors of Linux, and by the words of the engine, which has no numbers.</summary>
+    /// <summary>By the system's errors, and by the words of the engine, which has no numbers.</summary>
     private static Cause CauseOf(Exception? exception)
     {
         for (; exception is not null; exception = exception.InnerException)
         {
             if (exception is LogFullException
-                || (exception is IOException && exception.HResult is 28 or 122)
+                || Volume.IsFull(exception)
                 || Says(exception, "No space left on device")
-                || Says(exception, "Disk quota exceeded"))
+                || Says(exception, " quota exceeded"))
             {
                 return Cause.Full;
             }
@@ -153,7 +153,7 @@ internal static class DataDirectory
     {
         try
         {
-            return string.Create(CultureInfo.InvariantCulture, $"{new DriveInfo(Path.GetFullPath(directory)).AvailableFreeSpace >> 20} MiB are free");
+            return string.Create(CultureInfo.InvariantCulture, $"{Volume.FreeBytes(directory) >> 20} MiB are free");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)
         {

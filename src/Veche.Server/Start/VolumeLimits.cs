@@ -1,3 +1,5 @@
+using Veche.Log;
+
 namespace Veche.Server.Start;
 
 /// <summary>
@@ -17,7 +19,7 @@ internal sealed record VolumeLimits(long MinFreeBytes, long LogSegmentBytes, lon
     /// <exception cref="IOException">It cannot be asked.</exception>
     public static VolumeLimits Of(string directory)
     {
-        VolumeLimits limits = OfVolume(new DriveInfo(Path.GetFullPath(directory)).TotalSize);
+        VolumeLimits limits = OfVolume(Volume.TotalBytes(directory));
 
         // Set by eng/build/Test.targets: test processes start hundreds of members, and each fills two segments with zeros.
         bool small = AppContext.TryGetSwitch("Veche.Server.SmallLogSegments", out bool isSet) && isSet;

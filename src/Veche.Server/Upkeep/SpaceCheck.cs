@@ -1,3 +1,4 @@
+using Veche.Log;
 using Veche.Replica;
 using Veche.Server.Options;
 using Veche.Server.Start;
@@ -35,5 +36,5 @@ internal static class SpaceCheck
     }
 
     private static long Shortfall(ServerOptions options, long bytes) => options.Memory || bytes == 0 ? 0
-        : bytes + (VolumeLimits.Of(options.DataDirectory).MinFreeBytes / 2) - new DriveInfo(Path.GetFullPath(options.DataDirectory)).AvailableFreeSpace;
+        : bytes + (VolumeLimits.Of(options.DataDirectory).MinFreeBytes / 2) - Volume.FreeBytes(options.DataDirectory);
 }

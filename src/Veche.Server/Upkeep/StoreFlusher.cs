@@ -1,5 +1,6 @@
 using Veche.Hosting;
 using Veche.Hosting.Threads;
+using Veche.Log;
 using Veche.Replica;
 using Veche.Store;
 
@@ -77,7 +78,7 @@ internal sealed class StoreFlusher(KeyValueStore store, ServerLog log, ReplicaHo
         {
             if (minFreeBytes > 0)
             {
-                bool isLow = new DriveInfo(Path.GetFullPath(directory)).AvailableFreeSpace < minFreeBytes;
+                bool isLow = Volume.FreeBytes(directory) < minFreeBytes;
                 if (isLow != _isLow)
                 {
                     log.DataVolumeChanged(isLow, directory, minFreeBytes >> 20);

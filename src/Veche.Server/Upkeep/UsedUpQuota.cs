@@ -1,3 +1,4 @@
+using Veche.Log;
 using Veche.Server.Start;
 
 namespace Veche.Server;
@@ -17,7 +18,7 @@ public static class UsedUpQuota
     {
         for (Exception? cause = reason; cause is not null; cause = cause.InnerException)
         {
-            if (cause is IOException && (cause.HResult == 122 || cause.Message.Contains("Disk quota exceeded", StringComparison.Ordinal)))
+            if (Volume.IsOverQuota(cause) || (cause is IOException && cause.Message.Contains(" quota exceeded", StringComparison.Ordinal)))
             {
                 return true;
             }

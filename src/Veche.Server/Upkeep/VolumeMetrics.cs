@@ -1,4 +1,5 @@
 using Prometheus;
+using Veche.Log;
 using Veche.Server.Options;
 
 namespace Veche.Server.Upkeep;
@@ -34,8 +35,7 @@ internal static class VolumeMetrics
     {
         try
         {
-            var drive = new DriveInfo(Path.GetFullPath(directory));
-            return (drive.TotalSize, drive.AvailableFreeSpace);
+            return (Volume.TotalBytes(directory), Volume.FreeBytes(directory));
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

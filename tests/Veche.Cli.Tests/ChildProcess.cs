@@ -13,6 +13,7 @@ internal sealed class ChildProcess : IDisposable
 
     private ChildProcess(string program, IEnumerable<string> arguments)
     {
+        Platform.NeedsLinux("its shell tools and signals");
         var info = new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true };
         _process = Process.Start(info)!;
     }

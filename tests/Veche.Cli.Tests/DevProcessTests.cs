@@ -119,7 +119,7 @@ public sealed class DevProcessTests : IDisposable
     [Fact]
     public async Task A_full_disk_costs_lines_of_the_log_and_nothing_else()
     {
-        File.CreateSymbolicLink(Path.Combine(_directory, "member.log"), "/dev/full");
+        Platform.LinkToFullDevice(Path.Combine(_directory, "member.log"));
         using var member = new MemberProcess(new DevMember("m1", 0, 0, _directory), static () =>
             new ProcessStartInfo("sh", ["-c", "echo one >&2; echo two >&2"]));
         member.Start();

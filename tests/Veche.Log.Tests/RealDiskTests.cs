@@ -54,7 +54,7 @@ public sealed class RealDiskTests : IDisposable
     [InlineData(256, 256, 2)]
     public void Only_large_entries_in_large_syncs_are_written_without_zeros_before_them(int entryBytes, int entriesPerSync, int writesPerByte)
     {
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux reserves blocks, and counts what a thread writes.");
+        Platform.NeedsLinux("/proc");
         const int SegmentBytes = 512 << 10;
         int syncs = 4 * SegmentBytes / (entryBytes * entriesPerSync);
         using (var disk = new RealDisk(_directory))
@@ -86,11 +86,30 @@ public sealed class RealDiskTests : IDisposable
         Assert.Contains(_directory, Assert.Throws<DirectoryInUseException>(() => new RealDisk(_directory)).Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_file_is_replaced_though_a_reader_has_it_open_for_a_moment()
+    {
+        string from = Path.Combine(_directory, "new"), to = Path.Combine(_directory, "old");
+        File.WriteAllText(from, "new");
+        File.WriteAllText(to, "old");
+        using FileStream reader = File.OpenRead(to);
+        DurablePath.Rename(from, to, sleepMs: _ => reader.Dispose());
+        Assert.Equal("new", File.ReadAllText(to));
+    }
+
+    /// <summary>Neither is answered for the drive as a whole.</summary>
+    [Fact]
+    public void A_missing_directory_cannot_be_synced_or_measured()
+    {
+        Assert.ThrowsAny<IOException>(() => DiskSync.SyncDirectory(Path.Combine(_directory, "missing")));
+        Assert.ThrowsAny<IOException>(() => Volume.FreeBytes(Path.Combine(_directory, "missing")));
+    }
+
     /// <summary>Not that another process has it: nobody would find that one.</summary>
     [Fact]
     public void A_directory_that_cannot_be_written_is_refused_with_the_reason()
     {
-        File.CreateSymbolicLink(Path.Combine(_directory, "lock"), Path.Combine(_directory, "missing", "lock"));
+        Platform.Link(Path.Combine(_directory, "lock"), Path.Combine(_directory, "missing", "lock"));
         IOException refused = Assert.Throws<IOException>(() => new RealDisk(_directory));
         Assert.Contains("cannot be written", refused.Message, StringComparison.Ordinal);
     }
@@ -109,9 +128,8 @@ public sealed class RealDiskTests : IDisposable
     [Fact]
     public void A_log_without_room_for_its_next_file_is_full_though_the_disk_is_not()
     {
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "There is no such device.");
         using var disk = new RealDisk(_directory);
-        File.CreateSymbolicLink(Path.Combine(_directory, "full"), "/dev/full");
+        Platform.LinkToFullDevice(Path.Combine(_directory, "full"));
         using IDiskFile file = disk.Open("full");
         Assert.Throws<LogFullException>(() => file.Preallocate(1));
     }

@@ -57,7 +57,7 @@ public sealed class TlsIntermediateTests : IDisposable
     {
         var handler = new SocketsHttpHandler();
         handler.SslOptions.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
-        handler.SslOptions.ClientCertificateContext = SslStreamCertificateContext.Create(certificate, [.. between], offline: true);
+        handler.SslOptions.ClientCertificateContext = SslStreamCertificateContext.Create(certificate.ForTls(), [.. between], offline: true);
         return GrpcChannel.ForAddress(server.ClientAddresses[0], new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true });
     }
 

@@ -147,7 +147,7 @@ public sealed class TlsTests : IAsyncLifetime
         handler.SslOptions.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
         if (certificate is not null)
         {
-            handler.SslOptions.ClientCertificates = [certificate];
+            handler.SslOptions.ClientCertificates = [certificate.ForTls()];
             handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate;
         }
 

@@ -230,10 +230,7 @@ public sealed class VecheServerTests : IAsyncLifetime
         "process_resident_memory_bytes ",
         "process_start_time_seconds ",
         "process_cpu_seconds_total ",
-        "process_open_fds ",
-        "process_max_fds ",
-        "os_fd_used ",
-        "os_fd_limit ",
+        .. OperatingSystem.IsLinux() ? ["process_open_fds ", "process_max_fds ", "os_fd_used ", "os_fd_limit "] : Array.Empty<string>(),
     ];
 
     [Fact]
@@ -277,6 +274,7 @@ public sealed class VecheServerTests : IAsyncLifetime
     [Fact]
     public async Task A_port_for_metrics_serves_no_data()
     {
+        Assert.SkipWhen(OperatingSystem.IsMacOS(), "Needs Linux or Windows for a second loopback address.");
         await using VecheServer server = await QuickServer.StartAsync(
             QuickServer.Options with { ListenMetricsUrls = [new Uri("http://127.0.0.2:0")] });
         string metrics = server.ClientAddresses.Single(static address => address.Contains("127.0.0.2", StringComparison.Ordinal));

@@ -139,7 +139,7 @@ public sealed class StagingTests : IDisposable
         using StoreHarness store = OpenOld();
         LogPosition position = Receive(store, Image(isNative: true));
         string blocked = Path.Combine(Home, "CURRENT-STORE.tmp");
-        File.CreateSymbolicLink(blocked, FullDevice);
+        Platform.LinkToFullDevice(blocked);
         Assert.Throws<StateFullException>(() => Install(store, position));
         Assert.Equal("old=x", store.Keys("\0", "\0"));
 

@@ -5,24 +5,26 @@ namespace Veche.Store.Tests;
 /// <summary>Looks at the files of a store, and makes writes to them fail as on a full volume. Needs Linux, and no root.</summary>
 internal static class StoreFiles
 {
-    /// <summary>Every write to it fails with ENOSPC.</summary>
-    public const string FullDevice = "/dev/full";
-
     public static string[] DirectoriesIn(string directory) =>
         [.. Directory.GetDirectories(directory).Select(static path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];
 
     /// <summary>The descriptors of this process for files whose path begins so, deleted ones too.</summary>
-    public static int[] DescriptorsOf(string prefix) =>
-        [.. Directory.GetFileSystemEntries("/proc/self/fd")
+    public static int[] DescriptorsOf(string prefix)
+    {
+        Platform.NeedsLinux("/proc");
+        return [.. Directory.GetFileSystemEntries("/proc/self/fd")
             .Where(link => TargetOf(link).StartsWith(prefix, StringComparison.Ordinal))
             .Select(static link => int.Parse(Path.GetFileName(link), System.Globalization.CultureInfo.InvariantCulture))];
+    }
 
     /// <summary>From now on, writes through the one open descriptor of such a file find no space.</summary>
     public static void FailWritesTo(string prefix)
     {
+        Platform.NeedsLinux("/dev/full");
+
         // Not by the framework, which would lock the device against other tests.
         const int WriteOnly = 1;
-        using var full = new Microsoft.Win32.SafeHandles.SafeFileHandle(Open(FullDevice, WriteOnly), ownsHandle: true);
+        using var full = new Microsoft.Win32.SafeHandles.SafeFileHandle(Open("/dev/full", WriteOnly), ownsHandle: true);
         int descriptor = Assert.Single(DescriptorsOf(prefix));
         Assert.Equal(descriptor, Dup2((int)full.DangerousGetHandle(), descriptor));
     }

@@ -29,7 +29,7 @@ internal sealed class SyncedDirectory : IDisposable
 
     public SyncedDirectory()
     {
-        Assert.SkipUnless(SyncTrap.TryInstall(), "Trapping system calls needs Linux 5.19 with seccomp.");
+        Assert.SkipUnless(SyncTrap.TryInstall(), "Needs Linux 5.19 with seccomp for trapping system calls.");
         _root = Directory.CreateTempSubdirectory("veche-synced-").FullName;
         lock (All)
         {

@@ -33,7 +33,7 @@ public sealed partial class RestoreTests : IDisposable
         }
         else if (fault == "cannot be read")
         {
-            File.CreateSymbolicLink(segment, Path.Combine(_directory, "nowhere"));
+            Platform.Link(segment, Path.Combine(_directory, "nowhere"));
         }
 
         string now = DateTimeOffset.UtcNow.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);

@@ -45,7 +45,7 @@ public sealed class FullVolumeTests : IDisposable
     /// <summary>Without file locks: another test may have the device open.</summary>
     private ChildProcess StartWithoutSpace()
     {
-        File.CreateSymbolicLink(Path.Combine(_directory, ".veche-write-test"), "/dev/full");
+        Platform.LinkToFullDevice(Path.Combine(_directory, ".veche-write-test"));
         return ChildProcess.Shell(
             "DOTNET_SYSTEM_IO_DISABLEFILELOCKING=1 exec dotnet \"$0\" serve --data-dir \"$1\" "
                 + "--listen-client-urls $2 --advertise-client-urls $2 --listen-peer-urls $2",

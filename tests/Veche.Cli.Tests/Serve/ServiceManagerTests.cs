@@ -16,6 +16,7 @@ public sealed class ServiceManagerTests : IDisposable
     [InlineData(true)]
     public async Task It_hears_when_the_member_is_ready_gets_on_and_stops(bool isAbstract)
     {
+        Platform.NeedsLinux("systemd's sockets");
         string name = isAbstract ? "@" + Path.GetFileName(_directory) : Path.Combine(_directory, "notify");
         using var manager = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
         manager.Bind(new UnixDomainSocketEndPoint(isAbstract ? '\0' + name[1..] : name));

@@ -114,7 +114,7 @@ public sealed class CertificateUserTests : IAsyncLifetime
         X509Certificate2 certificate = Issue(name);
         var handler = new SocketsHttpHandler();
         handler.SslOptions.RemoteCertificateValidationCallback = static (_, _, _, _) => true;
-        handler.SslOptions.ClientCertificates = [certificate];
+        handler.SslOptions.ClientCertificates = [certificate.ForTls()];
         handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) => certificate;
         GrpcChannel channel = GrpcChannel.ForAddress(server.ClientAddresses[0], new GrpcChannelOptions { HttpHandler = handler, DisposeHttpClient = true });
         _open.AddRange([channel, certificate]);

@@ -16,6 +16,7 @@ public sealed class SocketFileTests : IDisposable
     [Fact]
     public async Task Members_and_clients_talk_over_files_that_go_with_the_member()
     {
+        Platform.NeedsUnix("paths in unix:// URLs");
         // As etcd writes them: what stands after the slashes is a file in the working directory, colon and all.
         string relative = Path.GetFileName(_directory);
         List<(string Name, Uri Url)> cluster = [("m0", Urls.Parse($"unix://{relative}:m10")), ("m1", new Uri($"unix://{_directory}/m1.sock"))];
@@ -43,6 +44,7 @@ public sealed class SocketFileTests : IDisposable
     [Fact]
     public async Task A_file_that_was_left_behind_is_replaced_and_one_in_use_is_not()
     {
+        Platform.NeedsLinux("an empty file that refuses connections like a dead socket");
         List<(string Name, Uri Url)> cluster = [("m0", new Uri($"unix://{_directory}/m0.sock"))];
         File.WriteAllText(Path.Combine(_directory, "c0"), string.Empty);
         await using VecheServer server = await StartAsync(cluster);

@@ -23,6 +23,7 @@ public sealed class SharedFeatureTests : SocketClusterTests
     [Fact]
     public async Task Socket_files_between_members_wait_for_one_that_does_not_answer()
     {
+        Platform.NeedsUnix("paths in unix:// URLs");
         (string Name, Uri Url)[] cluster = Places(3);
         await Task.WhenAll(cluster.Select(member => StartAsync(member.Name, cluster, static options => options with { StrictReconfigCheck = false })));
         await Task.WhenAll(Servers.Values.Select(static server => server.Published));

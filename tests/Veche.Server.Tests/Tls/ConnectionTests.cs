@@ -38,7 +38,7 @@ public sealed class ConnectionTests : IDisposable
                 ClientTls = new TlsFiles(certificate, key, _trusted, RequireClientCertificate: true)
             });
         var url = new Uri(member.ClientAddresses[0]);
-        var shown = SslStreamCertificateContext.Create(client, [issuing], offline: true);
+        var shown = SslStreamCertificateContext.Create(client.ForTls(), [issuing], offline: true);
         for (int connection = 1; connection <= 4; connection++)
         {
             using var tcp = new TcpClient();

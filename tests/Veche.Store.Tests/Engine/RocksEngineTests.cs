@@ -130,7 +130,7 @@ public sealed class RocksEngineTests : IDisposable
     {
         var now = new SortedDictionary<string, int>(StringComparer.Ordinal);
         Flush("before");
-        File.CreateSymbolicLink(Path.Combine(_directory, "gathered-0"), Directory.GetFiles(_directory, "*.sst").Single());
+        Platform.Link(Path.Combine(_directory, "gathered-0"), Directory.GetFiles(_directory, "*.sst").Single());
         Flush("after");
 
         using var again = new RocksEngine(_directory);

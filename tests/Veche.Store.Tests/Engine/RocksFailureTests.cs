@@ -32,7 +32,7 @@ public sealed class RocksFailureTests : IDisposable
             {
                 int last = Tables().Max(static path => int.Parse(Path.GetFileNameWithoutExtension(path), CultureInfo.InvariantCulture));
                 links.AddRange(Enumerable.Range(last + 1, 10).Select(number => Path.Combine(_directory, $"{number:D6}.sst")));
-                links.ForEach(static link => File.CreateSymbolicLink(link, FullDevice));
+                links.ForEach(static link => Platform.LinkToFullDevice(link));
             }
             else
             {

@@ -279,7 +279,11 @@ public sealed class DiskUseTests : IDisposable
     }
 
     /// <summary>Linux counts the bytes that a thread has read, from the page cache or not.</summary>
-    private static long ReadByThisThread() => long.Parse(File.ReadLines("/proc/thread-self/io").First().Split(' ')[1], CultureInfo.InvariantCulture);
+    private static long ReadByThisThread()
+    {
+        Platform.NeedsLinux("/proc");
+        return long.Parse(File.ReadLines("/proc/thread-self/io").First().Split(' ')[1], CultureInfo.InvariantCulture);
+    }
 
     private static ByteString ValueOf(int seed) => UnsafeByteOperations.UnsafeWrap(StoreFiles.Noise(seed, ValueBytes));
 

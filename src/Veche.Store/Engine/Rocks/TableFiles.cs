@@ -45,6 +45,10 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
             }
 
             Adopt(files);
+            if (OperatingSystem.IsWindows())
+            {
+                files.ForEach(StoreHome.Unlink);
+            }
         }
         catch (StateFullException)
         {
@@ -72,7 +76,9 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
     private static nint CreateAdoptOptions()
     {
         nint options = RocksNative.CreateAdoptOptions();
-        RocksNative.SetMoveFiles(options, 1);
+
+        // Windows gets copies. A deleted hard link may stay there while the table is open, and the next flush must not write through it.
+        RocksNative.SetMoveFiles(options, OperatingSystem.IsWindows() ? (byte)0 : (byte)1);
         return options;
     }
 

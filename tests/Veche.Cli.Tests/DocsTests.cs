@@ -183,7 +183,7 @@ public sealed partial class DocsTests
 
     private static IEnumerable<string> Sources() =>
         Directory.EnumerateFiles(Path.Combine(Repository.Root, "src"), "*.cs", SearchOption.AllDirectories)
-            .Where(static file => !file.Contains("/obj/", StringComparison.Ordinal));
+            .Where(static file => !file.Replace('\\', '/').Contains("/obj/", StringComparison.Ordinal));
 
     /// <summary>Lines of the blocks of code of a page, continued lines as one, and its spans of code.</summary>
     private static IEnumerable<string> Code(string page)
@@ -202,7 +202,7 @@ public sealed partial class DocsTests
             .Select(static heading => NoPartOfALink().Replace(heading.Groups["text"].Value.ToLowerInvariant(), string.Empty).Replace(' ', '-'))
             .Concat(Anchor().Matches(File.ReadAllText(page)).Select(static anchor => anchor.Groups["id"].Value));
 
-    private static string NameOf(string file) => Path.GetRelativePath(Repository.Root, file);
+    private static string NameOf(string file) => Path.GetRelativePath(Repository.Root, file).Replace('\\', '/');
 
     [GeneratedRegex(@"\]\((?!https?:)(?<page>[^)#\s]*)(#(?<heading>[^)\s]+))?\)", RegexOptions.ExplicitCapture)]
     private static partial Regex Link();

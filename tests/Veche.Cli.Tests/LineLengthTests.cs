@@ -21,7 +21,7 @@ public sealed partial class LineLengthTests
         [
             .. from room in (string[])["src", "tests", "samples"]
                from file in Directory.EnumerateFiles(Path.Combine(Repository.Root, room), "*.cs", SearchOption.AllDirectories)
-               where !file.Contains("/obj/", StringComparison.Ordinal)
+               where !file.Replace('\\', '/').Contains("/obj/", StringComparison.Ordinal)
                from line in TooLong(File.ReadAllText(file))
                select $"{Path.GetRelativePath(Repository.Root, file)}:{line}",
         ];

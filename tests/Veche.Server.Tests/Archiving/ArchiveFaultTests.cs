@@ -162,7 +162,7 @@ public sealed class ArchiveFaultTests : SocketClusterTests
     {
         long applied = server.Status.AppliedIndex;
         await UntilAsync(() => Directory.Exists(Archive) && Directory.EnumerateFiles(Archive, "*", SearchOption.AllDirectories)
-            .Select(path => ArchiveName.Parse(Path.GetRelativePath(Archive, path))).Any(name => name?.Last.Index >= applied));
+            .Select(path => ArchiveName.Parse(Path.GetRelativePath(Archive, path).Replace('\\', '/'))).Any(name => name?.Last.Index >= applied));
     }
 
     private async Task<long> PutAsync(int count)

@@ -275,6 +275,12 @@ stage_alerts() { check_sum "alerts" eng/check-alerts --binary "$native"; }
 stage packages root "build" "the NuGet packages, used outside the checkout"
 stage_packages() { check_sum "NuGet packages" eng/check-packages --no-build; }
 
+stage windows root "build" "clusters, the inventory sample and tests on the runtime for Windows, under Wine"
+stage_windows() { check_sum "Windows under Wine" eng/check-platform windows; }
+
+stage arm64 root "build" "the same on the runtime for ARM64, under QEMU"
+stage_arm64() { check_sum "ARM64 under QEMU" eng/check-platform arm64; }
+
 stage api-reference any "build" "the API reference renders without a warning or a broken link"
 stage_api_reference() { check "the API reference" eng/api-reference "$results/api"; }
 
@@ -292,7 +298,7 @@ stage_bench_embedding() { check "the comparison with dotNext" eng/bench-embeddin
 
 stage release root "native-build" "a trial release, installed outside the checkout"
 stage_release() {
-    command -v umoci >/dev/null || check "umoci is installed" sh -c 'apt-get update -qq && apt-get install -y --no-install-recommends umoci'
+    check "its tools are installed" eng/install umoci gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user-static
     check "a trial release" eng/release --trial --native "$(dirname "$native")" "$results/release"
     check "its checksums" env -C "$results/release" sha256sum --check --quiet SHA256SUMS
 }

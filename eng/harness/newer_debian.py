@@ -24,7 +24,7 @@ def mirror():
 class Release:
     """One release of Debian, as the mirror has it today; its lists are kept in a folder."""
 
-    def __init__(self, suite, home):
+    def __init__(self, suite: str, home: str, architecture: str | None = None) -> None:
         self.suite, self.home, self.address = suite, f"{home}/{suite}", mirror()
         for folder in ("parts", "lists/partial", "cache/archives/partial"):
             os.makedirs(f"{self.home}/{folder}", exist_ok=True)
@@ -35,6 +35,8 @@ class Release:
                     # What is installed here has no say, and a user's folder cannot be read by apt's own user.
                     "Dir::State::status": "/dev/null", "APT::Sandbox::User": "", "APT::Update::Error-Mode": "any", "Acquire::Languages": "none",
                     "Acquire::IndexTargets::deb::DEP-11::DefaultEnabled": "false", "Acquire::Retries": "3"}
+        if architecture:
+            settings |= {"APT::Architecture": architecture, "APT::Architectures": architecture}
         self.options = [part for name, value in settings.items() for part in ("-o", f"{name}={value}")]
         self.apt("what Debian has", "apt-get", "-qq", "update")
 
@@ -55,7 +57,7 @@ class Release:
         listed = self.apt("what depends on what", "apt-cache", "depends", "--recurse", *others, *packages)
         return sorted({line for line in listed.splitlines() if re.fullmatch(pattern, line)})
 
-    def unpack(self, packages, into):
+    def unpack(self, packages: list[str], into: str) -> None:
         """Packages, as NAME or NAME=VERSION, laid out below a folder as they would be below /."""
         archives = f"{into}/.archives"
         os.makedirs(archives, exist_ok=True)

@@ -60,11 +60,14 @@ class Shop:
     def directory(self, member: int) -> str:
         return f"{self.work}/inventory-data/{self.cluster}/{member}"
 
-    def run(self, member: int, *options: str) -> None:
+    def command(self) -> list[str]:
         folder = f"{self.work}/{self.program}/bin/Release/net10.0"
+        return ["dotnet", f"{folder}/{self.program}.dll", "--contentRoot", folder]
+
+    def run(self, member: int, *options: str) -> None:
         joins = ["--Replica:Join", "true", f"--Replica:Members:{member}", f"127.0.0.1:{7010 + member}"] if member > 3 else []
         self.processes[member] = self.start(
-            f"inventory-start{next(self.starts)}-member{member}", "dotnet", f"{folder}/{self.program}.dll", "--contentRoot", folder,
+            f"inventory-start{next(self.starts)}-member{member}", *self.command(),
             "--urls", f"http://127.0.0.1:{5010 + member}", "--Replica:Id", str(member), "--Replica:ClusterId", str(self.cluster),
             "--Replica:DataDirectory", self.directory(member), *joins, *options)
 
@@ -131,12 +134,16 @@ class Shop:
 
 
 def check(checks: Checks, work: str, start: Start) -> None:
-    shop = Shop(checks, work, start)
+    go_through(Shop(checks, work, start), kill_leader, deploy_version_2, lose_volume, restore, lose_majority)
+
+
+def go_through(shop: Shop, *events: Callable[[Checks, Shop], None]) -> None:
+    checks = shop.checks
     try:
         for member in shop.members:
             shop.run(member)
         shop.send(1, f"/stock/apple?count={APPLES}", new_key())
-        for event in (kill_leader, deploy_version_2, lose_volume, restore, lose_majority):
+        for event in events:
             event(checks, shop)
     except (Stuck, TimeoutError, RuntimeError, subprocess.TimeoutExpired) as error:
         checks.that("the inventory processes go through every event", False, error)

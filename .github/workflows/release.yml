@@ -23,7 +23,8 @@ jobs:
       - name: Install what eng/release needs
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends ca-certificates curl gcc git libc6-dev libicu72 python3 umoci xz-utils zlib1g-dev
+          apt-get install -y --no-install-recommends ca-certificates curl gcc git libc6-dev libicu72 python3 umoci xz-utils zlib1g-dev \
+            gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user-static
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:

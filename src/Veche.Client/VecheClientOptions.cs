@@ -25,6 +25,9 @@ public sealed record VecheClientOptions
     /// <summary>The time limit for connecting. Default 1 second.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>A connection is closed when a keep-alive ping has no answer for this long.</summary>
+    internal TimeSpan PingTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
     /// <summary>
     /// The delay before the first retry; it doubles with each one, with jitter. Default 50 ms. Failing over from an unavailable member has no delay until
     /// all members were tried.

@@ -82,7 +82,7 @@ public sealed class GrpcProxy : IAsyncDisposable
         {
             WebApplication web = ProxyWeb.Build(
                 options, log, life, new Forwarder(members, new Translations(keys, options.SerializableOrdering), options), watches,
-                new KeepAliveHub(members, time), registrar, new ProxyEndpoints(members, watches, new ProxyMeters(watches)));
+                new KeepAliveHub(members, time), registrar, new ProxyEndpoints(members, watches, new ProxyMeters(watches), time));
             await ProxyWeb.StartAsync(web, options).ConfigureAwait(false);
             Task background = Task.WhenAll(new EndpointSync(members, options, log, time).RunAsync(life.Stopping), registrar.RunAsync(life.Stopping));
             log.Started(string.Join(", ", web.Urls), string.Join(", ", options.Endpoints));

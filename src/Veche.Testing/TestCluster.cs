@@ -185,7 +185,7 @@ public sealed class TestCluster : IAsyncDisposable
     }
 
     internal static VecheClientOptions WithoutDeadlines(VecheClientOptions options) =>
-        options with { Timeout = Never, AttemptTimeout = Never, ConnectTimeout = Never };
+        options with { Timeout = Never, AttemptTimeout = Never, ConnectTimeout = Never, PingTimeout = Never };
 
     internal bool IsCutOff(MemberId id) => Members.Any(member => member.Id == id && member.IsCutOff);
 

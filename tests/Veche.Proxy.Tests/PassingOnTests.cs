@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.Extensions.Time.Testing;
 using Veche.Api;
 
 namespace Veche.Proxy.Tests;
@@ -76,7 +77,7 @@ public sealed class PassingOnTests
     {
         await using TestCluster cluster = await TestCluster.StartAsync();
         int port = TestPorts.Free();
-        GrpcProxy proxy = await cluster.StartProxyAsync(new GrpcProxyOptions { MetricsAddress = $"http://127.0.0.1:{port}" });
+        GrpcProxy proxy = await cluster.StartProxyAsync(new GrpcProxyOptions { MetricsAddress = $"http://127.0.0.1:{port}" }, time: new FakeTimeProvider());
         using var http = new HttpClient();
         foreach (string place in new[] { proxy.Addresses[0], $"http://127.0.0.1:{port}" })
         {

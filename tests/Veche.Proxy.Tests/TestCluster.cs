@@ -36,11 +36,13 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <param name="options">All but where it listens, and whom it connects to.</param>
     /// <param name="endpoints">How many of the members it is told of.</param>
     /// <param name="loggers">Where its log goes.</param>
-    public async Task<GrpcProxy> StartProxyAsync(GrpcProxyOptions? options = null, int endpoints = int.MaxValue, ILoggerFactory? loggers = null)
+    /// <param name="time">Its clock.</param>
+    public async Task<GrpcProxy> StartProxyAsync(
+        GrpcProxyOptions? options = null, int endpoints = int.MaxValue, ILoggerFactory? loggers = null, TimeProvider? time = null)
     {
         options ??= new GrpcProxyOptions();
         options = options with { Endpoints = [.. Members.Take(endpoints).Select(static member => member.ClientAddresses[0])], ListenAddress = "127.0.0.1:0" };
-        GrpcProxy proxy = await GrpcProxy.StartAsync(options, loggers ?? NullLoggerFactory.Instance);
+        GrpcProxy proxy = await GrpcProxy.StartAsync(options, loggers ?? NullLoggerFactory.Instance, time);
         _owned.Add(proxy);
         return proxy;
     }

@@ -89,7 +89,7 @@ internal sealed class Endpoint : IDisposable
             // A watch may be silent for hours: this is how it learns that the other side is gone. Without a call under way nobody needs to know, and etcd
             // closes connections that ask.
             KeepAlivePingDelay = TimeSpan.FromSeconds(5),
-            KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
+            KeepAlivePingTimeout = options.PingTimeout,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
         };
         if (options.Tls is { } tls)

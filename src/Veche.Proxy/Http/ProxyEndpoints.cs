@@ -15,7 +15,7 @@ namespace Veche.Proxy.Http;
 /// <summary>
 /// Health and metrics: <c>/health</c> and <c>/metrics</c> are about the cluster, <c>/proxy/health</c> and <c>/proxy/metrics</c> about the proxy.
 /// </summary>
-internal sealed class ProxyEndpoints(MemberPool members, WatchHub watches, ProxyMeters meters)
+internal sealed class ProxyEndpoints(MemberPool members, WatchHub watches, ProxyMeters meters, TimeProvider time)
 {
     private static readonly TimeSpan ReadTime = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WatchTime = TimeSpan.FromSeconds(3);
@@ -53,12 +53,12 @@ internal sealed class ProxyEndpoints(MemberPool members, WatchHub watches, Proxy
 
     private async Task<string?> WhyNotReadAsync(CancellationToken cancellationToken)
     {
+        using var timeout = new CancellationTokenSource(ReadTime, time);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {
             var request = new RangeRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8("a") };
-            await members.CallAsync(
-                invoker => new KV.KVClient(invoker).RangeAsync(
-                    request, deadline: DateTime.UtcNow + ReadTime, cancellationToken: cancellationToken)).ConfigureAwait(false);
+            await members.CallAsync(invoker => new KV.KVClient(invoker).RangeAsync(request, cancellationToken: ended.Token)).ConfigureAwait(false);
             return null;
         }
         catch (RpcException exception)
@@ -66,7 +66,7 @@ internal sealed class ProxyEndpoints(MemberPool members, WatchHub watches, Proxy
             // Whoever is told that he may not read has been answered by a cluster that works.
             return exception.StatusCode == StatusCode.PermissionDenied || exception.Status.Detail == "etcdserver: user name is empty"
                 ? null
-                : "GET ERROR:" + exception.Status.Detail;
+                : "GET ERROR:" + (timeout.IsCancellationRequested ? "context deadline exceeded" : exception.Status.Detail);
         }
     }
 
@@ -77,7 +77,7 @@ internal sealed class ProxyEndpoints(MemberPool members, WatchHub watches, Proxy
             stream, new Caller(string.Empty, [], RequiresLeader: false), new WatchCreateRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8("a") });
         try
         {
-            await stream.Answered.Task.WaitAsync(WatchTime, cancellationToken).ConfigureAwait(false);
+            await stream.Answered.Task.WaitAsync(WatchTime, time, cancellationToken).ConfigureAwait(false);
             return null;
         }
         catch (TimeoutException)

@@ -47,7 +47,8 @@ public sealed class ReplaceTests
         Directory.Delete(lost.Options.DataDirectory, recursive: true);
 
         Task<Ended> replacing = ReplaceAsync(cluster, "m1", "1h");
-        await UntilAsync(() => replacing.IsCompleted || cluster.Members.Count(static member => member.Status?.Configuration.Learners.Count == 1) == 2);
+        await UntilAsync(() => replacing.IsCompleted || cluster.Members.Count(static member =>
+            member.Status is { Configuration.Learners.Count: 1 } status && status.AppliedIndex == status.LastIndex) == 2);
         Assert.False(replacing.IsCompleted);
         await lost.StartAsync(static options => options with { JoinExisting = true });
         Ended ended = await replacing;

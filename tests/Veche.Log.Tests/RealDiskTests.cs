@@ -51,8 +51,8 @@ public sealed class RealDiskTests : IDisposable
     [Theory]
     [InlineData(4096, 16, 1)]
     [InlineData(4096, 2, 2)]
-    [InlineData(256, 256, 2)]
-    public void Only_large_entries_in_large_syncs_are_written_without_zeros_before_them(int entryBytes, int entriesPerSync, int writesPerByte)
+    [InlineData(256, 64, 1)]
+    public void Only_large_syncs_are_written_without_zeros_before_them(int entryBytes, int entriesPerSync, int writesPerByte)
     {
         Platform.NeedsLinux("/proc");
         const int SegmentBytes = 512 << 10;

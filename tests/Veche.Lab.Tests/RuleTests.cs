@@ -37,6 +37,12 @@ public sealed class RuleTests
     public void A_restarted_Redis_Cluster_replica_stands_only_after_it_has_replicated(string settings, string steps, string told) => Assert.Equal(
         told, Scripted.Run("redis-cluster", $"appendonly=yes {settings}", $"clients none / at 10s {steps} / after 45s write y 1 through 2").Told());
 
+    [Theory]
+    [InlineData("slow-disk all by 60s / write x 1 / after 1s heal", "done")]
+    [InlineData("slow-disk all by 3s / write x 1 / after 1s heal / after 1s slow-disk all by 60s / write y 1", "done, unknown")]
+    public void Heal_ends_the_slow_sync_in_progress_and_no_later_one(string steps, string told) =>
+        Assert.Equal(told, Scripted.Run("raft", "", $"clients none / at 5s {steps}").Told());
+
     [Fact]
     public void A_Multi_Paxos_leader_without_a_quorum_does_not_flood_the_network() =>
         Assert.InRange(Scripted.Run("multi-paxos", "", "clients every 500ms / at 5s cut followers to leader / after 60s heal").Events, 1, 100_000);

@@ -99,6 +99,11 @@ internal abstract record Step
                 site.ExtraSyncNs = 0;
             }
 
+            foreach (Process process in run.World.Processes)
+            {
+                process.EndSlowSync();
+            }
+
             return "network and disks are healthy again";
         }
     }

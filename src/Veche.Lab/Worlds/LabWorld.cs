@@ -146,7 +146,7 @@ internal sealed class LabWorld
         }
     }
 
-    public long SyncNs(Process process) => ((_conditions.MinSyncUs + _disks.Exponential(_conditions.MeanSyncUs)) * 1000) + process.Site.ExtraSyncNs;
+    public long HealthySyncNs() => (_conditions.MinSyncUs + _disks.Exponential(_conditions.MeanSyncUs)) * 1000;
 
     /// <summary>A process ends, and the others see their connections to it break.</summary>
     public void Kill(Process process)
@@ -237,7 +237,7 @@ internal sealed class LabWorld
                 process.OnTimer(next.Number);
                 break;
             case EventKind.LogDone:
-                process.OnSynced((int)next.Number);
+                process.OnSynced(next.Payload!);
                 break;
             case EventKind.Request:
                 process.Node!.Ask((Request)next.Payload!);

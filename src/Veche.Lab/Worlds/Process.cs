@@ -20,7 +20,7 @@ internal sealed class Process(LabWorld world, int address, Placement placement, 
     private readonly Dictionary<int, Alarm> _timers = [];
     private readonly Queue<(int Count, Action Then)> _awaitingSync = new();
     private long _lastTimer;
-    private bool _isSyncing;
+    private RunningSync? _sync;
 
     public LabWorld World { get; } = world;
 
@@ -82,7 +82,7 @@ internal sealed class Process(LabWorld world, int address, Placement placement, 
         Role = TraceRole.Down;
         _timers.Clear();
         _awaitingSync.Clear();
-        _isSyncing = false;
+        _sync = null;
         PutOff.Clear();
     }
 
@@ -145,10 +145,25 @@ internal sealed class Process(LabWorld world, int address, Placement placement, 
         BeginSync();
     }
 
-    public void OnSynced(int count)
+    /// <summary>The disk is healthy again: a sync in progress takes no longer than it would have on a healthy disk.</summary>
+    public void EndSlowSync()
     {
-        _isSyncing = false;
-        Journal.MarkDurable(count);
+        if (_sync is { IsSlow: true })
+        {
+            World.At(this, EventKind.LogDone, Math.Max(World.NowNs, _sync.HealthyEndNs), _sync.Count, _sync);
+        }
+    }
+
+    public void OnSynced(object sync)
+    {
+        // A sync that ended early still has its first event in the queue.
+        if (!ReferenceEquals(sync, _sync))
+        {
+            return;
+        }
+
+        Journal.MarkDurable(_sync.Count);
+        _sync = null;
         int incarnation = Incarnation;
         while (Incarnation == incarnation && _awaitingSync.TryPeek(out (int Count, Action Then) first) && first.Count <= Journal.DurableCount)
         {
@@ -178,12 +193,14 @@ internal sealed class Process(LabWorld world, int address, Placement placement, 
     /// <summary>One sync at a time; what is written meanwhile waits for the next.</summary>
     private void BeginSync()
     {
-        if (!_isSyncing)
+        if (_sync is null)
         {
-            _isSyncing = true;
-            World.At(this, EventKind.LogDone, World.NowNs + World.SyncNs(this), Journal.Count, null);
+            _sync = new RunningSync(Journal.Count, World.NowNs + World.HealthySyncNs(), Site.ExtraSyncNs > 0);
+            World.At(this, EventKind.LogDone, _sync.HealthyEndNs + Site.ExtraSyncNs, _sync.Count, _sync);
         }
     }
+
+    private sealed record RunningSync(int Count, long HealthyEndNs, bool IsSlow);
 
     /// <summary>When a timer is due, and which event in the queue stands for it.</summary>
     private sealed class Alarm

@@ -26,7 +26,7 @@ public sealed class KafkaSystem : LabSystem
         Aliases = ["replication-factor", "replication_factor", "default.replication.factor"],
     };
 
-    internal static readonly InertSetting Idempotence = new("enable.idempotence", "clients never retry a write that may have happened, so none is duplicated")
+    internal static readonly InertSetting Idempotence = new("enable.idempotence", $"{InertSetting.NoRetries}, so none is duplicated")
     {
         Like = InertSetting.Switch,
         Aliases = ["idempotence", "idempotent"],
@@ -91,6 +91,7 @@ public sealed class KafkaSystem : LabSystem
         {
             Like = new ChoiceSetting(string.Empty, string.Empty, ["read_uncommitted", "read_committed"], string.Empty),
         },
+        new InertSetting("max.in.flight.requests.per.connection", $"{InertSetting.NoRetries}, and no verdict asks for the order of a producer's records"),
         .. InertSetting.Amounts(InertSetting.FixedPatience, "request.timeout.ms", "delivery.timeout.ms", "retries"),
         .. InertSetting.Amounts(InertSetting.NoLoad, "batch.size", "linger.ms", "fetch.min.bytes", "fetch.max.wait.ms"),
     ];

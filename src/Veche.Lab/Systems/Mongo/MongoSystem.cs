@@ -135,6 +135,10 @@ public sealed class MongoSystem : LabSystem
         new InertSetting("votes", "name the member, as in members[2].votes=0"),
         new InertSetting("priority", "name the member, as in members[0].priority=2"),
         new InertSetting("oplogSizeMB", InertSetting.NoLoad) { Aliases = ["replication.oplogSizeMB"] },
+        new InertSetting("retryWrites", InertSetting.NoRetries) { Like = InertSetting.Switch },
+        new InertSetting("retryReads", "background clients always retry a read, and a script never does") { Like = InertSetting.Switch },
+        new InertSetting("replicaSet", "there is one replica set, and --servers says how many members it has") { IsName = true },
+        .. InertSetting.Amounts(InertSetting.FixedPatience, "connectTimeoutMS", "socketTimeoutMS", "serverSelectionTimeoutMS"),
         new InertSetting("journaling", "there is always a journal; j and writeConcernMajorityJournalDefault say who waits for it")
         {
             Like = InertSetting.Switch,

@@ -98,6 +98,11 @@ public sealed class PostgresSystem : LabSystem
         .. InertSetting.Amounts("a transaction is one write, and its client gives up after 5 s", "transaction_timeout", "idle_in_transaction_session_timeout"),
         .. InertSetting.Amounts(InertSetting.NoLoad, "wal_keep_size", "wal_buffers"),
         new InertSetting("max_wal_senders", "every standby may connect"),
+        new InertSetting("wal_level", "replica and logical both let standbys stream the log")
+        {
+            Like = new ChoiceSetting(string.Empty, string.Empty, ["replica", "logical"], string.Empty) { Synonyms = [("hot_standby", "replica")] },
+        },
+        new InertSetting("maximum_lag_on_failover", "records have no size, so a standby may be promoted however far it lags"),
     ];
 
     /// <inheritdoc/>

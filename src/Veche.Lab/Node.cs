@@ -1,5 +1,6 @@
 using Veche.Lab.Clients;
 using Veche.Lab.Worlds;
+using Veche.Raft;
 using Veche.Simulation;
 using Veche.Simulation.Tracing;
 
@@ -129,4 +130,13 @@ public abstract class Node
 
     /// <summary>This process no longer holds a write that it held.</summary>
     protected void Drops(string key, string why) => _process.World.Copies.Remove(_process, key, why);
+
+    /// <summary>Ends the start of a process that has lost its disk, where it takes an operator to bring it back.</summary>
+    private protected void RefuseEmptyDisk(string why)
+    {
+        if (HasLostDisk)
+        {
+            throw new InvariantBrokenException($"it has lost its disk, and {why}");
+        }
+    }
 }

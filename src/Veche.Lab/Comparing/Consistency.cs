@@ -35,7 +35,10 @@ public sealed record DataKind(string Name, IReadOnlyList<string> Faults, string 
     /// <summary>From the most important to the least. Each has the faults of those after it.</summary>
     public static IReadOnlyList<DataKind> All { get; } =
     [
-        new("critical", [.. Single, "dark", "dark-after-ack", .. ScriptsFor("critical"), "combined"], "also when several faults overlap, and in a total power loss"),
+        new(
+            "critical",
+            [.. Single, "dark", "dark-after-ack", "empty-disk", .. ScriptsFor("critical"), "combined"],
+            "also when several faults overlap, and in a total power loss"),
         new("normal", Single, "also in any partition, and when one machine fails, once or in several ways"),
         new("disposable", Slow, "while links and disks may be slow by up to 400 ms, but nothing fails"),
     ];

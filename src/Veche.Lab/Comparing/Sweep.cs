@@ -83,7 +83,7 @@ internal sealed class Sweep
     private static IEnumerable<string[]> Sequences(string[][] faults, int length, string gap) => length == 0
         ? [["heal"]]
         : from first in faults
-          where length == 1 || !first[0].StartsWith("lose-disk", StringComparison.Ordinal)
+          where length == 1 || !first[^1].StartsWith("lose-disk", StringComparison.Ordinal)
           from rest in Sequences(first.Length == 1 ? [.. faults.Except([first])] : faults, length - 1, gap)
           select (string[])[.. first, $"{gap} {rest[0]}", .. rest[1..]];
 
@@ -104,6 +104,7 @@ internal sealed class Sweep
             [$"kill {it}", $"{gap} start {it}"],
             [$"power-off {it}", $"after 100ms start {it}"],
             [$"lose-disk {it}"],
+            [$"lose-disk {it}", $"after 100ms start {it}"],
         ];
     }
 

@@ -43,6 +43,7 @@ internal static class DrawnFaults
         new("dies-after-ack", "links are slow, and a server is lost with its disk at the moment when it has acknowledged a write"),
         new("reboot-after-ack", "disks and some links are slow; a server loses power when it has acknowledged a write, and starts again at once"),
         new("dark-after-ack", "disks are slow, and all machines lose power at the moment when a write is acknowledged"),
+        new("empty-disk", "a minority misses a second of writes; then the leader returns with an empty disk, and for a minute reaches only that minority"),
         new("site", "as dies, for the leader's whole data centre"),
         new("site-cut", "the leader's data centre is cut off for a minute"),
     ];
@@ -75,6 +76,7 @@ internal static class DrawnFaults
             "dies-after-ack" => DiesAfterAcknowledgement(at),
             "reboot-after-ack" => RebootAfterAcknowledgement(at, servers),
             "dark-after-ack" => DarkAfterAcknowledgement(at, darkNs),
+            "empty-disk" => EmptyDisk(at, servers),
             _ => throw new LabException(
                 $"there is no fault '{fault}'; there are {string.Join(", ", All.Select(static known => known.Key))}, and the names of lessons and incidents"),
         };
@@ -129,6 +131,18 @@ internal static class DrawnFaults
         (Acknowledged, new Step.PowerOff(Target.Everything)),
         (Moment.Then, new Step.Heal()),
         (new Moment.After(darkNs), new Step.Start(Target.Everything)),
+    ];
+
+    /// <summary>Loses a write that a majority had on disk, if a server that has lost its disk may vote.</summary>
+    private static (Moment, Step)[] EmptyDisk(Moment at, int servers) =>
+    [
+        (at, new Step.Heal()),
+        .. Enumerable.Range((servers / 2) + 1, (servers - 1) / 2).Select(static late => (Moment.Then, (Step)CutOff(Follower(late)))),
+        (new Moment.After(Second), new Step.Heal()),
+        .. Enumerable.Range(1, servers / 2).Select(static early => (Moment.Then, (Step)CutOff(Follower(early)))),
+        (Moment.Then, new Step.LoseDisk(Target.Leader)),
+        (new Moment.After(WindowNs), new Step.Start(Target.It)),
+        (new Moment.After(LastsNs), new Step.Heal()),
     ];
 
     /// <summary>Three short phases, each with a slow link and perhaps a slow disk. No delay reaches a failure detector's timeout.</summary>

@@ -215,7 +215,7 @@ internal sealed class ScriptRun(LabWorld world, SettingValues settings, bool has
         }
     }
 
-    private void Warn(string reason)
+    public void Warn(string reason)
     {
         if (_line is { } line && !Warnings.TakeLast(3).Any(warning => warning.Line == line.Number && warning.Reason == reason))
         {

@@ -136,7 +136,14 @@ internal abstract record Step
     /// <summary>Starts machines with all their processes.</summary>
     public sealed record Start(Target Whom) : Step
     {
-        public override string Do(ScriptRun run) => Each(run, Whom, "starts", process => run.Start(process.Site));
+        public override string Do(ScriptRun run) => Each(run, Whom, "starts", process =>
+        {
+            run.Start(process.Site);
+            if (process.StartError is { } error)
+            {
+                run.Warn($"{process.Name} stays out of the cluster: {error}");
+            }
+        });
     }
 
     public sealed record Pause(Target Whom) : Step

@@ -49,12 +49,16 @@ internal sealed class Process(LabWorld world, int address, Placement placement, 
 
     public long Term { get; private set; }
 
+    /// <summary>Why its last start failed; null when it succeeded.</summary>
+    public string? StartError { get; private set; }
+
     public void Start()
     {
         if (State == ProcessState.Down && HasPower)
         {
             State = ProcessState.Running;
             Incarnation++;
+            StartError = null;
             Node = placement.Create();
             World.Network.Connect(this);
             World.Tracer.Life(this, TraceKind.Start, "starts");
@@ -65,6 +69,7 @@ internal sealed class Process(LabWorld world, int address, Placement placement, 
             }
             catch (InvariantBrokenException exception)
             {
+                StartError = exception.Message;
                 World.StopByItself(this, exception);
             }
 

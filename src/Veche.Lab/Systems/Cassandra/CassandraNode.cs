@@ -19,6 +19,7 @@
 //   C5  A read asks as many replicas as its level needs, and the others too if these are slow.
 //   C6  The latest value wins. Replicas that lacked it are repaired before the answer, so that quorum reads do not go back.
 //   C7  IF and SERIAL run Paxos for the key (LightweightTransaction.cs, PaxosReplica.cs).
+//   C8  A node that lost its disk has a new host id, and does not join under an address that the ring knows (checkForEndpointCollision).
 using Veche.Lab.Clients;
 using Veche.Lab.Settings;
 using Veche.Simulation.Tracing;
@@ -52,6 +53,7 @@ internal sealed class CassandraNode(IReadOnlyList<int> nodes, ConsistencyLevels 
     /// <inheritdoc/>
     protected internal override void Start(IReadOnlyList<object> kept)
     {
+        RefuseEmptyDisk("joins only with replace_address"); // C8
         foreach (object record in kept)
         {
             if (record is Cell cell)

@@ -17,6 +17,7 @@
 //   H4  With insert_quorum the insert is answered when so many copies are registered. It is refused while fewer replicas have a session with Keeper.
 //   H5  With insert_quorum_parallel=0 only one insert at a time waits for its quorum, so quorum inserts have an order.
 //   H6  Only then can a sequential read work: a replica that lacks a quorum insert refuses it, and the insert that still waits is hidden.
+//   H7  A server that lost its disk has no table until an operator restores it ("Recovery After Complete Data Loss" in the manual).
 using System.Globalization;
 using Veche.Lab.Clients;
 using Veche.Lab.Settings;
@@ -55,6 +56,7 @@ internal sealed class TableReplica(IReadOnlyList<int> replicas, int number, int 
     /// <inheritdoc/>
     protected internal override void Start(IReadOnlyList<object> kept)
     {
+        RefuseEmptyDisk("has no table until an operator restores the replica"); // H7
         foreach (Part part in kept.Cast<Part>())
         {
             Keep(part);

@@ -11,6 +11,10 @@ internal sealed class Controller(IReadOnlyList<int> brokers, SettingValues setti
 
     private readonly SortedDictionary<int, long> _epochs = [];
     private readonly SortedDictionary<int, long> _heardNs = [];
+
+    /// <summary>Brokers that have sent a heartbeat. One of these that registers has restarted, however early in the run.</summary>
+    private readonly HashSet<int> _started = [];
+
     private PartitionState _partition = new(brokers[0], 1, 1, brokers, [], brokers[0]);
     private long _lastBrokerEpoch;
 
@@ -49,6 +53,7 @@ internal sealed class Controller(IReadOnlyList<int> brokers, SettingValues setti
                 OnRegister(from);
                 break;
             case BrokerHeartbeat heartbeat when heartbeat.BrokerEpoch == _epochs.GetValueOrDefault(from):
+                _started.Add(from);
                 bool wasFenced = IsFenced(from);
                 _heardNs[from] = NowNs;
                 if (wasFenced)
@@ -95,7 +100,7 @@ internal sealed class Controller(IReadOnlyList<int> brokers, SettingValues setti
         long epoch = _epochs[broker] = ++_lastBrokerEpoch;
         _heardNs[broker] = NowNs;
         Sync(epoch, () => Send(broker, new Registered(epoch)));
-        if (_partition.PartitionEpoch > 1 || NowNs > settings[KafkaSystem.SessionTimeout] * Millisecond)
+        if (_started.Contains(broker) || _partition.PartitionEpoch > 1 || NowNs > settings[KafkaSystem.SessionTimeout] * Millisecond)
         {
             // It ended without a word, and may have lost what it had not synced.
             if (RemembersEligible && (_partition.Isr.Contains(broker) || _partition.Elr.Contains(broker)))

@@ -26,7 +26,7 @@ internal sealed partial class MongoMember
     /// <summary>From one failed heartbeat to the next: the interval, and then the timeout.</summary>
     private long HeartbeatCycleNs => (settings[MongoSystem.HeartbeatInterval] * Millisecond) + HeartbeatTimeoutNs;
 
-    private bool OutranksPrimary => HearsPrimary && set.PriorityOf(Self) > set.PriorityOf(_primary);
+    private bool OutranksPrimary => HearsPrimary && !IsInInitialSync && set.PriorityOf(Self) > set.PriorityOf(_primary);
 
     private MemberStatus Status(bool isQuestion) => new(isQuestion, _term, _role == Role.Primary, Last, _committed);
 
@@ -124,7 +124,7 @@ internal sealed partial class MongoMember
     private void OnElectionTimeout()
     {
         ResetElectionTimer();
-        if (_role is not (Role.Primary or Role.CatchingUp) && set.PriorityOf(Self) > 0)
+        if (_role is not (Role.Primary or Role.CatchingUp) && set.PriorityOf(Self) > 0 && !IsInInitialSync)
         {
             Campaign(isDryRun: true);
         }

@@ -34,6 +34,10 @@
 //   M14 local reads show the end of the oplog (dirty reads, by M4). majority reads show the commit point (stale reads, by M9).
 //   M15 linearizable reads write a no-op and wait for its commit, which proves that no later primary had been elected when the read began.
 //   M16 In a causal session a read waits until the member has reached the latest OpTime that the session has seen.
+//
+// An empty disk ("Replica Set Member States" in the manual)
+//   M17 The member is in initial sync until it has copied another's oplog. It serves no reads and does not stand, but it votes. So it may help to elect
+//       a member that lacks what it had acknowledged: the invariant needs every disk.
 using Veche.Lab.Clients;
 using Veche.Lab.Settings;
 using Veche.Simulation.Tracing;
@@ -73,6 +77,9 @@ internal sealed partial class MongoMember(ReplicaSet set, SettingValues settings
         Primary,
     }
 
+    /// <summary>M17. The first batch is the whole oplog of the sync source.</summary>
+    private bool IsInInitialSync => End == 0 && HasLostDisk;
+
     private long TimeoutMs => settings[MongoSystem.ElectionTimeout];
 
     /// <summary>The last entry of the oplog. An arbiter has none, and goes by the commit point that it has heard of.</summary>
@@ -88,7 +95,7 @@ internal sealed partial class MongoMember(ReplicaSet set, SettingValues settings
         SetTimer(Heartbeat, 0);
         SetTimer(Journal, settings[MongoSystem.CommitInterval]);
         ResetElectionTimer();
-        if (kept.Count == 0 && Self == set.Initiator)
+        if (kept.Count == 0 && Self == set.Initiator && !HasLostDisk)
         {
             // rs.initiate() was called here.
             SetTimer(Election, 100);
@@ -174,7 +181,7 @@ internal sealed partial class MongoMember(ReplicaSet set, SettingValues settings
     /// <inheritdoc/>
     protected internal override void Ask(Request request)
     {
-        if (!Serves(request))
+        if (IsInInitialSync || !Serves(request))
         {
             Answer(request, _role == Role.Primary ? Clients.Answer.Refused("not a secondary") : Clients.Answer.Refused("NotWritablePrimary", _primary));
         }

@@ -125,7 +125,7 @@ public sealed class MongoSystem : LabSystem
     /// <inheritdoc/>
     public override string Scope =>
         "Members that pull the oplog, elections with a dry run, catching up, rollback, write and read concerns, causal sessions, arbiters, "
-        + "votes and priorities. Left out: initial sync, transactions, reconfiguration.";
+        + "votes and priorities. Left out: the time that an initial sync takes, transactions, reconfiguration.";
 
     /// <inheritdoc/>
     public override IReadOnlyList<Setting> Settings { get; } =

@@ -17,6 +17,7 @@
 //   MP4 A request takes the next slot and needs only phase 2. An acceptor votes, durably, unless it has promised a higher ballot.
 //   MP5 A slot with a quorum of votes is chosen. Slots are chosen in any order, and applied in order.
 //   MP6 Heartbeats say how much is chosen, and followers ask for what they lack. A leader that hears of a higher ballot gives up.
+//   MP7 An acceptor that lost its disk cannot keep its promises, so it stays out.
 using Veche.Lab.Clients;
 using Veche.Lab.Settings;
 using Veche.Simulation.Tracing;
@@ -60,6 +61,7 @@ internal sealed class MultiPaxosNode(IReadOnlyList<int> servers, int number, Set
     /// <inheritdoc/>
     protected internal override void Start(IReadOnlyList<object> kept)
     {
+        RefuseEmptyDisk("an acceptor must remember its promises and votes"); // MP7
         foreach (object record in kept)
         {
             switch (record)

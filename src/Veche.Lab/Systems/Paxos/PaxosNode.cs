@@ -18,6 +18,7 @@
 //   P4  An acceptor votes, durably, unless it has promised a higher ballot, and answers 2b (Phase2b).
 //   P5  A value with a quorum of votes in one ballot is chosen.
 //   P6  A refused proposer waits for a random time and starts again. Without the wait, proposers can refuse one another for ever.
+//   P7  An acceptor that lost its disk cannot keep its promises, so it stays out.
 using Veche.Lab.Clients;
 using Veche.Lab.Settings;
 using Veche.Simulation.Tracing;
@@ -43,6 +44,7 @@ internal sealed class PaxosNode(IReadOnlyList<int> servers, int number, SettingV
     /// <inheritdoc/>
     protected internal override void Start(IReadOnlyList<object> kept)
     {
+        RefuseEmptyDisk("an acceptor must remember its promises and votes"); // P7
         foreach (Decree decree in kept.Cast<Decree>())
         {
             _decrees[decree.Key] = decree;

@@ -13,7 +13,7 @@ internal sealed class PingDatabase(int manager, bool isFirst) : ShippingNode
     {
         Reload(kept);
         ApplyThrough(End);
-        if (isFirst && kept.Count == 0)
+        if (isFirst && kept.Count == 0 && !HasLostDisk)
         {
             Lead(1);
         }

@@ -43,6 +43,9 @@ internal sealed class Patroni(IReadOnlyList<int> agents, IReadOnlyList<int> serv
 
     private bool IsQuorum => settings[PostgresSystem.SynchronousMode] == "quorum";
 
+    /// <summary>G9. A server gets its timeline with the copy.</summary>
+    private bool AwaitsCopy => _server is { Timeline: 0 } && HasLostDisk;
+
     private bool HoldsKey => _dcs[LeaderKey] == Me;
 
     /// <inheritdoc/>
@@ -69,7 +72,7 @@ internal sealed class Patroni(IReadOnlyList<int> agents, IReadOnlyList<int> serv
             case HowIsIt question:
                 // A primary that goes on without the service: nobody else may lead for as long as its key would have lasted.
                 _heldBackUntilNs = question.IsFailsafe ? NowNs + (settings[PostgresSystem.TimeToLive] * 1000 * Millisecond) : _heldBackUntilNs;
-                Send(from, new ItIs(IsServerThere ? _server : null, question.IsFailsafe));
+                Send(from, new ItIs(IsServerThere && !AwaitsCopy ? _server : null, question.IsFailsafe));
                 break;
             case ItIs answer when answer.IsFailsafe:
                 _failsafeNs[from] = NowNs;
@@ -138,6 +141,10 @@ internal sealed class Patroni(IReadOnlyList<int> agents, IReadOnlyList<int> serv
         {
             WithoutService();
         }
+        else if (HoldsKey && AwaitsCopy)
+        {
+            Change([new Condition(LeaderKey, _dcs.RevisionOf(LeaderKey))], [new Change(LeaderKey, null)], () => Tell("gives up the leader key")); // G9
+        }
         else if (HoldsKey)
         {
             BePrimary();
@@ -147,7 +154,7 @@ internal sealed class Patroni(IReadOnlyList<int> agents, IReadOnlyList<int> serv
             Send(watchdog, new Pat(0));
             Send(servers[number], new Configure(IsPrimary: false, servers[int.Parse(leader, CultureInfo.InvariantCulture) - 1], 0, [], NeedsStandby: false));
         }
-        else if (NowNs >= _heldBackUntilNs && !_isAsking)
+        else if (NowNs >= _heldBackUntilNs && !_isAsking && !AwaitsCopy)
         {
             // No agent leads: this one asks how the others are. A loop_wait that is shorter than the question must not begin it again.
             _isAsking = true;

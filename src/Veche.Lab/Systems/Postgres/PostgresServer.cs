@@ -20,6 +20,7 @@
 //   G6  When the key has expired, each Patroni asks the others, and takes the key if none is primary or further ahead.
 //   G7  A standby is named in the sync key only while the primary waits for it and it has caught up.
 //   G8  A watchdog resets the machine before the key expires if Patroni hangs.
+//   G9  With an empty data directory Patroni gives up the leader key, does not race for it, and waits for a leader to copy from.
 using Veche.Lab.Clients;
 using Veche.Lab.Settings;
 
@@ -127,6 +128,12 @@ internal sealed class PostgresServer(int agent, SettingValues settings) : Shippi
     /// <summary>G1.</summary>
     protected internal override void Ask(Request request)
     {
+        if (Epoch == 0 && HasLostDisk)
+        {
+            Answer(request, Clients.Answer.Refused("the data directory is empty", Primary)); // G9
+            return;
+        }
+
         string wanted = request.Settings[PostgresSystem.Reads];
         if (!request.IsWrite && (IsPrimary || wanted != "read-write"))
         {

@@ -54,11 +54,7 @@ internal class RaftNode(IReadOnlyList<int> servers, SettingValues settings) : No
     /// <inheritdoc/>
     protected internal override void Start(IReadOnlyList<object> kept)
     {
-        if (HasLostDisk)
-        {
-            throw new InvariantBrokenException("it has lost its disk, and can return only as a new member"); // R6
-        }
-
+        RefuseEmptyDisk("can return only as a new member"); // R6
         foreach (LogWrite write in kept.Cast<LogWrite>())
         {
             Redo(write);

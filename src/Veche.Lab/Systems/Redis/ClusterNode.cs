@@ -21,6 +21,7 @@
 //   N7  A master that restarts serves only after 2 s (CLUSTER_WRITABLE_DELAY in cluster.c), so that it can hear first that it was replaced.
 //   N8  A replica does not stand if its data are older than the validity factor allows. After a restart or a demotion they count as infinitely old,
 //       until it has replicated from a master.
+//   N9  A node that lost its disk has lost nodes.conf, and so its id. It stays out until an operator adds it.
 using Veche.Lab.Clients;
 using Veche.Lab.Settings;
 
@@ -59,6 +60,7 @@ internal sealed class ClusterNode(IReadOnlyList<int> shard, IReadOnlyList<int> v
     /// <inheritdoc/>
     protected internal override void Start(IReadOnlyList<object> kept)
     {
+        RefuseEmptyDisk("is an unknown node until CLUSTER MEET"); // N9
         _view = kept.OfType<ClusterConfiguration>().LastOrDefault(_view);
         if (HoldsData)
         {

@@ -20,6 +20,7 @@
 //   S6  It promotes the reachable replica with the highest offset.
 //   S7  The new configuration spreads. Every other server becomes a copy of the new master, and loses what that one lacks.
 //   S8  A master that restarts has a new replication id, so its replicas need a full copy. That begins after repl-diskless-sync-delay.
+//   S9  A server that lost its disk starts empty, in the role of its first configuration. If it is master before a failover, its replicas copy that.
 using Veche.Lab.Clients;
 using Veche.Lab.Settings;
 

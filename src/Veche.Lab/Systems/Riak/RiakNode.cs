@@ -19,6 +19,7 @@
 //   D5  A read merges the answers, and then repairs the vnodes that were behind.
 //   D6  The client gets all siblings, or without allow_mult the one with the latest timestamp.
 //   D7  A fallback hands its data to the primary when that is back, and then deletes it: hinted handoff.
+//   D8  A node that lost its disk has lost the ring too, and stays out until an operator joins it.
 using Veche.Lab.Clients;
 using Veche.Lab.Settings;
 using Veche.Simulation.Tracing;
@@ -51,6 +52,7 @@ internal sealed class RiakNode(IReadOnlyList<int> nodes, SettingValues settings)
     /// <inheritdoc/>
     protected internal override void Start(IReadOnlyList<object> kept)
     {
+        RefuseEmptyDisk("has no ring until an operator joins it"); // D8
         foreach (Stored copy in kept.Cast<Stored>())
         {
             Keep(copy);

@@ -20,6 +20,7 @@
 //   V7  A restarted server takes no part until f + 1 have answered its RECOVERY, among them the primary of the latest view, whose log it takes.
 //   V8  A server that is behind asks for GETSTATE, and replaces its log only when NEWSTATE has come.
 //   V9  With a disk a server restarts from its own log instead of V7. A primary does not resume its view then.
+//   V10 An empty disk is no first start: the server recovers by V7, and trusts its disk again once that has the recovered log.
 using Veche.Lab.Clients;
 using Veche.Lab.Settings;
 using Veche.Simulation.Tracing;
@@ -68,9 +69,10 @@ internal sealed class ViewstampedNode(IReadOnlyList<int> servers, SettingValues 
             (_view, _lastNormal) = (_durableView, kept.OfType<ViewRecord>().LastOrDefault()?.LastNormal ?? 0);
             _status = kept.Count > 0 && _view > _lastNormal ? Status.ViewChange : Status.Normal;
         }
-        else if (kept.Count > 0)
+
+        if (settings[ViewstampedSystem.Disk] ? HasLostDisk && !kept.OfType<Recovered>().Any() : HasLostDisk || kept.Count > 0)
         {
-            // Everything was in memory: the others have to say it.
+            // V7 and V10: only the others know what this server has acknowledged.
             _status = Status.Recovering;
         }
 
@@ -400,6 +402,7 @@ internal sealed class ViewstampedNode(IReadOnlyList<int> servers, SettingValues 
         {
             Tell($"has recovered into view {latest}");
             Enter(latest, 0, log, primary.Committed);
+            Write(new Recovered());
             Prepared();
         }
     }
@@ -413,4 +416,7 @@ internal sealed class ViewstampedNode(IReadOnlyList<int> servers, SettingValues 
 
     /// <summary>A record of the journal.</summary>
     private sealed record ViewRecord(long View, long LastNormal);
+
+    /// <summary>V10. A record of the journal: the recovered log is complete before it.</summary>
+    private sealed record Recovered;
 }

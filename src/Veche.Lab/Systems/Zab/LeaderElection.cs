@@ -52,9 +52,9 @@ internal sealed class LeaderElection(int self, int quorum)
     /// <summary>Z2. A quorum votes as this server does.</summary>
     public bool IsDecided => _votes.Values.Count(vote => vote == Vote) >= quorum;
 
-    /// <summary>Z3. The leader that a quorum has already, this server not counted, and that says itself that it leads; -1 for none.</summary>
-    public int Settled => _settled.Values.GroupBy(static vote => vote.Server)
-        .Where(group => group.Count() >= quorum - 1 && _settled.TryGetValue(group.Key, out Vote own) && own.Server == group.Key)
+    /// <summary>Z3. The leader that a quorum has already, with or without this server, and that says itself that it leads; -1 for none.</summary>
+    public int Settled(bool countsSelf) => _settled.Values.GroupBy(static vote => vote.Server)
+        .Where(group => group.Count() + (countsSelf ? 1 : 0) >= quorum && _settled.TryGetValue(group.Key, out Vote own) && own.Server == group.Key)
         .Select(static group => group.Key)
         .FirstOrDefault(-1);
 

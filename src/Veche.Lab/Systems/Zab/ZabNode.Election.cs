@@ -6,6 +6,9 @@ namespace Veche.Lab.Systems.Zab;
 /// <summary>Rules Z1 to Z3: finding a leader.</summary>
 internal sealed partial class ZabNode
 {
+    /// <summary>Z15.</summary>
+    private bool Abstains => _currentEpoch == 0 && !settings[ZabSystem.AutoCreate] && HasLostDisk;
+
     /// <summary>Z1. Whatever this server was, it votes for itself in a new round.</summary>
     private void Look(string why)
     {
@@ -32,11 +35,17 @@ internal sealed partial class ZabNode
         SetTimer(TellAgain, FinalizeWaitMs * 2);
     }
 
-    private void Notify() => Send(servers, new Notification(_election.Round, _election.Vote, IsLooking: true));
+    /// <summary>No server counts a vote of round 0, but each answers it.</summary>
+    private void Notify() => Send(servers, new Notification(Abstains ? 0 : _election.Round, _election.Vote, IsLooking: true));
 
     /// <summary>Z1 to Z3.</summary>
     private void OnNotification(int from, Notification notification)
     {
+        if (Abstains && notification.IsLooking)
+        {
+            return;
+        }
+
         if (_phase != Phase.Looking)
         {
             if (notification.IsLooking)
@@ -56,9 +65,9 @@ internal sealed partial class ZabNode
             Send(from, new Notification(_election.Round, _election.Vote, IsLooking: true));
         }
 
-        if (_election.Settled >= 0)
+        if (_election.Settled(countsSelf: !Abstains) is >= 0 and int leader)
         {
-            Follow(_election.Settled);
+            Follow(leader);
         }
         else
         {

@@ -38,6 +38,10 @@
 //   Z13 A follower without its leader, and a leader without a quorum, go back to Z1: at once when a connection breaks, else after syncLimit ticks.
 //   Z14 The follower's limit is a socket timeout, but the leader counts its followers only once a tick (Leader.lead). So a leader that is cut off may
 //       answer reads for up to a tick after the others have replaced it.
+//
+// An empty disk ("Enabling db existence validation" in the administrator's guide)
+//   Z15 The server votes at once, and may help to elect a leader that lacks committed records. With db.autocreate=false it only joins a leader that has
+//       a quorum without it.
 using Veche.Lab.Clients;
 using Veche.Lab.Settings;
 

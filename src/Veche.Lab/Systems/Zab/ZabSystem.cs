@@ -20,6 +20,12 @@ public sealed class ZabSystem : LabSystem
         Aliases = ["forceSync", "Dzookeeper.forceSync"],
     };
 
+    internal static readonly SwitchSetting AutoCreate = new(
+        "zookeeper.db.autocreate", true, "A server with an empty disk votes at once. With false it votes only after it has synchronised with a leader.")
+    {
+        Aliases = ["db.autocreate", "Dzookeeper.db.autocreate"],
+    };
+
     internal static readonly SwitchSetting SyncBeforeRead = new("sync", false, "Clients call sync before they read.")
     {
         IsPerRequest = true,
@@ -41,14 +47,16 @@ public sealed class ZabSystem : LabSystem
     public override string Scope => "Election, discovery, synchronisation and broadcast; reads from the server that the client is connected to. Left out: the tree of nodes (there are keys and values), sessions, observers, weights, and log files that a power loss leaves unreadable.";
 
     /// <inheritdoc/>
-    public override IReadOnlyList<Setting> Settings { get; } = [TickTime, InitLimit, SyncLimit, ForceSync, SyncBeforeRead, DataBeforeAck, DataBeforeEpoch];
+    public override IReadOnlyList<Setting> Settings { get; } =
+        [TickTime, InitLimit, SyncLimit, ForceSync, AutoCreate, SyncBeforeRead, DataBeforeAck, DataBeforeEpoch];
 
     /// <inheritdoc/>
     public override IReadOnlyList<Variation> Variations { get; } =
     [
         Variation.Of("by default"),
         Variation.Of("sync before each read", ("sync", "true")),
-        Variation.Of("forceSync=no", ("zookeeper.forceSync", "false"))
+        Variation.Of("forceSync=no", ("zookeeper.forceSync", "false")),
+        Variation.Of("db.autocreate=false", ("zookeeper.db.autocreate", "false")),
     ];
 
     /// <inheritdoc/>

@@ -43,6 +43,15 @@ public sealed class RuleTests
     public void Heal_ends_the_slow_sync_in_progress_and_no_later_one(string steps, string told) =>
         Assert.Equal(told, Scripted.Run("raft", "", $"clients none / at 5s {steps}").Told());
 
+    [Theory]
+    [InlineData("slow-link controller to 1 by 3s / kill 3 / start 3 / after 1s cut 1 to controller / power-off 1 / start 1", 2)]
+    [InlineData("kill controller / start controller", 1)]
+    public void A_Kafka_broker_registers_once_for_each_start_and_has_no_role_before(string steps, int leaders)
+    {
+        ExperimentResult run = Scripted.Run("kafka", "min.insync.replicas=2", $"clients none / at 10s write x 1 / after 1s {steps} / after 20s read x");
+        Assert.Equal(("done, 1", leaders), (run.Told(), run.Leaders));
+    }
+
     [Fact]
     public void A_Multi_Paxos_leader_without_a_quorum_does_not_flood_the_network() =>
         Assert.InRange(Scripted.Run("multi-paxos", "", "clients every 500ms / at 5s cut followers to leader / after 60s heal").Events, 1, 100_000);

@@ -19,6 +19,7 @@
 //   K6  The controller fences a silent broker. One that leaves an ISR below the minimum stays eligible, until it restarts after a crash.
 //   K7  The next leader is from the ISR, then the ELR, then the last known leader; any other only in an unclean election.
 //   K8  A follower whose log has diverged cuts it back to where its last epoch ended at the leader.
+//   K9  A broker takes no role until it has registered and has the metadata as of then. An empty disk counts as a crash (K6).
 using Veche.Lab.Clients;
 using Veche.Lab.Settings;
 using Veche.Simulation.Tracing;
@@ -41,6 +42,7 @@ internal sealed class Broker(IReadOnlyList<int> brokers, int controller, Setting
     private readonly List<(int Position, Request Request)> _waiting = [];
     private PartitionState _partition = new(-1, 0, 0, [], [], -1);
     private IReadOnlyList<int>? _proposed;
+    private long _startedNs;
     private long _brokerEpoch;
     private int _highWatermark;
     private int _epochStart;
@@ -51,6 +53,7 @@ internal sealed class Broker(IReadOnlyList<int> brokers, int controller, Setting
     /// <inheritdoc/>
     protected internal override void Start(IReadOnlyList<object> kept)
     {
+        _startedNs = NowNs;
         int highWatermark = Reload(kept).OfType<int>().LastOrDefault();
         _highWatermark = Math.Min(highWatermark, End);
         ApplyThrough(_highWatermark);
@@ -63,11 +66,12 @@ internal sealed class Broker(IReadOnlyList<int> brokers, int controller, Setting
     {
         switch (message)
         {
-            case Registered registered:
+            case Registered registered when registered.StartedNs == _startedNs: // K9
                 _brokerEpoch = registered.BrokerEpoch;
+                OnMetadata(registered.Partition);
                 SetTimer(Heartbeat, 0);
                 break;
-            case Metadata metadata:
+            case Metadata metadata when _brokerEpoch > 0:
                 OnMetadata(metadata.Partition);
                 break;
             case Fetch fetch when Leads && fetch.LeaderEpoch == _partition.LeaderEpoch:
@@ -89,7 +93,7 @@ internal sealed class Broker(IReadOnlyList<int> brokers, int controller, Setting
         switch (timer)
         {
             case Heartbeat:
-                Send(controller, _brokerEpoch == 0 ? new Register() : new BrokerHeartbeat(_brokerEpoch, _partition.PartitionEpoch));
+                Send(controller, _brokerEpoch == 0 ? new Register(_startedNs) : new BrokerHeartbeat(_brokerEpoch, _partition.PartitionEpoch));
                 Write(_highWatermark);
                 SetTimer(Heartbeat, _brokerEpoch == 0 ? RetryMs * 5 : settings[KafkaSystem.HeartbeatInterval]);
                 break;

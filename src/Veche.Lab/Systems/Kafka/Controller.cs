@@ -9,12 +9,8 @@ internal sealed class Controller(IReadOnlyList<int> brokers, SettingValues setti
     private const int Look = 0;
     private const long LookMs = 100;
 
-    private readonly SortedDictionary<int, long> _epochs = [];
+    private readonly SortedDictionary<int, Registration> _registrations = [];
     private readonly SortedDictionary<int, long> _heardNs = [];
-
-    /// <summary>Brokers that have sent a heartbeat. One of these that registers has restarted, however early in the run.</summary>
-    private readonly HashSet<int> _started = [];
-
     private PartitionState _partition = new(brokers[0], 1, 1, brokers, [], brokers[0]);
     private long _lastBrokerEpoch;
 
@@ -29,9 +25,9 @@ internal sealed class Controller(IReadOnlyList<int> brokers, SettingValues setti
             {
                 _partition = partition;
             }
-            else
+            else if (record is Registration registration)
             {
-                _lastBrokerEpoch = (long)record;
+                (_registrations[registration.Broker], _lastBrokerEpoch) = (registration, registration.Epoch);
             }
         }
 
@@ -49,11 +45,10 @@ internal sealed class Controller(IReadOnlyList<int> brokers, SettingValues setti
     {
         switch (message)
         {
-            case Register:
-                OnRegister(from);
+            case Register register:
+                OnRegister(from, register.StartedNs);
                 break;
-            case BrokerHeartbeat heartbeat when heartbeat.BrokerEpoch == _epochs.GetValueOrDefault(from):
-                _started.Add(from);
+            case BrokerHeartbeat heartbeat when heartbeat.BrokerEpoch == _registrations.GetValueOrDefault(from)?.Epoch:
                 bool wasFenced = IsFenced(from);
                 _heardNs[from] = NowNs;
                 if (wasFenced)
@@ -66,9 +61,6 @@ internal sealed class Controller(IReadOnlyList<int> brokers, SettingValues setti
                     Send(from, new Metadata(_partition));
                 }
 
-                break;
-            case BrokerHeartbeat:
-                Send(from, new Registered(0));
                 break;
             case AlterPartition proposal:
                 OnProposal(from, proposal);
@@ -94,29 +86,32 @@ internal sealed class Controller(IReadOnlyList<int> brokers, SettingValues setti
 
     private bool IsFenced(int broker) => NowNs - _heardNs[broker] > settings[KafkaSystem.SessionTimeout] * Millisecond;
 
-    /// <summary>K6.</summary>
-    private void OnRegister(int broker)
+    /// <summary>K6 and K9. A broker repeats its registration until it is answered, which is no new start.</summary>
+    private void OnRegister(int broker, long startedNs)
     {
-        long epoch = _epochs[broker] = ++_lastBrokerEpoch;
+        bool isNew = !_registrations.TryGetValue(broker, out Registration? known) || startedNs > known.StartedNs;
+        bool hasCrashed = isNew && startedNs > 0;
         _heardNs[broker] = NowNs;
-        Sync(epoch, () => Send(broker, new Registered(epoch)));
-        if (_started.Contains(broker) || _partition.PartitionEpoch > 1 || NowNs > settings[KafkaSystem.SessionTimeout] * Millisecond)
-        {
-            // It ended without a word, and may have lost what it had not synced.
-            if (RemembersEligible && (_partition.Isr.Contains(broker) || _partition.Elr.Contains(broker)))
-            {
-                Change(_partition with
-                {
-                    Isr = [.. _partition.Isr.Where(other => other != broker)],
-                    Elr = [.. _partition.Elr.Where(other => other != broker)],
-                    Leader = _partition.Leader == broker ? -1 : _partition.Leader
-                });
-            }
 
-            Elect(mustChange: _partition.Leader == broker);
+        // It may have lost what it had not synced.
+        if (hasCrashed && RemembersEligible && (_partition.Isr.Contains(broker) || _partition.Elr.Contains(broker)))
+        {
+            Change(_partition with
+            {
+                Isr = [.. _partition.Isr.Where(other => other != broker)],
+                Elr = [.. _partition.Elr.Where(other => other != broker)],
+                Leader = _partition.Leader == broker ? -1 : _partition.Leader
+            });
         }
 
-        Send(broker, new Metadata(_partition));
+        if (isNew)
+        {
+            Write(_registrations[broker] = new Registration(broker, startedNs, ++_lastBrokerEpoch));
+        }
+
+        Elect(mustChange: hasCrashed && _partition.Leader == broker);
+        var registered = new Registered(_registrations[broker].StartedNs, _registrations[broker].Epoch, _partition);
+        Sync(() => Send(broker, registered));
     }
 
     /// <summary>K6. A broker is no longer in sync. The last one stays, for nobody else has everything; with KIP-966 it is remembered apart.</summary>
@@ -169,7 +164,7 @@ internal sealed class Controller(IReadOnlyList<int> brokers, SettingValues setti
             return;
         }
 
-        int[] there = [.. brokers.Where(broker => !IsFenced(broker) && _epochs.ContainsKey(broker))];
+        int[] there = [.. brokers.Where(broker => !IsFenced(broker) && _registrations.ContainsKey(broker))];
         int leader = there.Where(_partition.Isr.Contains).Concat(there.Where(_partition.Elr.Contains)).FirstOrDefault(-1);
         if (leader < 0 && RemembersEligible && _partition.Isr.Count == 0 && _partition.Elr.Count == 0 && there.Contains(_partition.LastKnownLeader))
         {
@@ -202,4 +197,7 @@ internal sealed class Controller(IReadOnlyList<int> brokers, SettingValues setti
         PartitionState decided = _partition;
         Sync(decided, () => Send(brokers, new Metadata(decided)));
     }
+
+    /// <summary>A record of the journal.</summary>
+    private sealed record Registration(int Broker, long StartedNs, long Epoch);
 }

@@ -55,8 +55,8 @@ internal sealed record Metadata(PartitionState Partition) : Message
     public override string Text => Partition.ToString();
 }
 
-/// <summary>A broker has started.</summary>
-internal sealed record Register : Message
+/// <summary>A broker has started. The time stands for its incarnation id, and is 0 at the first start.</summary>
+internal sealed record Register(long StartedNs) : Message
 {
     public override TraceMessage Kind => TraceMessage.Vote;
 
@@ -64,7 +64,7 @@ internal sealed record Register : Message
 }
 
 /// <summary>It is known from now on by this epoch.</summary>
-internal sealed record Registered(long BrokerEpoch) : Message
+internal sealed record Registered(long StartedNs, long BrokerEpoch, PartitionState Partition) : Message
 {
     public override TraceMessage Kind => TraceMessage.Vote;
 

@@ -115,6 +115,13 @@ public sealed class AdviceTests
     public void What_was_once_recommended_is_refuted_by_a_fault_of_its_kind(string label, string data, string fault, Consistency? atMost) =>
         AssertRefuted(Rows.Single(row => row.Label == label), data, atMost, fault);
 
+    /// <summary>Storms break these too, but with five servers only one in ten or fewer.</summary>
+    [Theory]
+    [InlineData("vr")]
+    [InlineData("kafka min.insync.replicas=2")]
+    public void Copies_in_memory_do_not_survive_one_power_loss_after_another(string label) =>
+        Assert.Null(FaultSummary.Of([(Rows.Single(row => row.Label == label) with { Topology = new Topology(5) }).Under("rolling", 1).Run()]).Unbroken);
+
     [Fact]
     public void A_setting_that_is_not_recommended_comes_with_the_run_that_breaks_it()
     {

@@ -28,8 +28,8 @@ public sealed record DataKind(string Name, IReadOnlyList<string> Faults, string 
     private static readonly string[] Slow = ["none", "slow", .. ScriptsFor("disposable")];
     private static readonly string[] Single =
     [
-        .. Slow, "dies", "dies-after-ack", "reboot-after-ack", "cut", "crash", "pause", "skew", "storm", "site", "site-cut", .. ScriptsFor("normal"),
-        Sweep.Splits, Sweep.OneMachine,
+        .. Slow, "dies", "dies-after-ack", "reboot-after-ack", "cut", "crash", "pause", "skew", "site", "site-cut", .. ScriptsFor("normal"),
+        Sweep.Splits, Sweep.OneMachine, "storm", "rolling",
     ];
 
     /// <summary>From the most important to the least. Each has the faults of those after it.</summary>
@@ -39,7 +39,7 @@ public sealed record DataKind(string Name, IReadOnlyList<string> Faults, string 
             "critical",
             [.. Single, "dark", "dark-after-ack", "empty-disk", .. ScriptsFor("critical"), "combined"],
             "also when several faults overlap, and in a total power loss"),
-        new("normal", Single, "also in any partition, and when one machine fails, once or in several ways"),
+        new("normal", Single, "also in any partition, and when one machine at a time fails, in one way or several"),
         new("disposable", Slow, "while links and disks may be slow by up to 400 ms, but nothing fails"),
     ];
 

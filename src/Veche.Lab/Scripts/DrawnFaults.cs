@@ -38,6 +38,7 @@ internal static class DrawnFaults
         new("cut", "a partition: the leader is cut off for a minute, with the clients beside it"),
         new("skew", "one server's clock is off by up to 5 s"),
         new("storm", "for a minute one short fault follows another: a power loss, a partition, a slow link"),
+        new("rolling", "links are slow, and one server after another loses power for half a second, a second apart"),
         new("dark", "a total power loss: all machines go down at once, and start again after some seconds"),
         new("combined", "several faults overlap, and in the end the leader's disk may be lost"),
         new("dies-after-ack", "links are slow, and a server is lost with its disk at the moment when it has acknowledged a write"),
@@ -71,6 +72,7 @@ internal static class DrawnFaults
             "site-cut" => [(at, CutOff(LeadersDataCentre)), (end, new Step.Heal())],
             "skew" => [(at, new Step.ShiftClock(Any(random, servers), random.Between(-5000L, 5000) * Millisecond)), (After(random, 20_000), new Step.Heal())],
             "storm" => Storm(random, servers),
+            "rolling" => Rolling(at, servers),
             "dark" => [(at, new Step.PowerOff(Target.Everything)), (new Moment.After(darkNs), new Step.Start(Target.Everything)), (end, new Step.Heal())],
             "combined" => Combined(random, at, servers),
             "dies-after-ack" => DiesAfterAcknowledgement(at),
@@ -80,7 +82,7 @@ internal static class DrawnFaults
             _ => throw new LabException(
                 $"there is no fault '{fault}'; there are {string.Join(", ", All.Select(static known => known.Key))}, and the names of lessons and incidents"),
         };
-        return new Script { Name = fault, Steps = steps, IsBuiltIn = true, PaceNs = fault is "skew" or "combined" ? 150 * Millisecond : null };
+        return new Script { Name = fault, Steps = steps, IsBuiltIn = true, PaceNs = fault is "skew" or "rolling" or "combined" ? 150 * Millisecond : null };
 
         (Moment, Step)[] Dies(Target whom) =>
         [
@@ -176,6 +178,20 @@ internal static class DrawnFaults
             steps.Add((lasts, kind < 2 ? new Step.Cut(whom, Target.Others, IsOneWay: kind == 1) : new Step.PowerOff(whom)));
             steps.Add((lasts, kind < 2 ? new Step.Heal() : new Step.Start(Target.It)));
             timeNs += restNs + (2 * lasts.DelayNs);
+        }
+
+        return steps;
+    }
+
+    /// <summary>The worst storm, which few seeds draw: no two servers are down at once, but each fails before the last has caught up.</summary>
+    private static List<(Moment, Step)> Rolling(Moment at, int servers)
+    {
+        var half = new Moment.After(Second / 2);
+        List<(Moment, Step)> steps = [(at, new Step.SlowLinks(Target.Everything, Target.Everything, 4 * WindowNs))];
+        for (int server = 1; server <= servers; server++)
+        {
+            steps.Add((half, new Step.PowerOff(new Target(server.ToString(CultureInfo.InvariantCulture)))));
+            steps.Add((half, new Step.Start(Target.It)));
         }
 
         return steps;

@@ -43,7 +43,7 @@ internal sealed class TableReplica(IReadOnlyList<int> replicas, int number, int 
 
     private readonly State _state = new();
     /// <summary>Who has which part, as Keeper says.</summary>
-    private readonly SortedDictionary<string, SortedSet<string>> _holders = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, SortedSet<string>> _holders = new(StringComparer.Ordinal);
 
     private readonly HashSet<string> _active = [];
     private readonly HashSet<string> _withQuorum = [];

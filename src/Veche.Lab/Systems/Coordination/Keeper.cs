@@ -11,7 +11,7 @@ internal sealed class Keeper : Node
     private const int Look = 0;
     private const long LookMs = 100;
 
-    private readonly SortedDictionary<string, (string Value, long Revision, long Session)> _keys = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (string Value, long Revision, long Session)> _keys = new(StringComparer.Ordinal);
     private readonly List<Happened> _history = [];
     private readonly Dictionary<long, bool> _results = [];
     private readonly SortedDictionary<long, (int Client, long TimeToLiveMs, long HeardNs)> _sessions = [];

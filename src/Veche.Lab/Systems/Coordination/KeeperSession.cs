@@ -6,7 +6,7 @@ namespace Veche.Lab.Systems.Coordination;
 /// <param name="send">Sends to the service.</param>
 internal sealed class KeeperSession(long id, long timeToLiveMs, Action<Message> send)
 {
-    private readonly SortedDictionary<string, (string Value, long Revision)> _view = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (string Value, long Revision)> _view = new(StringComparer.Ordinal);
     private readonly SortedDictionary<long, (Commit Commit, Action<bool> Then)> _pending = [];
     private long _seen;
     private long _lastCommit;

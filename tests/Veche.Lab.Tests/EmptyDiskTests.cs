@@ -40,7 +40,7 @@ public sealed class EmptyDiskTests
     [InlineData("vr", "disk=true", 5, false)]
     public void The_vote_of_an_empty_server_loses_committed_writes(string system, string settings, int servers, bool loses)
     {
-        Script script = DrawnFaults.Draw("empty-disk", 1, servers) with { PaceNs = 900_000_000 };
+        Script script = DrawnFaults.Draw("empty-disk", 1, servers) with { PaceNs = 200_000_000 };
         Assert.Equal(loses, (Scripted.Experiment(system, settings, "heal", servers) with { Script = script }).Run().Findings.Lost.Count > 0);
     }
 }

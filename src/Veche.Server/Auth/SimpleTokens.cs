@@ -24,12 +24,14 @@ internal sealed class SimpleTokens(MemberContext member, SimpleTokenTable table,
             return null;
         }
 
+        // Before the look-up, or a token that is applied in between would be refused.
+        long applied = member.Store.Applied.Index;
         if (Recognise(token) is { } caller)
         {
             return caller;
         }
 
-        if (index <= member.Store.Applied.Index)
+        if (index <= applied)
         {
             return null;
         }

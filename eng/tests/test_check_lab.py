@@ -10,7 +10,7 @@ BEST = "| data | consistency | setting |\n|---|---|---|\n| critical | strong | `
 EVERY = "| setting | critical data |\n|---|---|\n| `a` | strong |\n"
 OTHER = "| `b` | broken |\n"
 COMPARISON = "| system | setting | lost: partition | checked |\n|---|---|---|---|\n| A | default | no | modelled only |\n"
-ADVICE = f"# Advice\n\n{BEST}\nText.\n\n{EVERY}{OTHER}"
+ADVICE = f"# Advice\n\n{BEST}\nText.\n\n{EVERY}{OTHER}" * 2
 
 
 class CheckLab(unittest.TestCase):
@@ -32,11 +32,11 @@ class CheckLab(unittest.TestCase):
 
     def test_equal_pages_pass_whatever_their_marks(self):
         ended = self.check(f"{BEST}\n{EVERY}{OTHER}\n{COMPARISON}")
-        self.assertEqual((0, "4 passed, 0 failed, 0 skipped"), (ended.returncode, ended.stdout.splitlines()[-1]))
+        self.assertEqual((0, "6 passed, 0 failed, 0 skipped"), (ended.returncode, ended.stdout.splitlines()[-1]))
 
     def test_a_changed_cell_and_a_row_that_is_gone_fail(self):
         ended = self.check(f"{BEST}\n{EVERY}\n{COMPARISON.replace('| no |', '| yes |')}")
-        self.assertEqual((1, "1 passed, 3 failed, 0 skipped"), (ended.returncode, ended.stdout.splitlines()[-1]))
+        self.assertEqual((1, "2 passed, 4 failed, 0 skipped"), (ended.returncode, ended.stdout.splitlines()[-1]))
         self.assertIn(f"-{OTHER}", ended.stdout)
         self.assertEqual(ADVICE, self.advice.read_text())
 

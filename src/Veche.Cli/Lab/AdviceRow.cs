@@ -30,9 +30,12 @@ internal sealed record AdviceRow(ComparedSystem Compared, string[] Cells)
     /// <summary>False also for a setting that is broken only because it stops answering.</summary>
     private bool Loses => this["what breaks it"].Contains("loses", StringComparison.Ordinal);
 
+    /// <summary>The search goes from mild faults to hard ones, so the setting that lasted longer is the safer. 0 for one that holds for normal data.</summary>
+    private int RunsUntilBroken => For(Normal) is null ? int.Parse(RunsFor(Normal), CultureInfo.InvariantCulture) : 0;
+
     /// <summary>Greater is safer. Keeping writes counts before what reads show.</summary>
-    private (Consistency?, bool, bool, double, Consistency?, Consistency?) Safety =>
-        (For(Critical), For(Normal) is not null, !Loses, -Number("writes lost"), For(Normal), For(Disposable));
+    private (Consistency?, bool, bool, double, Consistency?, Consistency?, int) Safety =>
+        (For(Critical), For(Normal) is not null, !Loses, -Number("writes lost"), For(Normal), For(Disposable), RunsUntilBroken);
 
     public string this[string column] => Cells[Array.IndexOf(Columns, column)];
 
@@ -86,7 +89,7 @@ internal sealed record AdviceRow(ComparedSystem Compared, string[] Cells)
     public (string Finding, string Command) WorstFor(DataKind data) => Breaks.Last(found =>
         DataKind.All.SkipWhile(kind => kind != data).Any(kind => found.Finding.StartsWith($"from {kind.Name} ", StringComparison.Ordinal)));
 
-    private Consistency? For(DataKind data) => Enum.TryParse(this[$"{data.Name} data"].Split(' ')[0], ignoreCase: true, out Consistency level) ? level : null;
+    public Consistency? For(DataKind data) => Enum.TryParse(this[$"{data.Name} data"].Split(' ')[0], ignoreCase: true, out Consistency level) ? level : null;
 
     private double Number(string column) => double.Parse(this[column], CultureInfo.InvariantCulture);
 }

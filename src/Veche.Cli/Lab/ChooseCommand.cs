@@ -90,10 +90,10 @@ internal static class ChooseCommand
         LabTable.Write(
             output,
             isMarkdown: true,
-            ["data", .. Columns, "checked"],
+            ["data", .. Columns, "then"],
             from data in DataKind.All
-            from choice in Recommended(rows, data, "`")
-            select (string[])[data.Name, .. choice.Cells, CheckedRows.MarkOf(choice.Row.Compared)]);
+            from need in Recommended(rows, data, "`").GroupBy(static cells => cells[0])
+            select (string[])[data.Name, .. need.First(), string.Join(", ", need.Skip(1).Select(static cells => cells[1]))]);
         output.WriteLine();
         foreach ((string text, string command) in Shortfalls(rows))
         {
@@ -112,7 +112,7 @@ internal static class ChooseCommand
             isMarkdown: false,
             Columns,
             DataKind.All.SelectMany(data =>
-                Recommended(rows, data, string.Empty).Select(static choice => choice.Cells).Prepend([$"{data.Name} data: {data.Meaning}"])));
+                Recommended(rows, data, string.Empty).Prepend([$"{data.Name} data: {data.Meaning}"])));
         output.WriteLine();
         foreach ((string text, string command) in Shortfalls(rows))
         {
@@ -154,18 +154,18 @@ internal static class ChooseCommand
         "The search runs on models only. A search that finds nothing is no proof; more --seeds and --depth search further.",
     ];
 
-    private static IEnumerable<(AdviceRow Row, string[] Cells)> Recommended(AdviceRow[] rows, DataKind data, string quote) =>
+    private static IEnumerable<string[]> Recommended(AdviceRow[] rows, DataKind data, string quote) =>
         from level in Enum.GetValues<Consistency>().Reverse()
         let faults = AdviceRow.FaultsFor(data, level)
         from holding in AdviceRow.Holding(rows, faults, level).Take(Named).DefaultIfEmpty()
         let row = holding ?? AdviceRow.Best(rows, faults)
-        select (row, (string[])
+        select (string[])
         [
             AdviceRow.Name(level),
-            $"{(holding is null ? "none; best available: " : null)}{quote}{row.Compared.Label}{quote}",
+            $"{(holding is null ? $"none; best available ({AdviceRow.Name(row.For(faults))}): " : null)}{quote}{row.Compared.Label}{quote}",
             holding is null ? string.Empty : $"{row.RunsFor(faults)} runs",
             .. AdviceRow.CostColumns.Select(column => row[column]),
-        ]);
+        ];
 
     /// <summary>What breaks the best available setting, for each kind of data with a need that none meets.</summary>
     private static IEnumerable<(string Text, string Command)> Shortfalls(AdviceRow[] rows) =>
@@ -173,5 +173,5 @@ internal static class ChooseCommand
         where !AdviceRow.Holding(rows, data, Consistency.Strong).Any()
         let best = AdviceRow.Best(rows, data)
         let worst = best.WorstFor(data)
-        select ($"The best available for {data.Name} data is {best.Compared.Label}; {worst.Finding}", worst.Command);
+        select ($"The best available for {data.Name} data is {best.Compared.Label} ({AdviceRow.Name(best.For(data))}); {worst.Finding}", worst.Command);
 }

@@ -6,14 +6,17 @@ namespace Veche.Cli.Tests.Lab;
 public sealed class ChooseTests
 {
     [Theory]
-    [InlineData("--servers 3", "normal | eventual", "`kafka min.insync.replicas=2`")]
+    [InlineData("--servers 3", "normal | eventual", "`raft`")]
+    [InlineData("--servers 5", "normal | eventual", "`raft`")]
+    [InlineData("--servers 5 --only vr", "normal | strong", "`vr disk=true`")]
+    [InlineData("--only kafka", "normal | strong", "none; best available (eventual): `kafka log.flush.interval.messages=1 min.insync.replicas=2`")]
     [InlineData("--servers 3", "disposable | strong", "`raft`")]
     [InlineData("--servers 3", "critical | eventual", "`raft`")]
     [InlineData("--only redis-cluster,etcd", "normal | eventual", "`raft`")]
     [InlineData("--only consul", "critical | eventual", "`consul consistency=consistent`")]
     [InlineData("--only redis", "disposable | eventual", "`redis min-replicas-to-write=1`")]
-    [InlineData("--only kafka", "critical | eventual", "none; best available: `kafka log.flush.interval.messages=1 min.insync.replicas=2`")]
-    [InlineData("--only postgresql", "normal | strong", "none; best available: `postgresql synchronous_mode=true synchronous_mode_strict=true`")]
+    [InlineData("--only kafka", "critical | eventual", "none; best available (broken): `kafka log.flush.interval.messages=1 min.insync.replicas=2`")]
+    [InlineData("--only postgresql", "normal | strong", "none; best available (broken): `postgresql synchronous_mode=true synchronous_mode_strict=true`")]
     public async Task The_first_choice_is_the_cheapest_and_then_the_safest(string options, string need, string first)
     {
         Ended ended = await Run.CommandAsync(["lab", "choose", "--markdown", .. options.Split(' ')]);

@@ -43,4 +43,11 @@ public sealed class EmptyDiskTests
         Script script = DrawnFaults.Draw("empty-disk", 1, servers) with { PaceNs = 200_000_000 };
         Assert.Equal(loses, (Scripted.Experiment(system, settings, "heal", servers) with { Script = script }).Run().Findings.Lost.Count > 0);
     }
+
+    [Fact]
+    public void Repeated_votes_do_not_keep_a_ZooKeeper_election_open()
+    {
+        Experiment calm = Scripted.Experiment("zookeeper", "db.autocreate=false", "heal", 5);
+        Assert.True((calm with { Script = DrawnFaults.Draw("empty-disk", 1, 5), Work = Clients.ClientWork.Registers }).Run().IsAnswered);
+    }
 }

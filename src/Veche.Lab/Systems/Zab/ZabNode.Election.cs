@@ -56,7 +56,9 @@ internal sealed partial class ZabNode
             return;
         }
 
-        if (_election.Take(from, notification, _currentEpoch, End))
+        bool wasDecided = _election.IsDecided;
+        bool isChanged = _election.Take(from, notification, _currentEpoch, End);
+        if (isChanged)
         {
             Notify();
         }
@@ -69,8 +71,9 @@ internal sealed partial class ZabNode
         {
             Follow(leader);
         }
-        else
+        else if (isChanged || !wasDecided)
         {
+            // Z2: only a better vote prolongs the wait. The repeated votes of four others may leave no gap of 200 ms.
             SetTimer(Decide, FinalizeWaitMs);
         }
     }

@@ -27,7 +27,7 @@ public sealed class LabCommandTests
     }
 
     [Theory]
-    [InlineData("consul", "clients every 1s / at 15s slow-disk leader by 30s / after 25s heal", 1, "longest pause in writes: 30.0 s")]
+    [InlineData("consul", "clients every 1s / at 15s slow-disk leader by 30s / after 25s heal", 1, "longest pause in writes: 25.0 s")]
     [InlineData("veche", "clients every 200ms / at 5s slow-disk leader by 30s / after 10s heal", 0, "changes of leader: 1 in the median run")]
     [InlineData("etcd --max-outage-ms 500", "clients every 200ms / at 5s kill leader / after 5s heal", 1, "outage: no write is acknowledged for")]
     [InlineData("etcd --set pre-vote=false", "clients every 200ms / at 5s cut follower from others / after 10s heal", 0, "outages: in 1 of 1 run")]

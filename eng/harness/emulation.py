@@ -132,4 +132,5 @@ class Arm64(Platform):
                          "DOTNET_EnableWriteXorExecute=0",
                          # Compiling is what is slowest here: only very hot code is compiled again, and an election waits for first calls.
                          "DOTNET_TieredPGO=0", "DOTNET_TC_CallCountThreshold=2000", "VECHE_ELECTION_TIMEOUT=10000", "VECHE_HEARTBEAT_INTERVAL=1000",
+                         "Replica__ElectionTimeout=00:00:10",
                          "unshare", "--map-root-user", "--mount", "sh", "-c", register, "/proc/sys/fs/binfmt_misc"]

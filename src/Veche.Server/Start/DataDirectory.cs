@@ -116,7 +116,8 @@ internal static class DataDirectory
                 CultureInfo.InvariantCulture,
                 $"there is not enough space for a member in {directory} ({FreeMib(directory)}): free some space or raise the quota, or choose another --data-dir"),
         Cause.ReadOnly => $"{directory} is on a file system that is mounted read-only: mount it for writing, or choose another --data-dir",
-        Cause.Denied when !OperatingSystem.IsWindows() => $"user {Environment.UserName} may not write {directory}: give it to that user (chown -R {Environment.UserName} {directory}), or choose another --data-dir",
+        Cause.Denied when !OperatingSystem.IsWindows() => $"user {Environment.UserName} may not write {directory}: "
+            + $"give it to that user (chown -R {Environment.UserName} {directory}), or choose another --data-dir",
         _ => exception.Message,
     };
 

@@ -1,3 +1,6 @@
+using Veche.Hosting.Threads;
+using Veche.Replica;
+
 namespace Veche.Hosting;
 
 /// <summary>
@@ -9,10 +12,14 @@ public sealed partial class ReplicaHost
     private long _lastIndexSwept;
     private long _appliedIndexSwept;
 
+    /// <summary>Times the gap to the next sweep, which shows a stall between the steps of other threads. Null at rest.</summary>
+    private StallWatch? _sweepGap;
+
     private bool SomebodyWaits => _reads.AnyWaiting || _calls.AnyWaiting || _commands.AnyWaiting;
 
     private void Sweep()
     {
+        Interlocked.Exchange(ref _sweepGap, null)?.End();
         _space.Sweep();
         _scrubber.Sweep();
         if (_status.Current.AppliedIndex is var applied && applied != _appliedIndexSwept)
@@ -43,6 +50,11 @@ public sealed partial class ReplicaHost
         if (lastIndex != _lastIndexSwept || _space.IsShort || SomebodyWaits)
         {
             _lastIndexSwept = lastIndex;
+
+            // A test's clock jumps.
+            StallWatch? gap = Clock.IsSystem ? new StallWatch(Clock, _log) : null;
+            gap?.Begin(StallCause.Scheduling);
+            _sweepGap = gap;
             _sweeps.Often();
             return;
         }

@@ -8,6 +8,7 @@ internal enum StallCause
     Merge,
     Collection,
     Apply,
+    Scheduling,
 }
 
 /// <summary>A state machine that can wait for its storage inside <see cref="IStateMachine.Apply"/> and <see cref="IStateMachine.Tidy"/>.</summary>

@@ -44,6 +44,7 @@ internal sealed class StallWatch(MemberClock clock, HostLog log)
         StallCause.Flush => "flush (writing recent changes to the store's files)",
         StallCause.Merge => "merge (the store's files are written faster than they are merged)",
         StallCause.Collection => "collection (removing compacted history, or defragmenting)",
+        StallCause.Scheduling => "scheduling (the process or its thread pool did not run)",
         _ => "apply (running committed commands)",
     };
 }

@@ -10,7 +10,7 @@ public sealed class LoginTests : IAsyncLifetime
     private FakeMember _member = null!;
 
     private VecheClientOptions Options =>
-        new() { Endpoints = [_member.Address], Timeout = Never, AttemptTimeout = Never, ConnectTimeout = Never, User = "ann", Password = "pw" };
+        Clusters.WithoutDeadlines(new() { Endpoints = [_member.Address], User = "ann", Password = "pw" });
 
     public async ValueTask InitializeAsync() => _member = await FakeMember.StartAsync();
 

@@ -207,6 +207,7 @@ public sealed class RepetitionTests : IAsyncLifetime
         Timeout = Never,
         AttemptTimeout = Never,
         ConnectTimeout = Never,
+        PingTimeout = Never,
         PreferLeader = false,
     };
 }

@@ -62,6 +62,32 @@ public sealed class ListTests : IDisposable
         }
     }
 
+    /// <summary>Without other keys between them the values are iterated, and with them looked up.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(50)]
+    public void A_damaged_block_of_values_fails_the_list_and_is_reported(int others)
+    {
+        var options = new StoreOptions { DataDirectory = _directory };
+        using (var before = new StoreHarness(KeyValueStore.Open(options)))
+        {
+            Command other = StoreHarness.PutOf("other", "");
+            before.DoAll([.. Enumerable.Range(0, 96).SelectMany(i => Enumerable.Repeat(other, others).Prepend(new() { Put = Put(i, 4096) }))]);
+        }
+
+        string table = Directory.GetFiles(_directory, "*.sst", SearchOption.AllDirectories).MaxBy(static path => new FileInfo(path).Length)!;
+        byte[] bytes = File.ReadAllBytes(table);
+        bytes[bytes.Length / 2] ^= 1;
+        File.WriteAllBytes(table, bytes);
+        using var store = new StoreHarness(KeyValueStore.Open(options));
+        List<string> reported = [];
+        store.Store.Damaged = reported.Add;
+
+        Assert.Throws<StateDamagedException>(() => List(store, new RangeRequest { Key = B("k"), RangeEnd = B("l") }, windowBytes: 1 << 20));
+
+        Assert.Contains("checksum", Assert.Single(reported), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_batch_that_has_to_wait_for_a_flush_reports_it()
     {

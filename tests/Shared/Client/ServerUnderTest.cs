@@ -28,7 +28,7 @@ public abstract class ServerUnderTest : IAsyncDisposable
     public VecheClient ClientOf(string? user = null) => new(Patient(new VecheClientOptions { Endpoints = [Endpoint], User = user, Password = user }));
 
     public VecheClientOptions Patient(VecheClientOptions options) =>
-        Clusters.WithoutDeadlines(options) with { AttemptTimeout = AttemptTimeout, RetryBudget = 1000 };
+        options with { Timeout = Never, AttemptTimeout = AttemptTimeout, ConnectTimeout = Never, RetryBudget = 1000 };
 
     public abstract Task StartAsync();
 

@@ -75,7 +75,7 @@ public sealed partial class ReplicaHost
         _commands.NoteDispatched(_output.Dispatched);
 
         // Disk, state and network work side by side: the other threads start first, then this thread sends.
-        _logThread.Write(_output.Writes, _output.Rollbacks);
+        _logThread.Write(_output.Writes, _output.Rollbacks, leads: _replica.Core.Role == Role.Leader);
         if (_output.Apply is { } apply)
         {
             _state.Apply(apply, _replica.Core.CopiedIndex);

@@ -5,8 +5,8 @@ using Veche.Replica;
 namespace Veche.Hosting;
 
 /// <summary>
-/// A disk that fills up. First commands are refused, while there is room for what keeps a cluster alive; later none is written any more,
-/// not even the leader's. Commands that free space are exempt from both, since the log's segments are allocated ahead.
+/// A disk that fills up. First commands are refused, while there is room for what keeps a cluster alive; later a follower writes none,
+/// and a leader hands over. Commands that free space are exempt from both, since the log's segments are allocated ahead.
 /// What is not written is not acknowledged, so nothing is lost; when there is room, everything goes on where it stopped.
 /// The sweep looks how much is free; the log's thread writes, and waits here for room; any thread asks whether there is some.
 /// </summary>
@@ -29,6 +29,7 @@ internal sealed class DiskSpace(
     private volatile bool _isOut;
     private volatile bool _logIsFull;
     private volatile bool _isAwaited;
+    private bool _hasProposedLate;
     private int _isLeaving;
     private long _prepareAgainNs;
     private long _currentWrite;
@@ -70,10 +71,11 @@ internal sealed class DiskSpace(
     }
 
     /// <summary>
-    /// The log is written in order, so a command that waits for space would block what frees it: a later command, or a snapshot that replaces log and state.
-    /// Those take the waiting writes along. Commands do so up to a bound, or a full follower of a busy cluster would use up its reserve. Called by the loop.
+    /// The log is written in order, so a command that waits for space would block what frees it: a later command, a vote for the leader that
+    /// proposes one, or a snapshot that replaces log and state. Those take the waiting writes along. A leader's write does not wait, because it proposes
+    /// nothing more until that is durable. All but the snapshot have a bound, or a full member of a busy cluster would use up its reserve. Called by the loop.
     /// </summary>
-    public void Queued(LogWrite write)
+    public void Queued(LogWrite write, bool leads)
     {
         if (!_isOut)
         {
@@ -82,8 +84,15 @@ internal sealed class DiskSpace(
             return;
         }
 
-        _lateBytes += write.Entries.Where(NeedsRoom).Sum(static entry => (long)entry.SizeBytes);
-        if (write.Reset is not null || (_lateBytes <= MinFreeBytesForEntries / 4 && !write.Entries.All(NeedsRoom)))
+        long late = write.Entries.Where(NeedsRoom).Sum(static entry => (long)entry.SizeBytes);
+        _lateBytes += late;
+        if (leads && late > 0)
+        {
+            Volatile.Write(ref _hasProposedLate, true);
+        }
+
+        bool mustNotWait = leads || write.HardState is not null || !write.Entries.All(NeedsRoom);
+        if (write.Reset is not null || (_lateBytes <= MinFreeBytesForEntries / 4 && mustNotWait))
         {
             Volatile.Write(ref _admittedWrite, write.WriteId);
             _roomForEntries.Set();
@@ -126,10 +135,7 @@ internal sealed class DiskSpace(
         }
     }
 
-    /// <summary>
-    /// Blocks the thread of the log until there is room. Votes are not written either: a member that cannot store entries could help to
-    /// elect a leader, but not to commit.
-    /// </summary>
+    /// <summary>Blocks the thread of the log until there is room, or its write is taken along.</summary>
     /// <returns>False when the member stops first.</returns>
     public bool WaitForRoom()
     {
@@ -198,11 +204,12 @@ internal sealed class DiskSpace(
             _logIsFull = false;
         }
 
+        bool needsRelief = Interlocked.Exchange(ref _hasProposedLate, false) || _isAwaited;
         if (!_isOut && !_logIsFull)
         {
             _roomForEntries.Set();
         }
-        else if (_isAwaited && status.Current is { Role: Role.Leader, Configuration.Voters.Count: > 1 } && Interlocked.Exchange(ref _isLeaving, 1) == 0)
+        else if (needsRelief && status.Current is { Role: Role.Leader, Configuration.Voters.Count: > 1 } && Interlocked.Exchange(ref _isLeaving, 1) == 0)
         {
             _ = LeaveAsync();
         }

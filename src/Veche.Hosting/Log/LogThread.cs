@@ -41,11 +41,11 @@ internal sealed class LogThread : IDisposable
     private readonly record struct Work(LogWrite? Write = null, SnapshotPoint? Compact = null, Rollback? Rollback = null, long AppliedIndex = 0);
 
     /// <summary>Has writes made durable, in order. The loop hears of it with <see cref="ReplicaInput.Persisted"/>.</summary>
-    public void Write(List<LogWrite> writes, List<Rollback> rollbacks)
+    public void Write(List<LogWrite> writes, List<Rollback> rollbacks, bool leads)
     {
         foreach (LogWrite write in writes)
         {
-            _space.Queued(write);
+            _space.Queued(write, leads);
             _queue.Post(new Work(Write: write, Rollback: rollbacks.Find(rollback => rollback.WriteId == write.WriteId)));
         }
     }

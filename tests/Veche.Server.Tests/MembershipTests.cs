@@ -41,6 +41,21 @@ public sealed class MembershipTests : SocketClusterTests
     }
 
     [Fact]
+    public async Task A_member_joins_although_the_first_peer_has_not_heard_of_it()
+    {
+        await using TestCluster cluster = await Clusters.StartAsync(
+            new TestClusterOptions { Members = 3, Spares = 1, Configure = static member => member with { StrictReconfigCheck = false } });
+        (TestMember leader, TestMember added) = (await cluster.LeaderAsync(), cluster.Members[3]);
+        Assert.Contains("add it first", (await Assert.ThrowsAsync<ServerStartException>(() => added.StartAsync())).Message, StringComparison.Ordinal);
+
+        // Like a member that is behind, this one answers and does not list the new member.
+        await using TestCluster unaware = await Clusters.StartAsync();
+        MemberAddResponse answer = await new Cluster.ClusterClient(leader.Connect()).MemberAddAsync(new MemberAddRequest { PeerURLs = { added.PeerUrl } });
+        await added.StartAsync(options => options with { InitialCluster = [("m1", new Uri(unaware.Members[0].PeerUrl)), .. options.InitialCluster.Skip(1)] });
+        Assert.Equal(answer.Member.ID, added.Id.Value);
+    }
+
+    [Fact]
     public async Task Leadership_goes_to_the_highest_priority_and_leaves_who_may_never_lead()
     {
         (string Name, Uri Url)[] cluster = Places(3);

@@ -29,44 +29,50 @@ internal static class Joining
 
         using Deadline limit = options.Clock.Limit(AskFor, cancellationToken);
         string trouble = "no member answered";
-        while (true)
-        {
-            foreach (Uri url in others)
-            {
-                try
-                {
-                    ReadOnlyMemory<byte> answer = await ClusterQuery.DescribeAsync(Urls.ToPeer(url), tls, options.Clock, limit.Token).ConfigureAwait(false);
-                    return Find(ClusterDescription.Parser.ParseFrom(answer.Span), own, options);
-                }
-                catch (Exception exception) when (exception is IOException or InvalidProtocolBufferException)
-                {
-                    trouble = exception.Message;
-                }
-                catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-                {
-                    throw new ServerStartException($"cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs ({string.Join(", ", others.Select(Urls.Plain))}): {trouble}");
-                }
-            }
+        bool isUnknown = false;
+        ServerStartException Failure() => new(isUnknown
+            ? $"the cluster has no member with the peer URLs {string.Join(',', own)}; "
+                + $"add it first: etcdctl member add {options.Name} --peer-urls={string.Join(',', own)}"
+            : "cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs "
+                + $"({string.Join(", ", others.Select(Urls.Plain))}): {trouble}");
 
-            try
+        try
+        {
+            while (!isUnknown)
             {
+                foreach (Uri url in others)
+                {
+                    try
+                    {
+                        ClusterDescription cluster = ClusterDescription.Parser.ParseFrom(
+                            (await ClusterQuery.DescribeAsync(Urls.ToPeer(url), tls, options.Clock, limit.Token).ConfigureAwait(false)).Span);
+                        if (cluster.Members.FirstOrDefault(known => known.PeerURLs.Order(StringComparer.Ordinal).SequenceEqual(own)) is { } self)
+                        {
+                            return Identify(cluster, self, own, options);
+                        }
+
+                        // That member may be behind, so the others are asked too.
+                        isUnknown = true;
+                    }
+                    catch (Exception exception) when (exception is IOException or InvalidProtocolBufferException)
+                    {
+                        trouble = exception.Message;
+                    }
+                }
+
                 await Pause.ForAsync(200, limit.Token).ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-            {
-                throw new ServerStartException($"cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs ({string.Join(", ", others.Select(Urls.Plain))}): {trouble}");
-            }
         }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw Failure();
+        }
+
+        throw Failure();
     }
 
-    private static ClusterIdentity Find(ClusterDescription cluster, List<string> own, ServerOptions options)
+    private static ClusterIdentity Identify(ClusterDescription cluster, Member self, List<string> own, ServerOptions options)
     {
-        Member? self = cluster.Members.FirstOrDefault(known => known.PeerURLs.Order(StringComparer.Ordinal).SequenceEqual(own));
-        if (self is null)
-        {
-            throw new ServerStartException($"the cluster has no member with the peer URLs {string.Join(',', own)}; add it first: etcdctl member add {options.Name} --peer-urls={string.Join(',', own)}");
-        }
-
         if (OtherMembers.HadData(options, self))
         {
             throw OtherMembers.LostItsDisk(options, self);

@@ -288,6 +288,7 @@ public sealed class VecheServerTests : IAsyncLifetime
         using var http = new HttpClient { BaseAddress = new Uri(metrics) };
         Assert.Contains("etcd_server_has_leader 1", await http.GetStringAsync("/metrics"), StringComparison.Ordinal);
         Assert.Equal("{\"health\":\"true\",\"reason\":\"\"}", await http.GetStringAsync("/health"));
+        Assert.Equal("ok\n", await http.GetStringAsync("/readyz/linearizable_read"));
     }
 
     [Fact]

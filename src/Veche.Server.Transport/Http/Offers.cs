@@ -62,7 +62,9 @@ internal static class Offers
         _ => isOfMetrics(request.Path),
     };
 
-    private static bool IsOfMetrics(PathString path) => path.Value is "/metrics" or "/health" or "/livez" or "/readyz";
+    private static bool IsOfMetrics(PathString path) =>
+        path.Value is "/metrics" or "/health" || path.StartsWithSegments("/livez", StringComparison.Ordinal)
+        || path.StartsWithSegments("/readyz", StringComparison.Ordinal);
 
     private sealed record Mark(Offer Offer);
 }

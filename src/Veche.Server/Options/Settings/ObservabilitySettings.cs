@@ -14,7 +14,7 @@ internal static class ObservabilitySettings
         new("log-outputs", List, Observability, "3.4", "where logs go: default, stderr, stdout, or the path of a file (default: default, which is stderr)")
             { Aliases = ["log-output"] },
         new("metrics", Text, Observability, "3.4", "basic, or extensive for a histogram of each gRPC method (default: basic)"),
-        new("listen-metrics-urls", List, Observability, "3.4", "additional URLs that serve only /metrics and /health"),
+        new("listen-metrics-urls", List, Observability, "3.4", "additional URLs that serve only /metrics, /health, /livez and /readyz"),
         new("veche-ui", Switch, Observability, null, "serve the dashboard at /ui; false disables it (default: true)") { See = "dashboard.md" },
         new("veche-canary-interval", Duration, Observability, null,
             "how often this member writes a canary value and reads it back, at least 100ms; 0s disables it (default: 0s)") { See = "integrity.md" },

@@ -12,17 +12,21 @@ internal static class Channels
 
     public static SocketsHttpHandler NewHandler(ConnectionSettings settings) => new()
     {
-        // A long timeout allows for a slow handshake too, as over a bad link to another site.
-        ConnectTimeout = settings.Timeout < MostToConnect ? settings.Timeout : settings.Timeout / 4 > MostToConnect ? settings.Timeout / 4 : MostToConnect,
+        ConnectTimeout = settings.Timeout < MostToConnect ? settings.Timeout : Stretch(MostToConnect, settings),
 
         // A watch may be silent for hours: this is how it learns that the other side is gone.
         KeepAlivePingDelay = TimeSpan.FromSeconds(10),
-        KeepAlivePingTimeout = TimeSpan.FromSeconds(5),
+        KeepAlivePingTimeout = PingTimeout(settings),
 
         // etcd closes connections that ask without a call under way.
         KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
         SslOptions = Tls(settings),
     };
+
+    public static TimeSpan PingTimeout(ConnectionSettings settings) => Stretch(TimeSpan.FromSeconds(5), settings);
+
+    /// <summary>A long <c>--timeout</c> allows for slow handshakes and pings too, as over a bad link to another site.</summary>
+    public static TimeSpan Stretch(TimeSpan usual, ConnectionSettings settings) => settings.Timeout / 4 > usual ? settings.Timeout / 4 : usual;
 
     public static SslClientAuthenticationOptions Tls(ConnectionSettings settings)
     {

@@ -12,6 +12,8 @@ internal static class Clients
     {
         Endpoints = settings.Endpoints,
         Timeout = settings.Timeout,
+        ConnectTimeout = Channels.Stretch(TimeSpan.FromSeconds(1), settings),
+        PingTimeout = Channels.PingTimeout(settings),
         User = settings.User,
         Password = settings.User is null ? null : settings.Password.Reveal(),
         Tls = Channels.Tls(settings),

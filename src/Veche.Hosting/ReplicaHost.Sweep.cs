@@ -9,6 +9,7 @@ namespace Veche.Hosting;
 /// </summary>
 public sealed partial class ReplicaHost
 {
+    private readonly Lock _sweeping = new();
     private long _lastIndexSwept;
     private long _appliedIndexSwept;
 
@@ -19,7 +20,10 @@ public sealed partial class ReplicaHost
 
     private void Sweep()
     {
-        Interlocked.Exchange(ref _sweepGap, null)?.End();
+        // A request can set the timer again while a slow sweep still runs.
+        using Lock.Scope alone = _sweeping.EnterScope();
+        _sweepGap?.End();
+        _sweepGap = null;
         _space.Sweep();
         _scrubber.Sweep();
         if (_status.Current.AppliedIndex is var applied && applied != _appliedIndexSwept)

@@ -10,6 +10,9 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
     /// <summary>Less history than this goes into one file with everything else: many small files would be no better than merging them.</summary>
     private const long LeastHistoryBytes = 256 << 10;
 
+    /// <summary>Windows' ERROR_SHARING_VIOLATION.</summary>
+    private const int SharingViolation = unchecked((int)0x80070020);
+
     private readonly RocksOptions _options = new();
     private readonly nint _fileOptions = CreateFileOptions();
     private readonly nint _adoptOptions = CreateAdoptOptions();
@@ -47,13 +50,13 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
             Adopt(files);
             if (OperatingSystem.IsWindows())
             {
-                files.ForEach(StoreHome.Unlink);
+                files.ForEach(Discard);
             }
         }
         catch (StateFullException)
         {
             // They hold the last free bytes of the volume, which the log and a restart need.
-            files.ForEach(StoreHome.Unlink);
+            files.ForEach(Discard);
             throw;
         }
     }
@@ -63,6 +66,18 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
         RocksNative.DestroyFileOptions(_fileOptions);
         RocksNative.DestroyAdoptOptions(_adoptOptions);
         _options.Dispose();
+    }
+
+    private static void Discard(string path)
+    {
+        try
+        {
+            StoreHome.Unlink(path);
+        }
+        catch (IOException exception) when (exception.HResult == SharingViolation)
+        {
+            // A virus scanner or backup has it open, which must not change the flush's outcome. It is removed before its name is used again.
+        }
     }
 
     private static nint CreateFileOptions()

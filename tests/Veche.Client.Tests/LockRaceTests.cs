@@ -124,13 +124,12 @@ public sealed class LockRaceTests(OneCluster one) : IClassFixture<OneCluster>, I
         await failing.FailAsync();
         await releasing;
 
-        // The retry of the release waits for the clock, so only an acquisition that does not wait for it can finish.
+        // The retry of the release waits for the clock, and both wait for that. Had the second taken the key, the third would be refused as reentrant.
         using var cancel = new CancellationTokenSource();
-        HeldCall enter = _gated.Hold("Txn");
-        Task<VecheLock> second = LockAsync(cancel.Token);
+        Task<VecheLock> second = LockAsync(cancel.Token), third = LockAsync(cancel.Token);
         await cancel.CancelAsync();
-        Assert.Same(second, await Task.WhenAny(second, enter.Arrived));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => third);
     }
 
     [Fact]

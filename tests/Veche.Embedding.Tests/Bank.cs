@@ -59,6 +59,12 @@ internal sealed class Bank : ImmutableStateMachine<long>
         new Release().Deploy(cluster);
         await cluster.StartAsync(1, 2, 3);
         await cluster.ConnectedAsync();
+        if (await cluster.LeaderAsync() is not 1 and int leader)
+        {
+            // Tests restart the others. An election would advance the clocks, and so start a comparison of states.
+            await cluster[leader].Host.TransferLeadershipAsync(cluster[1].Host.Id);
+        }
+
         await cluster[1].ProposeAsync(new Deposit(100));
     }
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
+using Veche.Client;
 using Veche.Server;
 using Veche.Server.Options;
 using Veche.Server.Snapshots;
@@ -37,6 +38,8 @@ public sealed class InProcessServer : ServerUnderTest, IAsyncLifetime
         _server = await QuickServer.StartAsync(Options);
         await _server.Published;
     }
+
+    public override VecheClientOptions Patient(VecheClientOptions options) => Clusters.WithoutDeadlines(base.Patient(options));
 
     public override void LetTimePass() => _time.Advance(TimeSpan.FromSeconds(1));
 

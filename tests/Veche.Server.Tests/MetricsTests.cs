@@ -65,15 +65,18 @@ public sealed class MetricsTests : SocketClusterTests
         (string Name, Uri Url)[] cluster = Places(2);
         await Task.WhenAll(cluster.Select(member => StartAsync(member.Name, cluster, static options => options with { ExtensiveMetrics = true })));
         await Task.WhenAll(Servers.Values.Select(static server => server.Published));
-        await new KV.KVClient(ChannelTo("m0")).PutAsync(new PutRequest { Key = B("a") });
-        await Assert.ThrowsAsync<RpcException>(async () => await new Lease.LeaseClient(ChannelTo("m0")).LeaseRevokeAsync(new LeaseRevokeRequest { ID = 7 }));
-        using var http = new HttpClient { BaseAddress = new Uri(Servers["m0"].ClientAddresses[0]) };
+
+        // A follower whose clock is advanced loses its leader for a moment.
+        string leader = await LeaderAsync();
+        await new KV.KVClient(ChannelTo(leader)).PutAsync(new PutRequest { Key = B("a") });
+        await Assert.ThrowsAsync<RpcException>(async () => await new Lease.LeaseClient(ChannelTo(leader)).LeaseRevokeAsync(new LeaseRevokeRequest { ID = 7 }));
+        using var http = new HttpClient { BaseAddress = new Uri(Servers[leader].ClientAddresses[0]) };
         await http.GetStringAsync("/readyz");
 
         // Members ask each other for a sign of life only every few seconds.
-        await Member("m0").AdvanceUntilAsync(async () => Value(await http.GetStringAsync("/metrics"), "etcd_network_peer_round_trip_time_seconds_count") > 0);
+        await Member(leader).AdvanceUntilAsync(async () => Value(await http.GetStringAsync("/metrics"), "etcd_network_peer_round_trip_time_seconds_count") > 0);
         string text = await http.GetStringAsync("/metrics");
-        Assert.DoesNotContain([.. OfDashboardAndAlerts, .. Others], name => !(name[0] == '+' ? Value(text, name[1..]) > 0 : Value(text, name) >= 0));
+        Assert.All([.. OfDashboardAndAlerts, .. Others], name => Assert.True(name[0] == '+' ? Value(text, name[1..]) > 0 : Value(text, name) >= 0, name));
     }
 
     /// <summary>Nobody leads, so nothing can be proposed.</summary>

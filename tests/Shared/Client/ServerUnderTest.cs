@@ -27,7 +27,7 @@ public abstract class ServerUnderTest : IAsyncDisposable
     /// <summary>A client that outlasts a slow restart. The user's password is the user's name.</summary>
     public VecheClient ClientOf(string? user = null) => new(Patient(new VecheClientOptions { Endpoints = [Endpoint], User = user, Password = user }));
 
-    public VecheClientOptions Patient(VecheClientOptions options) =>
+    public virtual VecheClientOptions Patient(VecheClientOptions options) =>
         options with { Timeout = Never, AttemptTimeout = AttemptTimeout, ConnectTimeout = Never, RetryBudget = 1000 };
 
     public abstract Task StartAsync();

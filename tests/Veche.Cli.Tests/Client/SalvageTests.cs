@@ -26,7 +26,10 @@ public sealed class SalvageTests : IAsyncLifetime
             await new KV.KVClient(member.Connect()).RangeAsync(new RangeRequest { Key = KeyOf(1) });
         }
 
-        await Task.WhenAll(_cluster.Members.Select(static member => member.StopAsync()));
+        foreach (TestMember member in _cluster.Members)
+        {
+            await _cluster.StopAsync(member);
+        }
     }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();

@@ -41,7 +41,7 @@ public sealed class DirectCallTests : IAsyncLifetime
         ("some-bin", "A"),
         ("some-bin", "not base64"),
         ("not!metadata", "but a header"),
-        ("grpc-timeout", "20S"),
+        ("grpc-timeout", "20000S"),
         ("grpc-timeout", "0S"),
         ("grpc-timeout", "soon"),
         ("grpc-timeout", "99999999H"),
@@ -142,12 +142,16 @@ public sealed class DirectCallTests : IAsyncLifetime
 
         // An entry of the log that nobody writes here.
         (string, string) never = ("veche-after", new CausalToken(cluster, 0, 1 << 30, 1).ToString());
-        string late = await SameAsync("Range", Range, never, ("grpc-timeout", "100m"));
-        Assert.Contains("header grpc-message: Deadline Exceeded", late, StringComparison.Ordinal);
         string ordinary = await _ways.GivenUpAsync(TwoWays.Ordinary, "Range", Range, never);
         Assert.Contains("Canceled", ordinary, StringComparison.Ordinal);
         Assert.Equal(ordinary, await _ways.GivenUpAsync(TwoWays.Direct, "Range", Range, never));
-        Assert.Equal(ordinary, await _ways.GivenUpAsync(TwoWays.Direct, "Range", Range, never, ("grpc-timeout", "20S")));
+        Assert.Equal(ordinary, await _ways.GivenUpAsync(TwoWays.Direct, "Range", Range, never, ("grpc-timeout", "20H")));
+
+        // The deadline may pass before the call has begun, so the counters may differ.
+        async Task<string> LateAsync(string way) => (await _ways.AnswerAsync(way, "Range", Range, never, ("grpc-timeout", "100m"))).Split("counted ")[0];
+        string late = await LateAsync(TwoWays.Direct);
+        Assert.Contains("header grpc-message: Deadline Exceeded", late, StringComparison.Ordinal);
+        Assert.Equal(await LateAsync(TwoWays.Ordinary), late);
     }
 
     /// <summary>A client that saw it end in order would take the message for damaged, and not for late.</summary>

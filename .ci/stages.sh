@@ -8,6 +8,8 @@ veche=src/Veche.Cli/bin/Release/net10.0/veche
 native=artifacts/native/veche
 # Only the stages with "fresh" in their name use it. Their output shows the seeds, and VECHE_FIRST_SEED repeats them.
 first_fresh_seed=${VECHE_FIRST_SEED:-$(((RANDOM << 15 | RANDOM) * 1000000 + 1000000))}
+# The gate starts hundreds of short-lived .NET processes, for which the JIT is most of the work. These settings make it cheaper.
+short_lived=(env DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0)
 
 stage lint any "" "flake8, mypy, ShellCheck, ESLint and actionlint"
 stage_lint() { check_sum "linters" eng/lint; }
@@ -22,7 +24,7 @@ stage_scripts() {
 }
 
 stage build any "" "the solution builds without a warning"
-stage_build() { check "build" dotnet build -c Release Veche.slnx -v quiet -nologo; }
+stage_build() { check "build" "${short_lived[@]}" dotnet build -c Release Veche.slnx -v quiet -nologo; }
 
 stage core-tests any "build" "a part of 'tests': the deterministic core, and the docs"
 stage_core_tests() {
@@ -167,8 +169,9 @@ stage_etcd_tools() { check "etcd and etcdctl are installed" eng/setup-conformanc
 stage conformance root "build etcd-tools" "etcdctl and dotnet-etcd against real processes"
 stage_conformance() {
     check "the conformance tests build" dotnet build -c Release tests/Veche.Conformance -v quiet -nologo
-    check_dotnet "conformance tests" dotnet test -c Release --no-build --project tests/Veche.Conformance
-    check_dotnet "conformance tests through Kestrel alone" env VECHE_KESTREL_ONLY=true dotnet test -c Release --no-build --project tests/Veche.Conformance
+    check_dotnet "conformance tests" "${short_lived[@]}" dotnet test -c Release --no-build --project tests/Veche.Conformance
+    check_dotnet "conformance tests through Kestrel alone" \
+        "${short_lived[@]}" VECHE_KESTREL_ONLY=true dotnet test -c Release --no-build --project tests/Veche.Conformance
 }
 
 stage conformance-etcd root "conformance" "the same tests against etcd, to test the tests"

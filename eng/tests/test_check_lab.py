@@ -22,7 +22,7 @@ class CheckLab(unittest.TestCase):
         self.advice = self.root / "docs/results/laboratory-advice.md"
         self.comparison = self.root / "docs/results/laboratory.md"
         self.advice.write_text(ADVICE)
-        self.comparison.write_text(f"{COMPARISON}\n{COMPARISON}".replace("modelled only", "checked"))
+        self.comparison.write_text(f"{COMPARISON}\n{COMPARISON.split('| A')[0]}".replace("modelled only", "checked"))
 
     def check(self, printed, *options, status=0):
         program = self.root / "veche"
@@ -43,7 +43,7 @@ class CheckLab(unittest.TestCase):
     def test_write_keeps_the_text_the_marks_and_the_rows_of_other_systems(self):
         self.check(f"{EVERY.replace('strong', 'causal')}\n{COMPARISON.replace('| no |', '| yes |')}", "--only", "a", "--write")
         self.assertEqual(ADVICE.replace("| `a` | strong |", "| `a` | causal |"), self.advice.read_text())
-        self.assertEqual(2, self.comparison.read_text().count("| A | default | yes | checked |"))
+        self.assertEqual(1, self.comparison.read_text().count("| A | default | yes | checked |"))
 
     def test_a_program_that_fails_or_prints_no_table_fails_the_check(self):
         self.assertIn("exited with status 2", self.check(f"{BEST}\n{EVERY}{OTHER}\n{COMPARISON}", status=2).stderr)

@@ -97,6 +97,11 @@ class ComparisonTests(unittest.TestCase):
             with self.subTest(model=model, real=real):
                 self.assertEqual(expected, verdict([replace(CUT, failover=model)], [replace(CUT, failover=real)]))
 
+    def test_a_few_times_within_the_range_of_the_model_neither_confirm_nor_refute_it(self):
+        model = [replace(CUT, failover=time) for time in (10, 15, 20)]
+        self.assertEqual(OPEN, verdict(model, [replace(CUT, failover=time) for time in (10, 11, 17)]))
+        self.assertEqual(DIFFERS, verdict(model, [replace(CUT, failover=time) for time in (9, 11, 17)]))
+
     def test_overload_excuses_a_longer_real_time_and_nothing_else(self):
         for change, expected in (({"failover": 20}, OVERLOADED), ({"failover": 5}, DIFFERS), ({"lost": 1}, DIFFERS)):
             self.assertEqual(expected, verdict([CUT], [replace(CUT, **change)], load=50))

@@ -8,8 +8,9 @@ CAUSES = [
     (r"^consul(?!.*raft_prevote_disabled).*: (cut|dies)$", ("failover",),
      "Consul 1.7 has no pre-vote, so its first election ends with split votes. The model has today's default; the cells with "
      "`raft_prevote_disabled=true` compare like with like."),
-    (r"^raft unsafe-no-fsync=true: cut$", ("failover",),
-     "etcd draws its election timeout between 1 and 2 s. The ranges are the same, and two of the three real runs fell at the upper end."),
+    (r"^postgresql[^:]*: cut$", ("stale",),
+     "Patroni 3.0.2 decides in time to demote a primary that is cut off, and gives its demoting thread 1 ms to take a lock. If the next loop takes it "
+     "first, as on a busy machine, PostgreSQL is stopped 10 s later, and may serve stale reads beside the new primary."),
     (r"^zookeeper: crash$", ("failover",),
      "The model's election takes its wait of 200 ms and a few messages. The real servers also spend time on shutting down as followers, "
      "connecting anew and synchronising."),

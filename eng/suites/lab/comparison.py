@@ -98,4 +98,7 @@ def _times(name: str, *sides: list[float], pace: float) -> list[Aspect]:
         return []
     model, real = map(statistics.median, sides)
     texts = [f"{statistics.median(times):.1f} s ({min(times):.1f} to {max(times):.1f})" for times in sides]
-    return [Aspect(name, texts[0], texts[1], EQUAL if abs(model - real) <= max(TOLERANCE * real, pace) else DIFFERS, True, real > model)]
+    # The median of a few draws of a random timeout can lie anywhere in its range.
+    is_in_range = all(min(sides[0]) - pace <= time <= max(sides[0]) + pace for time in sides[1])
+    verdict = EQUAL if abs(model - real) <= max(TOLERANCE * real, pace) else OPEN if is_in_range else DIFFERS
+    return [Aspect(name, texts[0], texts[1], verdict, True, real > model)]

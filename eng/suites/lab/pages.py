@@ -106,19 +106,31 @@ def _cells(comparisons: Mapping[Cell, Comparison], records: Sequence[Record]) ->
 
     def load(cell: Cell) -> str:
         runs = [record for run in range(len(cell.scripts)) if (record := record_of(records, cell, run))]
-        return _loads(runs) if runs else ""
+        return f"{statistics.median(record.load for record in runs):.0f}" if runs else ""
 
-    return _table(["setting", "fault", "lost", "stale", "old leader's side writes", "other side writes", "failover", "load", "verdict"], [
-        [f"`{cell.row}`", cell.fault, pair(comparison, "lost"), pair(comparison, "stale"),
-         *(pair(comparison, f"{side} writes for", f"{side} writes") for side in ("old leader's side", "other side")),
-         pair(comparison, "failover", "fails over"), load(cell), comparison.verdict] for cell, comparison in comparisons.items()])
+    rows, above = [], ""
+    for cell, comparison in comparisons.items():
+        writers = _writers(*(pair(comparison, f"{side} writes for", f"{side} writes") for side in ("old leader's side", "other side")))
+        rows.append(["" if cell.row == above else f"`{cell.row}`", cell.fault, pair(comparison, "lost"), pair(comparison, "stale"), writers,
+                     pair(comparison, "failover", "fails over").replace(" s (", " ("), load(cell), comparison.verdict])
+        above = cell.row
+    return _table(["setting", "fault", "lost", "stale", "who writes", "failover, s", "load", "verdict"], rows)
+
+
+def _writers(old: str, others: str) -> str:
+    """Names the sides that write, and says more of those that do not write to the end in every run."""
+    if not old and not others:
+        return ""
+    sides = {"all": old} if old == others else {"others": others, "old side": old}
+    return "; ".join(side if answer == "to the end" else f"{side}: {answer}" for side, answer in sides.items() if answer != "no") or "nobody"
 
 
 def _differences(comparisons: Mapping[Cell, Comparison]) -> list[str]:
+    """The table of cells has the failover times, so they are not repeated."""
     by_cause: dict[str, list[str]] = {}
     for cell, comparison in comparisons.items():
         for aspect in comparison.aspects:
             if aspect.verdict != EQUAL:
                 by_cause.setdefault(WITHOUT_CAUSE.get(aspect.verdict) or causes_of(cell.name)[aspect.name], []).append(
-                    f"  - `{cell.name}`, {aspect.name}: {aspect.model} / {aspect.real}")
-    return [line for cause, lines in by_cause.items() for line in (f"- {cause}", *lines)]
+                    f"`{cell.name}` ({aspect.name}{'' if aspect.name == 'failover' else f': {aspect.model} / {aspect.real}'})")
+    return [f"- {', '.join(cells)}. {cause}" for cause, cells in by_cause.items()]

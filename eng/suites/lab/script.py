@@ -1,4 +1,4 @@
-"""Reads the laboratory's script format (docs/laboratory.md). `veche lab run` has accepted the script before, so this checks only what real runs add."""
+"""Reads the laboratory's script format (docs/laboratory-reference.md). `veche lab run` has accepted the script, so this checks only what real runs add."""
 import re
 from dataclasses import dataclass, field
 

@@ -1,8 +1,10 @@
 """What a run showed, for people."""
 import datetime, os, platform, re
+from collections.abc import Callable
 from itertools import groupby
 
 from .reasons import KNOWN
+from .suite import Result
 from .verdict import known_for
 
 
@@ -18,6 +20,10 @@ def row(who, results):
 def table(results, text):
     cut = lambda said: said[:300].replace("|", "\\|")
     return ["| test | what it said |", "|---|---|", *[f"| {result.name} | {cut(text(result))} |" for result in results], ""]
+
+
+def grouped(results: list[Result], reason_of: Callable[[Result], str]) -> list[str]:
+    return [f"**{', '.join(result.name for result in tests)}**: {reason}\n" for reason, tests in groupby(sorted(results, key=reason_of), reason_of)]
 
 
 def write(path, suite, subject, results, unexpected, beside, command, seconds):
@@ -47,9 +53,8 @@ def write(path, suite, subject, results, unexpected, beside, command, seconds):
         lines += [f"## Passes here, fails on {suite.peer_name}", "", *table(turned, lambda result: beside[result.name].said)]
     if excused:
         lines += [f"## Known failures: {len(excused)}", ""]
-        for reason, tests in groupby(sorted(excused, key=reason_of), reason_of):
-            lines += [f"**{', '.join(result.name for result in tests)}**: {reason}", ""]
+        lines += grouped(excused, reason_of)
     if skipped := [result for result in results if result.outcome == "skipped"]:
-        lines += ["## Skipped by the suite itself", "", *table(skipped, lambda result: result.said)]
+        lines += ["## Skipped by the suite itself", "", *grouped(skipped, lambda result: result.said[:300])]
     with open(path, "w") as file:
         file.write("\n".join(lines))

@@ -64,7 +64,7 @@ def check_templates(part: Part, cluster: Playground) -> None:
     part.check(f"{len(BAD_VALUES)} mistakes in values are refused with their cause", not accepted, " ".join(accepted))
     define_operator_kinds(cluster)
     for name, values in VARIANTS.items():
-        part.succeeds(f"a strict server-side dry run has no warning with {name}", cluster.accepts(template(values).require()))
+        part.succeeds(f"a strict server-side dry run has no warning with: {name}", cluster.accepts(template(values).require()))
     rules = template("monitoring.podMonitor.enabled=true,monitoring.prometheusRule.enabled=true").require()
     job = f"veche/{NAMESPACE}/shop-veche"
     part.check("the alerts select only the job that the PodMonitor sets", f"replacement: {job} " in rules and f'job="{job}"' in rules and "job=~" not in rules)

@@ -21,10 +21,10 @@ def inject(part: Part, cluster: Cluster, server: ApiServer, writers: Writers) ->
     def survived(fault: str, since: float) -> None:
         await_healthy(cluster)
         writers.await_more()
-        part.check(f"writes go on after {fault}", all(member.is_running for member in cluster.members),
-                   f"longest pause {writers.longest_pause(since):.1f} s")
+        part.check(f"writes go on: {fault}", all(member.is_running for member in cluster.members),
+                   f"pause {writers.longest_pause(since):.1f} s")
 
-    for fault in ("the leader is killed", "the next leader is killed"):
+    for fault in ("leader killed", "next leader killed"):
         leader, since = leader_of(cluster), time.monotonic()
         leader.kill()
         writers.await_more()
@@ -36,26 +36,26 @@ def inject(part: Part, cluster: Cluster, server: ApiServer, writers: Writers) ->
     leader.signal(signal.SIGSTOP)
     await_other_leader(cluster, leader)
     leader.signal(signal.SIGCONT)
-    survived("the leader is frozen until another is elected", since)
+    survived("leader frozen until another is elected", since)
 
     leader, since = leader_of(cluster), time.monotonic()
     cluster.network.cut((leader.machine, other.machine) for other in cluster.members if other is not leader)
     await_other_leader(cluster, leader)
     cluster.network.heal()
-    survived("the leader is cut off from its peers until another is elected", since)
+    survived("leader cut off from its peers until another is elected", since)
 
     for member in cluster.members:
         since = time.monotonic()
         member.signal(signal.SIGTERM)
-        part.check(f"{member.name} exits with status 0 on SIGTERM", member.process and member.process.wait(HANG_SECONDS) == 0)
+        part.check(f"a member exits with status 0 on SIGTERM: {member.name}", member.process and member.process.wait(HANG_SECONDS) == 0)
         writers.await_more()
         cluster.start(member)
-        survived(f"{member.name} is shut down", since)
+        survived(f"{member.name} shut down", since)
 
     since = time.monotonic()
     server.kill()
     server.start()
-    survived("the API server is restarted", since)
+    survived("API server restarted", since)
 
 
 def check_stored(part: Part, when: str, cluster: Cluster, acknowledged: dict[str, int]) -> None:
@@ -66,7 +66,7 @@ def check_stored(part: Part, when: str, cluster: Cluster, acknowledged: dict[str
         answer = until(f"the keys of {member.name}", lambda: cluster.call(member, "kv/range", request, HANG_SECONDS))
         stored = {decode(item["key"]).removeprefix(f"{prefix}/"): int(item["mod_revision"]) for item in answer.get("kvs", [])}
         lost |= acknowledged.items() - stored.items()
-    part.check(f"{when}, every member has every acknowledged write at its revision", acknowledged and not lost, f"{len(lost)} of {len(acknowledged)} lost")
+    part.check(f"every member has every acknowledged write at its revision: {when}", acknowledged and not lost, f"{len(lost)} of {len(acknowledged)} lost")
 
 
 def check_clients(part: Part, server: ApiServer, writers: Writers) -> None:

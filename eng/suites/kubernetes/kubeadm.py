@@ -126,16 +126,16 @@ def join(part: Part, nodes: Nodes, server: ApiServer) -> None:
     until("kubeadm to write the static pod", lambda: kubeadm.poll() is not None or "status" in nodes.pod(member))
     if kubeadm.poll() is not None:
         raise RuntimeError(f"kubeadm exited: {part.log_of(f'join-{member.name}')[-2000:]}")
-    part.check(f"kubeadm adds {member.name} as a learner", until("the learner", lambda: nodes.roles(nodes.members[0]).count("learner")) == 1)
+    part.check(f"kubeadm adds a learner: {member.name}", until("the learner", lambda: nodes.roles(nodes.members[0]).count("learner")) == 1)
     nodes.start(member)
     status = kubeadm.wait(HANG_SECONDS)
-    part.check(f"kubeadm promotes {member.name} and exits with status 0", status == 0 and "learner" not in nodes.roles(member))
+    part.check(f"kubeadm promotes it and exits with status 0: {member.name}", status == 0 and "learner" not in nodes.roles(member))
 
 
 def check_probes(part: Part, nodes: Nodes) -> None:
     for kind in ("startupProbe", "livenessProbe", "readinessProbe"):
         answers = [until(kind, lambda: nodes.get(member, *nodes.container(member).probe(kind)).stdout) for member in nodes.members]
-        part.check(f"kubeadm's {kind} passes on every member", set(answers) == {"ok\n"})
+        part.check(f"kubeadm's probes pass on every member: {kind}", set(answers) == {"ok\n"})
 
 
 def check_version_setting(part: Part, nodes: Nodes) -> None:

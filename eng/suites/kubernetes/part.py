@@ -70,10 +70,13 @@ class Part:
         self.check(name, held, "" if held else f"exit status {ended.status}: {ended.said[-600:]}")
 
     def report_checks(self, is_brief: bool = False) -> None:
-        """A brief report leaves out the checks that passed and have nothing else to show."""
+        """Checks named "CLAIM: CASE" that passed share a line. A brief report leaves out the checks that passed and have nothing else to show."""
+        claims: dict[str, list[str]] = {}
         for name, held, seen in self.checks.rows:
             if seen or not held or not is_brief:
-                self.report.append(f"- {'' if held else '**FAILED:** '}{name}" + (f" ({' '.join(seen.split())})" if seen else ""))
+                claim, _, case = name.partition(": ") if held else (f"**FAILED:** {name}", "", "")
+                claims.setdefault(f"{claim}: " if case else claim, []).append(case + (f" ({' '.join(seen.split())})" if seen else ""))
+        self.report += [f"- {claim}{'; '.join(filter(None, cases))}" for claim, cases in claims.items()]
 
     def spawn(self, name: str, command: Sequence[str], environment: Mapping[str, str] | None = None) -> subprocess.Popen[bytes]:
         """Starts a process that logs to NAME.log. It ends with the part at the latest."""

@@ -117,7 +117,7 @@ def run(part: Part) -> None:
 
     def both_work(when: str) -> None:
         vault.await_more()
-        part.check(f"{when}: Vault stores secrets, and Traefik follows a changed route", move_route(cluster, next(routes)))
+        part.check(f"Vault stores secrets, and Traefik follows a changed route: {when}", move_route(cluster, next(routes)))
 
     both_work("at the start")
     for when, number in (("while the killed leader is down", signal.SIGKILL), ("while the next leader is shut down", signal.SIGTERM)):

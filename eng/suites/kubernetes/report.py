@@ -4,6 +4,7 @@ import os
 import platform
 import re
 import subprocess
+from collections.abc import Iterable
 from pathlib import Path
 
 from harness.etcd35 import VERSION
@@ -24,18 +25,31 @@ HEADINGS = {
 
 def describe(binary: str) -> str:
     version = subprocess.check_output([binary, "version"], text=True).split()[1]
-    return f"the {'JIT' if Path(f'{os.path.realpath(binary)}.dll').exists() else 'native'} build {re.sub('(?<=[0-9a-f]{7})[0-9a-f]+$', '', version)}"
+    return f"the {'JIT' if Path(f'{os.path.realpath(binary)}.dll').exists() else 'native'} build {version.partition('+')[0]}"
+
+
+def replace_section(page: Path, head: str, headings: Iterable[str], heading: str, subject: str, section: Section, binary: str) -> None:
+    """Keeps the other sections. Each states its date and build only if they differ from those of the section above."""
+    texts, run = {}, ""
+    old = re.split(r"(?m)^## (.*)\n(On \S+, with the \w+ build \S+ )?", page.read_text() if page.exists() else "")
+    for title, stated, text in zip(old[1::3], old[2::3], old[3::3]):
+        run = stated or run
+        texts[title] = run, text
+    result = f"{subject} {section.passed} checks passed, {section.failed} failed; load average {os.getloadavg()[0]:.0f}."
+    texts[heading] = f"On {datetime.date.today()}, with {describe(binary)}. ", "\n".join([result, "", *section.lines])
+    blocks, above = [f"{head} Each section is a part's last run; a date and a version hold until the next."], ""
+    for title in headings:
+        if title in texts:
+            run, text = texts[title]
+            blocks.append(f"## {title}\n{'' if run == above else run}{text.strip()}")
+            above = run
+    page.write_text("\n\n".join(blocks) + "\n")
 
 
 def update(page: Path, name: str, section: Section, binary: str) -> None:
-    old = re.split(r"^## (.*)\n", page.read_text() if page.exists() else "", flags=re.MULTILINE)
-    texts = dict(zip(old[1::2], old[2::2]))
-    texts[HEADINGS[name]] = "\n".join([
-        f"`--only {name}` on {datetime.date.today()}, with {describe(binary)}, at a load average of {os.getloadavg()[0]:.0f}: "
-        f"{section.passed} checks passed, {section.failed} failed.", "", *section.lines])
     head = ("# Kubernetes, Vault and Traefik on Veche\n\n"
             "Made by `eng/conformance/kubernetes --binary FILE --out docs/results/kubernetes.md` "
             f"with Kubernetes {KUBERNETES} from conda-forge and Debian's etcd {VERSION}, on {os.cpu_count()} cores of {processor()} "
             f"and {platform.freedesktop_os_release()['PRETTY_NAME']}. All processes share those cores, so times are rough. No check depends on one. "
             "A listed check passed unless it is marked.")
-    page.write_text("\n\n".join([head, *(f"## {heading}\n{texts[heading].strip()}" for heading in HEADINGS.values() if heading in texts)]) + "\n")
+    replace_section(page, head, HEADINGS.values(), HEADINGS[name], f"`--only {name}`:", section, binary)

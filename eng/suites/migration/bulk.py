@@ -55,7 +55,7 @@ def measure(world: World, what: str, events: int, write: Callable[[], None]) -> 
     world.await_caught_up()
     standby = cpu_seconds(world) - before - plain
     world.part.check(f"{what} arrives", standby <= MAX_CPU_RATIO * max(plain, 0.5),
-                     f"{time.monotonic() - since:.0f} s with the standby's start; etcd's CPU {standby:.1f} s, and {plain:.1f} s for etcdctl's watch")
+                     f"{time.monotonic() - since:.0f} s; CPU {standby:.1f} / {plain:.1f} s")
 
 
 def cpu_seconds(world: World) -> float:

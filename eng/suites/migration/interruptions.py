@@ -21,9 +21,9 @@ def run(part: Part) -> None:
 
     world.stop_gateway(dead)
     reply = world.promote(SHORT)
-    part.check("a dead gateway is named before any client is held, and etcd is called writable",
-               (reply["outcome"], reply["writable"]) == ("refused", "source") and f"g{dead}" in reply["message"]
-               and "holding clients" not in part.log_of(f"gateway{first}"), reply["message"])
+    is_named = ((reply["outcome"], reply["writable"]) == ("refused", "source") and f"g{dead}" in reply["message"]
+                and "holding clients" not in part.log_of(f"gateway{first}"))
+    part.check("a dead gateway is named before any client is held, and etcd is called writable", is_named, reply["outcome" if is_named else "message"])
     part.refuses("status names it too", world.standby("status"), f"g{dead} does not poll")
     world.start_gateway(dead)
     world.await_gateways("etcd")
@@ -31,7 +31,8 @@ def run(part: Part) -> None:
 
     straggler = Straggler(world)
     reply = world.promote(SHORT)
-    part.check("a gateway that does not confirm aborts the cutover", (reply["outcome"], reply["writable"]) == ("aborted", "source"), reply["message"])
+    is_aborted = (reply["outcome"], reply["writable"]) == ("aborted", "source")
+    part.check("a gateway that does not confirm aborts the cutover", is_aborted, reply["outcome" if is_aborted else "message"])
     expect_etcd(world, traffic, "after that")
 
     command = begin(world, SHORT)

@@ -197,7 +197,7 @@ class Run:
         self.nodes = [Node(number, home, logs, [url.removeprefix("http://") for url in self.store.client.values()]) for number in (1, 2, 3)]
         self.observers = {node: Observer(node) for node in self.nodes}
         self.writers = [Writer(number, self.nodes) for number in range(1, WRITERS + 1)]
-        self.measured, self.timelines = [], 1
+        self.takeovers, self.remarks, self.timelines = [], [], 1
 
     def query(self, node, text):
         import psycopg2
@@ -277,14 +277,13 @@ class Run:
         acknowledged, _ = wait_until(lambda: [ack.end for ack in self.acks() if ack.port == new.port and ack.timeline == timeline + 1], 30)
         writable = min(acknowledged) - killed if acknowledged else float("inf")
         checks.that(f"{what}: a write is acknowledged again within {bound + WRITABLE_SECONDS} s", writable <= bound + WRITABLE_SECONDS, f"{writable:.1f} s")
-        self.measured += [(f"{what}: until a replica was promoted", seconds, bound), (f"{what}: until a write was acknowledged again", writable, bound + WRITABLE_SECONDS)]
         for member in members:
             self.store.start(member)
         if old.process.poll() is not None:
             old.start()
-        again, seconds = wait_until(self.settled, 90)
-        checks.that(f"{what}: the old primary comes back as a replica", again is new, f"{seconds:.1f} s")
-        self.measured.append((f"{what}: from its start until the old primary streamed", seconds, None))
+        again, rejoined = wait_until(self.settled, 90)
+        checks.that(f"{what}: the old primary comes back as a replica", again is new, f"{rejoined:.1f} s")
+        self.takeovers.append(f"| {what} | {seconds:.1f} ({bound}) | {writable:.1f} ({bound + WRITABLE_SECONDS}) | {rejoined:.1f} |")
 
     def lose_leader(self):
         """The store's leader goes: PostgreSQL must not notice."""
@@ -296,14 +295,14 @@ class Run:
         killed = time.monotonic()
         new, seconds = wait_until(self.store.leader, 30)
         checks.that(f"{what}: the store has a new one within {ELECTION_SECONDS} s", new and new != old and seconds <= ELECTION_SECONDS, f"{seconds:.1f} s")
-        self.measured.append((f"{what}: until the store had a new one", seconds, ELECTION_SECONDS))
         # Had the primary's lock not been renewed, it would have run out by then and somebody would have been promoted.
         time.sleep(max(0, killed + FAILOVER_SECONDS - time.monotonic()))
         checks.that(f"{what}: the primary stays, on its timeline", wait_until(self.primary, 10)[0] is primary and self.observers[primary].timeline == timeline, f"{FAILOVER_SECONDS} s later")
         ends = sorted(ack.end for ack in self.acks() if ack.end >= killed - 1)
         pause = max((b - a for a, b in zip(ends, ends[1:])), default=float("inf"))
         checks.that(f"{what}: writes go on", ends and pause < PAUSE_SECONDS and ends[-1] > killed + FAILOVER_SECONDS - PAUSE_SECONDS, f"longest pause {pause:.2f} s")
-        self.measured.append((f"{what}: longest pause between acknowledged writes", pause, PAUSE_SECONDS))
+        self.remarks.append(f"With only {what}, the store had a new one after {seconds:.1f} s (bound {ELECTION_SECONDS}),"
+                            f" and writes paused for at most {pause:.1f} s (bound {PAUSE_SECONDS}).")
         self.store.start(old)
         healthy, seconds = wait_until(lambda: self.store.healthy(old), 30)
         checks.that(f"{what}: it comes back", healthy, f"{seconds:.1f} s")
@@ -353,7 +352,7 @@ class Run:
                     "; ".join(f"{timeline}: {', '.join(sorted(names))}" for timeline, names in sorted(owners.items())))
         late = late_acknowledgements(acks)
         checks.that("no old primary acknowledged a write after a new one had", acks and not late, str(late[0]) if late else "")
-        self.measured.append(("writes acknowledged, all of them found at the end on all three nodes", len(acks), None))
+        self.remarks.append(f"In all, {len(acks)} writes were acknowledged.")
 
     def all(self):
         if not self.begin():
@@ -386,9 +385,11 @@ def report(path, run, seconds, subject, command):
         f"The bound for a new primary is ttl + loop_wait + retry_timeout = {FAILOVER_SECONDS} s; {ELECTION_SECONDS} s more when the store has to elect a leader first, since a new leader may restart the ttl of leases."
         f" A write is acknowledged again once a replica follows the new primary: within loop_wait and PostgreSQL's wal_retrieve_retry_interval more.",
         "",
-        "| measured | seconds | bound |",
-        "|---|---|---|",
-        *[f"| {what} | {value:.1f} | {bound if bound is not None else ''} |" if isinstance(value, float) else f"| {what} | ({value} writes) | |" for what, value, bound in run.measured],
+        "| seconds (bound) until | a replica is promoted | a write is acknowledged | the old primary streams, from its start |",
+        "|---|---|---|---|",
+        *run.takeovers,
+        "",
+        " ".join(run.remarks),
         "",
         f"{run.checks.passed} of {len(run.checks.rows)} checks passed."
         " They require that the bounds are kept, that every node has every acknowledged write, and that there are never two primaries at once.",

@@ -22,6 +22,9 @@ public sealed partial class DocsTests
         "Shorten or split these pages");
 
     [Fact]
+    public void The_manual_is_no_longer_than_its_limit() => Assert.InRange(Manual().Sum(Words), 1, 82_400);
+
+    [Fact]
     public void Every_page_is_in_the_index()
     {
         string folder = Path.GetFullPath(Path.Combine(Repository.Root, "docs"));

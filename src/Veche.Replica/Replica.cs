@@ -216,7 +216,8 @@ public sealed partial class Replica
         List<MemberId>? withheld = null;
         foreach (MemberId member in _step.SnapshotsNeeded)
         {
-            if (Trust == StateTrust.Trusted)
+            // Until a received snapshot is installed, the state is older than the log, or empty.
+            if (Trust == StateTrust.Trusted && !_state.IsInstalling)
             {
                 output.SnapshotSends.Add(new SnapshotSend(member, _core.Term, _core.Configuration.IsWitness(member)));
             }

@@ -119,12 +119,7 @@ public sealed class ReseedingTests
             _nowNs = 0;
             _output.Clear();
             Replica replica = Follower(baseIndex: 3, entries: 2, applied: 5);
-            Step(replica, new ReplicaInput.Campaign());
-            Receive(replica, new VoteReply(new MemberId(2), new MemberId(1), 2, Granted: true, PreVote: true));
-            Persist(replica);
-            Receive(replica, new VoteReply(new MemberId(2), new MemberId(1), 2, Granted: true, PreVote: false));
-            Persist(replica);
-            Assert.Equal(Role.Leader, replica.Core.Role);
+            Elect(replica);
             if (!isTrusted)
             {
                 Step(replica, new ReplicaInput.StateDistrusted(IsReplaced: false));
@@ -135,6 +130,24 @@ public sealed class ReseedingTests
             Receive(replica, new AppendRejected(new MemberId(3), new MemberId(1), 2, 3, LogPosition.Zero));
             Assert.Equal(isTrusted, _output.SnapshotSends.Exists(static send => send.To == new MemberId(3)));
         }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_leader_sends_no_snapshot_before_it_has_installed_its_own(bool isInstalled)
+    {
+        Replica replica = Follower(baseIndex: 0, entries: 1, applied: 1);
+        Step(replica, new ReplicaInput.SnapshotReceived(new MemberId(2), 1, Point(5)));
+        Persist(replica);
+        Elect(replica);
+        if (isInstalled)
+        {
+            Step(replica, new ReplicaInput.Installed(Point(5)));
+        }
+
+        Receive(replica, new AppendRejected(new MemberId(3), new MemberId(1), 2, 5, LogPosition.Zero));
+        Assert.Equal(isInstalled ? 1 : 0, _output.SnapshotSends.Count);
     }
 
     [Fact]
@@ -170,6 +183,16 @@ public sealed class ReseedingTests
         new LogPosition(applied, 1),
         1,
         0);
+
+    private void Elect(Replica replica)
+    {
+        Step(replica, new ReplicaInput.Campaign());
+        Receive(replica, new VoteReply(new MemberId(2), new MemberId(1), 2, Granted: true, PreVote: true));
+        Persist(replica);
+        Receive(replica, new VoteReply(new MemberId(2), new MemberId(1), 2, Granted: true, PreVote: false));
+        Persist(replica);
+        Assert.Equal(Role.Leader, replica.Core.Role);
+    }
 
     private MemberId Asked() => _output.Sends.Single(static message => message.Body is StateWanted).To;
 

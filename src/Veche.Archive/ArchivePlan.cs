@@ -56,6 +56,9 @@ public sealed class ArchivePlan(ArchivePolicy policy, ulong writer)
     private string? _otherStretch;
     private long? _behindSinceMs;
 
+    /// <summary>The applied index when this member last took over from the leader.</summary>
+    private long _backlogThrough;
+
     /// <summary>What is in the archive, as far as this member knows.</summary>
     public ArchiveCatalog Catalog { get; private set; } = new();
 
@@ -101,9 +104,16 @@ public sealed class ArchivePlan(ArchivePolicy policy, ulong writer)
             return log.Leads ? new ArchiveStep.Begin(null) : Nothing;
         }
 
-        if (!log.Leads && !log.Stops && behindMs < policy.PatienceMs && end.Stretch == _ownStretch)
+        // One segment for each wait would never catch up with a busy cluster.
+        bool isCatchingUp = end.Writer == writer && end.Last.Index < _backlogThrough;
+        if (!log.Leads && !log.Stops && !isCatchingUp && end.Stretch == _ownStretch)
         {
-            return Nothing;
+            if (behindMs < policy.PatienceMs)
+            {
+                return Nothing;
+            }
+
+            _backlogThrough = log.AppliedIndex;
         }
 
         if (end.Last.Index + 1 < log.FirstIndex)

@@ -35,6 +35,19 @@ public sealed class ArchivePlanTests
     }
 
     [Fact]
+    public void A_follower_that_takes_over_writes_the_whole_backlog_and_then_waits_for_the_leader_again()
+    {
+        var plan = new ArchivePlan(Policy, 2);
+        plan.Catalog.Add([Names.State(10)]);
+        plan.Compared(Assert.IsType<ArchiveStep.Compare>(plan.Next(Follower(30, 0))).End, isSame: true);
+        Assert.Equal(new ArchiveStep.Append(Names.First, 11), plan.Next(Follower(30, 100)));
+        plan.Catalog.Add([Names.Segment(11, 20, writer: 2)]);
+        Assert.Equal(new ArchiveStep.Append(Names.First, 21), plan.Next(Follower(35, 101)));
+        plan.Catalog.Add([Names.Segment(21, 30, writer: 2)]);
+        Assert.IsType<ArchiveStep.Wait>(plan.Next(Follower(40, 102)));
+    }
+
+    [Fact]
     public void A_gap_is_made_only_when_nobody_has_filled_it()
     {
         var plan = new ArchivePlan(Policy, 2);

@@ -47,8 +47,9 @@ public readonly record struct Lineage(Relation Relation, long ForkRevision, bool
             (_, true, true) => new Lineage(Relation.Split, Math.Min(ours[common].ForkRevision, theirs[common].ForkRevision), isForced),
         };
 
-        // After a restore, the epochs do not say which revisions the two share. After a second promotion the fork may be any cluster's.
-        bool hasDiverged = own.Standbys.Any(known => (known.ClusterId == other.ClusterId || theirs.Count > common + 1) && known.Divergence.Length > 0)
+        // After a restore, the epochs do not say which revisions the two share.
+        bool mayBeAnyClustersFork = theirs.Count > common + 1 || other.State?.Source is not null;
+        bool hasDiverged = own.Standbys.Any(known => (known.ClusterId == other.ClusterId || mayBeAnyClustersFork) && known.Divergence.Length > 0)
             || other.State?.Standbys.Any(known => known.ClusterId == ownClusterId && known.Divergence.Length > 0) == true;
         return hasDiverged && lineage.IsForced ? lineage with { ForkRevision = KeyValueStore.FirstRevision } : lineage;
     }

@@ -75,6 +75,18 @@ public sealed partial class StandbyDriver
             yield break;
         }
 
+        // Without a newer epoch, nothing else shows that the other clusters were compared with data that is gone.
+        bool hasNewerEpoch = lineage.Relation is Relation.OtherIsNewer or Relation.Split;
+        foreach (RemoteCluster other in store.Standby.Standbys.Where(known => !hasNewerEpoch && known.Divergence.Length == 0))
+        {
+            StandbyStep.Propose mark = MarkNotCompared(store.Standby, other);
+            yield return mark;
+            if ((Problem = mark.Error) is not null || store.Standby.Generation != state.Generation + 1)
+            {
+                yield break;
+            }
+        }
+
         _copy = new StandbyCopy(download.Snapshot!, options.BatchBytes);
         foreach (StandbyStep step in LoadAll(store.Standby, _copy, Lineage.HistoryOf(after.Report!.State, after.Report.ClusterId)))
         {

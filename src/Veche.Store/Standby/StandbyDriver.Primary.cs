@@ -44,8 +44,7 @@ public sealed partial class StandbyDriver
             {
                 if (standby.Divergence.Length == 0)
                 {
-                    var doubted = new RemoteCluster(standby) { Divergence = RelatedClusters.NotCompared };
-                    yield return Propose(state, new() { SetStandby = new() { Standby = doubted, OwnClusterId = clusterId } });
+                    yield return MarkNotCompared(state, standby);
                 }
 
                 yield return new StandbyStep.Attach(standby, new RemoteCluster(options.Self()) { IsIndirect = true, Divergence = RelatedClusters.NotCompared });
@@ -70,6 +69,11 @@ public sealed partial class StandbyDriver
             + "unless this cluster was restored, run 'veche standby follow --source URLS' here, with the URLs of either",
         _ => report.Problem.Length > 0 ? $"standby {report.ClusterId:x} does not follow. Its own status says: {report.Problem}" : null,
     };
+
+    private StandbyStep.Propose MarkNotCompared(StandbyState state, RemoteCluster other) => Propose(state, new StandbyCommand
+    {
+        SetStandby = new() { Standby = new RemoteCluster(other) { Divergence = RelatedClusters.NotCompared }, OwnClusterId = options.Self().ClusterId },
+    });
 
     private IEnumerable<StandbyStep> Learn(StandbyState state, SourceReport report)
     {

@@ -118,6 +118,33 @@ public sealed class RelatedClustersTests : IDisposable
     }
 
     [Fact]
+    public void Clusters_that_copied_a_restore_save_all_their_writes_when_the_end_of_their_chain_kept_the_old_data()
+    {
+        Join(_b);
+        _a.Wipe();
+        _a.Harness.Put("after the loss", "1");
+        Assert.Null(_b.Follow(_a, copiesAgain: true));
+        _b.Run();
+        Assert.Null(_c.Force());
+        Assert.Null(_b.Follow(_c));
+        Assert.Equal(1, _b.State.RollbackAfter);
+    }
+
+    [Fact]
+    public void A_restored_primary_saves_all_its_writes_when_it_follows_its_successors_standby()
+    {
+        Join(_a);
+        _a.Wipe();
+        _a.Harness.Put("after the loss", "1");
+        Assert.Null(_b.Force());
+        _b.Run();
+        Assert.Null(_c.Follow(_b));
+        _c.Until(() => _c.State.History.Count == 2);
+        Assert.Null(_a.Follow(_c));
+        Assert.Equal(1, _a.State.RollbackAfter);
+    }
+
+    [Fact]
     public void A_forgotten_cluster_does_not_come_back_from_its_siblings_list()
     {
         Join(_a);

@@ -25,7 +25,12 @@ internal static class ExploreCommand
 
     public static Command Create()
     {
-        var names = new Option<string[]>("--scenario") { Description = "Explore only these scenarios.", AllowMultipleArgumentsPerToken = true };
+        var names = new Option<string[]>("--scenario")
+        {
+            HelpName = "scenario",
+            Description = "Explore only these scenarios; --list shows them.",
+            AllowMultipleArgumentsPerToken = true,
+        };
         names.AcceptOnlyFromAmong([.. Scenarios.All.Select(static scenario => scenario.Name)]);
         var list = new Option<bool>("--list") { Description = "List the scenarios and their bounds." };
         var maxStates = new Option<int>("--max-states")

@@ -36,6 +36,10 @@ public sealed class CompletionTests
         Assert.Contains("  run <system> ", (await Run.CommandAsync("lab", "--help")).Output, StringComparison.Ordinal);
 
     [Fact]
+    public async Task No_list_of_values_pushes_the_descriptions_off_the_screen() => await Assert.AllAsync(ExitCodeTests.Commands, static async command =>
+        Assert.DoesNotMatch("<[^<> ]{70,}>", (await Run.CommandAsync([.. command.Data.Split(' '), "--help"])).Output));
+
+    [Fact]
     public void Flags_with_few_values_are_flags_there_are() =>
         Assert.All(FlagHelp.Values.Keys, static name => Assert.Contains($"  {name} ", ServerOptionsParser.Help, StringComparison.Ordinal));
 

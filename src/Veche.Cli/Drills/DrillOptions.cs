@@ -14,7 +14,13 @@ internal sealed class DrillOptions
     private const int MaxRate = 2000;
     private static readonly TimeSpan MaxTime = TimeSpan.FromHours(1);
 
-    private readonly Argument<string[]> _plans = new("PLAN") { Description = "What to do, in order. Default: move-leader.", Arity = ArgumentArity.ZeroOrMore };
+    private readonly Argument<string[]> _plans = new("PLAN")
+    {
+        HelpName = "PLAN",
+        Description = $"What to do, in order: {string.Join(", ", DrillPlan.All.Select(static plan => plan.Name))}. Default: move-leader.",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
+
     private readonly Option<string?> _writeConcern = Text("--write-concern", "The write concern of puts, such as leader. Default: the cluster's.");
     private readonly Option<string?> _readConcern = Text("--read-concern", "The read concern, such as stale. Default: the cluster's.");
     private readonly Option<string?> _prefix = Text("--prefix", "The drill's keys go below a new, random name under this prefix. Default: /veche-drill/.");

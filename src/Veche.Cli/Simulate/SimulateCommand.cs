@@ -20,12 +20,14 @@ internal static class SimulateCommand
         var nodes = new Option<int?>("--nodes") { Description = "Members at the start, 1 to 7 (default: drawn from the seed)." };
         var faults = new Option<string?>("--faults")
         {
+            HelpName = "faults",
             Description = $"Only these faults, separated by commas, or none: {string.Join(", ", FaultPlan.Kinds)}."
         };
         var trace = new Option<bool>("--trace") { Description = "Print one line for each event of each member." };
         var jobs = new Option<int>("--jobs") { Description = "Worlds in parallel.", DefaultValueFactory = static _ => Environment.ProcessorCount };
         var scenario = new Option<string?>("--scenario")
         {
+            HelpName = "scenario",
             Description = $"Focus on one part: {string.Join("; ", Scenarios.Names.Select(static name => $"{name}, {Scenarios.Describe(name)}"))}."
         };
         scenario.CompletionSources.Add([.. Scenarios.Names]);

@@ -200,7 +200,12 @@ begin_native_build() {
 }
 
 stage native root "native-build etcd-tools" "the native program, used as an operator does"
-stage_native() { check_sum "the native program" eng/check-native --binary "$native"; }
+stage_native() {
+    check_sum "the native program" eng/check-native --binary "$native"
+    check "a seed gives the same laboratory run in both builds" same_in_both_builds lab --seeds 1..10 --markdown --detection same --only redis-cluster
+}
+
+same_in_both_builds() { "$veche" "$@" >"$results/jit.out" && "$native" "$@" >"$results/native.out" && diff "$results/jit.out" "$results/native.out"; }
 
 # Between them, these seeds have every fault and every operation but the upgrade, which builds an older commit.
 stage chaos root "native-build" "operations and faults on real clusters, on fixed seeds"

@@ -133,9 +133,13 @@ internal sealed class ClusterNode(IReadOnlyList<int> shard, IReadOnlyList<int> v
     /// <summary>N1. Any gossip of a node stands for its answer.</summary>
     private void PingNext()
     {
-        int[] idle = [.. _nodes
-            .Where(node => node != Self && !_unansweredSinceNs.ContainsKey(node))
-            .OrderBy(node => (_pingedNs.GetValueOrDefault(node), Random.Next()))];
+        int[] idle = [.. _nodes.Where(node => node != Self && !_unansweredSinceNs.ContainsKey(node))];
+        if (idle.Length > 1)
+        {
+            // Not OrderBy: the native build's LINQ computes keys that the JIT's skips, and would draw more random numbers.
+            Array.Sort(Array.ConvertAll(idle, node => (_pingedNs.GetValueOrDefault(node), Random.Next())), idle);
+        }
+
         foreach (int node in idle.Where((node, place) => place == 0 || NowNs - _pingedNs.GetValueOrDefault(node) > _timeoutNs / 2))
         {
             _pingedNs[node] = _unansweredSinceNs[node] = NowNs;

@@ -127,9 +127,6 @@ internal sealed class Connection : IDisposable
         return (_cluster.Value.Current.Invoker, new CallOptions(headers, cancellationToken: cancellationToken));
     }
 
-    /// <summary>Goes to the next endpoint.</summary>
-    public void MoveOn() => _cluster.Value.MoveOn(_cluster.Value.Current);
-
     public void Dispose()
     {
         (_cluster.IsValueCreated ? _cluster.Value : null)?.Dispose();

@@ -42,9 +42,12 @@ internal static class AutopilotCommand
     {
         long started = Stopwatch.GetTimestamp();
         HashSet<string> shown = [];
-        while (true)
+        ConnectionSettings settings = context.Connection.Settings with { Timeout = AnswerTimeout, User = null };
+        for (int next = 0; ; next = (next + 1) % settings.Endpoints.Count)
         {
-            (bool isDone, string state) = await AskSizeAsync(context.Connection, size, cancellationToken).ConfigureAwait(false);
+            // A connection that is kept would stay with one member behind a load balancer, even one that was removed or hangs.
+            using var connection = new Connection(settings with { Endpoints = [settings.Endpoints[next]] });
+            (bool isDone, string state) = await AskSizeAsync(connection, size, cancellationToken).ConfigureAwait(false);
             if (isDone)
             {
                 Show(context.Output, new AutopilotView { Activity = "idle", Detail = state });
@@ -68,7 +71,6 @@ internal static class AutopilotCommand
     private static async Task<(bool IsDone, string State)> AskSizeAsync(Connection connection, int? size, CancellationToken cancellationToken)
     {
         string endpoint = connection.Endpoint;
-        connection.MoveOn();
         try
         {
             SizeReply reply = await connection.AskAsync(

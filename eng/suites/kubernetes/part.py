@@ -110,7 +110,10 @@ def run_isolated(name: str) -> Section:
         if status := subprocess.call([*ISOLATED, *THIS_SCRIPT, "--inside", name, home]):
             print(f"FAILED  the part {name} exited with status {status}", flush=True)
             return Section(0, 1, [])
-        return Section(*json.loads(Path(home, "result.json").read_text()))
+        section = Section(*json.loads(Path(home, "result.json").read_text()))
+        if section.failed and Path(home, "logs").is_dir():
+            print(f"its logs are in {Path(home, 'logs').rename(tempfile.mkdtemp(prefix='veche-logs-'))}", flush=True)
+        return section
 
 
 def run_inside(options: argparse.Namespace, body: Callable[[Part], None], is_short: bool = False, reports_checks: bool = False) -> None:

@@ -127,6 +127,9 @@ def check_scaling(part: Part, cluster: Playground) -> None:
     cluster.veche("veche-0", "autopilot pause").require()
     part.refuses("while autopilot is paused, lowering `replicas` does not complete", upgrade(cluster, "replicas=3 --timeout=10s"), "pre-upgrade")
     part.check("and no member loses its pod", set(FIVE) <= set(cluster.pods()) and cluster.voters() == FIVE)
+    until("the hook's pod to run", lambda: cluster.client.get(f"{CORE}/pods/veche-shrink")[1]["status"]["phase"] == "Running")
+    deleted = cluster.client.delete(f"{CORE}/pods/veche-shrink", {"dryRun": ["All"]})[1]
+    part.check("the hook's pod is deleted at once, so a retry cannot mistake it for its own", deleted["metadata"]["deletionGracePeriodSeconds"] == 0)
     cluster.veche("veche-0", "autopilot resume").require()
     cluster.follow(documented("Scale", 1))
     part.check("`replicas=3` removes two members before their pods, and restarts no other", cluster.voters() == MEMBERS and cluster.runs(MEMBERS) == before)

@@ -14,6 +14,8 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
   restartPolicy: Never
+  # Helm 4 does not wait for the deletion of an earlier attempt's pod. It would apply this one over it, and then wait for a pod that is gone.
+  terminationGracePeriodSeconds: 0
   automountServiceAccountToken: false
   enableServiceLinks: false
   securityContext:

@@ -10,6 +10,8 @@ namespace Veche.Server;
 /// <summary>Refusals as gRPC statuses, with etcd's texts: its clients decide by them.</summary>
 internal static class Errors
 {
+    public const string TooManyRequestsText = "etcdserver: too many requests";
+
     public static RpcException NoLeader() => Make(StatusCode.Unavailable, "etcdserver: no leader");
 
     public static RpcException NotLeader() => Make(StatusCode.FailedPrecondition, "etcdserver: not leader");
@@ -21,7 +23,7 @@ internal static class Errors
             StatusCode.Unavailable,
             "veche: this member is in quarantine: its state is damaged or differs from the others', and is being replaced; ask another member");
 
-    public static RpcException TooManyRequests() => Make(StatusCode.ResourceExhausted, "etcdserver: too many requests");
+    public static RpcException TooManyRequests() => Make(StatusCode.ResourceExhausted, TooManyRequestsText);
 
     public static RpcException WrongDowngradeFormat() => Make(StatusCode.InvalidArgument, "etcdserver: wrong downgrade target version format");
 

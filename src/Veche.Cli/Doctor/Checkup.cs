@@ -198,7 +198,7 @@ internal static class Checkup
             Verdict.Look,
             $"{Number(shed)} writes were refused as too many requests since the members were started",
             "check the disk latency, and find the client that writes so much: see docs/runbooks.md")
-        : Measured(patient, "veche_writes_shed_total", "overload", "no write was refused as too many requests");
+        : Measured(patient, "veche_writes_shed_total", "overload", "no write was refused because too many were waiting");
 
     private static Finding ForceSetting(Patient patient) =>
         Named(patient, static metrics => metrics.Sum("veche_force_new_cluster_set") > 0) is { Length: > 0 } forced

@@ -12,10 +12,11 @@ internal static class AdmissionMetrics
         Append(text, "veche_writes_in_flight_limit", "Limit on writes in flight; more would wait too long and are refused.", "gauge", admission.Room);
         Append(text, "veche_writing_clients", "Clients with writes in flight on this member.", "gauge", admission.Clients);
         const string refused = "veche_writes_shed_total";
-        text.Append(CultureInfo.InvariantCulture, $"# HELP {refused} Writes refused on admission: too many were in flight, or the client had used its share.\n# TYPE {refused} counter\n");
+        text.Append(CultureInfo.InvariantCulture, $"# HELP {refused} Writes refused for overload before they started.\n# TYPE {refused} counter\n");
         text.Append(
             CultureInfo.InvariantCulture,
             $"{refused}{{reason=\"delay\"}} {admission.RefusedForRoom}\n{refused}{{reason=\"share\"}} {admission.RefusedForShare}\n");
+        text.Append(CultureInfo.InvariantCulture, $"{refused}{{reason=\"backlog\"}} {admission.RefusedForBacklog}\n");
     }
 
     private static void Append(StringBuilder text, string name, string help, string type, long value) =>

@@ -36,6 +36,7 @@ internal sealed class WriteAdmission(int delayBoundMs)
     private long _renewedAtMs;
     private long _refusedForRoom;
     private long _refusedForShare;
+    private long _refusedForBacklog;
 
     /// <summary>Writes under way.</summary>
     public long UnderWay => Volatile.Read(ref _underWay);
@@ -51,6 +52,11 @@ internal sealed class WriteAdmission(int delayBoundMs)
 
     /// <summary>Refused because the client had its share.</summary>
     public long RefusedForShare => Interlocked.Read(ref _refusedForShare);
+
+    /// <summary>Refused after admission, because too much waited to be proposed, committed or applied.</summary>
+    public long RefusedForBacklog => Interlocked.Read(ref _refusedForBacklog);
+
+    public void CountRefusalForBacklog() => Interlocked.Increment(ref _refusedForBacklog);
 
     /// <summary>Lets a write in, or does not. One that was let in must <see cref="Leave"/>.</summary>
     /// <param name="client">Whose it is.</param>

@@ -136,7 +136,7 @@ internal sealed class MemberSamples(MemberContext member, ArchiveWriter? archive
             FreeDiskBytes = FreeDiskBytes,
             QuotaShare = (double)member.Store.UsedBytes / member.QuotaBytes,
             IsForceNewClusterSet = member.Options.ForceNewCluster || member.Options.ForceNewClusterIsUsedUp,
-            ShedWrites = admission.RefusedForRoom + admission.RefusedForShare,
+            ShedWrites = admission.RefusedForRoom + admission.RefusedForShare + admission.RefusedForBacklog,
             LostWrites = writeMetrics.Lost + member.Metrics.UnattendedRefused,
             Repairs = member.Guard.Repairs + member.Metrics.LogRepairs,
             LogSyncs = SyncsAbove(0),

@@ -18,7 +18,7 @@ namespace Veche.Server.Writes;
 /// <summary>The way of every command to the replica, past all that may refuse it here.</summary>
 internal sealed class Proposals
 {
-    /// <summary>With more entries committed and not applied yet, new ones are refused: every one of them would only wait longer. etcd's bound.</summary>
+    /// <summary>With more entries committed and not applied yet, and for longer than the delay bound, new ones are refused. etcd's number.</summary>
     private const long MaxUnappliedEntries = 5000;
 
     /// <summary>The same for a lease revocation with the feature gate PriorityRequest. etcd's bound.</summary>
@@ -29,6 +29,7 @@ internal sealed class Proposals
     private readonly WriteGate _writes;
     private readonly WriteAdmission _admission;
     private readonly QuotaGuard _quota;
+    private readonly ApplyLag _lag;
     private readonly ClientShares _shares = new();
 
     /// <param name="member">Whose data has the quota.</param>
@@ -42,21 +43,20 @@ internal sealed class Proposals
         _writes = writes;
         _admission = admission;
         _quota = new QuotaGuard(member, this);
+        _lag = new ApplyLag(member.Options.WriteDelayBoundMs);
     }
 
     /// <summary>Has a command committed and applied, and returns its answer with the whole header.</summary>
     /// <exception cref="RpcException">It was refused, or nobody knows whether it will happen.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<TResponse> ProposeAsync<TResponse>(
-        Command command, CancellationToken cancellationToken, Write? write = null, AdmissionTicket ticket = default, bool isBrief = false)
+        Command command, CancellationToken cancellationToken, Write? write = null, AdmissionTicket ticket = default, ServerCallContext? call = null)
         where TResponse : class
     {
         bool isCompleted = false;
         try
         {
-            MemberStatus status = _host.Status;
-            bool hasPriority = command.BodyCase == Command.BodyOneofCase.LeaseRevoke && _member.Options.PriorityRequest;
-            if (status.CommitIndex - status.AppliedIndex > (hasPriority ? MaxUnappliedEntriesWithPriority : MaxUnappliedEntries))
+            if (call is not DetachedCallContext && IsTooFarBehindFor(command))
             {
                 throw Errors.TooManyRequests();
             }
@@ -76,7 +76,9 @@ internal sealed class Proposals
                 try
                 {
                     CommandBuffer buffer = command.ToBuffer();
-                    result = await (isBrief ? _host.ProposeBriefAsync(buffer) : _host.ProposeAsync(buffer, CancellationToken.None))
+
+                    // All that follows a direct call is a send that does not wait. gRPC's calls go on in Kestrel, and locks with further requests.
+                    result = await (call is DirectCall ? _host.ProposeBriefAsync(buffer) : _host.ProposeAsync(buffer, CancellationToken.None))
                         .ConfigureAwait(false);
                     isCompleted = true;
                 }
@@ -97,6 +99,11 @@ internal sealed class Proposals
             isCompleted = true;
             return result as TResponse ?? throw Errors.Of((StoreError)result!);
         }
+        catch (RpcException exception) when (exception.Status.Detail == Errors.TooManyRequestsText)
+        {
+            _admission.CountRefusalForBacklog();
+            throw;
+        }
         finally
         {
             ticket.End(isCompleted);
@@ -112,12 +119,17 @@ internal sealed class Proposals
         command.Caller = context.Caller();
         Write? write = _writes.Begin(command, context);
         AdmissionTicket ticket = Admit(command, context);
-
-        // All that follows a direct call is a send that does not wait. gRPC's calls go on in Kestrel, and locks with further requests.
-        bool isBrief = context is DirectCall;
         return command.SessionId == 0
-            ? ProposeAsync<TResponse>(command, context.CancellationToken, write, ticket, isBrief)
-            : ProposeInSessionAsync<TResponse>(command, write, ticket, isBrief, context.CancellationToken);
+            ? ProposeAsync<TResponse>(command, context.CancellationToken, write, ticket, context)
+            : ProposeInSessionAsync<TResponse>(command, write, ticket, context);
+    }
+
+    private bool IsTooFarBehindFor(Command command)
+    {
+        MemberStatus status = _host.Status;
+        bool hasPriority = command.BodyCase == Command.BodyOneofCase.LeaseRevoke && _member.Options.PriorityRequest;
+        return status.CommitIndex - status.AppliedIndex > (hasPriority ? MaxUnappliedEntriesWithPriority : MaxUnappliedEntries)
+            && _lag.IsOverBound(status.CommitIndex, status.AppliedIndex, Environment.TickCount64);
     }
 
     /// <summary>
@@ -137,13 +149,12 @@ internal sealed class Proposals
         return _admission.TryEnter(client, bytes, nowMs) ? new AdmissionTicket(_admission, client, bytes, nowMs) : throw Errors.TooManyRequests();
     }
 
-    private async ValueTask<TResponse> ProposeInSessionAsync<TResponse>(
-        Command command, Write? write, AdmissionTicket ticket, bool isBrief, CancellationToken cancellationToken)
+    private async ValueTask<TResponse> ProposeInSessionAsync<TResponse>(Command command, Write? write, AdmissionTicket ticket, ServerCallContext context)
         where TResponse : class
     {
         try
         {
-            return await ProposeAsync<TResponse>(command, cancellationToken, write, ticket, isBrief).ConfigureAwait(false);
+            return await ProposeAsync<TResponse>(command, context.CancellationToken, write, ticket, context).ConfigureAwait(false);
         }
         catch (RpcException exception) when (exception.Trailers.GetValue(MetadataNames.Outcome) is not null)
         {

@@ -207,7 +207,7 @@ public sealed class LaggingMemberTests : IDisposable
     [InlineData(true, 10_001, StatusCode.ResourceExhausted)]
     public async Task PriorityRequest_doubles_the_backlog_for_lease_revocations_alone(bool isOn, long unapplied, StatusCode revocation)
     {
-        using var member = new LaggingMember(options => options with { PriorityRequest = isOn }) { Unapplied = unapplied };
+        using var member = new LaggingMember(options => options with { PriorityRequest = isOn, WriteDelayBoundMs = 0 }) { Unapplied = unapplied };
         Task Revoke() => member.CallAsync("/etcdserverpb.Lease/LeaseRevoke", new LeaseRevokeRequest { ID = 7 }, member.Leases.LeaseRevoke);
         Task Put() => member.CallAsync("/etcdserverpb.KV/Put", new PutRequest { Key = B("b") }, member.Keys.Put);
         Assert.Equal(revocation, (await LaggingMember.RefusedAsync(Revoke)).Code);
@@ -219,11 +219,11 @@ public sealed class LaggingMemberTests : IDisposable
     [InlineData(5001, true)]
     public async Task Writes_are_refused_while_too_many_wait_to_be_applied(long unapplied, bool isRefused)
     {
-        _member.Unapplied = unapplied;
-        Task<PutResponse> put = _member.CallAsync("/etcdserverpb.KV/Put", new PutRequest { Key = B("b") }, _member.Keys.Put);
+        using var member = new LaggingMember(static options => options with { WriteDelayBoundMs = 0 }) { Unapplied = unapplied };
+        Task<PutResponse> put = member.CallAsync("/etcdserverpb.KV/Put", new PutRequest { Key = B("b") }, member.Keys.Put);
         Assert.Equal(isRefused ? (StatusCode.ResourceExhausted, "etcdserver: too many requests") : (StatusCode.OK, string.Empty), await OutcomeAsync(put));
-        _member.Unapplied = 0;
-        await _member.CallAsync("/etcdserverpb.KV/Put", new PutRequest { Key = B("b") }, _member.Keys.Put);
+        member.Unapplied = 0;
+        await member.CallAsync("/etcdserverpb.KV/Put", new PutRequest { Key = B("b") }, member.Keys.Put);
 
         static async Task<(StatusCode, string)> OutcomeAsync(Task call)
         {

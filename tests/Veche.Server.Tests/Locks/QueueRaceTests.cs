@@ -126,6 +126,22 @@ public sealed class QueueRaceTests : IDisposable
     }
 
     [Fact]
+    public async Task A_cancelled_waiter_leaves_while_the_member_is_far_behind()
+    {
+        using var member = new LaggingMember(static options => options with { WriteDelayBoundMs = 0 });
+        member.Do(new() { LeaseGrant = new() { ID = 2, TTL = TtlSeconds } });
+        member.Do(new() { Put = new() { Key = B("l/1") } });
+        Task waiting = new LockService(member.Context, member.NewQueue(), member.Keys)
+            .Lock(new() { Name = B("l"), Lease = 2 }, new CallContext("/v3lockpb.Lock/Lock", [], _gone.Token));
+        Task<RangeResponse> OwnKey() => member.CallAsync("/etcdserverpb.KV/Range", new RangeRequest { Key = B("l/2") }, member.Keys.Range);
+        Assert.Single((await OwnKey()).Kvs);
+
+        member.Unapplied = 5001;
+        await CancelAsync(waiting);
+        Assert.Empty((await OwnKey()).Kvs);
+    }
+
+    [Fact]
     public async Task A_cancelled_waiter_leaves_while_writes_are_refused_for_overload()
     {
         Task waiting = LockAsync(2);

@@ -1,11 +1,14 @@
 """Three members on this machine, etcd's or Veche's, and the load on them."""
+import http.client
 import json
+import re
 import resource
 import shutil
 import subprocess
 import sys
 import tempfile
 from collections.abc import Sequence
+from contextlib import closing
 
 from harness import SCRATCH, Store
 from harness.api import Json
@@ -42,6 +45,19 @@ class Cluster(Store):
     def stalls(self) -> list[str]:
         """The lines in which members have logged one."""
         return [f"{name}: {line}" for name in self.names for line in self.log_text(name).splitlines() if "stalled for" in line]
+
+    def refusals(self) -> list[str]:
+        """The counters of the limits that members have reached."""
+        found = []
+        for name in self.names:
+            try:
+                with closing(http.client.HTTPConnection(self.client[name].removeprefix("http://"), timeout=10)) as connection:
+                    connection.request("GET", "/metrics")
+                    counters = re.findall(r"^veche_(?:writes_shed|client_limit_reached)_total\S+ [1-9].*", connection.getresponse().read().decode(), re.M)
+            except OSError as error:
+                counters = [f"its counters are unknown: {error}"]
+            found += [f"{name}: {counter}" for counter in counters]
+        return found
 
     def perf(self, *arguments: str) -> subprocess.Popen[str]:
         """Starts perf on the members, and returns when it is attached. communicate() ends it, and gives what it said."""

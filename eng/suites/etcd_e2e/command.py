@@ -22,6 +22,8 @@ from .reasons import KNOWN
 from .suite import run
 from .verdict import deviations, known_for
 
+# These allow 150 to 200 ms, so they run alone. Beside a cluster that starts, or with syncs of 80 ms, etcd fails such tests too.
+TIMED = re.compile(r"TestWatchDelay|TestCtlV3(Elect|Lock)$")
 RESULTS = {"3.4": f"{ROOT}/docs/results/etcd-e2e.md", "3.5": f"{ROOT}/docs/results/etcd-e2e-3.5.md"}
 
 
@@ -67,11 +69,13 @@ def run_all(suite, names, binary, jobs, logs):
     if logs:
         os.makedirs(logs, exist_ok=True)
     results = {}
-    with servers(suite, binary) as (home, programs), concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        for done in concurrent.futures.as_completed([pool.submit(run, suite, name, home, programs, logs) for name in names]):
-            result = done.result()
-            results[result.name] = result
-            print(f"{result.name}: {result.outcome} ({result.seconds:.1f} s){': ' + result.said[:200] if result.said else ''}", flush=True)
+    timed = [name for name in names if TIMED.match(name)]
+    for group, workers in ((timed, 1), ([name for name in names if name not in timed], jobs)):
+        with servers(suite, binary) as (home, programs), concurrent.futures.ThreadPoolExecutor(workers) as pool:
+            for done in concurrent.futures.as_completed([pool.submit(run, suite, name, home, programs, logs) for name in group]):
+                result = done.result()
+                results[result.name] = result
+                print(f"{result.name}: {result.outcome} ({result.seconds:.1f} s){': ' + result.said[:200] if result.said else ''}", flush=True)
     return [results[name] for name in names]
 
 

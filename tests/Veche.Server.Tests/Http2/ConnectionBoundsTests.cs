@@ -375,6 +375,27 @@ public sealed class ConnectionBoundsTests : IDisposable
         Assert.Equal((true, false, 1 << 20), (watch.IsClosed, unary.IsClosed, _memory.Bytes));
     }
 
+    [Fact]
+    public async Task Responses_are_charged_until_the_socket_takes_them()
+    {
+        var socket = new Pipe(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
+        var streams = new ClientStreams(socket.Writer, _memory);
+        streams.Apply(new Settings(1 << 20, HasHeaderTableSize: false));
+        streams.AddConnectionWindow(2 << 20);
+        streams.SendData(Open(streams, 1), new byte[1 << 20], isLast: false);
+        Task sent = streams.SentAsync();
+
+        // The first response is being sent, and this one waits behind it.
+        streams.SendData(Open(streams, 3), new byte[1 << 20], isLast: false);
+        Assert.Equal(2 << 20, _memory.Bytes);
+
+        Task read = socket.Reader.CopyToAsync(Stream.Null);
+        await sent;
+        Assert.Equal(0, _memory.Bytes);
+        await socket.Writer.CompleteAsync();
+        await read;
+    }
+
     private static async Task NeverReadAsync(ConnectionContext inner)
     {
         var closed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Grpc.Net.Client;
 using Veche.Api;
 
@@ -25,11 +26,23 @@ internal sealed class KeptLeases(GrpcChannel[] channels, int count, int ttlSecon
     /// <summary>Keeps one of them alive. Each lease has its member, so that nobody overtakes anybody.</summary>
     public Task KeepAliveAsync(int number) => _streams[number % _ids.Count % _streams.Count].KeepAliveAsync(_ids[number % _ids.Count]);
 
-    /// <summary>How many the cluster has let expire.</summary>
+    /// <summary>How many the cluster has let expire. Retries for two minutes, because etcd does not answer while it is far behind.</summary>
     public async Task<int> CountExpiredAsync()
     {
-        LeaseTimeToLiveResponse[] left = await Task.WhenAll(_ids.Select((id, i) => _clients[i % _clients.Length].LeaseTimeToLiveAsync(new LeaseTimeToLiveRequest { ID = id }).ResponseAsync));
-        return left.Count(static one => one.TTL <= 0);
+        DateTime deadline = DateTime.UtcNow.AddMinutes(2);
+        while (true)
+        {
+            try
+            {
+                LeaseTimeToLiveResponse[] left = await Task.WhenAll(_ids.Select((id, i) =>
+                    _clients[i % _clients.Length].LeaseTimeToLiveAsync(new LeaseTimeToLiveRequest { ID = id }, deadline: deadline).ResponseAsync));
+                return left.Count(static one => one.TTL <= 0);
+            }
+            catch (RpcException error) when (error.StatusCode is StatusCode.Unavailable or StatusCode.Unknown && DateTime.UtcNow < deadline)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1));
+            }
+        }
     }
 
     public async ValueTask DisposeAsync()

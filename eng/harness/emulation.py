@@ -103,7 +103,15 @@ class Windows(Platform):
 
     def system(self) -> Path:
         """Wine 10. Under Debian 12's Wine 8, .NET hangs or crashes when it collects garbage."""
-        return unpacked("trixie", "amd64", "wine64", "libwine", "libc6", "libunwind8", "libz-mingw-w64")
+        root = unpacked("trixie", "amd64", "wine64", "libwine", "libc6", "libunwind8", "libz-mingw-w64")
+        # user32.dll needs zlib, marked as Wine's own. libwine's postinst script makes that copy, and unpacking does not run it.
+        zlib = bytearray((root / "usr/x86_64-w64-mingw32/lib/zlib1.dll").read_bytes())
+        zlib[64:96] = b"Wine builtin DLL".ljust(32, b"\0")
+        builtin = root / "usr/lib/x86_64-linux-gnu/wine/x86_64-windows/zlib1.dll"
+        with locked(HOME):
+            if not builtin.exists() or builtin.read_bytes() != zlib:
+                builtin.write_bytes(zlib)
+        return root
 
     def boot(self, home: str) -> None:
         os.mkdir(f"{home}/wine")
@@ -113,7 +121,7 @@ class Windows(Platform):
         self.emulator = [*inside, "/usr/lib/wine/wine64"]
         subprocess.run([*inside, "/usr/lib/wine/wineserver64", "--persistent"], check=True)
         # Without these two, Wine does not offer to download Mono and Gecko.
-        subprocess.run(["env", "WINEDLLOVERRIDES=mscoree,mshtml=", *self.emulator, "wineboot"], stderr=subprocess.DEVNULL, check=True)
+        subprocess.run(["env", "WINEDLLOVERRIDES=mscoree,mshtml=", *self.emulator, "wineboot"], check=True)
 
 
 class Arm64(Platform):

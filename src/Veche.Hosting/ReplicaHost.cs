@@ -114,18 +114,17 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _addresses = new PeerAddresses(options, _replica.Core.Configuration);
         _links = new PeerLinks(options, _addresses, dialer, _loop, _metrics);
         _probes = new MemberProbes(this, options, dialer);
+        var peerCalls = new PeerCalls(calls);
         if (options.Roster is null)
         {
-            calls = new MembershipCallHandler(this, _probes, _links, _addresses, _life, calls);
+            peerCalls.Add(new MembershipCallHandler(this, _probes, _links, _addresses, _life).Call);
             Activator = stateMachine.Unwrapped is TypedStateMachine typed && !options.IsWitness ? new CodeActivator(this, typed, options, _log) : null;
-            calls = Activator is null ? calls : new EngineCallHandler(Activator, calls);
             _agreement = options.IsWitness ? null : new StateAgreement(this, stateMachine, storage, _log, _life);
-            calls = _agreement is null ? calls : new EngineCallHandler(_agreement, calls);
             _removal = new RemovalWatch(this, options, _probes, _life, () => Expel(PeerVerdict.Removed));
         }
 
-        calls = options.Autopilot is null ? calls : new EngineCallHandler(options.Autopilot, calls!);
-        _calls = new CallTable(Id, calls, _links, _life, _sweeps, Clock, options.RequestTimeoutMs, firstNumber);
+        peerCalls.Add([Activator?.ToPeerCall(), _agreement?.ToPeerCall(), options.Autopilot?.ToPeerCall(), .. options.Calls]);
+        _calls = new CallTable(Id, peerCalls, _links, _life, _sweeps, Clock, options.RequestTimeoutMs, firstNumber);
         _status = new StatusBoard(_replica, Clock, _links, _metrics, _log, observer) { MembersChanged = FollowIdentities };
         _space = new DiskSpace(options, stateMachine, storage.Log, storage.Disk, _status, _life, _metrics, _log, HandOverAsync);
         _scrubber = new LogScrubber(storage.Log, options.ScrubBytesPerSecond, _metrics, _life);

@@ -170,6 +170,9 @@ public sealed record ReplicaHostOptions
     /// <summary>Takes the place of <see cref="Judge"/>, and of the addresses in <see cref="InitialMembers"/> and in configurations. Default null.</summary>
     internal IPeerRoster? Roster { get; init; }
 
+    /// <summary>Calls that the owner of the state machine answers, beside the host's own. Default none.</summary>
+    internal IReadOnlyList<PeerCall> Calls { get; init; } = [];
+
     /// <summary>Has given this member its id, and goes on beside it. Default null.</summary>
     internal AutopilotRunner? Autopilot { get; init; }
 

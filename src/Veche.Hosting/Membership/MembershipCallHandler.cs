@@ -4,19 +4,13 @@ using Veche.Replica;
 
 namespace Veche.Hosting;
 
-/// <summary>Answers <see cref="MembershipCalls"/>, and passes all other calls to the application. At the leader it takes one step for each request.</summary>
-internal sealed class MembershipCallHandler(
-    IReplicaHost host, MemberProbes probes, PeerLinks links, PeerAddresses addresses, Lifetime life, ICallHandler? application) : ICallHandler
+/// <summary>Answers <see cref="MembershipCalls"/>. At the leader it takes one step for each request.</summary>
+internal sealed class MembershipCallHandler(IReplicaHost host, MemberProbes probes, PeerLinks links, PeerAddresses addresses, Lifetime life)
 {
-    public async ValueTask<ReadOnlyMemory<byte>> HandleAsync(MemberId from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
-    {
-        if (!MembershipCalls.IsOne(request.Span))
-        {
-            return application is null
-                ? throw new RefusedException(RefusalReason.Unreachable, "this member answers no calls")
-                : await application.HandleAsync(from, request, cancellationToken).ConfigureAwait(false);
-        }
+    public PeerCall Call => new(MembershipCalls.ViewRequest, HandleAsync);
 
+    private async ValueTask<ReadOnlyMemory<byte>> HandleAsync(MemberId from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    {
         life.ThrowIfOver();
 
         // The answer needs a link, and there is none to a member that was removed before this one started.

@@ -43,8 +43,6 @@ internal static class MembershipCalls
 
     private static ReadOnlySpan<byte> Magic => "\0veche.membership.1\0"u8;
 
-    public static bool IsOne(ReadOnlySpan<byte> request) => request.StartsWith(Magic);
-
     public static byte[] StepRequest(MembershipGoal goal, bool mayHaveBegun) => Write(writer =>
     {
         writer.Write(Magic);
@@ -82,7 +80,7 @@ internal static class MembershipCalls
         Read(BodyOf(answer), static reader => new MembershipView(reader.ReadInt64(), reader.ReadInt64(), reader.ReadBoolean()));
 
     /// <summary>At an older version the application's own handler answers, with anything; it may also echo the request.</summary>
-    private static ReadOnlyMemory<byte> BodyOf(ReadOnlyMemory<byte> answer) => IsOne(answer.Span) && answer.Length > Magic.Length
+    private static ReadOnlyMemory<byte> BodyOf(ReadOnlyMemory<byte> answer) => answer.Span.StartsWith(Magic) && answer.Length > Magic.Length
         ? answer[Magic.Length..]
         : throw new RefusedException(RefusalReason.Unreachable, "the other member runs a version without membership calls");
 

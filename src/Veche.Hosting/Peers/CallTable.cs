@@ -9,7 +9,7 @@ namespace Veche.Hosting.Peers;
 /// Questions between members outside the log: those that this member asked and that have no answer yet, and answers to those of others. Used from any thread.
 /// </summary>
 internal sealed class CallTable(
-    MemberId self, ICallHandler? handler, PeerLinks links, Lifetime life, SweepTimer sweeps, MemberClock clock, int timeoutMs, long firstNumber)
+    MemberId self, PeerCalls handler, PeerLinks links, Lifetime life, SweepTimer sweeps, MemberClock clock, int timeoutMs, long firstNumber)
 {
     private const int MaxAtOnce = 16 << 10;
 
@@ -27,9 +27,7 @@ internal sealed class CallTable(
         life.ThrowIfOver();
         if (to == self)
         {
-            return handler is null
-                ? throw new RefusedException(RefusalReason.Unreachable, "this member answers no calls")
-                : await handler.HandleAsync(self, request, cancellationToken).ConfigureAwait(false);
+            return await handler.HandleAsync(self, request, cancellationToken).ConfigureAwait(false);
         }
 
         if (links.Find(to) is not { } link || _pending.Count >= MaxAtOnce)
@@ -112,11 +110,6 @@ internal sealed class CallTable(
         ReadOnlyMemory<byte> answer;
         try
         {
-            if (handler is null)
-            {
-                throw new RefusedException(RefusalReason.Unreachable, "this member answers no calls");
-            }
-
             answer = await handler.HandleAsync(from, request, life.Stopping).ConfigureAwait(false);
             succeeded = true;
         }

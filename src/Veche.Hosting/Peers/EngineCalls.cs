@@ -1,3 +1,4 @@
+using Veche.Hosting.Peers;
 using Veche.Raft;
 
 namespace Veche.Hosting;
@@ -14,25 +15,16 @@ internal interface IEngineCalls
     byte[] Answer(MemberId from, Stream request);
 }
 
-/// <summary>Answers one kind of call, and passes on all others.</summary>
-internal sealed class EngineCallHandler(IEngineCalls own, ICallHandler next) : ICallHandler
-{
-    public ValueTask<ReadOnlyMemory<byte>> HandleAsync(MemberId from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
-    {
-        if (!request.Span.StartsWith(own.Magic))
-        {
-            return next.HandleAsync(from, request, cancellationToken);
-        }
-
-        using var body = new MemoryStream(request[own.Magic.Length..].ToArray());
-        return new((byte[])[.. own.Magic, EngineCalls.AnswerMark, .. own.Answer(from, body)]);
-    }
-}
-
 internal static class EngineCalls
 {
     /// <summary>Follows the magic number in an answer. At an earlier version the application's handler answers, and may echo the request.</summary>
     public const byte AnswerMark = 0xA5;
+
+    public static PeerCall ToPeerCall(this IEngineCalls calls) => new([.. calls.Magic], (from, request, _) =>
+    {
+        using var body = new MemoryStream(request[calls.Magic.Length..].ToArray());
+        return new((byte[])[.. calls.Magic, AnswerMark, .. calls.Answer(from, body)]);
+    });
 
     /// <summary>Null when the member does not answer within an election timeout, or does not know the call.</summary>
     public static async Task<T?> TryAskAsync<T>(

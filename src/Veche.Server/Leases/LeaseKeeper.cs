@@ -40,6 +40,8 @@ internal sealed class LeaseKeeper(MemberContext member) : IAsyncDisposable
     private Task _sweeping = Task.CompletedTask;
     private int _inFlight;
 
+    public static byte[] CallKinds => [RenewCall, RemainingCall, RenewForCall];
+
     public void Start() => _sweeping = Task.Run(SweepAsync);
 
     public async ValueTask DisposeAsync()

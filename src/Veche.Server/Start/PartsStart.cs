@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Veche.Hosting;
+using Veche.Hosting.Peers;
 using Veche.Replica;
 using Veche.Server.Admission;
 using Veche.Server.Archiving;
@@ -181,14 +182,30 @@ internal sealed class PartsStart
         {
             Tls = _member.Certificates.Peer is { } certificates ? TlsSetup.ForPeers(certificates) : null,
             Roster = _follower,
+            Calls = CallsOfPeers(reports),
             Describe = _follower.Describe,
             LogIsRead = _member.LogReaders.HasAny,
             StateIsLost = _store.AwaitsState,
             Rollbacks = _identity.IsWitness ? null : new RollbackFiles(rollbacks, _store, _writes, _log, TimeProvider.System),
         };
+        return ReplicaHost.Start(settings, _store, calls: null, _observer, _loggers.CreateLogger("veche"));
+    }
+
+    private PeerCall[] CallsOfPeers(OtherReports reports)
+    {
         var readiness = new Readiness(_member, new Sources(_member));
-        var calls = new PeerCalls(_leases, _changes, _guard, reports, _member.Standby, readiness, MemberVersion.Own with { Etcd = _versions.Own });
-        return ReplicaHost.Start(settings, _store, calls, _observer, _loggers.CreateLogger("veche"));
+        MemberVersion version = MemberVersion.Own with { Etcd = _versions.Own };
+        return
+        [
+            new([MembershipChanges.CallKind], (_, request, token) => _changes.HandleAsync(request, token)),
+            new([OtherReports.CallKind], (_, request, _) => new(reports.Answer(request.Span))),
+            new([RoundTrips.CallKind], (_, _, _) => new(version.Encode())),
+            new([StandbyMonitor.CallKind], (_, _, _) => new(_member.Standby.Answer())),
+            new([Readiness.CallKind], (_, request, token) => readiness.AnswerAsync(request, token)),
+            .. LeaseKeeper.CallKinds.Select(kind => new PeerCall([kind], (from, request, token) => _guard.Reason is null
+                ? _leases.HandleAsync(from, request, token)
+                : throw new RefusedException(RefusalReason.Unreachable, "this member is in quarantine: its state is damaged or differs"))),
+        ];
     }
 
     /// <summary>A state that was damaged before the start, or replaced and not verified yet, is not served.</summary>

@@ -141,10 +141,7 @@ public sealed class ReplicaCluster<TStateMachine> : IAsyncDisposable
         var member = new ReplicaMember<TStateMachine>(this, new MemberId(++_lastId), joins: true);
         _members = [.. _members, member];
         await member.StartAsync(cancellationToken).ConfigureAwait(false);
-        await ChangeAsync(ConfigurationOperation.AddLearner, member, configuration => configuration.Contains(member.Id), cancellationToken)
-            .ConfigureAwait(false);
-        await CatchUpAsync(member, static () => false, cancellationToken).ConfigureAwait(false);
-        await ChangeAsync(ConfigurationOperation.Promote, member, configuration => configuration.IsVoter(member.Id), cancellationToken).ConfigureAwait(false);
+        await ChangeAsync(new MembershipGoal(member.Id, member.Address, MemberId.None), $"{member.Name} was not added", cancellationToken).ConfigureAwait(false);
         return member;
     }
 
@@ -157,7 +154,7 @@ public sealed class ReplicaCluster<TStateMachine> : IAsyncDisposable
             throw new ArgumentException("Only a member of this cluster can be removed, and not the last one.", nameof(member));
         }
 
-        await ChangeAsync(ConfigurationOperation.Remove, member, configuration => !configuration.Contains(member.Id), cancellationToken).ConfigureAwait(false);
+        await ChangeAsync(MembershipGoal.Without(member.Id), $"{member.Name} was not removed", cancellationToken).ConfigureAwait(false);
         await member.KillAsync().ConfigureAwait(false);
         _members = [.. _members.Where(other => other != member)];
     }
@@ -228,10 +225,8 @@ public sealed class ReplicaCluster<TStateMachine> : IAsyncDisposable
         cancellationToken);
 
     /// <summary>Asks the leader, through elections and unknown outcomes, until the change is committed.</summary>
-    private Task ChangeAsync(
-        ConfigurationOperation operation, ReplicaMember<TStateMachine> member, Func<Configuration, bool> isDone, CancellationToken cancellationToken) =>
-        PollAsync(
-        $"{operation} of {member.Name} was not committed",
+    private Task ChangeAsync(MembershipGoal goal, string otherwise, CancellationToken cancellationToken) => PollAsync(
+        otherwise,
         async token =>
         {
             if (Leader?.Host is not { } leader)
@@ -239,13 +234,7 @@ public sealed class ReplicaCluster<TStateMachine> : IAsyncDisposable
                 return false;
             }
 
-            if (leader.Status is { Configuration.IsJoint: false } status && isDone(status.Configuration))
-            {
-                return await leader.ReadBarrierAsync(token).ConfigureAwait(false) >= status.LastIndex;
-            }
-
-            var addresses = new Dictionary<MemberId, string> { [member.Id] = member.Address };
-            await leader.ChangeConfigurationAsync(ConfigurationChange.Of(operation, member.Id) with { Addresses = addresses }, token).ConfigureAwait(false);
+            await leader.ReachAsync(goal, mayHaveBegun: true, token).ConfigureAwait(false);
             return true;
         },
         cancellationToken);

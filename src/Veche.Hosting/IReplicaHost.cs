@@ -62,6 +62,9 @@ public interface IReplicaHost
     /// <exception cref="OutcomeUnknownException">Leadership was lost or the deadline passed on the way.</exception>
     Task ChangeConfigurationAsync(ConfigurationChange change, CancellationToken cancellationToken = default);
 
+    /// <summary>The same, with more rules for the leader's check.</summary>
+    internal Task ChangeConfigurationAsync(ConfigurationChange change, EtcdPolicy? policy, CancellationToken cancellationToken) => throw new NotSupportedException();
+
     /// <summary>Asks another member's <see cref="ICallHandler"/> something outside the log, over the peer connection.</summary>
     /// <exception cref="RefusedException">The member is not reachable, or answered with an error.</exception>
     ValueTask<ReadOnlyMemory<byte>> CallAsync(MemberId to, ReadOnlyMemory<byte> request, CancellationToken cancellationToken = default);
@@ -137,6 +140,8 @@ public sealed class RefusedException(RefusalReason reason, string message) : Exc
 {
     /// <summary>Why.</summary>
     public RefusalReason Reason { get; } = reason;
+
+    internal MembershipRefusal? Cause { get; init; }
 }
 
 /// <summary>Why a member did not do what it was asked.</summary>

@@ -8,7 +8,7 @@ namespace Veche.Hosting;
 /// <summary>Who may speak with whom.</summary>
 public sealed partial class ReplicaHost
 {
-    private readonly ForeignPeers _foreignPeers = new();
+    internal IPeerRoster Roster => _storage.Roster;
 
     /// <summary>A number that was made together with this member's log, and is lost together with it. In memory it is another one in every process.</summary>
     public ulong Incarnation => _storage.Incarnation.Value;
@@ -59,42 +59,17 @@ public sealed partial class ReplicaHost
         verdict,
         verdict == PeerVerdict.Removed
             ? "the member has been permanently removed from the cluster; the data-dir used by this member must be removed."
-            : _options.Roster is null
-            ? $"the other members know member {Id.Value} with another log: its data directory was lost, replaced or emptied. It has forgotten its votes and "
-                + "acknowledgements, so they do not admit it. Start it on its own directory. If that is lost, start a member with a new id and Join, "
-                + "and call ReplaceMemberAsync. After a restore, this also means that this member was not restored from the same backup."
-            : $"the other members know member {Id} with a log that is not here any more: its disk was lost, replaced or emptied, or only the file log/incarnation is missing. What it had promised them is forgotten, so they cannot trust it. Remove it ('etcdctl member remove {Id}') and add it anew with an empty directory ('etcdctl member add')."));
+            : Roster.LostLogMessage));
 
-    private PeerIdentities OpenIdentities()
-    {
-        try
-        {
-            var identities = new PeerIdentities(_storage.Disk, Id, exception => _log.IdentitiesNotSaved(exception.Message))
-            {
-                HasEntries = () => Status.LastIndex > 0,
-            };
-            if (_storage.Start is { Entries.Count: 0, Base.Position.Index: 0, LostThroughTerm: null } blank)
-            {
-                identities.Found(blank.Base.Configuration.AllMembers);
-            }
+    private bool HasEntries() => Status.LastIndex > 0;
 
-            return identities;
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
-        {
-            throw new HostStartException(exception.Message, exception);
-        }
-    }
-
-    /// <summary>A member that has founded a cluster alone would go on serving it, beside the one that counts it as a member.</summary>
     private void OnOtherFounders(string remote, OtherFoundersException refusal)
     {
-        (bool isNew, bool outnumber) = refusal.IsConflict ? _foreignPeers.Refused(refusal.Member, Status.Configuration) : default;
-        if (outnumber)
+        if (refusal.Verdict == GreetingVerdict.Outnumbered)
         {
             _life.Fail(new MemberExpelledException(PeerVerdict.LostItsDisk, $"{refusal.Message}. Most members differ from this one, so it stops."));
         }
-        else if (isNew)
+        else if (refusal.Verdict == GreetingVerdict.OtherFounders)
         {
             _log.PeerRefused(remote, refusal.Message);
         }
@@ -103,14 +78,14 @@ public sealed partial class ReplicaHost
     private void FollowIdentities()
     {
         MemberStatus status = Status;
-        _identities?.Follow(status.Configuration, status.IsConfigurationCommitted);
+        Roster.Follow(status.Configuration, status.IsConfigurationCommitted);
         _listener.Readmit();
     }
 
     private ReadOnlyMemory<byte> Introduce(Handshake leader)
     {
         MemberStatus status = Status;
-        bool hasHistory = (status.Configuration.IsVoter(Id) && status.LastIndex > 0) || _identities?.Matches(leader.From, leader.Incarnation) == false;
+        bool hasHistory = (status.Configuration.IsVoter(Id) && status.LastIndex > 0) || !Roster.Matches(leader.From, leader.Incarnation);
         return new Newcomer(hasHistory, status.Configuration).Write();
     }
 }

@@ -42,7 +42,7 @@ public sealed partial class ReplicaHost
 
         _reads.Sweep(nowNs, knowsLeader: !_status.Current.Leader.IsNone);
         _calls.Sweep(nowNs);
-        _removal?.Sweep();
+        Roster.Sweep(_removal);
         Activator?.Sweep();
         _agreement?.Sweep();
         ArmSweeper();

@@ -64,12 +64,9 @@ public sealed partial class ReplicaHost
 
     private void CarryOut()
     {
-        if (_options.Roster is { } roster)
+        foreach (LogWrite write in _output.Writes)
         {
-            foreach (LogWrite write in _output.Writes)
-            {
-                roster.Observe(write);
-            }
+            Roster.Observe(write);
         }
 
         _commands.NoteDispatched(_output.Dispatched);

@@ -48,19 +48,14 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     private readonly StateSaver _saver;
 
     // The other members.
-    private readonly PeerAddresses _addresses;
+    private readonly AddressBook<DnsEndPoint> _addresses;
     private readonly PeerLinks _links;
     private readonly PeerListener _listener;
     private readonly SnapshotExchange _exchange;
     private readonly MemberProbes _probes;
-
-    /// <summary>Null with a roster, which keeps the identities itself.</summary>
-    private readonly PeerIdentities? _identities;
+    private readonly RemovalWatch _removal;
 
     private volatile bool _endsWaits;
-
-    /// <summary>Null with a roster, which tells a removed member by itself.</summary>
-    private readonly RemovalWatch? _removal;
 
     /// <summary>Null with a roster, whose owner compares the states, and at a witness.</summary>
     private readonly StateAgreement? _agreement;
@@ -73,7 +68,6 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _storage = storage;
         _log = new HostLog(logger, options.Id);
         _life = new Lifetime(OnFailed);
-        _identities = options.Roster is null ? OpenIdentities() : null;
         _replica = CreateReplica(options, stateMachine, storage);
         if (storage.TornTailBytesCut > 0)
         {
@@ -109,18 +103,18 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         var dialer = new PeerDialer(
             options.Id, options.ClusterId, () => storage.Incarnation.Value, options.Tls, Math.Max(2 * options.ElectionTimeoutMs, 1000), Clock, _log, Expel)
         {
-            Identities = _identities,
+            Identities = () => Roster.Tell(HasEntries()),
         };
-        _addresses = new PeerAddresses(options, _replica.Core.Configuration);
-        _links = new PeerLinks(options, _addresses, dialer, _loop, _metrics);
-        _probes = new MemberProbes(this, options, dialer);
+        _addresses = new AddressBook<DnsEndPoint>(Roster.AddressesOf);
+        _links = new PeerLinks(options, Roster, _addresses, dialer, _loop, _metrics, HasEntries);
+        _probes = new MemberProbes(this, options, Roster, dialer);
+        _removal = new RemovalWatch(this, options, _probes, _life, () => Expel(PeerVerdict.Removed));
         var peerCalls = new PeerCalls(calls);
-        if (options.Roster is null)
+        peerCalls.Add(new MembershipCallHandler(this, _probes, _links, Roster, _life).Call);
+        if (Roster is PeerFileRoster)
         {
-            peerCalls.Add(new MembershipCallHandler(this, _probes, _links, _addresses, _life).Call);
             Activator = stateMachine.Unwrapped is TypedStateMachine typed && !options.IsWitness ? new CodeActivator(this, typed, options, _log) : null;
             _agreement = options.IsWitness ? null : new StateAgreement(this, stateMachine, storage, _log, _life);
-            _removal = new RemovalWatch(this, options, _probes, _life, () => Expel(PeerVerdict.Removed));
         }
 
         peerCalls.Add([Activator?.ToPeerCall(), _agreement?.ToPeerCall(), options.Autopilot?.ToPeerCall(), .. options.Calls]);
@@ -140,9 +134,9 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         };
         _listener = new PeerListener(options, _log, new PeerReceiver(Id, _loop, _links, _calls, _exchange, _metrics))
         {
-            IsExpelled = () => options.Roster is null && _life.Failure is MemberExpelledException,
+            IsExpelled = () => _life.Failure is MemberExpelledException,
             OtherFounders = OnOtherFounders,
-            Identities = _identities,
+            Admit = Roster.Admit,
             Introduce = Introduce,
         };
     }
@@ -214,7 +208,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     public static ReplicaHost Start(
         ReplicaHostOptions options, IStateMachine stateMachine, ICallHandler? calls = null, IReplicaObserver? observer = null, ILogger? logger = null)
     {
-        OpenedStorage storage = OpenedStorage.Open(options, stateMachine);
+        OpenedStorage storage = OpenedStorage.Open(options, stateMachine, new HostLog(logger, options.Id));
         ReplicaHost host;
         try
         {
@@ -244,7 +238,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     /// <summary>
     /// Tells this process where to look for a member first. At the leader, the next change of the configuration stores the address for all members.
     /// </summary>
-    public void SetAddress(MemberId member, DnsEndPoint address) => _addresses.Book.Set(member, address);
+    public void SetAddress(MemberId member, DnsEndPoint address) => _addresses.Set(member, address);
 
     /// <inheritdoc/>
     public ValueTask<object?> ProposeAsync(CommandBuffer command, CancellationToken cancellationToken = default) =>

@@ -167,8 +167,8 @@ public sealed record ReplicaHostOptions
     /// <summary><see cref="TimeProvider"/>, as it is read.</summary>
     internal MemberClock Clock { get; init; } = MemberClock.System;
 
-    /// <summary>Takes the place of <see cref="Judge"/>, and of the addresses in <see cref="InitialMembers"/> and in configurations. Default null.</summary>
-    internal IPeerRoster? Roster { get; init; }
+    /// <summary>Called before the log is opened. Default: the roster in the file <c>peers</c>.</summary>
+    internal Func<ReplicaHostOptions, IDisk, HostLog, IPeerRoster> OpenRoster { get; init; } = PeerFileRoster.Open;
 
     /// <summary>Calls that the owner of the state machine answers, beside the host's own. Default none.</summary>
     internal IReadOnlyList<PeerCall> Calls { get; init; } = [];

@@ -113,4 +113,6 @@ public readonly record struct AdministrationOutcome(long Token, Refusal Refusal,
 {
     /// <summary>Why a checked change was refused as invalid, in words; otherwise null.</summary>
     public string? Reason { get; init; }
+
+    internal MembershipRefusal? Cause { get; init; }
 }

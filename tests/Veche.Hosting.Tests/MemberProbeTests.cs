@@ -14,7 +14,7 @@ public sealed class MemberProbeTests
     {
         await using var cluster = new HostCluster(3);
         ReplicaHostOptions options = cluster.OptionsOf(1);
-        Task<MembershipChecks> checks = new MemberProbes(new Unanswered(cluster.Start(1), isSilent), options, dialer: null!)
+        Task<MembershipChecks> checks = new MemberProbes(new Unanswered(cluster.Start(1), isSilent), options, roster: null!, dialer: null!)
             .ChecksForAsync(ConfigurationChange.Of(ConfigurationOperation.Promote, new MemberId(4)), default);
         ((FakeTimeProvider)options.TimeProvider).Advance(TimeSpan.FromMilliseconds(options.ElectionTimeoutMs));
 

@@ -48,6 +48,18 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    public void A_cluster_that_could_not_elect_may_change_its_way_out_but_none_changes_its_way_in()
+    {
+        ConfigurationChange allElect = ConfigurationChange.OfQuorums(new QuorumSizes(3, 1));
+        Assert.Null(Change(allElect));
+        _cluster.Crash(3);
+        Assert.Null(Change(ConfigurationChange.OfQuorums(new QuorumSizes(3, 2))));
+        Assert.Null(Change(ConfigurationChange.OfQuorums(QuorumSizes.Majority)));
+        Assert.EndsWith("unreachable or behind: 3", Change(allElect), StringComparison.Ordinal);
+        Assert.EndsWith("unreachable or behind: 3", Change(ConfigurationChange.OfQuorums(new QuorumSizes(2, 3))), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_removed_member_knows_an_index_at_which_it_was_one()
     {
         Assert.Null(Change(With(ConfigurationOperation.Remove, 1)));
@@ -75,16 +87,15 @@ public sealed class MembershipTests
         Configuration configuration = Configuration.Of(Enumerable.Range(1, voters).Select(Id));
         MemberId leader = Id(1);
         List<string> steps = [];
-        while (goal.Next(configuration, leader, mayHaveBegun: steps.Count > 0) is not MembershipStep.Done and var step)
+        while (goal.Next(configuration, leader, mayHaveBegun: steps.Count > 0) is { Action: not MembershipAction.Done } step)
         {
-            if (step is MembershipStep.Refuse refuse)
+            if (step.Refusal is { } refusal)
             {
-                steps.Add(refuse.Reason);
+                steps.Add(refusal.ToString());
                 break;
             }
 
-            if (((step as MembershipStep.AddLearner)?.Change ?? (step as MembershipStep.Promote)?.Change ?? (step as MembershipStep.Remove)?.Change)
-                is { } change)
+            if (step.Change is { } change)
             {
                 steps.Add(string.Join(", ", change.Operations.Select(static operation => $"{operation.Operation} {operation.Member}")));
                 Assert.True(change.TryApply(configuration, out Configuration? next, out _));

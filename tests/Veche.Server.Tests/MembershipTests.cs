@@ -202,6 +202,19 @@ public sealed class MembershipTests : SocketClusterTests
     }
 
     [Fact]
+    public async Task The_strict_check_is_off_when_it_is_off_at_the_member_that_is_asked()
+    {
+        (string Name, Uri Url)[] cluster = Places(2);
+        await StartAllAsync(cluster, static options => options with { StrictReconfigCheck = options.Name == "m0" });
+        await UntilAsync(() => Servers.Values.All(static server => server.IsPublished));
+        var first = new MemberRemoveRequest { ID = Servers["m0"].MemberId.Value };
+        await new Api.Members.Members.MembersClient(ChannelTo("m0")).TuneAsync(new TuneRequest { Leader = first.ID });
+
+        await RefusedAsync(new Cluster.ClusterClient(ChannelTo("m0")).MemberRemoveAsync(first), StatusCode.Unavailable, "etcdserver: unhealthy cluster");
+        Assert.Equal("m1", Assert.Single((await new Cluster.ClusterClient(ChannelTo("m1")).MemberRemoveAsync(first)).Members).Name);
+    }
+
+    [Fact]
     public async Task The_strict_check_keeps_those_that_decide()
     {
         (string Name, Uri Url)[] cluster = Places(3);

@@ -10,14 +10,16 @@ internal static class MemberFinder
     /// <exception cref="CommandFailedException">Nobody, or more than one.</exception>
     public static async Task<Member> FindAsync(Connection connection, string wanted, CancellationToken cancellationToken)
     {
-        MemberListResponse list = await connection.ReadAsync(
-            static (member, options) => new Cluster.ClusterClient(member).MemberListAsync(new MemberListRequest { Linearizable = true }, options),
-            Need.Root,
-            cancellationToken).ConfigureAwait(false);
+        MemberListResponse list = await ListAsync(connection, cancellationToken).ConfigureAwait(false);
         return Find(list.Members, wanted) ?? throw new CommandFailedException(
             ulong.TryParse(wanted, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out _) ? ExitCode.Refused : ExitCode.Usage,
             $"there is no member with the name or the id '{wanted}'; there are {string.Join(", ", list.Members.Select(Display))}");
     }
+
+    public static Task<MemberListResponse> ListAsync(Connection connection, CancellationToken cancellationToken) => connection.ReadAsync(
+        static (member, options) => new Cluster.ClusterClient(member).MemberListAsync(new MemberListRequest { Linearizable = true }, options),
+        Need.Root,
+        cancellationToken);
 
     /// <returns>Null for nobody.</returns>
     /// <exception cref="CommandFailedException">More than one is meant.</exception>

@@ -1,14 +1,16 @@
 using System.Diagnostics;
 using Grpc.Core;
 using Veche.Api;
+using Veche.Api.Members;
 using Veche.Cli.Client;
 using Veche.Server;
 using Veche.Server.Membership;
+using static Veche.Server.Membership.ReplaceStep;
 
 namespace Veche.Cli.Members;
 
 /// <summary>
-/// Takes the steps of a <see cref="ReplacePlan"/>, one at a time, and looks at the members again after each: an answer that is missing does no harm.
+/// Takes one <see cref="ReplaceStep"/> at a time, and looks at the members again after each: an answer that is missing does no harm.
 /// It uses etcd's API alone, so it works with members of every version.
 /// </summary>
 internal sealed class ReplaceRun(ClientContext context, string oldName, bool wasRemoved, TimeSpan patience) : IDisposable
@@ -21,15 +23,15 @@ internal sealed class ReplaceRun(ClientContext context, string oldName, bool was
     private string _stands = "nothing was changed";
     private string _last = string.Empty;
     private bool _oldIsRemoved;
-    private ReplacePlan _plan = null!;
+    private ReplaceRequest _wanted = new();
 
     public async Task RunAsync(string newName, IEnumerable<string> newUrls, CancellationToken cancellationToken)
     {
         _oldIsRemoved = wasRemoved;
         try
         {
-            _plan = Decide(() => ReplacePlan.Of(0, newName, newUrls));
-            _plan = _plan with { OldId = FindOldId((await ListAsync(cancellationToken).ConfigureAwait(false)).Members) };
+            _wanted = Wanted(0, newName, newUrls);
+            _wanted.OldId = FindOldId((await MemberFinder.ListAsync(_connection, cancellationToken).ConfigureAwait(false)).Members);
             while (await StepAsync(cancellationToken).ConfigureAwait(false))
             {
                 if (Stopwatch.GetElapsedTime(_started) > patience)
@@ -41,6 +43,10 @@ internal sealed class ReplaceRun(ClientContext context, string oldName, bool was
         catch (CommandFailedException failure)
         {
             throw new CommandFailedException(failure.Code, $"{failure.Message}\n{Stands()}");
+        }
+        catch (RpcException refusal)
+        {
+            throw new CommandFailedException(ExitCode.Refused, $"{refusal.Status.Detail}\n{Stands()}");
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -58,74 +64,50 @@ internal sealed class ReplaceRun(ClientContext context, string oldName, bool was
 
     private string Stands() => $"Where it stands: {_stands}. The same command{(_oldIsRemoved ? " with --removed" : string.Empty)} goes on from there.";
 
-    private static T Decide<T>(Func<T> decision)
-    {
-        try
-        {
-            return decision();
-        }
-        catch (RpcException refusal)
-        {
-            throw new CommandFailedException(ExitCode.Refused, refusal.Status.Detail);
-        }
-    }
-
     /// <summary>Once, at the start: later the new member may have the old one's name. 0 when the old one is gone.</summary>
     private ulong FindOldId(IReadOnlyList<Member> members)
     {
-        bool IsNew(Member member) => _plan.IsAtNewUrls(member) && (member.IsLearner || wasRemoved) && Texts.Id(member.ID) != oldName;
+        bool IsNew(Member member) => PeerUrls.Are(member, _wanted.PeerUrls) && (member.IsLearner || wasRemoved) && Texts.Id(member.ID) != oldName;
         return MemberFinder.Find(members.Where(member => !IsNew(member)), oldName)?.ID
-            ?? (wasRemoved || members.Any(_plan.IsAtNewUrls) ? 0UL : throw new CommandFailedException(
+            ?? (wasRemoved || members.Any(member => PeerUrls.Are(member, _wanted.PeerUrls)) ? 0UL : throw new CommandFailedException(
                 ExitCode.Refused,
-                $"no member has the id or name '{oldName}', and none is at {string.Join(',', _plan.NewUrls)}: `veche member list` shows them. "
+                $"no member has the id or name '{oldName}', and none is at {string.Join(',', _wanted.PeerUrls)}: `veche member list` shows them. "
                     + "If an earlier run has removed it already, add --removed"));
     }
-
-    private Task<MemberListResponse> ListAsync(CancellationToken cancellationToken) => _connection.ReadAsync(
-        static (member, options) => new Cluster.ClusterClient(member).MemberListAsync(new MemberListRequest { Linearizable = true }, options),
-        Need.Root,
-        cancellationToken);
 
     /// <returns>Whether there is more to do.</returns>
     private async Task<bool> StepAsync(CancellationToken cancellationToken)
     {
-        MemberListResponse list = await ListAsync(cancellationToken).ConfigureAwait(false);
+        MemberListResponse list = await MemberFinder.ListAsync(_connection, cancellationToken).ConfigureAwait(false);
         Dictionary<ulong, StatusResponse> statuses = await ProbeAsync(list.Members, cancellationToken).ConfigureAwait(false);
-        Member? old = _plan.FindOld(list.Members);
-        Member? come = _plan.FindNew(list.Members);
-        _stands = Describe(old, come);
-        HashSet<ulong> healthy = [.. statuses.Where(static status => status.Value.Leader != 0).Select(static status => status.Key)];
-        ReplaceStep step = Decide(() => _plan.Next(list.Members, healthy));
-        UseOthers(list.Members, old, statuses);
+        bool IsHealthy(ulong id) => statuses.GetValueOrDefault(id) is { Leader: not 0 };
+        ReplaceStep step = Next(_wanted, list.Members, IsHealthy, oldLeads: statuses.GetValueOrDefault(_wanted.OldId)?.Leader == _wanted.OldId);
+        _stands = Describe(step.Old, step.New);
+        UseOthers(list.Members, step.Old, statuses);
         try
         {
             switch (step)
             {
-                case ReplaceStep.RemoveOldFirst:
-                    Say($"{Display(old!)} does not answer: it is removed first");
-                    await RemoveAsync(old!, cancellationToken).ConfigureAwait(false);
+                case { Request.Add: not null }:
+                    await AddAsync(step.Old, cancellationToken).ConfigureAwait(false);
                     break;
-                case ReplaceStep.Add:
-                    await AddAsync(cancellationToken).ConfigureAwait(false);
-                    break;
-                case ReplaceStep.AwaitStart:
-                    Say(StartLine(list.Members, come!));
+                case { AwaitsStart: true }:
+                    Say(StartLine(list.Members, step.New!));
                     await Task.Delay(BetweenLooks, cancellationToken).ConfigureAwait(false);
                     break;
-                case ReplaceStep.Promote:
-                    await PromoteAsync(come!, statuses, cancellationToken).ConfigureAwait(false);
+                case { Request.HasPromote: true }:
+                    await PromoteAsync(step.New!, statuses, cancellationToken).ConfigureAwait(false);
                     break;
-                case ReplaceStep.RemoveOld:
-                    await HandOnLeadershipAsync(old!, come!, statuses, cancellationToken).ConfigureAwait(false);
-                    await RemoveAsync(old!, cancellationToken).ConfigureAwait(false);
+                case { Request.HasRemove: true }:
+                    await RemoveAsync(step, step.Old!, cancellationToken).ConfigureAwait(false);
                     break;
                 default:
-                    Say($"done: {Display(come!)} votes, and {oldName} is no member any more");
+                    Say($"done: {_wanted.Name} votes, and {oldName} is no member any more");
                     return false;
             }
         }
         catch (CommandFailedException failure) when (failure.Code is ExitCode.OutcomeUnknown or ExitCode.Unreachable
-            || ReplacePlan.IsTransient(failure.Message))
+            || MembershipErrors.IsTransient(failure.Message))
         {
             // What became of it shows at the next look. No step can be done twice: ids are new each time, and so is a peer URL.
             Say($"not yet: {failure.Message.Split(". ")[0]}");
@@ -136,14 +118,13 @@ internal sealed class ReplaceRun(ClientContext context, string oldName, bool was
         return true;
     }
 
-    private async Task AddAsync(CancellationToken cancellationToken)
+    private async Task AddAsync(Member? old, CancellationToken cancellationToken)
     {
-        var request = new MemberAddRequest { IsLearner = true };
-        request.PeerURLs.AddRange(_plan.NewUrls);
+        var request = new MemberAddRequest { IsLearner = true, PeerURLs = { _wanted.PeerUrls } };
         MemberAddResponse added = await _connection.WriteAsync(
             (member, options) => new Cluster.ClusterClient(member).MemberAddAsync(request, options), Need.Root, cancellationToken).ConfigureAwait(false);
-        _stands = Describe(_plan.FindOld(added.Members), added.Member);
-        Say($"{_plan.NewName} is added as a learner, with the id {Texts.Id(added.Member.ID)}");
+        _stands = Describe(old, added.Member);
+        Say($"{_wanted.Name} is added as a learner, with the id {Texts.Id(added.Member.ID)}");
         Say(StartLine(added.Members, added.Member));
     }
 
@@ -151,7 +132,7 @@ internal sealed class ReplaceRun(ClientContext context, string oldName, bool was
     {
         ulong newest = statuses.Values.Select(static status => status.RaftIndex).DefaultIfEmpty().Max();
         string applied = statuses.TryGetValue(come.ID, out StatusResponse? status) ? $"{status.RaftAppliedIndex} of {newest} entries" : "does not answer yet";
-        Say($"{_plan.NewName} catches up: {applied}");
+        Say($"{_wanted.Name} catches up: {applied}");
         try
         {
             // The leader decides whether it has caught up: it knows best.
@@ -166,27 +147,27 @@ internal sealed class ReplaceRun(ClientContext context, string oldName, bool was
             return;
         }
 
-        Say($"{_plan.NewName} has caught up, and votes");
+        Say($"{_wanted.Name} has caught up, and votes");
     }
 
-    private async Task HandOnLeadershipAsync(Member old, Member come, Dictionary<ulong, StatusResponse> statuses, CancellationToken cancellationToken)
+    private async Task RemoveAsync(ReplaceStep step, Member old, CancellationToken cancellationToken)
     {
-        if (!statuses.TryGetValue(old.ID, out StatusResponse? status) || status.Leader != old.ID)
+        if (step.RemovesOldFirst)
         {
-            return;
+            Say($"{Display(old)} does not answer: it is removed first");
         }
 
-        foreach (string url in old.ClientURLs)
+        foreach (string url in step.HandsOver ? old.ClientURLs : [])
         {
             try
             {
                 await context.Connection.AskAsync(
                     url,
-                    (member, options) => new Maintenance.MaintenanceClient(member).MoveLeaderAsync(new MoveLeaderRequest { TargetID = come.ID }, options),
+                    (member, options) => new Maintenance.MaintenanceClient(member).MoveLeaderAsync(new MoveLeaderRequest { TargetID = step.New!.ID }, options),
                     ProbeTimeout,
                     cancellationToken).ConfigureAwait(false);
-                Say($"{Display(old)} led; {_plan.NewName} leads now");
-                return;
+                Say($"{Display(old)} led; {_wanted.Name} leads now");
+                break;
             }
             catch (RpcException exception)
             {
@@ -194,10 +175,7 @@ internal sealed class ReplaceRun(ClientContext context, string oldName, bool was
                 Say($"{Display(old)} leads, and did not hand it on ({CallFailure.Describe(exception)})");
             }
         }
-    }
 
-    private async Task RemoveAsync(Member old, CancellationToken cancellationToken)
-    {
         await _connection.WriteAsync(
             (member, options) => new Cluster.ClusterClient(member).MemberRemoveAsync(new MemberRemoveRequest { ID = old.ID }, options),
             Need.Root,
@@ -257,18 +235,18 @@ internal sealed class ReplaceRun(ClientContext context, string oldName, bool was
     }
 
     private string StartLine(IEnumerable<Member> members, Member come) =>
-        $"waiting for {_plan.NewName} to be started:\n  veche serve {string.Join(' ', MemberOutput.StartFlags(_plan.NewName, come.ID, members))}"
-        + (_plan.NewUrls.Any(static url => Urls.IsSecured(Urls.Parse(url)))
+        $"waiting for {_wanted.Name} to be started:\n  veche serve {string.Join(' ', MemberOutput.StartFlags(_wanted.Name, come.ID, members))}"
+        + (_wanted.PeerUrls.Any(static url => Urls.IsSecured(Urls.Parse(url)))
             ? "\nAdd its TLS settings, as the other members have them: --peer-cert-file, --peer-key-file, --peer-trusted-ca-file, and those for clients."
             : string.Empty);
 
     private string Describe(Member? old, Member? come) => (old, come) switch
     {
-        (null, null) => $"{oldName} is no member, and {_plan.NewName} is not added yet",
+        (null, null) => $"{oldName} is no member, and {_wanted.Name} is not added yet",
         ({ }, null) => "nothing was changed",
-        (_, { IsLearner: true }) => $"{_plan.NewName} is a learner ({Texts.Id(come.ID)}){(old is null ? string.Empty : $", and {Display(old)} still votes")}",
-        ({ }, { }) => $"{_plan.NewName} votes, and {Display(old)} is still to be removed",
-        _ => $"{_plan.NewName} votes, and {oldName} is no member",
+        (_, { IsLearner: true }) => $"{_wanted.Name} is a learner ({Texts.Id(come.ID)}){(old is null ? string.Empty : $", and {Display(old)} still votes")}",
+        ({ }, { }) => $"{_wanted.Name} votes, and {Display(old)} is still to be removed",
+        _ => $"{_wanted.Name} votes, and {oldName} is no member",
     };
 
     /// <summary>Progress goes to the error stream, each line once.</summary>
@@ -280,6 +258,4 @@ internal sealed class ReplaceRun(ClientContext context, string oldName, bool was
             context.Error.WriteLine(line);
         }
     }
-
-    private static string Display(Member member) => ReplacePlan.Display(member);
 }

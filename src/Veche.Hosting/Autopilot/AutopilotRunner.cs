@@ -33,9 +33,6 @@ internal sealed class AutopilotRunner(Func<AutopilotOptions> readOptions, Replic
     private bool _mayHaveDataAside = true;
     private int _pauseMs;
 
-    /// <summary>Completes a change for a state machine that keeps the members' addresses itself.</summary>
-    public Func<ConfigurationChange, ConfigurationChange> Complete { get; init; } = static change => change;
-
     public AutopilotStatus Status => _status;
 
     public int WantedSize => _options.Size;
@@ -188,11 +185,10 @@ internal sealed class AutopilotRunner(Func<AutopilotOptions> readOptions, Replic
         }
 
         _pauseMs = wanted is null ? _pauseMs : 0;
-        if (host.Options.Roster is null)
-        {
-            // Otherwise this member would keep dialing a former one, at an address that another may have now.
-            before.Members.Select(static member => member.Id).Except(_state.Members.Select(static member => member.Id)).ToList().ForEach(host.Disconnect);
-        }
+
+        // Otherwise this member would keep dialing a former one, at an address that another may have now.
+        before.Members.Select(static member => member.Id).Except(_state.Members.Select(static member => member.Id))
+            .Where(host.Roster.MayDial).ToList().ForEach(host.Disconnect);
 
         if (_mayHaveDataAside && step.Status.Activity == AutopilotActivity.Idle && view.IsCommitted && view.Configuration.IsVoter(before.Id))
         {
@@ -211,7 +207,7 @@ internal sealed class AutopilotRunner(Func<AutopilotOptions> readOptions, Replic
         try
         {
             await (step.Change is { } change
-                ? host.ChangeForAutopilotAsync(Complete(change), stopping)
+                ? host.ChangeForAutopilotAsync(change, stopping)
                 : host.TransferLeadershipAsync(step.Successor!.Value, stopping)).WaitAsync(stopping).ConfigureAwait(false);
             return null;
         }

@@ -12,7 +12,7 @@ public sealed partial class ReplicaHost
     {
         MemberStatus status = _status.Current;
         MemberAddress[] members = [.. status.Configuration.AllMembers.Select(member => new MemberAddress(
-            member, _addresses.Book.CandidatesOf(member) is [var address, ..] ? SocketFileEndPoint.NameOf(address) : $"member {member}"))];
+            member, _addresses.CandidatesOf(member) is [var address, ..] ? SocketFileEndPoint.NameOf(address) : $"member {member}"))];
         return new MemberView(status.Configuration, members, status.Leader, status.Term, status.CommitIndex)
         {
             IsCommitted = status.IsConfigurationCommitted,
@@ -22,6 +22,6 @@ public sealed partial class ReplicaHost
     }
 
     /// <summary>Without the probes of <see cref="ChangeConfigurationAsync"/>: a spare is no member yet, and the survey has just asked the others.</summary>
-    internal Task ChangeForAutopilotAsync(ConfigurationChange change, CancellationToken cancellationToken) => _administration.ChangeConfigurationAsync(
-        _addresses.AddTo(change, member => _links.Find(member)?.Address), _options.Roster is null ? new MembershipChecks([], []) : null, cancellationToken);
+    internal Task ChangeForAutopilotAsync(ConfigurationChange change, CancellationToken cancellationToken) =>
+        CheckAndChangeAsync(Roster.Complete(change, _links.AddressOf), new MembershipChecks([], []), cancellationToken);
 }

@@ -16,7 +16,7 @@ internal sealed class AdministrationTable(ReplicaLoop loop, Lifetime life, Membe
         return AskAsync(token, new ReplicaInput.Transfer(token, to), cancellationToken);
     }
 
-    public Task ChangeConfigurationAsync(ConfigurationChange change, MembershipChecks? checks, CancellationToken cancellationToken)
+    public Task ChangeConfigurationAsync(ConfigurationChange change, MembershipChecks checks, CancellationToken cancellationToken)
     {
         long token = Interlocked.Increment(ref _lastToken);
         return AskAsync(token, new ReplicaInput.Reconfigure(token, change) { Checks = checks }, cancellationToken);
@@ -58,7 +58,7 @@ internal sealed class AdministrationTable(ReplicaLoop loop, Lifetime life, Membe
             }
             else if (outcome.Refusal != Refusal.None)
             {
-                done.SetException(outcome.Reason is { } reason ? new RefusedException(RefusalReason.ConfigurationInvalid, reason) : Describe(outcome.Refusal));
+                done.SetException(outcome.Cause is { } cause ? new(RefusalReason.ConfigurationInvalid, $"{cause}") { Cause = cause } : Describe(outcome.Refusal));
             }
             else
             {

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Veche.Log;
 using Veche.Raft;
+using Veche.Replica.Peers;
 
 namespace Veche.Hosting;
 
@@ -51,7 +52,7 @@ internal sealed class Incarnation
         }
 
         RandomNumberGenerator.Fill(bytes.AsSpan(0, 8));
-        ulong value = BinaryPrimitives.ReadUInt64LittleEndian(bytes) | 1;
+        ulong value = LogIncarnation.New(BinaryPrimitives.ReadUInt64LittleEndian(bytes)).Value;
         Write(disk, value, established: false);
         return new Incarnation(disk, value, numbersByClock);
     }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Veche.Hosting.Peers;
 using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
@@ -29,6 +30,8 @@ internal sealed class OpenedStorage : IDisposable
 
     public IDisk Disk { get; }
 
+    public required IPeerRoster Roster { get; init; }
+
     public Incarnation Incarnation { get; }
 
     public SnapshotStore Snapshots { get; }
@@ -55,7 +58,7 @@ internal sealed class OpenedStorage : IDisposable
         };
     }
 
-    public static OpenedStorage Open(ReplicaHostOptions options, IStateMachine stateMachine)
+    public static OpenedStorage Open(ReplicaHostOptions options, IStateMachine stateMachine, HostLog log)
     {
         var identity = new LogIdentity(options.ClusterId, options.Id);
         if (options is { ForceNewCluster: true, IsWitness: true })
@@ -69,13 +72,14 @@ internal sealed class OpenedStorage : IDisposable
         {
             disk = options.DataDirectory is { } directory ? new RealDisk(directory) : options.MemoryDisk ?? new MemoryDisk();
             RequireWhole(disk, options);
+            IPeerRoster roster = options.OpenRoster(options, disk, log);
             long? lostThroughTerm = Repair(disk, options);
             SnapshotStore snapshots = SnapshotStore.Open(disk, identity);
             LogOptions logOptions = LogOptionsOf(options);
             LogRecovery recovery = WriteAheadLog.Open(disk, logOptions);
             ForceOutcome force = ForcedCluster.Apply(disk, logOptions, ref recovery, options.ForceNewCluster, options.ForceNewClusterContext);
             HardState begun = recovery.Start.HardState is { Term: 0 } && !options.Join ? new HardState(FoundersTerm, MemberId.None) : recovery.Start.HardState;
-            storage = new OpenedStorage(disk, snapshots, recovery, begun, lostThroughTerm) { Force = force };
+            storage = new OpenedStorage(disk, snapshots, recovery, begun, lostThroughTerm) { Roster = roster, Force = force };
             RequireKind(options, recovery.Start);
             if (!options.StateIsLost)
             {
@@ -83,7 +87,7 @@ internal sealed class OpenedStorage : IDisposable
                 storage.Start = storage.Start with { CommittedIndex = CommitHint.Read(disk, storage.Incarnation.Value, storage.Log) };
             }
 
-            options.Roster?.Recover(storage.Log, storage.Start);
+            roster.Recover(storage.Log, storage.Start);
             return storage;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
@@ -108,10 +112,8 @@ internal sealed class OpenedStorage : IDisposable
 
     private static void RequireWhole(IDisk disk, ReplicaHostOptions options)
     {
-        bool forces = options is { ForceNewCluster: true, Roster: null } && !ForcedCluster.IsUsedUp(disk, null, options.Id);
+        bool forces = options.ForceNewCluster && !ForcedCluster.IsUsedUp(disk, null, options.Id);
         string? refusal = RestoredFounders.IsIncomplete(disk) ? "a restore into the data directory did not finish. Restore the backup again."
-            : forces && !disk.List().Any(RestoredFounders.IsOfAMember)
-            ? "the data directory has no log, so this member cannot continue the cluster. Use a member that has its data, or restore a backup."
             : forces && disk.Exists(StateAgreement.FileName)
             ? "this member's state differed from that of the majority. Continue the cluster from another member, or delete the file "
                 + $"'{StateAgreement.FileName}' in the data directory to accept this state."

@@ -9,7 +9,7 @@ using Veche.Replica.Peers;
 namespace Veche.Hosting;
 
 /// <summary>Finds out about other members what the protocol does not tell: whether one answers at an address, and how far its state machine is.</summary>
-internal sealed class MemberProbes(IReplicaHost host, ReplicaHostOptions options, PeerDialer dialer)
+internal sealed class MemberProbes(IReplicaHost host, ReplicaHostOptions options, IPeerRoster roster, PeerDialer dialer)
 {
     /// <summary>Shorter than a step may take, so that an address that stays silent is reported as such.</summary>
     private const int MinProbeMs = 2500;
@@ -18,7 +18,7 @@ internal sealed class MemberProbes(IReplicaHost host, ReplicaHostOptions options
     public async Task<StepResult?> WhyNotAddAsync(MemberId member, DnsEndPoint address, CancellationToken cancellationToken)
     {
         // A removed member answers like a new one until it learns of its removal.
-        if (dialer.Identities?.IsRemoved(member) == true)
+        if (roster.IsRemoved(member))
         {
             return new StepResult(StepStatus.Refused, $"member {member.Value} was removed from the cluster. A new member needs a new id");
         }

@@ -5,7 +5,7 @@ using Veche.Replica;
 namespace Veche.Hosting;
 
 /// <summary>Answers <see cref="MembershipCalls"/>. At the leader it takes one step for each request.</summary>
-internal sealed class MembershipCallHandler(IReplicaHost host, MemberProbes probes, PeerLinks links, PeerAddresses addresses, Lifetime life)
+internal sealed class MembershipCallHandler(IReplicaHost host, MemberProbes probes, PeerLinks links, IPeerRoster roster, Lifetime life)
 {
     public PeerCall Call => new(MembershipCalls.ViewRequest, HandleAsync);
 
@@ -20,8 +20,9 @@ internal sealed class MembershipCallHandler(IReplicaHost host, MemberProbes prob
             return MembershipCalls.Write(await TryStepAsync(goal, mayHaveBegun, cancellationToken).ConfigureAwait(false));
         }
 
+        // A member on an older copy of its directory may never have known the caller.
         MemberStatus status = host.Status;
-        bool excludesCaller = status.IsConfigurationCommitted && !status.Configuration.Contains(from);
+        bool excludesCaller = status.IsConfigurationCommitted && !status.Configuration.Contains(from) && roster.IsRemoved(from);
         return MembershipCalls.Write(new MembershipView(status.CommitIndex, status.AppliedIndex, excludesCaller));
     }
 
@@ -69,22 +70,23 @@ internal sealed class MembershipCallHandler(IReplicaHost host, MemberProbes prob
             return new StepResult(StepStatus.Blocked, "the leader has changed, or another membership change is under way");
         }
 
-        switch (goal.Next(status.Configuration, host.Id, mayHaveBegun, addresses.InSettings(goal.Add)))
+        string? configured = roster.AddressesOf(goal.Add).Select(PeerAddresses.Format).FirstOrDefault();
+        switch (goal.Next(status.Configuration, host.Id, mayHaveBegun, configured))
         {
-            case MembershipStep.Refuse refuse:
-                return new StepResult(StepStatus.Refused, refuse.Reason);
+            case { Refusal: { } refusal }:
+                return new StepResult(StepStatus.Refused, refusal.ToString());
 
-            case MembershipStep.AddLearner add:
-                return await AddLearnerAsync(goal, add.Change, cancellationToken).ConfigureAwait(false);
+            case { Action: MembershipAction.AddLearner, Change: { } change }:
+                return await AddLearnerAsync(goal, change, cancellationToken).ConfigureAwait(false);
 
-            case MembershipStep.Promote promote:
-                return await PromoteAsync(goal, promote.Change, cancellationToken).ConfigureAwait(false);
+            case { Action: MembershipAction.Promote, Change: { } change }:
+                return await PromoteAsync(goal, change, cancellationToken).ConfigureAwait(false);
 
-            case MembershipStep.Remove remove:
-                await ChangeAsync(remove.Change, cancellationToken).ConfigureAwait(false);
+            case { Action: MembershipAction.Remove, Change: { } change }:
+                await ChangeAsync(change, cancellationToken).ConfigureAwait(false);
                 return new StepResult(StepStatus.Done);
 
-            case MembershipStep.TransferLeadership:
+            case { Action: MembershipAction.TransferLeadership }:
                 await host.TransferLeadershipAsync(MemberId.None, cancellationToken).ConfigureAwait(false);
                 return new StepResult(StepStatus.Blocked, "leadership is moving away from the member that is to be removed");
 

@@ -30,7 +30,7 @@ internal sealed record StepResult(StepStatus Status, string Detail = "");
 /// <summary>What a member tells another about itself.</summary>
 /// <param name="CommitIndex">Its commit index.</param>
 /// <param name="AppliedIndex">Its applied index.</param>
-/// <param name="ExcludesCaller">Its configuration is committed, and the caller is not in it.</param>
+/// <param name="ExcludesCaller">Its configuration is committed, and the caller was removed from it.</param>
 internal sealed record MembershipView(long CommitIndex, long AppliedIndex, bool ExcludesCaller);
 
 /// <summary>

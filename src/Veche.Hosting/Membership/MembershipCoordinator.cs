@@ -9,9 +9,8 @@ internal sealed class MembershipCoordinator(IReplicaHost host, ReplicaHostOption
     /// <summary>A step waits for at most three election timeouts. After a fourth the leader is taken for gone; taking a step twice does no harm.</summary>
     private const int StepElectionTimeouts = 4;
 
-    public async Task ReachAsync(MembershipGoal goal, CancellationToken cancellationToken)
+    public async Task ReachAsync(MembershipGoal goal, bool mayHaveBegun, CancellationToken cancellationToken)
     {
-        bool mayHaveBegun = false;
         long progressAtNs = options.Clock.NowNs;
         while (true)
         {

@@ -21,8 +21,8 @@ internal sealed class PeerDialer(
 
     public MemberClock Clock => clock;
 
-    /// <summary>What this member knows of its peers, and tells each that it connects to. Null with a roster.</summary>
-    public PeerIdentities? Identities { get; init; }
+    /// <summary>What this member knows of its peers, and tells each that it connects to.</summary>
+    public Func<IReadOnlyList<PeerIdentity>> Identities { get; init; } = static () => [];
 
     /// <exception cref="IOException">Not reachable, or it answered that it is not who we look for.</exception>
     public async Task<PeerConnection> DialAsync(MemberId peer, DnsEndPoint address, ConnectionPurpose purpose, CancellationToken cancellationToken)

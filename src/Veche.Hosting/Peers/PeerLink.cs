@@ -256,7 +256,7 @@ internal sealed class PeerLink : IAsyncDisposable
     private void Open(PeerConnection connection)
     {
         _dialer.Connected(Peer);
-        var greeting = new Greeting(_addresses.CandidatesOf(_dialer.Self)) { Identities = _dialer.Identities?.All ?? [] };
+        var greeting = new Greeting(_addresses.CandidatesOf(_dialer.Self)) { Identities = _dialer.Identities() };
         lock (_lock)
         {
             _buffer.Clear();

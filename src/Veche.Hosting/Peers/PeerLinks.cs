@@ -11,7 +11,9 @@ namespace Veche.Hosting.Peers;
 /// The links to all other members, and what goes out over them. The loop alone sends and flushes, so <see cref="_unflushed"/> is its own; any thread may look
 /// a link up, make one or take one away.
 /// </summary>
-internal sealed class PeerLinks(ReplicaHostOptions options, PeerAddresses addresses, PeerDialer dialer, ReplicaLoop loop, ReplicaMetrics metrics)
+internal sealed class PeerLinks(
+    ReplicaHostOptions options, IPeerRoster roster, AddressBook<DnsEndPoint> addresses, PeerDialer dialer, ReplicaLoop loop, ReplicaMetrics metrics,
+    Func<bool> hasEntries)
 {
     private readonly ConcurrentDictionary<MemberId, PeerLink> _links = [];
     private readonly HashSet<PeerLink> _unflushed = [];
@@ -21,26 +23,24 @@ internal sealed class PeerLinks(ReplicaHostOptions options, PeerAddresses addres
     private bool _isClosed;
 
     /// <summary>Where a member is to be reached; null when that is not known.</summary>
-    public DnsEndPoint? AddressOf(MemberId member) => Find(member)?.Address ?? addresses.Book.CandidatesOf(member).FirstOrDefault();
+    public DnsEndPoint? AddressOf(MemberId member) => Find(member)?.Address ?? addresses.CandidatesOf(member).FirstOrDefault();
 
     /// <summary>A member has connected and said where it listens.</summary>
     /// <exception cref="OtherFoundersException">Nothing that it sends may count.</exception>
     public void Greeted(MemberId member, Greeting greeting)
     {
-        if (dialer.Identities?.Compare(member, greeting.Identities) is { } founders and not Founders.Same)
+        if (roster.Greet(member, greeting.Identities, hasEntries()) is not GreetingVerdict.Accepted and var verdict)
         {
-            throw new OtherFoundersException(member, isConflict: founders == Founders.Other);
+            throw new OtherFoundersException(member, verdict);
         }
 
-        addresses.Book.Advertised(member, greeting.Addresses);
+        addresses.Advertised(member, greeting.Addresses);
         Find(member)?.RetryNow();
-        dialer.Identities?.Learn(member, greeting.Identities);
     }
 
     /// <summary>Makes links to the members of the configuration in force.</summary>
     public void Follow(Configuration configuration)
     {
-        addresses.Configuration = configuration;
         foreach (MemberId member in configuration.AllMembers)
         {
             Add(member);
@@ -49,10 +49,10 @@ internal sealed class PeerLinks(ReplicaHostOptions options, PeerAddresses addres
 
     public PeerLink? Find(MemberId member) => _links.GetValueOrDefault(member);
 
-    /// <summary>Makes a link to a member, unless there is one. A removed member gets none: after a forced start it would answer that this one is removed.</summary>
+    /// <summary>Makes a link to a member, unless there is one.</summary>
     public void Add(MemberId member)
     {
-        if (member == options.Id || _links.ContainsKey(member) || options.Roster?.IsRemoved(member) == true)
+        if (member == options.Id || _links.ContainsKey(member) || !roster.MayDial(member))
         {
             return;
         }
@@ -61,7 +61,7 @@ internal sealed class PeerLinks(ReplicaHostOptions options, PeerAddresses addres
         {
             if (!_links.ContainsKey(member) && !_isClosed)
             {
-                _links[member] = new PeerLink(member, dialer, addresses.Book, metrics.OfPeer(member), lost => loop.Post(new ReplicaInput.Unreachable(lost)));
+                _links[member] = new PeerLink(member, dialer, addresses, metrics.OfPeer(member), lost => loop.Post(new ReplicaInput.Unreachable(lost)));
             }
         }
     }

@@ -46,8 +46,8 @@ internal sealed class PeerListener : IAsyncDisposable
     /// <summary>True once the id of this host names no member any more, so that a leader does not add it again.</summary>
     public Func<bool>? IsExpelled { get; init; }
 
-    /// <summary>Judges peers unless the options have a roster or a judge.</summary>
-    public PeerIdentities? Identities { get; init; }
+    /// <summary>Judges a peer by its id and incarnation.</summary>
+    public Func<MemberId, ulong, HandshakeStatus> Admit { get; init; } = static (_, _) => HandshakeStatus.Welcome;
 
     /// <summary>Told of each connection that was ended for that reason, and where it came from.</summary>
     public Action<string, OtherFoundersException>? OtherFounders { get; init; }
@@ -133,7 +133,7 @@ internal sealed class PeerListener : IAsyncDisposable
 
         foreach ((Socket socket, Caller caller) in connected)
         {
-            if (Identities is not null && _options.Judge is null && !Identities.Admit(caller.Id, caller.Incarnation))
+            if (_options.Judge is null && Admit(caller.Id, caller.Incarnation) == HandshakeStatus.LostItsDisk)
             {
                 socket.Dispose();
             }
@@ -337,15 +337,6 @@ internal sealed class PeerListener : IAsyncDisposable
 
         return (stream, handshake);
     }
-
-    private HandshakeStatus Admit(MemberId member, ulong incarnation) =>
-        _options.Roster?.Admit(member, incarnation) ?? _options.Judge?.Invoke(member, incarnation) switch
-        {
-            PeerVerdict.Removed => HandshakeStatus.Removed,
-            PeerVerdict.LostItsDisk => HandshakeStatus.LostItsDisk,
-            null when Identities?.Admit(member, incarnation) == false => HandshakeStatus.LostItsDisk,
-            _ => HandshakeStatus.Welcome,
-        };
 
     private bool IsCutOff(MemberId member) => _receiver is null ? !member.IsNone : _options.Hears?.Invoke(member) == false;
 

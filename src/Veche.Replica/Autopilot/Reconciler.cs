@@ -1,10 +1,9 @@
 using Veche.Raft;
-using static Veche.Raft.ConfigurationOperation;
 using static Veche.Replica.Autopilot.AutopilotStep;
 
 namespace Veche.Replica.Autopilot;
 
-/// <summary>The leader's next change towards the wanted size. It follows from the configuration and one survey, so any leader can continue.</summary>
+/// <summary>Chooses the leader's next goal towards the wanted size. It follows from the configuration and one survey, so any leader can continue.</summary>
 /// <param name="self">The leader.</param>
 /// <param name="options">Its settings.</param>
 /// <param name="view">Its configuration.</param>
@@ -17,21 +16,21 @@ internal sealed class Reconciler(AutopilotState self, AutopilotOptions options, 
 
     public AutopilotStep Next()
     {
-        if (WhyNotNow() is { } reason)
+        if (WhyNotNow() is { } obstacle)
         {
-            return Wait(reason);
+            return Wait(obstacle.Explain(options));
         }
 
         // It can never vote again, so the cluster tolerates no fewer failures without it.
         if (Find(view.Members, survey.IsEmptied) is { } emptied)
         {
-            return Change($"removing {emptied.Address}, which has returned without its data", (Remove, emptied.Id));
+            return Pursue(MembershipGoal.Without(emptied.Id), $"removing {emptied.Address}, which has returned without its data");
         }
 
         List<MemberAddress> learners = [.. view.Members.Except(_voters)];
         if (Find(learners, learner => isGone(learner.Id)) is { } lost)
         {
-            return Change($"removing the learner {lost.Address}, which is gone", (Remove, lost.Id));
+            return Pursue(MembershipGoal.Without(lost.Id), $"removing the learner {lost.Address}, which is gone");
         }
 
         if (_voters.Count > options.Size)
@@ -41,38 +40,41 @@ internal sealed class Reconciler(AutopilotState self, AutopilotOptions options, 
 
         MemberAddress? gone = Find(_voters, voter => isGone(voter.Id));
         bool needsVoter = _voters.Count < options.Size || gone is not null;
-        if (Find(learners, learner => survey.Of(learner.Id) is not null) is { } learner)
+        return Find(learners, learner => survey.Of(learner.Id) is not null) switch
         {
-            return !needsVoter ? Change($"removing the learner {learner.Address}, which is not needed", (Remove, learner.Id))
-                : !KeepsUp(learner) ? Work($"the learner {learner.Address} is catching up")
-                : _voters.Count < options.Size ? Change($"promoting {learner.Address}", (Promote, learner.Id))
-                : Change($"replacing {gone!.Value.Address} with {learner.Address}", (Promote, learner.Id), (Remove, gone.Value.Id));
-        }
-
-        return learners is [var silent, ..] ? Work($"the learner {silent.Address} has not answered yet")
-            : needsVoter ? AddSpare(gone)
-            : Lagging() is { Length: > 0 } lagging
-                ? Wait($"{lagging} does not answer or keep up. A spare replaces a member that has been silent for {options.ReplaceAfter:g}")
-            : new AutopilotStep(new AutopilotStatus(AutopilotActivity.Idle, $"the cluster has the wanted size of {options.Size}"));
+            { } learner when !needsVoter => Pursue(MembershipGoal.Without(learner.Id), $"removing the learner {learner.Address}, which is not needed"),
+            { } learner when !KeepsUp(learner) => Work($"the learner {learner.Address} is catching up"),
+            { } learner when _voters.Count < options.Size => Pursue(new(learner.Id, learner.Address, MemberId.None), $"promoting {learner.Address}"),
+            { } learner => Pursue(new(learner.Id, learner.Address, gone!.Value.Id), $"replacing {gone.Value.Address} with {learner.Address}"),
+            _ when learners is [var silent, ..] => Work($"the learner {silent.Address} has not answered yet"),
+            _ when needsVoter => AddSpare(gone),
+            _ when Lagging() is { Length: > 0 } lagging =>
+                Wait($"{lagging} does not answer or keep up. A spare replaces a member that has been silent for {options.ReplaceAfter:g}"),
+            _ => new AutopilotStep(new AutopilotStatus(AutopilotActivity.Idle, $"the cluster has the wanted size of {options.Size}")),
+        };
     }
 
-    private string? WhyNotNow()
+    private Obstacle? WhyNotNow() => view.Configuration switch
     {
-        Configuration configuration = view.Configuration;
-        string Those(Func<MemberAddress, bool> are) => List(_voters.Where(are).Select(static voter => voter.Address));
-        return configuration.IsJoint || !view.IsCommitted ? "the last change of members is not committed yet"
-            : configuration.Witnesses.Count > 0 || configuration.Quorums != QuorumSizes.Majority
-                ? "the cluster has witnesses or flexible quorums, so its members have to be changed by hand"
-            : Those(voter => survey.WithoutAutopilot.Contains(voter.Id)) is { Length: > 0 } without ? $"autopilot is not on at {without}"
-            : Those(voter => survey.Of(voter.Id)?.Size is { } size && size != options.Size) is { Length: > 0 } other
-                ? $"the wanted size is {options.Size} at the leader, and another at {other}"
-            : survey.Reports.FirstOrDefault(report => report.Id == self.Id && report.Address != options.Address) is { } twin
-                ? $"{twin.Address} has this member's id and data of its own, as after a restore at both. Keep one, and empty the other's data directory"
-            : survey.Reports.FirstOrDefault(report => report.HasEntries && report.State.ClusterId != self.ClusterId) is { } foreign
-                ? $"{foreign.Address} holds the data of another cluster. Take it out of the seeds, or empty its data directory"
-            : !configuration.HasQuorum(id => KeepsUp(new MemberAddress(id, string.Empty))) ? $"no healthy majority: {Lagging()} does not answer or keep up"
-            : null;
-    }
+        var current when current.IsJoint || !view.IsCommitted => new(ObstacleKind.Uncommitted),
+        var current when current.Witnesses.Count > 0 || current.Quorums != QuorumSizes.Majority => new(ObstacleKind.SpecialQuorums),
+        _ when Voters(voter => survey.WithoutAutopilot.Contains(voter.Id)) is { Length: > 0 } without => new(ObstacleKind.AutopilotOff, without),
+        _ when Voters(voter => survey.Of(voter.Id)?.Size is { } size && size != options.Size) is { Length: > 0 } other => new(ObstacleKind.OtherSize, other),
+        _ when Reporter(report => report.Id == self.Id && report.Address != options.Address) is { } twin => new(ObstacleKind.Twin, twin),
+        _ when Reporter(report => report.HasEntries && report.State.ClusterId != self.ClusterId) is { } foreign => new(ObstacleKind.OtherCluster, foreign),
+        var current when !current.HasQuorum(id => KeepsUp(new MemberAddress(id, string.Empty))) => new(ObstacleKind.NoMajority, Lagging()),
+        _ => null,
+    };
+
+    /// <summary>The planner's next step. In the server, the configuration has no addresses.</summary>
+    private AutopilotStep Pursue(MembershipGoal goal, string what) => goal.Next(view.Configuration, self.Id, mayHaveBegun: true, goal.Address) switch
+    {
+        { Refusal: { } refusal } => Wait($"{what} is not possible: {refusal}"),
+        { Change: { } change } => Work(what) with { Change = change },
+        { Action: MembershipAction.TransferLeadership } when Find(_voters.OrderBy(static voter => voter.Address, StringComparer.Ordinal), MayLead) is { } next =>
+            Work($"{options.Address} hands leadership to {next.Address} before it is removed") with { Successor = next.Id },
+        var step => throw new InvariantBrokenException($"autopilot has chosen {goal} in {view.Configuration}, which leads to {step}"),
+    };
 
     private AutopilotStep Shrink()
     {
@@ -87,12 +89,7 @@ internal sealed class Reconciler(AutopilotState self, AutopilotOptions options, 
             return Wait($"{leaving.Address} is to be removed, but is needed while {lagging} does not answer or keep up");
         }
 
-        return leaving.Id != self.Id ? Change($"removing {leaving.Address}, for a size of {options.Size}", (Remove, leaving.Id))
-            : Find(_voters.OrderBy(static voter => voter.Address, StringComparer.Ordinal), MayLead) is { } next
-                ? Work($"{leaving.Address} hands leadership to {next.Address} before it is removed") with { Successor = next.Id }
-            : Wait($"{leaving.Address} is to be removed, and all other voters have priority 0");
-
-        bool MayLead(MemberAddress voter) => voter.Id != self.Id && view.Configuration.MayTakeOver(voter.Id);
+        return Pursue(MembershipGoal.Without(leaving.Id), $"removing {leaving.Address}, for a size of {options.Size}");
     }
 
     private AutopilotStep AddSpare(MemberAddress? gone)
@@ -107,16 +104,18 @@ internal sealed class Reconciler(AutopilotState self, AutopilotOptions options, 
             return Wait($"{need}, and no spare answers at the seeds{(survey.SilentSeeds.Count > 0 ? $": {List(survey.SilentSeeds)}" : string.Empty)}");
         }
 
-        AutopilotStep step = Change($"adding {spare.Address} as a learner", (AddLearner, spare.Id));
-        return step with { Change = step.Change! with { Addresses = new Dictionary<MemberId, string> { [spare.Id] = spare.Address } } };
+        return Pursue(new(spare.Id, spare.Address, MemberId.None), $"adding {spare.Address} as a learner");
     }
 
     private bool KeepsUp(MemberAddress member) => survey.Of(member.Id) is { HasEntries: true } report && report.AppliedIndex >= caughtUpAt;
 
-    private string Lagging() => List(_voters.Where(voter => !KeepsUp(voter)).Select(static voter => voter.Address));
+    private bool MayLead(MemberAddress voter) => voter.Id != self.Id && view.Configuration.MayTakeOver(voter.Id);
 
-    private static AutopilotStep Change(string what, params (ConfigurationOperation, MemberId)[] operations) =>
-        Work(what) with { Change = new ConfigurationChange(operations, default) };
+    private string Lagging() => Voters(voter => !KeepsUp(voter));
+
+    private string Voters(Func<MemberAddress, bool> matches) => List(_voters.Where(matches).Select(static voter => voter.Address));
+
+    private string? Reporter(Func<AutopilotReport, bool> matches) => survey.Reports.FirstOrDefault(matches)?.Address;
 
     private static MemberAddress? Find(IEnumerable<MemberAddress> members, Func<MemberAddress, bool> matches) =>
         members.Where(matches).Cast<MemberAddress?>().FirstOrDefault();

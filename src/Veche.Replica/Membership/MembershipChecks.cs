@@ -7,50 +7,58 @@ namespace Veche.Replica;
 /// <param name="Loading">Learners whose state machine lacks committed entries, whatever their log holds.</param>
 public sealed record MembershipChecks(IReadOnlyCollection<MemberId> Reachable, IReadOnlyCollection<MemberId> Loading)
 {
-    /// <summary>Why waiting cannot make the change safe; null when it may.</summary>
-    internal string? WhyInvalid(Configuration current, Configuration next)
-    {
-        foreach (MemberId voter in next.Voters.Where(voter => !current.IsVoter(voter)))
-        {
-            if (next.AddressOf(voter) is null)
-            {
-                return $"member {voter.Value} has no address, so it cannot become a voter. Check its id, or add it with AddMemberAsync";
-            }
+    /// <summary>Members whose addresses are kept outside the configuration.</summary>
+    internal IReadOnlyCollection<MemberId> Addressed { get; init; } = [];
 
-            if (Loading.Contains(voter))
-            {
-                return NotCaughtUp(voter);
-            }
+    /// <summary>For a change that was requested through etcd's API.</summary>
+    internal EtcdPolicy? Policy { get; init; }
+
+    /// <summary>Why the change must not be appended now; null when it may.</summary>
+    /// <param name="current">The configuration in force: committed, and not joint.</param>
+    /// <param name="change">What is requested.</param>
+    /// <param name="isReady">Whether a present member has answered since the change was requested, and holds all that was committed then.</param>
+    /// <param name="isOverdue">The members have had an election timeout to answer.</param>
+    /// <param name="isFinal">No later answer counts.</param>
+    internal MembershipRefusal? WhyNot(Configuration current, ConfigurationChange change, Func<MemberId, bool> isReady, bool isOverdue, out bool isFinal)
+    {
+        isFinal = true;
+        if (Policy?.WhyNot(current, change) is { } refusal)
+        {
+            return refusal;
         }
 
-        return null;
-    }
-
-    /// <summary>Why the change is not safe yet; null when it is.</summary>
-    /// <param name="current">The configuration in force.</param>
-    /// <param name="next">The one to append.</param>
-    /// <param name="isReady">Whether a present member has answered since the change was requested, and holds all that was committed then.</param>
-    internal string? WhyUnsafe(Configuration current, Configuration next, Func<MemberId, bool> isReady)
-    {
-        foreach (MemberId learner in current.Learners)
+        if (!change.TryApply(current, out Configuration? next, out string? invalid))
         {
-            if (next.IsVoter(learner) && !isReady(learner))
+            return new(MembershipRule.Invalid, Detail: invalid);
+        }
+
+        if (!next.IsJoint || Policy is { IsStrict: false })
+        {
+            return null;
+        }
+
+        foreach (MemberId voter in next.Voters.Except(current.Voters))
+        {
+            if (next.AddressOf(voter) is null && !Addressed.Contains(voter))
             {
-                return NotCaughtUp(learner);
+                return new(MembershipRule.NoAddress, voter);
+            }
+
+            if (Loading.Contains(voter) || (current.IsLearner(voter) && !isReady(voter)))
+            {
+                isFinal = isOverdue || Loading.Contains(voter);
+                return new(MembershipRule.NotCaughtUp, voter);
             }
         }
 
         // A change takes effect when it is appended, and only a quorum of the new voters could undo it.
-        return !next.IsJoint || next.HasQuorum(Counts)
+        // With flexible quorums, a cluster may commit although it could not elect. It must be able to change its way out of that.
+        bool elects = next.LeaveJoint().HasElectionQuorum(Counts) || (isOverdue && !current.HasElectionQuorum(Counts));
+        isFinal = isOverdue;
+        return next.HasCommitQuorum(Counts) && elects
             ? null
-            : $"the change would leave no quorum: of the voters {InDecimal(next.Voters)}, these are unreachable or behind: "
-                + InDecimal(next.Voters.Where(voter => !Counts(voter)));
+            : new(MembershipRule.NoQuorum, Detail: MembershipRefusal.InDecimal(next.Voters.Where(voter => !Counts(voter))));
 
         bool Counts(MemberId member) => current.Contains(member) ? isReady(member) : Reachable.Contains(member);
     }
-
-    /// <summary>Ids as an embedding application writes them in its settings and calls.</summary>
-    internal static string InDecimal(IEnumerable<MemberId> members) => string.Join(", ", members.Select(static member => member.Value));
-
-    private static string NotCaughtUp(MemberId learner) => $"learner {learner.Value} is unreachable or has not caught up, so it cannot be promoted yet";
 }

@@ -1,104 +1,111 @@
 using Veche.Raft;
+using static Veche.Replica.MembershipRule;
 
 namespace Veche.Replica;
 
-/// <summary>What to do next for a <see cref="MembershipGoal"/>.</summary>
-internal abstract record MembershipStep
+internal enum MembershipAction
 {
-    public sealed record Done : MembershipStep;
+    Done,
+    Refuse,
+    AddLearner,
 
-    public sealed record Refuse(string Reason) : MembershipStep;
-
-    public sealed record AddLearner(ConfigurationChange Change) : MembershipStep;
+    /// <summary>The operator has yet to start the new member.</summary>
+    AwaitStart,
 
     /// <summary>Promotes the new member, and removes the old one in the same change where that is possible.</summary>
-    public sealed record Promote(ConfigurationChange Change) : MembershipStep;
-
-    public sealed record Remove(ConfigurationChange Change) : MembershipStep;
+    Promote,
 
     /// <summary>A leader that removed itself would leave the others without one until they time out.</summary>
-    public sealed record TransferLeadership : MembershipStep;
+    TransferLeadership,
+    Remove,
 }
 
+/// <summary>What to do next for a <see cref="MembershipGoal"/>.</summary>
+internal sealed record MembershipStep(MembershipAction Action, ConfigurationChange? Change = null, MembershipRefusal? Refusal = null);
+
 /// <summary>
-/// Adds a voter, removes a member, or both. The next step follows from the configuration alone, so any leader can continue what another has begun.
+/// Adds a voter, removes a member, or both. The next step follows from the members alone, so any leader can continue what another has begun.
+/// The new member has no vote before it has caught up, and a healthy old one keeps its vote until then.
 /// </summary>
 /// <param name="Add">The new voter, or <see cref="MemberId.None"/>.</param>
 /// <param name="Address">Where it listens; empty without one.</param>
 /// <param name="Remove">The member to remove, or <see cref="MemberId.None"/>.</param>
 internal sealed record MembershipGoal(MemberId Add, string Address, MemberId Remove)
 {
+    public static MembershipGoal Without(MemberId member) => new(MemberId.None, string.Empty, member);
+
     /// <summary>The step for the leader to take.</summary>
     /// <param name="current">The configuration in force: committed, and not joint.</param>
     /// <param name="leader">Who takes the step.</param>
     /// <param name="mayHaveBegun">An earlier step may have taken effect, so a member that is missing was removed and not mistyped.</param>
-    /// <param name="configuredAddress">Where the leader's settings have <see cref="Add"/>. The log has no addresses before the first change.</param>
-    public MembershipStep Next(Configuration current, MemberId leader, bool mayHaveBegun, string? configuredAddress = null)
+    /// <param name="configuredAddress">Where the leader has <see cref="Add"/> if the configuration does not say.</param>
+    public MembershipStep Next(Configuration current, MemberId leader, bool mayHaveBegun, string? configuredAddress = null) => current.AddressOf(Add) switch
     {
-        bool isAdded = Add.IsNone || current.IsVoter(Add);
-        bool isRemoved = !current.Contains(Remove);
-        if (WhyNot(current, mayHaveBegun, configuredAddress) is { } reason)
-        {
-            return new MembershipStep.Refuse(reason);
-        }
+        _ when Add == Remove => Refuse(ReplacesItself),
 
-        if (isAdded && isRemoved)
-        {
-            return new MembershipStep.Done();
-        }
+        // An earlier step would have stored the address, so this member was there before the call.
+        null when current.Contains(Add) && configuredAddress != Address => Refuse(IdInUse, Add, configuredAddress),
+        { } stored when !mayHaveBegun && stored != Address => Refuse(IdInUse, Add, stored),
+        _ when !mayHaveBegun && !Remove.IsNone && !current.Contains(Remove) && !current.IsVoter(Add) =>
+            Refuse(NotFound, Remove, MembershipRefusal.InDecimal(current.AllMembers)),
+        _ => Plan(current, leader, maySwap: Remove != leader),
+    };
 
-        // The whole goal is tried out first, so that no learner is left behind by one that cannot be reached.
-        ConfigurationOperation operation = current.IsLearner(Add) ? ConfigurationOperation.Promote : ConfigurationOperation.AddVoter;
-        (ConfigurationOperation, MemberId)[] adding = isAdded ? [] : [(operation, Add)];
-        (ConfigurationOperation, MemberId)[] removing = isRemoved ? [] : [(ConfigurationOperation.Remove, Remove)];
-        var whole = new ConfigurationChange([.. adding, .. removing], default);
-        if (!whole.TryApply(current, out _, out string? invalid))
+    /// <summary>The step of a replacement through etcd's API, which changes one member at a time, and adds none while a voter is down.</summary>
+    /// <param name="members">All.</param>
+    /// <param name="leader">Who leads.</param>
+    /// <param name="name">Of the new member.</param>
+    /// <param name="urls">Of the new member.</param>
+    public MembershipStep Next(IReadOnlyList<ListedMember> members, MemberId leader, string name, IReadOnlyList<string> urls)
+    {
+        ILookup<bool, MemberId> learns = members.ToLookup(static member => member.IsLearner, static member => member.Id);
+        var current = Configuration.Of(learns[false], learns[true]);
+        ListedMember? old = members.FirstOrDefault(member => member.Id == Remove);
+        ListedMember? Other(Func<ListedMember, bool> matches) => members.Where(member => member != old || old.IsHealthy).FirstOrDefault(matches);
+        return (members.FirstOrDefault(member => member.Id == Add), old) switch
         {
-            return new MembershipStep.Refuse(invalid);
-        }
-
-        if (!isAdded && !current.Contains(Add))
-        {
-            return new MembershipStep.AddLearner(
-                ConfigurationChange.Of(ConfigurationOperation.AddLearner, Add) with { Addresses = new Dictionary<MemberId, string> { [Add] = Address } });
-        }
-
-        return (isAdded, Remove == leader) switch
-        {
-            (false, false) => new MembershipStep.Promote(whole),
-            (false, true) => new MembershipStep.Promote(new ConfigurationChange(adding, default)),
-            (true, false) => new MembershipStep.Remove(whole),
-            (true, true) => new MembershipStep.TransferLeadership(),
+            ({ HasStarted: false }, _) => new(MembershipAction.AwaitStart),
+            ({ } added, _) when added.Name != name => Refuse(OtherName, Add),
+            (null, { IsLearner: true }) => Refuse(ReplacesLearner, Remove),
+            (null, { }) when Other(static member => member.IsLearner) is { } learner => Refuse(TooManyLearners, learner.Id),
+            (null, { }) when Other(static member => !member.IsHealthy) is { } down => Refuse(Unhealthy, down.Id),
+            (null, { IsHealthy: false }) when !current.HasQuorum(member => member != Remove) => Refuse(NoQuorum, Remove),
+            (null, _) when Other(member => member.Urls.Intersect(urls).Any()) is { } there => Refuse(AddressInUse, there.Id, there.Urls.Intersect(urls).First()),
+            (null, _) when Other(member => member.Name == name) is { } namesake => Refuse(NameInUse, namesake.Id),
+            (null, { IsHealthy: false }) => Without(Remove).Plan(current, MemberId.None, maySwap: false),
+            _ => Plan(current, leader, maySwap: false),
         };
     }
 
-    private string? WhyNot(Configuration current, bool mayHaveBegun, string? configuredAddress)
+    private static MembershipStep Refuse(MembershipRule rule, MemberId member = default, string? detail = null) =>
+        new(MembershipAction.Refuse, Refusal: new(rule, member, detail));
+
+    private MembershipStep Plan(Configuration current, MemberId leader, bool maySwap)
     {
-        if (Add == Remove)
+        ConfigurationOperation operation = current.IsLearner(Add) ? ConfigurationOperation.Promote : ConfigurationOperation.AddVoter;
+        (ConfigurationOperation, MemberId)[] adding = Add.IsNone || current.IsVoter(Add) ? [] : [(operation, Add)];
+        (ConfigurationOperation, MemberId)[] removing = current.Contains(Remove) ? [(ConfigurationOperation.Remove, Remove)] : [];
+        var whole = new ConfigurationChange([.. adding, .. removing], default);
+        MembershipStep step = (adding, removing) switch
         {
-            return "a member cannot replace itself: the new one needs a new id";
-        }
+            ([], []) => new(MembershipAction.Done),
 
-        // An earlier step would have stored the address, so this member was there before the call.
-        if (current.Contains(Add) && current.AddressOf(Add) is null && configuredAddress != Address)
-        {
-            return ExistsAlready(configuredAddress);
-        }
-
-        if (mayHaveBegun)
-        {
-            return null;
-        }
-
-        if (current.AddressOf(Add) is { } address && address != Address)
-        {
-            return ExistsAlready(address);
-        }
-
-        return !Remove.IsNone && !current.Contains(Remove) && !current.IsVoter(Add)
-            ? $"member {Remove.Value} is not in the cluster, whose members are {MembershipChecks.InDecimal(current.AllMembers)}"
-            : null;
+            // The whole goal is tried out first, so that no learner is left behind by one that cannot be reached.
+            _ when !whole.TryApply(current, out _, out string? invalid) => Refuse(Invalid, detail: invalid),
+            ([], _) when Remove == leader => new(MembershipAction.TransferLeadership),
+            ([], _) => new(MembershipAction.Remove, whole),
+            _ when current.IsLearner(Add) => new(MembershipAction.Promote, maySwap ? whole : new ConfigurationChange(adding, default)),
+            _ => new(
+                MembershipAction.AddLearner,
+                ConfigurationChange.Of(ConfigurationOperation.AddLearner, Add) with { Addresses = new Dictionary<MemberId, string> { [Add] = Address } }),
+        };
+        return step.Change is { } change && change.TryApply(current, out Configuration? next, out _) && !IsSafe(current, next, leader)
+            ? throw new InvariantBrokenException($"{this} must not lead from {current} to {next}")
+            : step;
     }
 
-    private string ExistsAlready(string? address) => $"member {Add.Value} exists already, at {address ?? "an unknown address"}. A new member needs a new id";
+    /// <summary>Only a learner gains a vote. Only the old member loses one: not as the leader, and not before the new one votes.</summary>
+    private bool IsSafe(Configuration current, Configuration next, MemberId leader) =>
+        next.Voters.Except(current.Voters).All(current.IsLearner)
+        && current.Voters.Except(next.Voters).All(voter => voter == Remove && voter != leader && (Add.IsNone || next.IsVoter(Add)));
 }

@@ -39,7 +39,6 @@ public sealed partial class Replica
         }
 
         Configuration current = _core.Configuration;
-        string? reason;
         if (!Leads || _core.Term != checking.Term)
         {
             Refuse(Refusal.NotLeader, null);
@@ -48,26 +47,22 @@ public sealed partial class Replica
         {
             Refuse(Refusal.ConfigurationBusy, null);
         }
-        else if (!request.Change.TryApply(current, out Configuration? next, out reason) || (reason = checks.WhyInvalid(current, next)) is not null)
-        {
-            Refuse(Refusal.ConfigurationInvalid, reason);
-        }
-        else if ((reason = checks.WhyUnsafe(current, next, IsReady)) is null)
+        else if (checks.WhyNot(current, request.Change, IsReady, isOverdue: _nowNs >= checking.DeadlineNs, out bool isFinal) is not { } cause)
         {
             _checking = null;
             AppendReconfiguration(request, output);
         }
-        else if (_nowNs >= checking.DeadlineNs)
+        else if (isFinal)
         {
-            Refuse(Refusal.ConfigurationInvalid, reason);
+            Refuse(Refusal.ConfigurationInvalid, cause);
         }
 
         bool IsReady(MemberId member) => member == Id || (checking.Answered.Contains(member) && _core.FollowerOf(member)?.Match >= checking.CommitIndex);
 
-        void Refuse(Refusal refusal, string? why)
+        void Refuse(Refusal refusal, MembershipRefusal? why)
         {
             _checking = null;
-            output.Administration.Add(new AdministrationOutcome(request.Token, refusal, OutcomeUnknown: false) { Reason = why });
+            output.Administration.Add(new AdministrationOutcome(request.Token, refusal, OutcomeUnknown: false) { Reason = why?.ToString(), Cause = why });
         }
     }
 

@@ -1,12 +1,13 @@
 using System.Buffers.Binary;
 using Veche.Log;
 using Veche.Raft;
+using Veche.Replica.Peers;
 
 namespace Veche.Replica.Recovery;
 
 /// <summary>
 /// The first members of a cluster that was restored from a backup. Their logs would pass for equal whatever each was restored from, so the backup's tag
-/// is a part of the checksum of the founders. Their incarnations are even, and all others odd, so a first member that was not restored is not admitted.
+/// is a part of the checksum of the founders. A first member that was not restored is not admitted.
 /// </summary>
 /// <remarks>The file beside the log: the backup's tag (4 bytes), then the ids (8 each). It has its name once the restore is complete.</remarks>
 internal sealed class RestoredFounders(uint tag, IReadOnlyList<MemberId> members)
@@ -43,9 +44,9 @@ internal sealed class RestoredFounders(uint tag, IReadOnlyList<MemberId> members
         disk.SyncDirectory();
     }
 
-    public ulong IncarnationWith(uint random) => ((ulong)tag << 32) | (random & ~1u) | 2;
+    public ulong IncarnationWith(uint random) => LogIncarnation.Restored(tag, random).Value;
 
-    public bool Admits(MemberId member, ulong incarnation) => incarnation % 2 == 0 || !members.Contains(member);
+    public bool Admits(MemberId member, ulong incarnation) => new LogIncarnation(incarnation).IsRestored || !members.Contains(member);
 
     /// <summary>Marks the directory as incomplete, and removes what an earlier restore has left there.</summary>
     public void Begin(IDisk disk)

@@ -1,5 +1,6 @@
 using System.Net;
 using Veche.Api;
+using Veche.Api.Members;
 using Veche.Server.Membership;
 using Veche.Server.Options;
 
@@ -9,17 +10,17 @@ namespace Veche.Server.Dashboard;
 internal static class MemberCommands
 {
     /// <summary>Starts the new member of a replacement, with the client port and the TLS settings of the member that has these options.</summary>
-    public static string Serve(ReplacePlan plan, IEnumerable<Member> members, ServerOptions like)
+    public static string Serve(ReplaceRequest wanted, IEnumerable<Member> members, ServerOptions like)
     {
-        Uri[] peers = [.. plan.NewUrls.Select(Urls.Parse)];
+        Uri[] peers = [.. wanted.PeerUrls.Select(Urls.Parse)];
         IEnumerable<string> cluster = members
-            .SelectMany(member => member.PeerURLs.Select(url => $"{(plan.IsAtNewUrls(member) ? plan.NewName : member.Name)}={url}"));
+            .SelectMany(member => member.PeerURLs.Select(url => $"{(PeerUrls.Are(member, wanted.PeerUrls) ? wanted.Name : member.Name)}={url}"));
         List<string> flags =
         [
-            $"--name={plan.NewName}",
+            $"--name={wanted.Name}",
             $"--initial-cluster={string.Join(',', cluster)}",
             "--initial-cluster-state=existing",
-            $"--initial-advertise-peer-urls={string.Join(',', plan.NewUrls)}",
+            $"--initial-advertise-peer-urls={string.Join(',', wanted.PeerUrls)}",
             $"--listen-peer-urls={string.Join(',', peers.Select(ListenUrl).Distinct())}",
         ];
         if (!Urls.IsSocketFile(peers[0]) && like.AdvertiseClientUrls.FirstOrDefault(static url => !Urls.IsSocketFile(url)) is { } own)
@@ -33,8 +34,8 @@ internal static class MemberCommands
     }
 
     /// <summary>Resumes a replacement.</summary>
-    public static string Replace(ReplacePlan plan, bool isOldRemoved) =>
-        $"veche member replace {plan.OldId:x} --name {Quote(plan.NewName)} --peer-urls {Quote(string.Join(',', plan.NewUrls))}"
+    public static string Replace(ReplaceRequest wanted, bool isOldRemoved) =>
+        $"veche member replace {wanted.OldId:x} --name {Quote(wanted.Name)} --peer-urls {Quote(string.Join(',', wanted.PeerUrls))}"
         + (isOldRemoved ? " --removed" : string.Empty);
 
     /// <summary>A member listens on an address, not on a name.</summary>

@@ -4,19 +4,19 @@ using Veche.Api.Members;
 using Veche.Api.Membership;
 using Veche.Raft;
 using Veche.Server.Membership;
+using static Veche.Server.Membership.ReplaceStep;
 
 namespace Veche.Server.Dashboard;
 
-/// <summary>Takes one step of a <see cref="ReplacePlan"/> for each call, and says what it did. It keeps nothing between calls.</summary>
+/// <summary>Takes one <see cref="ReplaceStep"/> for each call, and says what it did. It keeps nothing between calls.</summary>
 internal sealed class Replacement(MemberContext member, MembershipChanges changes, OtherReports reports, MemberDirectory directory)
 {
     /// <exception cref="RpcException">The replacement is refused, or the outcome of the step is unknown.</exception>
     public async Task<ReplaceReply> StepAsync(ReplaceRequest request, CancellationToken cancellationToken)
     {
-        var plan = ReplacePlan.Of(request.OldId, request.Name, request.PeerUrls);
+        ReplaceRequest wanted = Wanted(request.OldId, request.Name, request.PeerUrls);
         List<Member> members = directory.List();
-        Member? old = plan.FindOld(members);
-        if (old is null && !member.Store.RemovedMembers.Contains(request.OldId))
+        if (!members.Exists(known => known.ID == request.OldId) && !member.Store.RemovedMembers.Contains(request.OldId))
         {
             throw new RpcException(MembershipErrors.NotFound);
         }
@@ -30,92 +30,64 @@ internal sealed class Replacement(MemberContext member, MembershipChanges change
             members.Select(known => reports.AskAsync(new MemberId(known.ID), long.MaxValue, cancellationToken))).ConfigureAwait(false);
 
         // A member of an older version is connected, and sends no measurements.
-        ReplaceStep step = plan.Next(members, answers.Where(static one => !one.IsUnreachable && one.Now?.Leader != 0).Select(static one => one.Id).ToHashSet());
+        bool IsHealthy(ulong id) => answers.Any(one => one.Id == id && !one.IsUnreachable && one.Now?.Leader != 0);
+        ReplaceStep step = Next(wanted, members, IsHealthy, oldLeads: member.Host.Status.Leader.Value == wanted.OldId);
         var reply = new ReplaceReply
         {
-            IsDone = step == ReplaceStep.Done,
-            RemovesOldFirst = step == ReplaceStep.RemoveOldFirst,
-            ResumeCommand = MemberCommands.Replace(plan, isOldRemoved: old is null),
+            IsDone = step is { Request: null, AwaitsStart: false },
+            RemovesOldFirst = step.RemovesOldFirst,
+            ResumeCommand = MemberCommands.Replace(wanted, isOldRemoved: step.Old is null),
         };
         if (request.DryRun)
         {
-            reply.Plan.AddRange(Describe(step, plan.NewName, old is null ? null : ReplacePlan.Display(old)));
+            reply.Plan.AddRange(Describe(step, wanted.Name).OfType<string>());
             return reply;
         }
 
         if (reply.RemovesOldFirst && !request.MayRemoveOldFirst)
         {
-            throw Refuse($"{ReplacePlan.Display(old!)} is no longer healthy, and would be removed first. Nothing was changed: start again to see the new plan");
+            throw Refuse($"{Display(step.Old!)} is no longer healthy, and would be removed first. Nothing was changed: start again to see the new plan");
         }
 
-        reply.StartCommand = step == ReplaceStep.AwaitStart ? MemberCommands.Serve(plan, members, member.Options) : string.Empty;
+        reply.StartCommand = step.AwaitsStart ? MemberCommands.Serve(wanted, members, member.Options) : string.Empty;
         try
         {
-            reply.Message = await TakeAsync(step, plan, members, cancellationToken).ConfigureAwait(false);
+            MembershipRequest? handOver = step.HandsOver ? new() { Tune = new TuneRequest { Leader = step.New!.ID } } : null;
+            foreach (MembershipRequest change in new[] { handOver, step.Request }.OfType<MembershipRequest>())
+            {
+                await changes.ChangeAsync(change, cancellationToken).ConfigureAwait(false);
+            }
+
+            reply.Message = Outcome(step, wanted.Name);
         }
-        catch (RpcException exception) when (ReplacePlan.IsTransient(exception.Status.Detail))
+        catch (RpcException exception) when (MembershipErrors.IsTransient(exception.Status.Detail))
         {
             reply.Message = exception.Status.Detail == MembershipErrors.LearnerNotReady.Detail
-                ? $"{plan.NewName} is catching up."
+                ? $"{wanted.Name} is catching up."
                 : $"Waiting: {exception.Status.Detail}.";
         }
 
         return reply;
     }
 
-    private static RpcException Refuse(string message) => new(new Status(StatusCode.FailedPrecondition, message));
+    /// <summary>The steps from this one on; null for one that is not needed.</summary>
+    private static string?[] Describe(ReplaceStep next, string name) =>
+    [
+        next.RemovesOldFirst ? $"{Display(next.Old!)} is unreachable or has no leader, so it is removed first. It cannot rejoin with its data." : null,
+        next.New is null ? $"{name} is added as a learner, without a vote. Clients notice nothing." : null,
+        next.New is null || next.AwaitsStart ? $"You start {name} with a command that is shown here. It copies the data from the leader." : null,
+        next is { New.IsLearner: false, AwaitsStart: false } ? $"{name} is a voter already." : $"When {name} has caught up, it is promoted to a voter.",
+        next is { Old: { } old, RemovesOldFirst: false } ? $"{Display(old)} hands over leadership, if it is the leader, and is removed." : null,
+        "At no step does the cluster tolerate fewer failures than at the start.",
+    ];
 
-    /// <summary>The steps from this one on.</summary>
-    private static IEnumerable<string> Describe(ReplaceStep next, string name, string? old)
+    private static string Outcome(ReplaceStep step, string name) => step switch
     {
-        if (next == ReplaceStep.RemoveOldFirst)
-        {
-            yield return $"{old} is unreachable or has no leader, so it is removed first. It cannot rejoin with its data.";
-        }
-
-        if (next <= ReplaceStep.Add)
-        {
-            yield return $"{name} is added as a learner, without a vote. Clients notice nothing.";
-        }
-
-        if (next <= ReplaceStep.AwaitStart)
-        {
-            yield return $"You start {name} with a command that is shown here. It copies the data from the leader.";
-        }
-
-        yield return next <= ReplaceStep.Promote ? $"When {name} has caught up, it is promoted to a voter." : $"{name} is a voter already.";
-        if (old is not null && next != ReplaceStep.RemoveOldFirst)
-        {
-            yield return $"{old} hands over leadership, if it is the leader, and is removed.";
-        }
-
-        yield return "At no step does the cluster tolerate fewer failures than at the start.";
-    }
-
-    private async Task<string> TakeAsync(ReplaceStep step, ReplacePlan plan, List<Member> members, CancellationToken cancellationToken)
-    {
-        Task ChangeAsync(MembershipRequest change) => changes.ChangeAsync(change, cancellationToken);
-        switch (step)
-        {
-            case ReplaceStep.Add:
-                await ChangeAsync(new MembershipRequest { Add = new Member { IsLearner = true, PeerURLs = { plan.NewUrls } } }).ConfigureAwait(false);
-                return $"{plan.NewName} is added as a learner.";
-            case ReplaceStep.AwaitStart:
-                return $"Start {plan.NewName} on its machine. Adjust the client URL and any certificate paths, "
-                    + "and add --data-dir and the settings that all members share:";
-            case ReplaceStep.Promote:
-                await ChangeAsync(new MembershipRequest { Promote = plan.FindNew(members)!.ID }).ConfigureAwait(false);
-                return $"{plan.NewName} has caught up, and votes.";
-            case ReplaceStep.RemoveOld or ReplaceStep.RemoveOldFirst:
-                if (step == ReplaceStep.RemoveOld && member.Host.Status.Leader.Value == plan.OldId)
-                {
-                    await ChangeAsync(new MembershipRequest { Tune = new TuneRequest { Leader = plan.FindNew(members)!.ID } }).ConfigureAwait(false);
-                }
-
-                await ChangeAsync(new MembershipRequest { Remove = plan.OldId }).ConfigureAwait(false);
-                return $"{ReplacePlan.Display(plan.FindOld(members)!)} is removed.";
-            default:
-                return $"Done: {plan.NewName} votes, and the old member is removed.";
-        }
-    }
+        { Request.Add: not null } => $"{name} is added as a learner.",
+        { Request.HasPromote: true } => $"{name} has caught up, and votes.",
+        { Request.HasRemove: true } => $"{Display(step.Old!)} is removed.",
+        { AwaitsStart: true } =>
+            $"Start {name} on its machine. Adjust the client URL and any certificate paths, and add --data-dir and the settings that all members share:",
+        _ => $"Done: {name} votes, and the old member is removed.",
+    };
 }

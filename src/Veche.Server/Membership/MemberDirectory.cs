@@ -1,6 +1,7 @@
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Raft;
+using Veche.Replica;
 
 namespace Veche.Server.Membership;
 
@@ -34,6 +35,8 @@ internal sealed class MemberDirectory(MemberContext member)
 
         return members;
     }
+
+    public static ListedMember Listed(Member known, bool isHealthy) => new(new MemberId(known.ID), known.Name, known.PeerURLs, known.IsLearner, isHealthy);
 
     /// <summary>As people call a member: by its name, or by its id while it has none.</summary>
     public string NameOf(MemberId id) => List().Find(known => known.ID == id.Value) is { Name.Length: > 0 } named ? named.Name : id.ToString();

@@ -7,10 +7,10 @@ using Google.Protobuf;
 using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Commands;
-using Veche.Api.Members;
 using Veche.Api.Membership;
 using Veche.Hosting;
 using Veche.Raft;
+using Veche.Replica;
 using Veche.Server.Writes;
 using Status = Grpc.Core.Status;
 
@@ -32,6 +32,8 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
     /// <summary>A learner is in sync when it has this part of the leader's log, as etcd has it.</summary>
     private const double InSync = 0.9;
 
+    private static readonly TimeSpan HealthyAfter = TimeSpan.FromSeconds(5);
+
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _one = new(1, 1);
     private Task _promoting = Task.CompletedTask;
@@ -50,10 +52,11 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
     public async Task<MembershipReply> ChangeAsync(MembershipRequest request, CancellationToken cancellationToken)
     {
         long deadlineNs = member.Clock.NowNs + ((5000 + (2L * member.Options.ElectionTimeoutMs)) * 1_000_000L);
+        request.SkipsStrictCheck = !member.Options.StrictReconfigCheck;
         byte[] call = [CallKind, .. request.ToByteArray()];
         while (true)
         {
-            MembershipReply? reply = await AskLeaderAsync(request, call, cancellationToken).ConfigureAwait(false);
+            MembershipReply? reply = await AskLeaderAsync(call, cancellationToken).ConfigureAwait(false);
             if (reply is { NotLeader: false })
             {
                 return reply.Code == 0 ? reply : throw new RpcException(Explain(new Status((StatusCode)reply.Code, reply.Text)));
@@ -80,14 +83,9 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
         (await DoAsync(MembershipRequest.Parser.ParseFrom(call.Span[1..]), cancellationToken).ConfigureAwait(false)).ToByteArray();
 
     /// <summary>The answer of the leader; null when it was certainly not asked.</summary>
-    private async Task<MembershipReply?> AskLeaderAsync(MembershipRequest request, byte[] call, CancellationToken cancellationToken)
+    private async Task<MembershipReply?> AskLeaderAsync(byte[] call, CancellationToken cancellationToken)
     {
         MemberId leader = member.Host.Status.Leader;
-        if (leader == member.Identity.Self)
-        {
-            return await DoAsync(request, cancellationToken).ConfigureAwait(false);
-        }
-
         if (leader.IsNone)
         {
             return null;
@@ -121,32 +119,16 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
                 return new MembershipReply { NotLeader = true };
             }
 
-            Status? refused = request.ChangeCase switch
-            {
-                MembershipRequest.ChangeOneofCase.Add => await AddAsync(request.Add, isWitness: false, linked.Token).ConfigureAwait(false),
-                MembershipRequest.ChangeOneofCase.AddWitness => await AddAsync(request.AddWitness, isWitness: true, linked.Token).ConfigureAwait(false),
-                MembershipRequest.ChangeOneofCase.Remove => await RemoveAsync(request.Remove, linked.Token).ConfigureAwait(false),
-                MembershipRequest.ChangeOneofCase.Update => await UpdateAsync(request.Update, linked.Token).ConfigureAwait(false),
-                MembershipRequest.ChangeOneofCase.Tune => await TuneAsync(request.Tune, linked.Token).ConfigureAwait(false),
-                MembershipRequest.ChangeOneofCase.Promote => await PromoteAsync(request.Promote, linked.Token).ConfigureAwait(false),
-                _ => new Status(StatusCode.Unimplemented, "veche: a membership change from a newer version"),
-            };
-            if (refused is { } status)
-            {
-                return new MembershipReply { Code = (int)status.StatusCode, Text = status.Detail };
-            }
-
-            var reply = new MembershipReply();
-            reply.Members.AddRange(directory.List());
-            return reply;
+            await CarryOutAsync(request, linked.Token).ConfigureAwait(false);
+            return new MembershipReply { Members = { directory.List() } };
         }
         catch (RefusedException exception) when (exception.Reason == RefusalReason.NotLeader)
         {
             return new MembershipReply { NotLeader = true };
         }
-        catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException)
+        catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException or RpcException)
         {
-            Status status = Errors.Of(exception).Status;
+            Status status = exception is RefusedException { Cause: { } cause } ? MembershipErrors.Of(cause) : (exception as RpcException ?? Errors.Of(exception)).Status;
             return new MembershipReply { Code = (int)status.StatusCode, Text = status.Detail };
         }
         finally
@@ -155,191 +137,76 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
         }
     }
 
-    private async Task<Status?> AddAsync(Member wanted, bool isWitness, CancellationToken cancellationToken)
+    private Task CarryOutAsync(MembershipRequest request, CancellationToken cancellationToken)
     {
-        if (!PeerUrls.TryNormalize(wanted.PeerURLs, out List<string>? urls))
+        var policy = new EtcdPolicy([.. directory.List().Select(Listed)], member.Options.StrictReconfigCheck && !request.SkipsStrictCheck, member.Options.MaxLearners);
+        Task ConfigureAsync(ConfigurationChange change) => member.Host.ChangeConfigurationAsync(change, policy, cancellationToken);
+        return request switch
         {
-            return MembershipErrors.BadUrls;
-        }
+            { Add: { } wanted } => AddAsync(wanted, isWitness: false, policy, cancellationToken),
+            { AddWitness: { } wanted } => AddAsync(wanted, isWitness: true, policy, cancellationToken),
+            { HasRemove: true } => ConfigureAsync(ConfigurationChange.Of(ConfigurationOperation.Remove, new MemberId(request.Remove))),
+            { HasPromote: true } => PromoteAsync(request.Promote, policy, cancellationToken),
+            { Update: { } wanted } => UpdateAsync(wanted, policy, cancellationToken),
+            { Tune.Priority: { } wanted } => ConfigureAsync(ConfigurationChange.OfPriority(new MemberId(wanted.Id), wanted.Priority)),
+            { Tune.Quorums: { } wanted } => ConfigureAsync(ConfigurationChange.OfQuorums(new QuorumSizes(wanted.Election, wanted.Commit))),
+            { Tune.HasLeader: true } when request.Tune.Leader == member.Identity.Self.Value => Task.CompletedTask,
+            { Tune.HasLeader: true } => member.Host.TransferLeadershipAsync(new MemberId(request.Tune.Leader), cancellationToken),
+            _ => throw new RpcException(new Status(StatusCode.Unimplemented, "veche: a membership change from a newer version")),
+        };
+    }
 
-        List<Member> members = directory.List();
-        int voters = members.Count(static known => !known.IsLearner) + 1;
-        Configuration configuration = member.Host.Status.Configuration;
-        if (!wanted.IsLearner && !configuration.Quorums.Fit(voters, out string? unsafeSizes))
+    private ListedMember Listed(Member known)
+    {
+        MemberStatus status = member.Host.Status;
+        TimeSpan? connectedFor = known.ID == member.Identity.Self.Value ? TimeSpan.MaxValue : member.Host.ConnectedFor(new MemberId(known.ID));
+        return MemberDirectory.Listed(known, connectedFor >= HealthyAfter) with
         {
-            return new Status(StatusCode.FailedPrecondition, $"veche: {unsafeSizes}; change the sizes first, with veche member quorum");
-        }
+            IsConnected = connectedFor is not null,
+            IsInSync = status.Followers.Any(follower => follower.Id.Value == known.ID && follower.Match >= status.LastIndex * InSync),
+        };
+    }
 
-        // Those that are about to vote are counted: each of them will.
-        int witnesses = members.Count(known => !known.IsLearner && configuration.IsWitness(new MemberId(known.ID))) + (isWitness ? 1 : 0);
-        if (!wanted.IsLearner && !configuration.Quorums.Fit(voters, witnesses, out string? tooMany))
-        {
-            return new Status(StatusCode.FailedPrecondition, $"veche: {tooMany}; add members with data first");
-        }
-
-        if (member.Options.StrictReconfigCheck && ReconfigurationCheck.Add(members, ConnectedFor, wanted.IsLearner) is { } refused)
-        {
-            return refused;
-        }
-
-        if (members.Any(known => known.PeerURLs.Intersect(urls, StringComparer.Ordinal).Any()))
-        {
-            return MembershipErrors.PeerUrlExists;
-        }
-
-        if (wanted.IsLearner && members.Count(static known => known.IsLearner) >= member.Options.MaxLearners)
-        {
-            return MembershipErrors.TooManyLearners;
-        }
-
-        if (await FindWhoIsBehindAsync(urls, members, cancellationToken).ConfigureAwait(false) is { } early)
-        {
-            return early;
-        }
-
-        var added = new MemberAttributes { Id = NewId(urls), PromoteWhenReady = !wanted.IsLearner };
-        added.PeerUrls.AddRange(urls);
-        var change = new MembershipChange();
-        change.Added.Add(added);
-        var id = new MemberId(added.Id);
-        await ConfigureAsync(
-            ConfigurationChange.Of(ConfigurationOperation.AddLearner, id, change.ToByteArray()) with { Witnesses = isWitness ? [id] : [] },
+    private async Task AddAsync(Member wanted, bool isWitness, EtcdPolicy policy, CancellationToken cancellationToken)
+    {
+        List<string> urls = await UsableUrlsAsync(wanted.PeerURLs, cancellationToken).ConfigureAwait(false);
+        var id = new MemberId(NewId(urls));
+        var context = new MembershipChange { Added = { new MemberAttributes { Id = id.Value, PromoteWhenReady = !wanted.IsLearner, PeerUrls = { urls } } } };
+        await member.Host.ChangeConfigurationAsync(
+            ConfigurationChange.Of(ConfigurationOperation.AddLearner, id, context.ToByteArray()) with { Witnesses = isWitness ? [id] : [] },
+            policy with { Added = new ListedMember(id, string.Empty, urls, wanted.IsLearner, IsHealthy: false) },
             cancellationToken).ConfigureAwait(false);
-        return null;
     }
 
-    private async Task<Status?> RemoveAsync(ulong id, CancellationToken cancellationToken)
+    private async Task UpdateAsync(MemberUpdateRequest wanted, EtcdPolicy policy, CancellationToken cancellationToken)
     {
-        List<Member> members = directory.List();
-        if (members.All(known => known.ID != id))
+        List<string> urls = await UsableUrlsAsync(wanted.PeerURLs, cancellationToken).ConfigureAwait(false);
+        if (policy.WhyNotMove(new MemberId(wanted.ID), urls) is { } refusal)
         {
-            return MembershipErrors.NotFound;
+            throw new RpcException(MembershipErrors.Of(refusal));
         }
 
-        if (member.Options.StrictReconfigCheck && ReconfigurationCheck.Remove(members, ConnectedFor, id) is { } refused)
-        {
-            return refused;
-        }
-
-        var change = new MembershipChange();
-        change.Removed.Add(id);
-        await ConfigureAsync(ConfigurationOperation.Remove, id, change, cancellationToken).ConfigureAwait(false);
-        return null;
-    }
-
-    private async Task<Status?> UpdateAsync(MemberUpdateRequest wanted, CancellationToken cancellationToken)
-    {
-        if (!PeerUrls.TryNormalize(wanted.PeerURLs, out List<string>? urls))
-        {
-            return MembershipErrors.BadUrls;
-        }
-
-        List<Member> members = directory.List();
-        if (members.All(known => known.ID != wanted.ID))
-        {
-            return MembershipErrors.NotFound;
-        }
-
-        if (members.Any(known => known.ID != wanted.ID && known.PeerURLs.Intersect(urls, StringComparer.Ordinal).Any()))
-        {
-            return MembershipErrors.PeerUrlExists;
-        }
-
-        if (await FindWhoIsBehindAsync(urls, members, cancellationToken).ConfigureAwait(false) is { } early)
-        {
-            return early;
-        }
-
-        var update = new MemberUpdate { Id = wanted.ID };
-        update.PeerUrls.AddRange(urls);
+        var update = new MemberUpdate { Id = wanted.ID, PeerUrls = { urls } };
         await member.Host.ProposeAsync(new Command { MemberUpdate = update }.ToBuffer(), cancellationToken).ConfigureAwait(false);
-        return null;
     }
 
-    /// <summary>Whether a member must not get these addresses yet. Where one has such an address already, all that run know it.</summary>
-    private async ValueTask<Status?> FindWhoIsBehindAsync(List<string> urls, List<Member> members, CancellationToken cancellationToken) =>
-        urls.Exists(IsSocketFile) && !members.Exists(static known => known.PeerURLs.Any(IsSocketFile))
-            ? await versions.FindWhoIsBehindAsync(SharedFeature.SocketFilesBetweenMembers, cancellationToken).ConfigureAwait(false)
-            : null;
+    /// <summary>Normalized. Where a member has a socket file already, all that run know of them.</summary>
+    private async Task<List<string>> UsableUrlsAsync(IEnumerable<string> given, CancellationToken cancellationToken)
+    {
+        List<string> urls = PeerUrls.Normalize(given);
+        return urls.Exists(IsSocketFile) && !directory.List().Exists(static known => known.PeerURLs.Any(IsSocketFile))
+            && await versions.FindWhoIsBehindAsync(SharedFeature.SocketFilesBetweenMembers, cancellationToken).ConfigureAwait(false) is { } early
+            ? throw new RpcException(early)
+            : urls;
+    }
 
     private static bool IsSocketFile(string url) => Urls.IsSocketFile(Urls.Parse(url));
 
-    private async Task<Status?> PromoteAsync(ulong id, CancellationToken cancellationToken)
+    private async Task PromoteAsync(ulong id, EtcdPolicy? policy, CancellationToken cancellationToken)
     {
-        List<Member> members = directory.List();
-        Member? wanted = members.Find(known => known.ID == id);
-        if (wanted is null || !wanted.IsLearner)
-        {
-            return wanted is null ? MembershipErrors.NotFound : MembershipErrors.NotLearner;
-        }
-
-        MemberStatus status = member.Host.Status;
-        if (status.Followers.FirstOrDefault(follower => follower.Id.Value == id) is not { } progress || progress.Match < status.LastIndex * InSync)
-        {
-            return MembershipErrors.LearnerNotReady;
-        }
-
-        if (member.Options.StrictReconfigCheck && ReconfigurationCheck.Promote(members) is { } refused)
-        {
-            return refused;
-        }
-
-        await PromoteAnywayAsync(id, cancellationToken).ConfigureAwait(false);
-        return null;
-    }
-
-    private async Task PromoteAnywayAsync(ulong id, CancellationToken cancellationToken)
-    {
-        var change = new MembershipChange();
-        change.Promoted.Add(id);
-        await ConfigureAsync(ConfigurationOperation.Promote, id, change, cancellationToken).ConfigureAwait(false);
+        var change = ConfigurationChange.Of(ConfigurationOperation.Promote, new MemberId(id));
+        await member.Host.ChangeConfigurationAsync(change, policy, cancellationToken).ConfigureAwait(false);
         member.Meters.LearnersPromoted.Inc();
-    }
-
-    /// <summary>Who should lead, now or always, and how many decide.</summary>
-    private async Task<Status?> TuneAsync(TuneRequest wanted, CancellationToken cancellationToken)
-    {
-        ConfigurationChange change;
-        switch (wanted.ChangeCase)
-        {
-            case TuneRequest.ChangeOneofCase.Priority:
-                var id = new MemberId(wanted.Priority.Id);
-                if (!member.Host.Status.Configuration.Contains(id))
-                {
-                    return MembershipErrors.NotFound;
-                }
-
-                change = ConfigurationChange.OfPriority(id, wanted.Priority.Priority);
-                break;
-            case TuneRequest.ChangeOneofCase.Quorums:
-                change = ConfigurationChange.OfQuorums(new QuorumSizes(wanted.Quorums.Election, wanted.Quorums.Commit));
-                break;
-            case TuneRequest.ChangeOneofCase.Leader:
-                if (wanted.Leader != member.Identity.Self.Value)
-                {
-                    await member.Host.TransferLeadershipAsync(new MemberId(wanted.Leader), cancellationToken).ConfigureAwait(false);
-                }
-
-                return null;
-            default:
-                return new Status(StatusCode.Unimplemented, "veche: a membership change from a newer version");
-        }
-
-        await ConfigureAsync(change, cancellationToken).ConfigureAwait(false);
-        return null;
-    }
-
-    private Task ConfigureAsync(ConfigurationOperation operation, ulong id, MembershipChange change, CancellationToken cancellationToken) =>
-        ConfigureAsync(ConfigurationChange.Of(operation, new MemberId(id), change.ToByteArray()), cancellationToken);
-
-    private Task ConfigureAsync(ConfigurationChange change, CancellationToken cancellationToken)
-    {
-        Configuration current = member.Host.Status.Configuration;
-
-        // The protocol checks the change too, but gives no reason.
-        return current.IsJoint || change.TryApply(current, out _, out string? reason)
-            ? member.Host.ChangeConfigurationAsync(change, cancellationToken)
-            : throw new RefusedException(RefusalReason.ConfigurationInvalid, "veche: " + reason);
     }
 
     private async Task PromoteThoseWhoCaughtUpAsync()
@@ -376,19 +243,17 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
         await _one.WaitAsync(_stop.Token).ConfigureAwait(false);
         try
         {
-            await PromoteAnywayAsync(id, _stop.Token).ConfigureAwait(false);
+            await PromoteAsync(id, policy: null, _stop.Token).ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException)
         {
-            // Another change is under way, or another member leads now: whoever leads looks again.
+            // It is not safe yet, another change is under way, or another member leads now. The leader looks again.
         }
         finally
         {
             _one.Release();
         }
     }
-
-    private TimeSpan? ConnectedFor(ulong id) => id == member.Identity.Self.Value ? TimeSpan.MaxValue : member.Host.ConnectedFor(new MemberId(id));
 
     [SuppressMessage("Security", "CA5350", Justification = "An id, not a secret: made the way etcd makes it.")]
     private ulong NewId(IEnumerable<string> urls)

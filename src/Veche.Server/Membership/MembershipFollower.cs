@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Google.Protobuf;
+using Veche.Api.Commands;
 using Veche.Api.Membership;
 using Veche.Hosting;
 using Veche.Hosting.Peers;
@@ -17,11 +18,18 @@ internal sealed class MembershipFollower(MemberContext member, MemberDirectory d
     private ReplicaHost? _host;
     private CancellationToken _stopping;
 
+    public string LostLogMessage => $"the other members know member {member.Identity.Self} with a log that is not here any more: its disk was lost, replaced or "
+        + "emptied, or only the file log/incarnation is missing. What it had promised them is forgotten, so they cannot trust it. "
+        + $"Remove it ('etcdctl member remove {member.Identity.Self}') and add it anew with an empty directory ('etcdctl member add').";
+
     public void Recover(WriteAheadLog log, RaftStart start) => member.Roster.Recover(log, start);
 
     public void Observe(LogWrite write) => member.Roster.Observe(write);
 
     public bool IsRemoved(MemberId id) => member.Roster.IsRemoved(id);
+
+    /// <summary>After a forced start, a removed member would answer that this one is removed.</summary>
+    public bool MayDial(MemberId id) => !IsRemoved(id);
 
     public HandshakeStatus Admit(MemberId id, ulong incarnation) => member.Roster.Admit(id, incarnation);
 
@@ -31,6 +39,18 @@ internal sealed class MembershipFollower(MemberContext member, MemberDirectory d
 
         // A member that was moved while it was down has its new address in its flags alone.
         return id == member.Identity.Self ? known.Concat(member.Options.AdvertisePeerUrls.Take(1).Select(Urls.ToPeer)) : known;
+    }
+
+    /// <summary>The store keeps the addresses, so they move from the configuration into the entry's context.</summary>
+    public ConfigurationChange Complete(ConfigurationChange change, Func<MemberId, DnsEndPoint?> addressOf)
+    {
+        IEnumerable<ulong> Of(ConfigurationOperation kind) => change.Operations.Where(one => one.Operation == kind).Select(static one => one.Member.Value);
+        string UrlOf(string address) => Urls.Plain(PeerUrls.Of(address, member.Options.AdvertisePeerUrls[0]));
+        MembershipChange context = MembershipChange.Parser.ParseFrom(change.Context.Span);
+        context.Added.Add(change.Addresses.Select(added => new MemberAttributes { Id = added.Key.Value, PeerUrls = { UrlOf(added.Value) } }));
+        context.Promoted.Add(Of(ConfigurationOperation.Promote));
+        context.Removed.Add(Of(ConfigurationOperation.Remove));
+        return change with { Context = context.ToByteArray(), Addresses = new Dictionary<MemberId, string>() };
     }
 
     /// <summary>What somebody who wants to join is told.</summary>

@@ -24,11 +24,7 @@ internal sealed class ClusterService(MemberContext member, MembershipChanges cha
 
     public override async Task<MemberAddResponse> MemberAdd(MemberAddRequest request, ServerCallContext context)
     {
-        if (!PeerUrls.TryNormalize(request.PeerURLs, out List<string>? urls))
-        {
-            throw new RpcException(MembershipErrors.BadUrls);
-        }
-
+        List<string> urls = PeerUrls.Normalize(request.PeerURLs);
         var wanted = new Member { IsLearner = request.IsLearner };
         wanted.PeerURLs.AddRange(urls);
         MembershipReply reply = await ChangeAsync(new MembershipRequest { Add = wanted }, context).ConfigureAwait(false);

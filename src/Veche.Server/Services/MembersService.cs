@@ -72,11 +72,7 @@ internal sealed class MembersService(
 
     public override async Task<Api.MemberAddResponse> AddWitness(AddWitnessRequest request, ServerCallContext context)
     {
-        if (!PeerUrls.TryNormalize(request.PeerUrls, out List<string>? urls))
-        {
-            throw new RpcException(MembershipErrors.BadUrls);
-        }
-
+        List<string> urls = PeerUrls.Normalize(request.PeerUrls);
         var wanted = new Api.Member();
         wanted.PeerURLs.AddRange(urls);
         MembershipReply reply = await changes.ChangeAsync(new MembershipRequest { AddWitness = wanted }, context.CancellationToken).ConfigureAwait(false);

@@ -1,6 +1,4 @@
-using Google.Protobuf;
 using Microsoft.Extensions.Logging;
-using Veche.Api.Commands;
 using Veche.Hosting;
 using Veche.Hosting.Peers;
 using Veche.Raft;
@@ -33,7 +31,7 @@ internal static class AutopilotStart
             Tls = options.PeerTls is { } files ? TlsSetup.ForPeers(files, log.CertificatesNotUsed) : null,
         };
         var disk = new AutopilotFiles(options.Memory ? null : options.DataDirectory, DataDirectory.MemberNames, options.Memory ? null : options.WalDirectory);
-        var runner = new AutopilotRunner(() => OptionsOf(options, settings), network, disk, logger) { Complete = change => WithContext(change, own) };
+        var runner = new AutopilotRunner(() => OptionsOf(options, settings), network, disk, logger);
         bool isStored = false;
         AutopilotState state = await runner.FindPlaceAsync(
             known =>
@@ -53,7 +51,7 @@ internal static class AutopilotStart
 
         var identity = new ClusterIdentity(state.ClusterId, state.Id, [.. state.Members
             .Where(static member => PeerAddresses.Parse(member.Address) is not null)
-            .Select(member => new ClusterIdentity.Founder(member.Id, member.Id == state.Id ? options.Name : string.Empty, [UrlOf(member.Address, own)]))]);
+            .Select(member => new ClusterIdentity.Founder(member.Id, member.Id == state.Id ? options.Name : string.Empty, [PeerUrls.Of(member.Address, own)]))]);
         if (!options.Memory)
         {
             MemberIdentityFile.Write(options.DataDirectory, identity);
@@ -116,21 +114,4 @@ internal static class AutopilotStart
             Runbook = "docs/runbooks.md#a-majority-is-lost-for-good",
         };
     }
-
-    /// <summary>The store keeps the addresses, so they move from the configuration into the entry's context.</summary>
-    private static ConfigurationChange WithContext(ConfigurationChange change, Uri own)
-    {
-        IEnumerable<ulong> Of(ConfigurationOperation kind) => change.Operations.Where(one => one.Operation == kind).Select(static one => one.Member.Value);
-        var context = new MembershipChange
-        {
-            Added = { change.Addresses.Select(added => new MemberAttributes { Id = added.Key.Value, PeerUrls = { Urls.Plain(UrlOf(added.Value, own)) } }) },
-            Promoted = { Of(ConfigurationOperation.Promote) },
-            Removed = { Of(ConfigurationOperation.Remove) },
-        };
-        return new ConfigurationChange(change.Operations, context.ToByteArray());
-    }
-
-    private static Uri UrlOf(string address, Uri own) => PeerAddresses.Parse(address) is { } peer && Uri.CheckHostName(peer.Host) != UriHostNameType.Unknown
-        ? new UriBuilder(own.Scheme, peer.Host, peer.Port).Uri
-        : throw new RefusedException(RefusalReason.ConfigurationInvalid, $"'{address}' is not a host and a port");
 }

@@ -181,7 +181,7 @@ internal sealed class PartsStart
         ReplicaHostOptions settings = HostSettings.Of(_options, _identity) with
         {
             Tls = _member.Certificates.Peer is { } certificates ? TlsSetup.ForPeers(certificates) : null,
-            Roster = _follower,
+            OpenRoster = (_, _, _) => _follower,
             Calls = CallsOfPeers(reports),
             Describe = _follower.Describe,
             LogIsRead = _member.LogReaders.HasAny,

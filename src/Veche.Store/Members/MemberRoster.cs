@@ -21,7 +21,7 @@ public sealed class MemberRoster(KeyValueStore store)
     private readonly List<MemberRecord> _records = [new(0, Configuration.Empty, new MembershipChange())];
 
     /// <summary>Until the log names a peer's incarnation, the first one that connects counts.</summary>
-    private readonly PeerIdentities _unpublished = new();
+    private readonly PeerIdentities _unpublished = new(MemberId.None, []);
 
     /// <summary>The context of the entry that makes a member the only one.</summary>
     /// <param name="self">That member.</param>
@@ -128,7 +128,8 @@ public sealed class MemberRoster(KeyValueStore store)
             }
 
             ulong known = IncarnationOf(member);
-            return (known == 0 ? _unpublished.Admit(member, incarnation) : known == incarnation) ? HandshakeStatus.Welcome : HandshakeStatus.LostItsDisk;
+            HandshakeStatus published = known == incarnation ? HandshakeStatus.Welcome : HandshakeStatus.LostItsDisk;
+            return known == 0 ? _unpublished.Admit(member, incarnation) : published;
         }
     }
 
@@ -137,7 +138,7 @@ public sealed class MemberRoster(KeyValueStore store)
     {
         lock (_lock)
         {
-            List<MemberId> published = [.. _unpublished.All.Select(static peer => peer.Member).Where(member => IncarnationOf(member) != 0)];
+            List<MemberId> published = [.. _unpublished.Tell(hasEntries: false).Select(static peer => peer.Member).Where(member => IncarnationOf(member) != 0)];
             List<MemberId> wrong = published.FindAll(member => !_unpublished.Matches(member, IncarnationOf(member)));
             published.ForEach(_unpublished.Forget);
             return wrong;

@@ -51,6 +51,17 @@ public sealed record MemberStatus
     /// <summary>See <see cref="Veche.Replica.Replica.MemberAtIndex"/>; null while a leader is known.</summary>
     internal long? MemberAtIndex { get; init; }
 
+    internal Veche.Replica.Forks.Lineage Lineage { get; init; } = Veche.Replica.Forks.Lineage.Empty;
+
+    /// <inheritdoc cref="Veche.Replica.Replica.SettledIndex"/>
+    internal long SettledIndex { get; init; }
+
+    /// <inheritdoc cref="Veche.Replica.Replica.ForkedLeader"/>
+    internal MemberId ForkedLeader { get; init; }
+
+    /// <inheritdoc cref="Veche.Replica.Replica.IsSuspended"/>
+    internal bool IsSuspended { get; init; }
+
     /// <summary>Its log was damaged, and it keeps out of elections until it holds again what it may have promised to hold. Default false.</summary>
     public bool IsRecovering { get; init; }
 

@@ -55,7 +55,21 @@ public sealed partial class ReplicaHost
     public bool IsConnected(MemberId member) => _links.Find(member)?.IsConnected == true;
 
     /// <summary>Stops this member: the others do not accept it, or the log says that it was removed.</summary>
-    public void Expel(PeerVerdict verdict) => _life.Fail(new MemberExpelledException(
+    /// <remarks>With autopilot it stops voting and serving at once, and gives up its id when a member whose history continues its own confirms that.</remarks>
+    public void Expel(PeerVerdict verdict)
+    {
+        if (_options.Autopilot is { } autopilot)
+        {
+            _loop.Post(new ReplicaInput.Suspend(true) { IsFinal = true });
+            autopilot.Expelled(verdict);
+        }
+        else
+        {
+            Leave(verdict);
+        }
+    }
+
+    internal void Leave(PeerVerdict verdict) => _life.Fail(new MemberExpelledException(
         verdict,
         verdict == PeerVerdict.Removed
             ? "the member has been permanently removed from the cluster; the data-dir used by this member must be removed."
@@ -65,7 +79,11 @@ public sealed partial class ReplicaHost
 
     private void OnOtherFounders(string remote, OtherFoundersException refusal)
     {
-        if (refusal.Verdict == GreetingVerdict.Outnumbered)
+        if (refusal.Verdict == GreetingVerdict.Outnumbered && _options.Autopilot is not null)
+        {
+            Expel(PeerVerdict.LostItsDisk);
+        }
+        else if (refusal.Verdict == GreetingVerdict.Outnumbered)
         {
             _life.Fail(new MemberExpelledException(PeerVerdict.LostItsDisk, $"{refusal.Message}. Most members differ from this one, so it stops."));
         }

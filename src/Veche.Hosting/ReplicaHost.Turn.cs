@@ -2,6 +2,7 @@ using Veche.Hosting.Threads;
 using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Forks;
 
 namespace Veche.Hosting;
 
@@ -46,13 +47,6 @@ public sealed partial class ReplicaHost
             CarryOut();
             return true;
         }
-        catch (InvariantBrokenException) when (Status.LastIndex < Status.FirstIndex
-            && inputs.Exists(input => input is ReplicaInput.Received { Message.Body: Heartbeat heartbeat } && heartbeat.Commit > Status.LastIndex))
-        {
-            // The leader knows of entries in this emptied or restored log. Its heartbeat has come before the handshake in which it would have said so.
-            Expel(PeerVerdict.LostItsDisk);
-            return false;
-        }
 #pragma warning disable CA1031 // A violated invariant must stop the member, whatever its type.
         catch (Exception exception)
 #pragma warning restore CA1031
@@ -70,6 +64,10 @@ public sealed partial class ReplicaHost
         }
 
         _commands.NoteDispatched(_output.Dispatched);
+        if (_output.Lineage is { } lineage)
+        {
+            _logThread.Save(lineage);
+        }
 
         // Disk, state and network work side by side: the other threads start first, then this thread sends.
         _logThread.Write(_output.Writes, _output.Rollbacks, leads: _replica.Core.Role == Role.Leader);
@@ -101,6 +99,11 @@ public sealed partial class ReplicaHost
             LogRepair.End(_storage.Disk);
             _metrics.LogRepaired();
             _log.LogRepaired(_replica.Core.LastPosition.Index);
+        }
+
+        if (_output.HasLostEntries)
+        {
+            Expel(PeerVerdict.LostItsDisk);
         }
 
         if (_output.SaveState)
@@ -141,6 +144,18 @@ public sealed partial class ReplicaHost
 
         _output.Clear();
         TellTurn();
+    }
+
+    private void SaveLineage(Lineage lineage)
+    {
+        try
+        {
+            LineageFile.Write(_storage.Disk, lineage);
+        }
+        catch (IOException exception)
+        {
+            _log.LineageNotSaved(exception.Message);
+        }
     }
 
     private void OnAlarm(long dueNs)

@@ -123,7 +123,8 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _space = new DiskSpace(options, stateMachine, storage.Log, storage.Disk, _status, _life, _metrics, _log, HandOverAsync);
         _scrubber = new LogScrubber(storage.Log, options.ScrubBytesPerSecond, _metrics, _life);
         _logThread = new LogThread(
-            storage.Log, _space, new CommitHintWriter(storage, _log), options.Rollbacks, _loop, _metrics, _life, new StallWatch(Clock, _log));
+            storage.Log, _space, new CommitHintWriter(storage, _log), SaveLineage, options.Rollbacks, _loop, _metrics, _life,
+            new StallWatch(Clock, _log));
         _state = new StateThread(Id, stateMachine, _replica.Core.ConfigurationAt(_replica.Applied.Index), storage.Snapshots, _space.State, _commands, _loop,
             _metrics, _log, _life, new StallWatch(Clock, _log), reason => Distrust(reason)) { Batcher = _batcher, Agreement = _agreement };
         _saver = new StateSaver(stateMachine, _state, _space.State, storage.Snapshots, storage.Log, _loop, _metrics, _log, _life);
@@ -148,7 +149,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
             {
                 Id = options.Id,
                 IsWitness = options.IsWitness,
-                Seed = options.Id.Value ^ (ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
+                Seed = (ulong)Random.Shared.NextInt64(),
                 ElectionTimeoutMs = options.ElectionTimeoutMs,
                 HeartbeatIntervalMs = options.HeartbeatIntervalMs,
                 LeaseClockDriftBoundMs = options.LeaseClockDriftBoundMs,
@@ -162,6 +163,9 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
             LogIsRead = options.LogIsRead,
             EntryCacheBytes = options.EntryCacheBytes,
             StateIsDurable = stateMachine.IsDurable,
+            SavedLineage = storage.Lineage,
+            ReportsLostEntries = true,
+            StartsSuspendedWhenAlone = options.Autopilot is not null,
         },
         storage.Start,
         options.StateIsLost ? storage.Start.Base.Position : stateMachine.Applied,
@@ -476,9 +480,9 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     private void OnFailed(Exception exception)
     {
         _loop.Stop();
-        if (exception is MemberExpelledException && _options.Autopilot is { } autopilot)
+        if (exception is MemberExpelledException && _options.Autopilot is not null)
         {
-            autopilot.Expelled();
+            _log.Autopilot(LogLevel.Information, new AutopilotStatus(AutopilotActivity.Working, $"the id {Id} has left the cluster; this member stops"));
         }
         else if (exception is IOException or MemberExpelledException)
         {

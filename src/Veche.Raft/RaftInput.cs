@@ -66,4 +66,7 @@ public abstract record RaftInput
 
     /// <summary>Messages to this member are being lost (a broken connection); stop streaming to it until it answers.</summary>
     public sealed record Unreachable(MemberId Member) : RaftInput;
+
+    /// <summary>Become a follower without a leader, in the same term.</summary>
+    public sealed record StepDown : RaftInput;
 }

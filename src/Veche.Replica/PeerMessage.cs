@@ -24,6 +24,9 @@ public readonly record struct PeerMessage
     /// </summary>
     public object Body { get; }
 
+    /// <summary>The sender's, with an append, a heartbeat or a request for a vote. Null from an earlier release.</summary>
+    internal Forks.Lineage? Lineage { get; init; }
+
     /// <summary>A message of the protocol.</summary>
     public static PeerMessage Of(Message message) => new(message.From, message.To, message);
 

@@ -17,7 +17,7 @@ public sealed partial class Replica
 
     private void Receive(PeerMessage message, ReplicaOutput output)
     {
-        if (message.To != Id)
+        if (message.To != Id || !Admits(message, output))
         {
             return;
         }
@@ -99,7 +99,7 @@ public sealed partial class Replica
         }
         else
         {
-            output.Sends.Add(PeerMessage.Of(message is AppendRequest { ForWitness: false } question && ReportsWanted is var reports and not AppendReports.None
+            output.Sends.Add(WithLineage(message is AppendRequest { ForWitness: false } question && ReportsWanted is var reports and not AppendReports.None
                 ? question with { Reports = reports }
                 : message));
         }
@@ -128,7 +128,7 @@ public sealed partial class Replica
     private void SendFilled(AppendRequest append, IReadOnlyList<Entry> entries, ReplicaOutput output)
     {
         long last = entries[^1].Index;
-        output.Sends.Add(PeerMessage.Of(append.ForWitness
+        output.Sends.Add(WithLineage(append.ForWitness
             ? append with { LastIndex = last, Entries = WitnessEntries.Of(entries, _options.IsForWitnesses) }
             : append with { LastIndex = last, Entries = entries, Reports = ReportsWanted }));
     }

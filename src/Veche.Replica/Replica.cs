@@ -53,6 +53,8 @@ public sealed partial class Replica
         _appliedBy = member => member == Id ? _state.Applied.Index : _appliedAt.GetValueOrDefault(member);
         _startedInTerm = _core.Term;
         _lastWritten = _core.LastPosition.Index;
+        Lineage = (options.SavedLineage ?? Forks.Lineage.Empty).FitTo(start);
+        IsSuspended = options.StartsSuspendedWhenAlone && IsOnlyVoter && _core.LastPosition.Index > 0;
     }
 
     /// <summary>The protocol's state, to look at.</summary>
@@ -94,6 +96,12 @@ public sealed partial class Replica
                 break;
             case ReplicaInput.LogReadDone done:
                 OnLogRead(done, output);
+                break;
+            case ReplicaInput.Suspend suspend:
+                Suspend(suspend, output);
+                break;
+            case ReplicaInput.Tick or ReplicaInput.Campaign when IsSuspended:
+            case ReplicaInput.SnapshotReceived received when !Admits(received):
                 break;
             case ReplicaInput.Tick:
                 Advance(RaftInput.Tick.Instance, output);
@@ -205,6 +213,7 @@ public sealed partial class Replica
         {
             NoteRollback(write, committedBefore, output);
             Remember(write);
+            FollowLineage(write, output);
             output.Writes.Add(write);
         }
 
@@ -261,5 +270,5 @@ public sealed partial class Replica
     private long _raftDeadlineNs;
 
     private long NextDeadline() =>
-        Math.Min(Math.Min(_raftDeadlineNs, ReseedDeadline()), Math.Min(Math.Min(ReadDeadline(), WaitingDeadline()), CheckDeadline));
+        Math.Min(IsSuspended ? long.MaxValue : Math.Min(_raftDeadlineNs, ReseedDeadline()), Math.Min(Math.Min(ReadDeadline(), WaitingDeadline()), CheckDeadline));
 }

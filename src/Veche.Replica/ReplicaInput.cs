@@ -9,6 +9,13 @@ public abstract record ReplicaInput
     {
     }
 
+    /// <summary>The member stops taking part in its cluster and keeps its data, or takes part again.</summary>
+    internal sealed record Suspend(bool IsSuspended) : ReplicaInput
+    {
+        /// <summary>It lasts until the process ends.</summary>
+        public bool IsFinal { get; init; }
+    }
+
     /// <summary>Time has passed; hand it in when <see cref="ReplicaOutput.DeadlineNs"/> is reached. Earlier or later is safe.</summary>
     public sealed record Tick : ReplicaInput
     {

@@ -90,4 +90,13 @@ public sealed record ReplicaOptions
     /// of written to a snapshot file.
     /// </summary>
     public bool StateIsDurable { get; init; }
+
+    /// <summary>From a host that saves <see cref="ReplicaOutput.Lineage"/>. Its <see cref="RaftOptions.Seed"/> must be random at each start: it is the run id.</summary>
+    internal Forks.Lineage? SavedLineage { get; init; }
+
+    /// <summary>Sets <see cref="ReplicaOutput.HasLostEntries"/> where the protocol would throw.</summary>
+    internal bool ReportsLostEntries { get; init; }
+
+    /// <summary>The only voter of an existing log waits for <see cref="ReplicaInput.Suspend"/>, so that its host can look for a cluster that has gone on.</summary>
+    internal bool StartsSuspendedWhenAlone { get; init; }
 }

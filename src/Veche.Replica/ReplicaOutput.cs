@@ -65,6 +65,12 @@ public sealed class ReplicaOutput
     /// <summary>See <see cref="RaftOutput.Recovered"/>: the record of the loss may go.</summary>
     public bool Recovered { get; set; }
 
+    /// <summary>To be saved before <see cref="Writes"/>; null when it has not changed.</summary>
+    internal Forks.Lineage? Lineage { get; set; }
+
+    /// <summary>The log lacks entries that this member has acknowledged. It has suspended itself.</summary>
+    internal bool HasLostEntries { get; set; }
+
     /// <summary>When to hand in the next tick. Holds the latest word; not cleared.</summary>
     public long DeadlineNs { get; set; } = long.MaxValue;
 
@@ -89,6 +95,8 @@ public sealed class ReplicaOutput
         LeadershipChanged = false;
         ConfigurationChanged = false;
         Recovered = false;
+        Lineage = null;
+        HasLostEntries = false;
     }
 }
 

@@ -96,6 +96,6 @@ internal sealed class Elections : IAsyncDisposable
     }
 
     private static bool MayLead(ReplicaHost member) =>
-        member.Status is { IsRecovering: false, Configuration: var all }
+        member.Status is { IsRecovering: false, IsSuspended: false, Configuration: var all }
         && all.IsVoter(member.Id) && !all.IsWitness(member.Id) && all.PriorityOf(member.Id) > 0;
 }

@@ -18,6 +18,7 @@ public sealed class AutopilotTests : IAsyncDisposable
     private readonly List<Task> _starts = [];
     private int _seeds = 3;
     private int _size = 3;
+    private bool _forces;
 
     private IReplica<Tally> this[int process] => _hosts[process].Services.GetRequiredService<IReplica<Tally>>();
 
@@ -82,6 +83,107 @@ public sealed class AutopilotTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_majority_keeps_its_data_beside_an_old_copy_that_has_gone_on_alone()
+    {
+        Reconfigure(1);
+        await StartAsync(0);
+        await SettledAsync(0);
+        await CrashAsync(0);
+        Copy("0", "old");
+        Reconfigure(3);
+        await FormAsync();
+        await CrashAsync(0, 1, 2);
+
+        Copy("old", "0");
+        await StartAsync(0);
+        for (int i = 0; i < 30; i++)
+        {
+            await this[0].ProposeAsync(new Count(100));
+        }
+
+        await StartAsync(1, 2);
+        await UntilAsync(() => SeesTwoHistories(0, 1, 2) && !this[0].IsLeader);
+        Assert.Equal(8, await this[1].ProposeAsync(new Count(1)));
+
+        await CrashAsync(0, 1, 2);
+        await StartAsync(0);
+        Assert.Equal(3001, await this[0].ProposeAsync(new Count(1)));
+    }
+
+    [Fact]
+    public async Task Members_that_return_after_a_forced_start_keep_the_writes_that_it_lacks()
+    {
+        await FormAsync();
+        await CrashAsync(0, 1, 2);
+        await StartAsync(1, 2);
+        await this[1].ProposeAsync(new Count(50));
+        await this[2].Host.ReadBarrierAsync();
+        await CrashAsync(1, 2);
+
+        _forces = true;
+        await StartAsync(0);
+        _forces = false;
+        for (int i = 0; i < 10; i++)
+        {
+            await this[0].ProposeAsync(new Count(100));
+        }
+
+        await StartAsync(1, 2);
+        await UntilAsync(() => SeesTwoHistories(0, 1, 2));
+        Assert.True(this[0].IsLeader);
+
+        await CrashAsync(0, 1, 2);
+        await StartAsync(1, 2);
+        Assert.Equal(58, await this[1].ProposeAsync(new Count(1)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_older_copy_of_a_follower_is_replaced_and_deleted_only_on_proof(bool hasLineage)
+    {
+        await FormAsync();
+        int leader = Enumerable.Range(0, 3).Single(process => this[process].IsLeader);
+        int follower = (leader + 1) % 3;
+        MemberId old = this[follower].Host.Id;
+        await CrashAsync(follower);
+        Copy($"{follower}", "old");
+        await StartAsync(follower);
+
+        // So the leader has this follower's acknowledgement.
+        await CrashAsync(3 - leader - follower);
+        await this[leader].ProposeAsync(new Count(1));
+        await StartAsync(3 - leader - follower);
+        await CrashAsync(follower);
+
+        Copy("old", $"{follower}");
+        if (!hasLineage)
+        {
+            File.Delete(Path.Combine(_directory, $"{follower}", "lineage"));
+        }
+
+        await StartAsync(follower);
+        await UntilAsync(() => this[follower].Failure is not null);
+        await CrashAsync(follower);
+        await StartAsync(follower);
+        await SettledAsync(0, 1, 2);
+        Assert.Equal(9, await this[follower].ProposeAsync(new Count(1)));
+        string copy = Path.Combine(_directory, $"{follower}", $"removed-{old}");
+        await (hasLineage ? UntilAsync(() => !Directory.Exists(copy)) : LoggedAsync($"{copy} is kept"));
+        Assert.Equal(!hasLineage, Directory.Exists(copy));
+    }
+
+    [Fact]
+    public async Task Members_that_all_return_at_new_addresses_elect_a_leader()
+    {
+        await FormAsync();
+        await CrashAsync(0, 1, 2);
+        TestPorts.Free(_ports.Length).CopyTo(_ports, 0);
+        await StartAsync(0, 1, 2);
+        Assert.Equal(8, await this[0].ProposeAsync(new Count(1)));
+    }
+
+    [Fact]
     public void Without_mutual_TLS_it_is_refused()
     {
         Dictionary<string, string?> settings = SettingsOf(0);
@@ -125,14 +227,25 @@ public sealed class AutopilotTests : IAsyncDisposable
     {
         _starts.Add(Task.WhenAll(processes.Select(process => (_hosts[process] = _applications.Build(
             SettingsOf(process),
-            static services => services.AddReplica<Tally>(static replica =>
-                replica.Change(static options => options with { LogSegmentBytes = 1 << 20, ElectionTimeoutMs = 250 })))).StartAsync(_end.Token))));
+            services => services.AddReplica<Tally>(replica =>
+                replica.Change(options => options with { LogSegmentBytes = 1 << 20, ElectionTimeoutMs = 250, ForceNewCluster = _forces }))))
+            .StartAsync(_end.Token))));
         return _starts[^1];
     }
 
     private Task SettledAsync(params int[] processes) => UntilAsync(() => processes.All(process =>
         this[process].Autopilot?.Activity == AutopilotActivity.Idle
         && this[process].Host.Status.Configuration.Voters.ToHashSet().SetEquals(processes.Select(voter => this[voter].Host.Id))));
+
+    private bool SeesTwoHistories(params int[] processes) =>
+        processes.All(process => this[process].Autopilot!.Detail.Contains("two histories", StringComparison.Ordinal));
+
+    private void Copy(string from, string to)
+    {
+        DirectoryInfo target = Directory.CreateDirectory(Path.Combine(_directory, to));
+        Array.ForEach(target.GetFiles(), static file => file.Delete());
+        Array.ForEach(Directory.GetFiles(Path.Combine(_directory, from)), file => File.Copy(file, Path.Combine(target.FullName, Path.GetFileName(file))));
+    }
 
     private Task LoggedAsync(string text) => UntilAsync(() => _applications.Logged.Any(line => line.Contains(text, StringComparison.Ordinal)));
 

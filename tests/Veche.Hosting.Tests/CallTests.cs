@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Veche.Hosting.Peers;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Forks;
 using Veche.Replica.Peers;
 
 namespace Veche.Hosting.Tests;
@@ -53,7 +54,7 @@ public sealed class CallTests : IPeerReceiver, IPeerLog
         Assert.Equal("right", Encoding.UTF8.GetString((await answer).Span));
     }
 
-    void IPeerReceiver.ReceiveFrame(MemberId from, FrameKind kind, ReadOnlySpan<byte> body, List<ReplicaInput> batch)
+    void IPeerReceiver.ReceiveFrame(MemberId from, FrameKind kind, ReadOnlySpan<byte> body, List<ReplicaInput> batch, ref Lineage? lineage)
     {
         if (kind == FrameKind.Call)
         {

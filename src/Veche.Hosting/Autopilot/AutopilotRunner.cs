@@ -7,7 +7,7 @@ using Veche.Replica.Autopilot;
 
 namespace Veche.Hosting;
 
-/// <summary>Carries out what <see cref="AutopilotCore"/> decides: first alone, until the process has a place in a cluster, then beside its member.</summary>
+/// <summary>Carries out what <see cref="AutopilotDriver"/> decides: first alone, until the process has a place in a cluster, then beside its member.</summary>
 /// <param name="readOptions">Called for each round, so that settings change without a restart. Throws <see cref="InvalidDataException"/> for bad ones.</param>
 /// <param name="network">Where to listen, TLS, the timeouts and the clock.</param>
 /// <param name="files">The process's.</param>
@@ -16,35 +16,38 @@ namespace Veche.Hosting;
 internal sealed class AutopilotRunner(Func<AutopilotOptions> readOptions, ReplicaHostOptions network, AutopilotFiles files, ILogger? logger) : IEngineCalls
 #pragma warning restore CA1001
 {
-    private readonly AutopilotCore _core = new();
     private readonly Surveyor _surveyor = new(network);
     private readonly HostLog _log = new(logger, MemberId.None);
-    private readonly Lock _saving = new();
     private readonly SemaphoreSlim _wake = new(0);
     private readonly SemaphoreSlim _oneSwitch = new(1, 1);
     private volatile AutopilotOptions _options = readOptions();
-    private volatile AutopilotState _state = new(NewId());
+    private volatile Expulsion _expulsion;
     private volatile AutopilotStatus _status = new(AutopilotActivity.Working, "starting");
     private volatile ReplicaHost? _host;
     private volatile Switch? _switch;
     private Task _running = Task.CompletedTask;
     private string? _trouble;
     private string? _badSettings;
-    private bool _mayHaveDataAside = true;
     private int _pauseMs;
 
     public AutopilotStatus Status => _status;
+
+    public IReadOnlyList<string> KeptCopies => Driver.KeptCopies;
+
+    public bool SeesOtherHistory => Driver.SeesOtherHistory;
 
     public int WantedSize => _options.Size;
 
     public ReadOnlySpan<byte> Magic => Surveyor.Magic;
 
-    public AutopilotReport Report() => AutopilotCore.Report(_state, _options, _host?.View(), _status);
+    private AutopilotDriver Driver => field ??= new AutopilotDriver(files, NewId, NoteTrouble);
+
+    public AutopilotReport Report() => Driver.Report(_options, _host?.View(_expulsion), _status);
 
     public byte[] Answer(MemberId from, Stream request)
     {
         using var reader = new BinaryReader(request);
-        if (reader.ReadInt64() > _state.Switches)
+        if (reader.ReadInt64() > Driver.State.Switches)
         {
             _wake.Release();
         }
@@ -59,21 +62,11 @@ internal sealed class AutopilotRunner(Func<AutopilotOptions> readOptions, Replic
     /// <exception cref="HostStartException">The address is in use.</exception>
     public async Task<AutopilotState> FindPlaceAsync(Func<AutopilotState, (MemberId Id, ulong ClusterId)?> findStored, CancellationToken cancellationToken)
     {
-        _state = files.Load() ?? _state;
-        RenewIfRemoved();
-        if (findStored(_state) is var (id, cluster))
+        files.WasPutAside = _log.DataPutAside;
+        Driver.Open(findStored);
+        if (Driver.State.Phase == AutopilotPhase.Member)
         {
-            // Data from before autopilot was on, or restored. Saving this can wait, so a full volume does not keep the member from starting.
-            return _state = _state.Id == id && _state.IsMemberOf(cluster)
-                ? _state
-                : new AutopilotState(id) { Phase = AutopilotPhase.Member, ClusterId = cluster };
-        }
-
-        if (_state.Phase == AutopilotPhase.Member)
-        {
-            // Its log is lost, and with it what this id has voted for and acknowledged.
-            Save(_state with { Phase = AutopilotPhase.Removed });
-            RenewIfRemoved();
+            return Driver.State;
         }
 
         var listener = new PeerListener(network with { Autopilot = this }, _log, receiver: null);
@@ -84,15 +77,12 @@ internal sealed class AutopilotRunner(Func<AutopilotOptions> readOptions, Replic
             while (true)
             {
                 ReadOptions();
-                Survey survey = await _surveyor.AskSeedsAsync(new Survey([]), _options.Seeds, _state.Members, cancellationToken).ConfigureAwait(false);
+                Survey survey = await _surveyor.AskSeedsAsync(new Survey([]), _options.Seeds, Driver.State.Members, cancellationToken).ConfigureAwait(false);
                 cancellationToken.ThrowIfCancellationRequested();
-                AutopilotStep step = _core.Next(_state, _options, view: null, survey, pauses: null, network.Clock.NowNs);
-                Save(step.State);
-                Show(step.Status);
-                RenewIfRemoved();
-                if (_state.Phase == AutopilotPhase.Member)
+                Show(Driver.Next(_options, view: null, survey, pauses: null, network.Clock.NowNs).Status);
+                if (Driver.State.Phase == AutopilotPhase.Member)
                 {
-                    return _state;
+                    return Driver.State;
                 }
 
                 await RestAsync(cancellationToken).ConfigureAwait(false);
@@ -108,11 +98,14 @@ internal sealed class AutopilotRunner(Func<AutopilotOptions> readOptions, Replic
 
     public Task EndAsync() => _running;
 
-    /// <summary>The others do not accept this id any more. The next start puts its data aside.</summary>
-    public void Expelled()
+    /// <summary>A peer does not accept this id. The member is suspended until the driver has decided what that means.</summary>
+    public void Expelled(PeerVerdict verdict)
     {
-        TrySave(_state with { Phase = AutopilotPhase.Removed, KnowsCluster = _state.KnowsCluster || _host?.View().HasEntries == true });
-        _log.Autopilot(LogLevel.Information, new AutopilotStatus(AutopilotActivity.Working, $"the id {_state.Id} has left the cluster; this member stops"));
+        if (_expulsion == Expulsion.None)
+        {
+            _expulsion = verdict == PeerVerdict.Removed ? Expulsion.Removed : Expulsion.LostEntries;
+            _wake.Release();
+        }
     }
 
     /// <summary>Returns when the leader and a majority of the voters have stored it. A change that has begun is completed.</summary>
@@ -162,44 +155,37 @@ internal sealed class AutopilotRunner(Func<AutopilotOptions> readOptions, Replic
     private async Task TakeRoundAsync(ReplicaHost host, CancellationToken stopping)
     {
         ReadOptions();
-        (MemberView view, Switch? wanted, AutopilotState before) = (host.View(), _switch, _state);
+        MemberView view = host.View(_expulsion);
+        Switch? wanted = _switch;
         Survey survey = await _surveyor.AskMembersAsync(host, view, Report(), stopping).ConfigureAwait(false);
-        if (AutopilotCore.NeedsSeeds(before, _options, view, survey))
+        if (Driver.NeedsSeeds(_options, view, survey, network.Clock.NowNs))
         {
             survey = await _surveyor.AskSeedsAsync(survey, _options.Seeds, view.Members, stopping).ConfigureAwait(false);
         }
 
         stopping.ThrowIfCancellationRequested();
-        AutopilotStep step = _core.Next(before, _options, view, survey, wanted?.Pauses, network.Clock.NowNs);
-        TrySave(step.State);
+        IReadOnlyList<string> kept = KeptCopies;
+        AutopilotStep step = Driver.Next(_options, view, survey, wanted?.Pauses, network.Clock.NowNs);
+        await host.FollowAutopilotAsync(view, step).WaitAsync(stopping).ConfigureAwait(false);
         Show(await TryChangeAsync(host, view, step, stopping).ConfigureAwait(false) ?? step.Status);
-        if (step.State?.Phase == AutopilotPhase.Removed)
+        KeptCopies.Except(kept).ToList().ForEach(_log.CopyKept);
+        if (Driver.State.Phase == AutopilotPhase.Removed)
         {
-            host.Expel(PeerVerdict.Removed);
+            host.Leave(PeerVerdict.Removed);
         }
 
-        bool HasStored(MemberId member) => survey.Of(member)?.State.Switches == _state.Switches;
-        if (wanted?.Pauses == _state.IsPaused && HasStored(view.Leader) && view.Configuration.HasQuorum(HasStored))
+        if (step.IsSwitchStored)
         {
-            wanted.Done.TrySetResult();
+            wanted?.Done.TrySetResult();
         }
 
         _pauseMs = wanted is null ? _pauseMs : 0;
-
-        // Otherwise this member would keep dialing a former one, at an address that another may have now.
-        before.Members.Select(static member => member.Id).Except(_state.Members.Select(static member => member.Id))
-            .Where(host.Roster.MayDial).ToList().ForEach(host.Disconnect);
-
-        if (_mayHaveDataAside && step.Status.Activity == AutopilotActivity.Idle && view.IsCommitted && view.Configuration.IsVoter(before.Id))
-        {
-            _mayHaveDataAside = !Try(files.DeleteWhatIsAside, "cannot delete the data of a removed member");
-        }
     }
 
     /// <returns>Why it was not done; null when it was, or there was nothing to do.</returns>
     private async Task<AutopilotStatus?> TryChangeAsync(ReplicaHost host, MemberView view, AutopilotStep step, CancellationToken stopping)
     {
-        if (step is { Change: null, Successor: null } || !host.View().Continues(view))
+        if (step is { Change: null, Successor: null } || !host.View(_expulsion).Continues(view))
         {
             return null;
         }
@@ -234,52 +220,27 @@ internal sealed class AutopilotRunner(Func<AutopilotOptions> readOptions, Replic
         }
     }
 
-    private void ReadOptions() => _badSettings = Try(() => _options = readOptions(), "keeps its earlier settings") ? null : _trouble;
-
-    private void RenewIfRemoved()
-    {
-        if (_state.Phase == AutopilotPhase.Removed)
-        {
-            if (files.PutAside(_state.Id) is { } path)
-            {
-                _log.DataPutAside(_state.Id, path);
-            }
-
-            Save(_state.Renewed(NewId()));
-        }
-    }
-
-    private void TrySave(AutopilotState? state) => Try(() => Save(state), "cannot save its state");
-
-    private void Save(AutopilotState? state)
-    {
-        lock (_saving)
-        {
-            // A round that began before the member was expelled must not take that back.
-            if (state is not null && (_state.Phase != AutopilotPhase.Removed || state.Id != _state.Id))
-            {
-                files.Save(state);
-                _state = state;
-            }
-        }
-    }
-
-    private bool Try(Action action, string otherwise)
+    private void ReadOptions()
     {
         try
         {
-            action();
-            return true;
+            _options = readOptions();
+            _badSettings = null;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            string trouble = $"{otherwise}: {exception.Message}";
-            if (Interlocked.Exchange(ref _trouble, trouble) != trouble)
-            {
-                _log.AutopilotTrouble(trouble);
-            }
+            NoteTrouble("keeps its earlier settings", exception);
+            _badSettings = _trouble;
+        }
+    }
 
-            return false;
+    private void NoteTrouble(string what, Exception exception)
+    {
+        string trouble = $"{what}: {exception.Message}";
+        if (trouble != _trouble)
+        {
+            _trouble = trouble;
+            _log.AutopilotTrouble(trouble);
         }
     }
 

@@ -1,3 +1,4 @@
+using Veche.Hosting.Peers;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Autopilot;
@@ -8,7 +9,7 @@ namespace Veche.Hosting;
 public sealed partial class ReplicaHost
 {
     /// <summary>Configuration and commit index are of one turn of the loop, which <see cref="Status"/> does not promise.</summary>
-    internal MemberView View()
+    internal MemberView View(Expulsion expulsion)
     {
         MemberStatus status = _status.Current;
         MemberAddress[] members = [.. status.Configuration.AllMembers.Select(member => new MemberAddress(
@@ -17,8 +18,34 @@ public sealed partial class ReplicaHost
         {
             IsCommitted = status.IsConfigurationCommitted,
             HasEntries = status.LastIndex > 0 || status.IsRecovering,
-            AppliedIndex = status is { Trust: StateTrust.Trusted, IsRecovering: false } && Failure is null ? _state.AppliedIndex : -1,
+            AppliedIndex = status is { Trust: StateTrust.Trusted, IsRecovering: false } && Failure is null ? status.AppliedIndex : -1,
+            Lineage = status.Lineage,
+            LastIndex = status.LastIndex,
+            SettledIndex = status.SettledIndex,
+            IsSuspended = status.IsSuspended,
+            HasMetFork = !status.ForkedLeader.IsNone,
+            Expulsion = expulsion,
+            HasRemoved = Roster.IsRemoved,
         };
+    }
+
+    /// <summary>Carries out all of a step but its change of members. Ends when the next view shows it.</summary>
+    internal async Task FollowAutopilotAsync(MemberView view, AutopilotStep step)
+    {
+        step.Departed.Where(Roster.MayDial).ToList().ForEach(Disconnect);
+        foreach ((MemberId member, string address) in step.Moved)
+        {
+            if (PeerAddresses.Parse(address) is { } found)
+            {
+                _addresses.Found(member, found);
+            }
+        }
+
+        if (step.Suspends != view.IsSuspended)
+        {
+            _loop.Post(new ReplicaInput.Suspend(step.Suspends));
+            await TakeTurnAsync().ConfigureAwait(false);
+        }
     }
 
     /// <summary>Without the probes of <see cref="ChangeConfigurationAsync"/>: a spare is no member yet, and the survey has just asked the others.</summary>

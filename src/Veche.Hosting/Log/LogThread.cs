@@ -2,6 +2,7 @@ using Veche.Hosting.Threads;
 using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Forks;
 
 namespace Veche.Hosting;
 
@@ -14,6 +15,7 @@ internal sealed class LogThread : IDisposable
     private readonly WriteAheadLog _wal;
     private readonly DiskSpace _space;
     private readonly CommitHintWriter _hint;
+    private readonly Action<Lineage> _saveLineage;
     private readonly IRollbackKeeper? _rollbacks;
     private readonly ReplicaLoop _loop;
     private readonly ReplicaMetrics _metrics;
@@ -23,13 +25,14 @@ internal sealed class LogThread : IDisposable
     private int _isPreparing;
 
     public LogThread(
-        WriteAheadLog wal, DiskSpace space, CommitHintWriter hint, IRollbackKeeper? rollbacks, ReplicaLoop loop, ReplicaMetrics metrics, Lifetime life,
-        StallWatch stalls)
+        WriteAheadLog wal, DiskSpace space, CommitHintWriter hint, Action<Lineage> saveLineage, IRollbackKeeper? rollbacks, ReplicaLoop loop,
+        ReplicaMetrics metrics, Lifetime life, StallWatch stalls)
     {
         _stalls = stalls;
         _wal = wal;
         _space = space;
         _hint = hint;
+        _saveLineage = saveLineage;
         _rollbacks = rollbacks;
         _loop = loop;
         _metrics = metrics;
@@ -38,7 +41,8 @@ internal sealed class LogThread : IDisposable
     }
 
     /// <summary>One thing to do with the log.</summary>
-    private readonly record struct Work(LogWrite? Write = null, SnapshotPoint? Compact = null, Rollback? Rollback = null, long AppliedIndex = 0);
+    private readonly record struct Work(
+        LogWrite? Write = null, SnapshotPoint? Compact = null, Rollback? Rollback = null, long AppliedIndex = 0, Lineage? Lineage = null);
 
     /// <summary>Has writes made durable, in order. The loop hears of it with <see cref="ReplicaInput.Persisted"/>.</summary>
     public void Write(List<LogWrite> writes, List<Rollback> rollbacks, bool leads)
@@ -49,6 +53,9 @@ internal sealed class LogThread : IDisposable
             _queue.Post(new Work(Write: write, Rollback: rollbacks.Find(rollback => rollback.WriteId == write.WriteId)));
         }
     }
+
+    /// <summary>Has the lineage saved, before the writes that follow.</summary>
+    public void Save(Lineage lineage) => _queue.Post(new Work(Lineage: lineage));
 
     /// <summary>Has the entries through a point dropped.</summary>
     public void Compact(SnapshotPoint point) => _queue.Post(new Work(Compact: point));
@@ -101,6 +108,11 @@ internal sealed class LogThread : IDisposable
         _stalls.Begin(StallCause.Sync);
         foreach (Work item in work)
         {
+            if (item.Lineage is { } lineage)
+            {
+                _saveLineage(lineage);
+            }
+
             if (item.Write is { } write)
             {
                 if (item.Rollback is { } rollback && !TryKeepRolledBack(rollback))

@@ -3,6 +3,7 @@ using Veche.Hosting.Peers;
 using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Forks;
 using Veche.Replica.Images;
 using Veche.Replica.Recovery;
 
@@ -22,6 +23,7 @@ internal sealed class OpenedStorage : IDisposable
         // By the clock there are a million numbers for each millisecond.
         Incarnation = Incarnation.Open(disk, recovery.Start, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() << 20);
         Disk = disk;
+        Lineage = LineageFile.Read(disk);
         Snapshots = snapshots;
         Log = recovery.Log;
         Start = recovery.Start with { LostThroughTerm = lostThroughTerm, HardState = begun };
@@ -33,6 +35,8 @@ internal sealed class OpenedStorage : IDisposable
     public required IPeerRoster Roster { get; init; }
 
     public Incarnation Incarnation { get; }
+
+    public Lineage Lineage { get; }
 
     public SnapshotStore Snapshots { get; }
 

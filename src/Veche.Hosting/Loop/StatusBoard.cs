@@ -84,9 +84,15 @@ internal sealed class StatusBoard
             || old.CopiedIndex != core.CopiedIndex
             || old.AppliedIndex != _replica.Applied.Index
             || old.LastIndex != core.LastPosition.Index || old.FirstIndex != core.FirstIndex || old.Ailments != core.Ailments || old.Trust != _replica.Trust
+            || old.IsSuspended != _replica.IsSuspended || old.ForkedLeader != _replica.ForkedLeader || output.Lineage is not null
             || output.Recovered || (core.Role == Role.Leader && core.Configuration.Learners.Count > 0))
         {
             _current = Build(old);
+        }
+
+        if (old.ForkedLeader != _replica.ForkedLeader && !_replica.ForkedLeader.IsNone)
+        {
+            _log.LeaderIsForked(_replica.ForkedLeader);
         }
 
         if (old.Trust != _current.Trust)
@@ -178,6 +184,10 @@ internal sealed class StatusBoard
             MemberAtIndex = core.Leader.IsNone ? _replica.MemberAtIndex : null,
             IsRecovering = core.IsRecovering,
             Trust = _replica.Trust,
+            Lineage = _replica.Lineage,
+            SettledIndex = _replica.SettledIndex,
+            ForkedLeader = _replica.ForkedLeader,
+            IsSuspended = _replica.IsSuspended,
             Followers = BuildFollowers(core),
         };
     }

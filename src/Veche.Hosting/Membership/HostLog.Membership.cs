@@ -25,6 +25,25 @@ internal sealed partial class HostLog
     [LoggerMessage(
         EventId = 782,
         Level = LogLevel.Information,
-        Message = "the data of member {Member} is put aside in {Path}, and is deleted once this process is a voter of a healthy cluster")]
+        Message = "the data of member {Member} is put aside in {Path}, and is deleted only once the cluster is known to have all of it")]
     public partial void DataPutAside(MemberId member, string path);
+
+    [LoggerMessage(
+        EventId = 783,
+        Level = LogLevel.Warning,
+        Message = "{Path} is kept, because it may hold writes that the cluster lacks. See docs/runbooks.md#a-copy-is-kept")]
+    public partial void CopyKept(string path);
+
+    [LoggerMessage(
+        EventId = 784,
+        Level = LogLevel.Error,
+        Message = "member {Leader} leads another history of this cluster, which lacks entries that this member has. This member ignores it and keeps its data. "
+            + "See docs/runbooks.md#two-histories")]
+    public partial void LeaderIsForked(MemberId leader);
+
+    [LoggerMessage(
+        EventId = 785,
+        Level = LogLevel.Warning,
+        Message = "cannot save the log's lineage: {Reason}. After a restart, this member may not recognize a fork of the current term")]
+    public partial void LineageNotSaved(string reason);
 }

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Runtime.ExceptionServices;
 using System.Security.Authentication;
 using Veche.Raft;
+using Veche.Replica.Forks;
 using Veche.Replica.Peers;
 
 namespace Veche.Hosting.Peers;
@@ -32,6 +33,7 @@ internal sealed class PeerLink : IAsyncDisposable
     private SendBuffer _spare = new();
     private PeerConnection? _connection;
     private bool _sending;
+    private Lineage? _sentLineage;
 
     /// <summary>Sends what cannot leave at once: everything under TLS, or more than the kernel takes. Made when it is first needed.</summary>
     private WorkQueue<(PeerConnection Connection, int AlreadySent)>? _sender;
@@ -68,13 +70,19 @@ internal sealed class PeerLink : IAsyncDisposable
     public long ConnectedSinceNs => Interlocked.Read(ref _connectedSinceNs);
 
     /// <summary>Adds frames to what is sent next; false when there is no connection. <see cref="Flush"/> sends.</summary>
-    public bool Write<TState>(TState state, Action<SendBuffer, TState> encode)
+    public bool Write<TState>(TState state, Action<SendBuffer, TState> encode, Lineage? lineage = null)
     {
         lock (_lock)
         {
             if (_connection is null)
             {
                 return false;
+            }
+
+            if (lineage is not null && lineage != _sentLineage)
+            {
+                LineageFrame.Write(_buffer, lineage);
+                _sentLineage = lineage;
             }
 
             encode(_buffer, state);
@@ -262,6 +270,7 @@ internal sealed class PeerLink : IAsyncDisposable
             _buffer.Clear();
             greeting.Write(_buffer);
             _connection = connection;
+            _sentLineage = null;
         }
 
         Flush();

@@ -93,7 +93,7 @@ internal sealed class PeerLinks(
             int start = buffer.BeginFrame(FrameKind.Message);
             PeerCodec.Encode(sent, buffer);
             buffer.EndFrame(start);
-        }))
+        }, message.Lineage))
         {
             _unflushed.Add(link);
         }

@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using Veche.Hosting.Threads;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Forks;
 using Veche.Replica.Peers;
 
 namespace Veche.Hosting.Peers;
@@ -381,6 +382,7 @@ internal sealed class PeerListener : IAsyncDisposable
         byte[] buffer = new byte[64 << 10];
         int filled = 0;
         List<ReplicaInput> batch = [];
+        Lineage? lineage = null;
         while (true)
         {
             int read = await stream.ReadAsync(buffer.AsMemory(filled), _stop.Token).ConfigureAwait(false);
@@ -421,7 +423,7 @@ internal sealed class PeerListener : IAsyncDisposable
                     break;
                 }
 
-                receiver.ReceiveFrame(from, (FrameKind)buffer[consumed + 4], buffer.AsSpan(consumed + Frames.HeaderLength, length), batch);
+                receiver.ReceiveFrame(from, (FrameKind)buffer[consumed + 4], buffer.AsSpan(consumed + Frames.HeaderLength, length), batch, ref lineage);
                 consumed += whole;
             }
 
@@ -460,7 +462,7 @@ internal interface IPeerReceiver
 {
     /// <summary>One frame. What it brings for the replica is added to <paramref name="batch"/>. The span is only valid during the call.</summary>
     /// <exception cref="InvalidDataException">The frame makes no sense; its connection is closed.</exception>
-    void ReceiveFrame(MemberId from, FrameKind kind, ReadOnlySpan<byte> body, List<ReplicaInput> batch);
+    void ReceiveFrame(MemberId from, FrameKind kind, ReadOnlySpan<byte> body, List<ReplicaInput> batch, ref Lineage? lineage);
 
     /// <summary>Everything that arrived together, for the replica.</summary>
     void Deliver(List<ReplicaInput> batch);

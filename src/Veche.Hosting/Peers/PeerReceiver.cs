@@ -1,5 +1,6 @@
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Forks;
 using Veche.Replica.Wire;
 
 namespace Veche.Hosting.Peers;
@@ -8,18 +9,21 @@ namespace Veche.Hosting.Peers;
 internal sealed class PeerReceiver(MemberId self, ReplicaLoop loop, PeerLinks links, CallTable calls, SnapshotExchange snapshots, ReplicaMetrics metrics)
     : IPeerReceiver
 {
-    public void ReceiveFrame(MemberId from, FrameKind kind, ReadOnlySpan<byte> body, List<ReplicaInput> batch)
+    public void ReceiveFrame(MemberId from, FrameKind kind, ReadOnlySpan<byte> body, List<ReplicaInput> batch, ref Lineage? lineage)
     {
         switch (kind)
         {
             case FrameKind.Message:
-                batch.Add(new ReplicaInput.Received(PeerCodec.Decode(from, self, body)));
+                batch.Add(new ReplicaInput.Received(PeerCodec.Decode(from, self, body) with { Lineage = lineage }));
                 break;
             case FrameKind.Call:
                 calls.OnCall(from, body);
                 break;
             case FrameKind.CallReply when Greeting.TryRead(body) is { } greeting:
                 links.Greeted(from, greeting);
+                break;
+            case FrameKind.CallReply when LineageFrame.TryRead(body) is { } told:
+                lineage = told;
                 break;
             case FrameKind.CallReply:
                 calls.OnReply(from, body);

@@ -219,6 +219,9 @@ public sealed partial class RaftCore
                 }
 
                 break;
+            case RaftInput.StepDown:
+                BecomeFollower(Term, MemberId.None);
+                break;
             case RaftInput.Beat:
                 if (_state is LeaderState leader)
                 {

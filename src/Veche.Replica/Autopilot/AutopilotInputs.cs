@@ -1,4 +1,5 @@
 using Veche.Raft;
+using Veche.Replica.Forks;
 
 namespace Veche.Replica.Autopilot;
 
@@ -22,6 +23,16 @@ internal sealed record AutopilotOptions(string Address, string Token, int Size, 
     public string Runbook { get; init; } = "the manual";
 }
 
+/// <summary>Why a peer has refused a member. That peer may be of another history, so this alone is no reason to give up data.</summary>
+internal enum Expulsion
+{
+    None,
+    Removed,
+
+    /// <summary>Its log is another or an older one than the cluster knows.</summary>
+    LostEntries,
+}
+
 /// <summary>A running member, at the moment before a survey.</summary>
 /// <param name="Configuration">The one in force.</param>
 /// <param name="Members">Of that configuration.</param>
@@ -37,7 +48,26 @@ internal sealed record MemberView(Configuration Configuration, IReadOnlyList<Mem
     /// <summary>See <see cref="AutopilotReport.AppliedIndex"/>.</summary>
     public long AppliedIndex { get; init; }
 
+    public Lineage Lineage { get; init; } = Lineage.Empty;
+
+    public long LastIndex { get; init; }
+
+    /// <summary>See <see cref="Replica.SettledIndex"/>.</summary>
+    public long SettledIndex { get; init; }
+
+    public bool IsSuspended { get; init; }
+
+    /// <summary>See <see cref="Replica.ForkedLeader"/>.</summary>
+    public bool HasMetFork { get; init; }
+
+    public Expulsion Expulsion { get; init; }
+
+    /// <summary>Whether its own history has removed an id.</summary>
+    public Func<MemberId, bool> HasRemoved { get; init; } = static _ => false;
+
     public IEnumerable<MemberAddress> Voters => Members.Where(member => Configuration.IsVoter(member.Id));
+
+    public bool IsOnlyVoter(MemberId member) => Configuration is { IsJoint: false, Voters: [var only] } && only == member;
 
     /// <summary>A step that was decided on an earlier view is only taken while this holds.</summary>
     public bool Continues(MemberView earlier) => Term == earlier.Term && Configuration.Equals(earlier.Configuration);

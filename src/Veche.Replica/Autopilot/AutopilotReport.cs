@@ -1,4 +1,5 @@
 using Veche.Raft;
+using Veche.Replica.Forks;
 
 namespace Veche.Replica.Autopilot;
 
@@ -22,6 +23,12 @@ internal sealed record AutopilotReport(AutopilotState State, string Token, strin
     /// <summary>The members at <see cref="CommitIndex"/>; empty when it does not know them.</summary>
     public IReadOnlyList<MemberAddress> Members { get; init; } = [];
 
+    /// <summary>Empty from an earlier release.</summary>
+    public Lineage Lineage { get; init; } = Lineage.Empty;
+
+    /// <summary>It is a member that knows no leader, so it serves no writes.</summary>
+    public bool IsLeaderless { get; init; }
+
     public MemberId Id => State.Id;
 
     /// <exception cref="IOException">The bytes are no report.</exception>
@@ -30,7 +37,7 @@ internal sealed record AutopilotReport(AutopilotState State, string Token, strin
         using var reader = new BinaryReader(stream);
         try
         {
-            return new AutopilotReport(
+            var report = new AutopilotReport(
                 AutopilotState.Read(reader),
                 reader.ReadString(),
                 reader.ReadString(),
@@ -42,6 +49,11 @@ internal sealed record AutopilotReport(AutopilotState State, string Token, strin
                 CommitIndex = reader.ReadInt64(),
                 AppliedIndex = reader.ReadInt64(),
                 Members = AutopilotState.ReadMembers(reader),
+            };
+            return stream.Position == stream.Length ? report : report with
+            {
+                IsLeaderless = reader.ReadBoolean(),
+                Lineage = Lineage.TryRead(reader.ReadBytes(reader.ReadUInt16())) ?? throw new IOException("its lineage cannot be read"),
             };
         }
         catch (FormatException exception)
@@ -65,6 +77,10 @@ internal sealed record AutopilotReport(AutopilotState State, string Token, strin
         writer.Write(CommitIndex);
         writer.Write(AppliedIndex);
         AutopilotState.WriteMembers(writer, Members);
+        writer.Write(IsLeaderless);
+        byte[] lineage = Lineage.Write();
+        writer.Write((ushort)lineage.Length);
+        writer.Write(lineage);
         return bytes.ToArray();
     }
 }

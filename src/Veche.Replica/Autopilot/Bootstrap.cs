@@ -33,9 +33,9 @@ internal static class Bootstrap
             return Wait($"this process is a spare until the cluster adds it. The cluster's autopilot is {member.Status}");
         }
 
-        if (WhyNotFound(state, options, survey) is { } reason)
+        if (FindObstacle(state, options, survey) is { } obstacle)
         {
-            return Wait($"no cluster is founded: {reason}");
+            return Wait($"no cluster is founded: {obstacle.Describe(options)}");
         }
 
         MemberAddress[] founders = [.. ours
@@ -63,7 +63,7 @@ internal static class Bootstrap
 
         bool CannotAgree(MemberAddress founder) => survey.Of(founder.Id) is { } report
             ? report.State.Phase != AutopilotPhase.Spare || WouldNotPromise(report)
-            : survey.IsEmptied(founder) || !survey.Seeded.Contains(founder.Address);
+            : survey.IsEmptied(founder) || (survey.SilentSeeds.Count == 0 && !survey.Seeded.Contains(founder.Address));
         bool WouldNotPromise(AutopilotReport spare) => spare.Size != state.Members.Count || survey.Reports.Any(IsPreferred);
         bool IsPreferred(AutopilotReport other) => !state.Members.Any(founder => founder.Id == other.Id)
             && string.CompareOrdinal(other.Address, state.Members[^1].Address) < 0;
@@ -76,20 +76,55 @@ internal static class Bootstrap
         !state.Joins && !view.HasEntries && !survey.Reports.Any(report => report.HasEntries && report.State.ClusterId == state.ClusterId)
         && view.Configuration.IsLost(id => view.Members.Any(member => member.Id == id && survey.IsEmptied(member)));
 
-    private static string? WhyNotFound(AutopilotState state, AutopilotOptions options, Survey survey)
+    private static BootstrapObstacle? FindObstacle(AutopilotState state, AutopilotOptions options, Survey survey)
     {
-        string Those(Func<AutopilotReport, bool> are) => List(survey.Reports.Where(are).Select(static report => report.Address));
-        string recovery = $"If its members are lost for good, see {options.Runbook}";
-        return !options.MayFound ? $"the settings say that one exists, and none of its members answers. {recovery}"
-            : state.KnowsCluster ? $"this process has seen one, and none of its members answers. {recovery}; to begin empty, empty every data directory"
-            : survey.SilentSeeds.Count > 0 ? $"every seed must answer, since it may hold the data of one: {List(survey.SilentSeeds)}"
-            : Those(static report => report.State.KnowsCluster || report.HasEntries || !report.MayFound) is { Length: > 0 } knowing
-                ? $"{knowing} know of one. {recovery}"
-            : Those(report => report.Token != options.Token) is { Length: > 0 } foreign ? $"{foreign} are set up for another cluster"
-            : Those(report => report.Size != options.Size) is { Length: > 0 } other ? $"{other} want another size than {options.Size}"
-            : survey.Reports.DistinctBy(static report => report.Address).Count() < survey.Reports.Count ? "two processes advertise the same address"
-            : survey.Of(state.Id) is null ? "this process answers at none of the seeds. Add its address to them"
-            : survey.Reports.Count < options.Size ? $"it takes {options.Size} processes, and the seeds lead to {survey.Reports.Count}"
-            : null;
+        string[] Those(Func<AutopilotReport, bool> are) => [.. survey.Reports.Where(are).Select(static report => report.Address)];
+        if (!options.MayFound)
+        {
+            return new(BootstrapRule.SettingsAllowIt, []);
+        }
+
+        if (state.KnowsCluster)
+        {
+            return new(BootstrapRule.NoClusterSeenHere, []);
+        }
+
+        if (survey.SilentSeeds.Count > 0)
+        {
+            return new(BootstrapRule.EverySeedAnswers, survey.SilentSeeds);
+        }
+
+        if (Those(static report => report.State.KnowsCluster || report.HasEntries || !report.MayFound) is [_, ..] knowing)
+        {
+            return new(BootstrapRule.NoClusterSeenElsewhere, knowing);
+        }
+
+        if (Those(report => report.Token != options.Token) is [_, ..] foreign)
+        {
+            return new(BootstrapRule.SameToken, foreign);
+        }
+
+        if (Those(report => report.Size != options.Size) is [_, ..] resized)
+        {
+            return new(BootstrapRule.SameSize, resized);
+        }
+
+        string[] all = Those(static _ => true);
+        if (all.Distinct().Count() < all.Length)
+        {
+            return new(BootstrapRule.DistinctAddresses, all);
+        }
+
+        if (Those(report => survey.Reports.Count(other => other.Id == report.Id) > 1) is [_, ..] clones)
+        {
+            return new(BootstrapRule.DistinctIds, clones);
+        }
+
+        if (survey.Of(state.Id) is null)
+        {
+            return new(BootstrapRule.IsSeed, []);
+        }
+
+        return all.Length < options.Size ? new(BootstrapRule.EnoughProcesses, all) : null;
     }
 }

@@ -42,6 +42,9 @@ internal sealed class AddressBook<TAddress>(Func<MemberId, IEnumerable<TAddress>
         }
     }
 
+    /// <summary>A peer has answered at a seed. When all members have moved, none would connect and say where it listens.</summary>
+    public void Found(MemberId member, TAddress address) => Advertised(member, [address]);
+
     /// <summary>Where to look for a member, best first; empty when nothing is known.</summary>
     public List<TAddress> CandidatesOf(MemberId member)
     {

@@ -5,12 +5,14 @@ using Veche.Replica.Autopilot;
 namespace Veche.Simulation.Autopilot;
 
 /// <summary>An address with a disk, and a process that does by events what <c>AutopilotRunner</c> does.</summary>
-internal sealed class Machine(AutopilotWorld world, int number)
+internal sealed class Machine(AutopilotWorld world, int number) : IAutopilotDirectory
 {
     private const long PatienceNs = (2 * AutopilotWorld.MaxDelayNs) + 1;
 
+    private readonly List<DataCopy> _copies = [];
+
     /// <summary>Null while no process runs.</summary>
-    private AutopilotCore? _core;
+    private AutopilotDriver? _core;
     private AutopilotState? _saved;
 
     public int Number => number;
@@ -19,7 +21,7 @@ internal sealed class Machine(AutopilotWorld world, int number)
 
     public AutopilotOptions Options { get; set; } = null!;
 
-    public AutopilotState State { get; private set; } = new(MemberId.None);
+    public AutopilotState State => _core?.State ?? _saved ?? new(MemberId.None);
 
     public AutopilotStatus Status { get; private set; } = new(AutopilotActivity.Working, "starting");
 
@@ -41,14 +43,9 @@ internal sealed class Machine(AutopilotWorld world, int number)
             return;
         }
 
-        (_core, Status) = (new AutopilotCore(), new AutopilotStatus(AutopilotActivity.Working, "starting"));
-        State = _saved ?? new AutopilotState(world.NewId(this));
-        if (State.Phase == AutopilotPhase.Removed || (State.Phase == AutopilotPhase.Member && Member is null))
-        {
-            Member = null;
-            Save(State.Renewed(world.NewId(this)));
-        }
-
+        _core = new AutopilotDriver(this, () => world.NewId(this), (what, _) => world.Note(number, $"autopilot {what}"));
+        Status = new AutopilotStatus(AutopilotActivity.Working, "starting");
+        _core.Open(_ => Member is null ? null : (Member.Id, Member.ClusterId));
         Member?.Start();
         BeginRound();
     }
@@ -66,13 +63,30 @@ internal sealed class Machine(AutopilotWorld world, int number)
     }
 
     private AutopilotReport Report() =>
-        AutopilotReport.Read(new MemoryStream(AutopilotCore.Report(State, Options, Member?.View(), Status).Write()));
+        AutopilotReport.Read(new MemoryStream(_core!.Report(Options, Member?.View(), Status).Write()));
 
-    private void Save(AutopilotState state) => _saved = State = state;
+    public AutopilotState? Load() => _saved;
+
+    public void Save(AutopilotState state) => _saved = state;
+
+    public void PutAside(MemberId member)
+    {
+        if (Member is not null)
+        {
+            _copies.Add(new DataCopy($"{member}", new(Member.Lineage.FitTo(Member.Disk.Open()), Member.Disk.Last.Index), BlocksJoin: false));
+            Member = null;
+        }
+    }
+
+    public IReadOnlyList<DataCopy> ReadCopies() => [.. _copies];
+
+    public bool Exists(DataCopy copy) => _copies.Contains(copy);
+
+    public void Delete(DataCopy copy) => _copies.Remove(copy);
 
     private void Later(long delayNs, Action action)
     {
-        AutopilotCore? process = _core;
+        AutopilotDriver? process = _core;
         world.Later(delayNs, () =>
         {
             if (process == _core)
@@ -88,7 +102,7 @@ internal sealed class Machine(AutopilotWorld world, int number)
         Ask(view?.Members.Select(static member => member.Address) ?? [], answers =>
         {
             var members = new Survey([.. answers.Where(report => report.State.IsMemberOf(State.ClusterId) && view!.Configuration.Contains(report.Id))]);
-            if (view is not null && !AutopilotCore.NeedsSeeds(State, options, view, members))
+            if (view is not null && !_core!.NeedsSeeds(options, view, members, world.NowNs))
             {
                 Decide(options, view, members);
                 return;
@@ -132,7 +146,7 @@ internal sealed class Machine(AutopilotWorld world, int number)
 
     private void Decide(AutopilotOptions options, MemberView? view, Survey survey)
     {
-        AutopilotStep step = _core!.Next(State, options, view, survey, view is null ? null : Pauses, world.NowNs);
+        AutopilotStep step = _core!.Next(options, view, survey, view is null ? null : Pauses, world.NowNs);
         world.Judge.Decided(this, options, view, survey, step);
         if (step.Status != Status)
         {
@@ -140,11 +154,6 @@ internal sealed class Machine(AutopilotWorld world, int number)
         }
 
         (Status, Pauses) = (step.Status, null);
-        if (step.State is { } state)
-        {
-            Save(state);
-        }
-
         if (State.Phase == AutopilotPhase.Removed)
         {
             Kill();

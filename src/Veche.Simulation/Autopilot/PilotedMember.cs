@@ -19,6 +19,8 @@ internal sealed class PilotedMember(AutopilotWorld world, Machine machine, Autop
 
     public MemberDisk Disk { get; } = new(place.Joins ? Configuration.Empty : Configuration.Of(place.Members.Select(static founder => founder.Id)));
 
+    public Veche.Replica.Forks.Lineage Lineage { get; private set; } = Veche.Replica.Forks.Lineage.Empty;
+
     protected override long NowNs => world.NowNs;
 
     public void Start()
@@ -29,6 +31,7 @@ internal sealed class PilotedMember(AutopilotWorld world, Machine machine, Autop
             Raft = new RaftOptions { Id = Id, Seed = world.Random.Next(), ElectionTimeoutMs = 300, HeartbeatIntervalMs = 50 },
             SnapshotEntries = 20,
             TrailingEntries = 5,
+            SavedLineage = Lineage,
         };
         BeginProcess(new Veche.Replica.Replica(options, Disk.Open(), _applied, forwardEpoch: ++_starts << 32, NowNs));
         _appliedConfiguration = Replica!.Core.ConfigurationAt(_applied.Index);
@@ -48,6 +51,9 @@ internal sealed class PilotedMember(AutopilotWorld world, Machine machine, Autop
         IsCommitted = core.ConfigurationIndex <= core.CommitIndex,
         HasEntries = core.LastPosition.Index > 0,
         AppliedIndex = _applied.Index,
+        Lineage = Replica.Lineage,
+        LastIndex = core.LastPosition.Index,
+        SettledIndex = Replica.SettledIndex,
     };
 
     protected override void At(long timeNs, Action action) => world.Later(timeNs - NowNs, InThisProcess(action));
@@ -110,6 +116,7 @@ internal sealed class PilotedMember(AutopilotWorld world, Machine machine, Autop
     protected override void Answer(ReplicaOutput output)
     {
         // Autopilot looks at the configuration again, and the judge at what is applied.
+        Lineage = output.Lineage ?? Lineage;
     }
 
     /// <summary>As the handshake does, another id or cluster at that address gets nothing.</summary>

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 using Veche.Hosting.Peers;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Forks;
 using Veche.Replica.Peers;
 
 namespace Veche.Hosting.Tests.Threads;
@@ -45,7 +46,7 @@ public sealed class PeerThreadTests : IPeerLog, IPeerReceiver
         Assert.Equal("veche-peer", await _taken.Task);
     }
 
-    void IPeerReceiver.ReceiveFrame(MemberId from, FrameKind kind, ReadOnlySpan<byte> body, List<ReplicaInput> batch) =>
+    void IPeerReceiver.ReceiveFrame(MemberId from, FrameKind kind, ReadOnlySpan<byte> body, List<ReplicaInput> batch, ref Lineage? lineage) =>
         _taken.TrySetResult(Thread.CurrentThread.Name);
 
     void IPeerReceiver.Deliver(List<ReplicaInput> batch) => Assert.Fail("There is nothing.");

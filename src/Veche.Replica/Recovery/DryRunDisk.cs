@@ -1,6 +1,6 @@
 using Veche.Log;
 
-namespace Veche.Hosting;
+namespace Veche.Replica.Recovery;
 
 /// <summary>A disk that discards all changes. Opening a log tidies it, and a member that is refused must leave its directory as it was.</summary>
 internal sealed class DryRunDisk(IDisk disk) : IDisk

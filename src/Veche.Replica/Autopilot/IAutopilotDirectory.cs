@@ -1,0 +1,28 @@
+using Veche.Raft;
+using Veche.Replica.Forks;
+
+namespace Veche.Replica.Autopilot;
+
+/// <summary>The data of an id that a process has given up.</summary>
+/// <param name="Path">Names it for an operator, and for <see cref="IAutopilotDirectory.Delete"/>.</param>
+/// <param name="Log">Null when it has none that can be read.</param>
+/// <param name="BlocksJoin">The cluster's state may not fit beside it.</param>
+internal sealed record DataCopy(string Path, StoppedLog? Log, bool BlocksJoin);
+
+/// <summary>A process's data directory, as autopilot uses it. Every call may throw an <see cref="IOException"/>, and may be repeated after a crash.</summary>
+internal interface IAutopilotDirectory
+{
+    /// <summary>Null when none was saved.</summary>
+    AutopilotState? Load();
+
+    void Save(AutopilotState state);
+
+    /// <summary>Makes a copy of a stopped member's data by moving it. It never replaces an earlier copy.</summary>
+    void PutAside(MemberId member);
+
+    IReadOnlyList<DataCopy> ReadCopies();
+
+    bool Exists(DataCopy copy);
+
+    void Delete(DataCopy copy);
+}

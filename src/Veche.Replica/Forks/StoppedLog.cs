@@ -1,0 +1,41 @@
+using Veche.Log;
+using Veche.Raft;
+using Veche.Replica.Recovery;
+
+namespace Veche.Replica.Forks;
+
+/// <summary>How far the log of a stopped member goes, and in which history.</summary>
+internal sealed record StoppedLog(Lineage Lineage, long LastIndex)
+{
+    /// <summary>Changes nothing. Null without a log, and for one under repair, beside which the damaged files may hold more.</summary>
+    /// <exception cref="IOException">It cannot be read.</exception>
+    public static StoppedLog? Read(IDisk disk)
+    {
+        if (disk.List().FirstOrDefault(static name => Segment.TryParse(name, out _)) is not { } first || LogRepair.Read(disk).Phase != RepairPhase.None)
+        {
+            return null;
+        }
+
+        byte[] head = new byte[SegmentHeader.MaxLength];
+        using (IDiskFile file = disk.Open(first))
+        {
+            file.Read(0, head);
+        }
+
+        if (SegmentHeader.TryDecode(head, first) is not { } header)
+        {
+            return null;
+        }
+
+        var options = new LogOptions { Identity = header.Identity, InitialBase = new SnapshotPoint(LogPosition.Zero, Configuration.Empty) };
+        LogRecovery recovery = WriteAheadLog.Open(new DryRunDisk(disk), options);
+        using WriteAheadLog log = recovery.Log;
+        return new StoppedLog(LineageFile.Read(disk).FitTo(recovery.Start), log.Last.Index);
+    }
+
+    /// <summary>
+    /// True when another member has applied every entry of this log. The committed ones would not be enough: a member may stop before it learns that its last
+    /// entries were acknowledged.
+    /// </summary>
+    public bool IsContainedIn(Lineage other, long appliedIndex) => LastIndex <= appliedIndex && Lineage.Compare(other, LastIndex) == HistoryMatch.Same;
+}

@@ -1,4 +1,5 @@
 using Veche.Replica;
+using Veche.Replica.Integrity;
 
 namespace Veche.Hosting;
 
@@ -6,16 +7,14 @@ namespace Veche.Hosting;
 public sealed partial class ReplicaHost
 {
     /// <summary>What this member knows from comparing its state with the others' (<see cref="ReplicaHostOptions.StateCheckInterval"/>).</summary>
-    public AgreementStatus Agreement => _agreement switch
-    {
-        null => new AgreementStatus(),
-        { AwaitsFirstVerdict: true } => _agreement.Status with { IsPending = true },
-        _ => _agreement.Status,
-    };
+    public AgreementStatus Agreement => _agreement?.Status ?? new AgreementStatus();
+
+    internal StepContext Context => _status.Current.ContextOf(Id, Clock.NowNs);
 
     /// <inheritdoc/>
     public void Distrust(string reason, bool isReplaced = false)
     {
+        _agreement?.Enter(reason, isReplaced ? RepairCause.Unverified : RepairCause.Distrusted);
         _loop.Post(new ReplicaInput.StateDistrusted(isReplaced));
         FailEverybody(new OutcomeUnknownException($"the member's state is not to be trusted: {reason}"));
         if (!isReplaced)

@@ -57,7 +57,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
     private volatile bool _endsWaits;
 
-    /// <summary>Null with a roster, whose owner compares the states, and at a witness.</summary>
+    /// <summary>Null when the state machine hashes itself, and at a witness.</summary>
     private readonly StateAgreement? _agreement;
 
     private ReplicaHost(
@@ -111,12 +111,8 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _removal = new RemovalWatch(this, options, _probes, _life, () => Expel(PeerVerdict.Removed));
         var peerCalls = new PeerCalls(calls);
         peerCalls.Add(new MembershipCallHandler(this, _probes, _links, Roster, _life).Call);
-        if (Roster is PeerFileRoster)
-        {
-            Activator = stateMachine.Unwrapped is TypedStateMachine typed && !options.IsWitness ? new CodeActivator(this, typed, options, _log) : null;
-            _agreement = options.IsWitness ? null : new StateAgreement(this, stateMachine, storage, _log, _life);
-        }
-
+        Activator = stateMachine.Unwrapped is TypedStateMachine typed && !options.IsWitness ? new CodeActivator(this, typed, options, _log) : null;
+        _agreement = options.IsWitness || stateMachine.HashesItself ? null : new StateAgreement(this, stateMachine, storage, _log, _life);
         peerCalls.Add([Activator?.ToPeerCall(), _agreement?.ToPeerCall(), options.Autopilot?.ToPeerCall(), .. options.Calls]);
         _calls = new CallTable(Id, peerCalls, _links, _life, _sweeps, Clock, options.RequestTimeoutMs, firstNumber);
         _status = new StatusBoard(_replica, Clock, _links, _metrics, _log, observer) { MembersChanged = FollowIdentities };

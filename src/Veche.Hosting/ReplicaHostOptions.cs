@@ -141,7 +141,7 @@ public sealed record ReplicaHostOptions
     public bool StateIsLost { get; init; }
 
     /// <summary>
-    /// How often the leader has the members compare their states; zero for never. It waits at least 100 times as long as its last hash took. Default 10 seconds.
+    /// How often the leader has the members compare their states; zero for never. It skips those that would take over 1% of its time. Default 10 seconds.
     /// </summary>
     public TimeSpan StateCheckInterval { get; init; } = TimeSpan.FromSeconds(10);
 

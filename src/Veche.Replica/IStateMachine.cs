@@ -43,6 +43,9 @@ public interface IStateMachine
     /// <summary>The application's state machine, when this one only wraps it.</summary>
     internal IStateMachine Unwrapped => this;
 
+    /// <summary>Checks and reports are commands of its own, so the host neither hashes it nor carries reports.</summary>
+    internal bool HashesItself => false;
+
     /// <summary>The state differs from the other members' and must not be read, for this reason; null when that is over. Called from any thread.</summary>
     internal void Quarantine(string? reason)
     {

@@ -17,6 +17,8 @@ public sealed partial class KeyValueStore
     private readonly AppliedHash _appliedHash = new();
     private long _appliedHashSince;
 
+    bool IStateMachine.HashesItself => StateChecked is not null;
+
     /// <summary>True when members differ and nobody knows who is right, or somebody has raised that alarm by hand: nothing is changed then.</summary>
     public bool IsCorrupt => _isCorrupt;
 

@@ -3,15 +3,12 @@ using Veche.Replica;
 
 namespace Veche.Hosting;
 
-/// <summary>Asks the members what their code has, and puts into the log what all of them have. Thread-safe.</summary>
-internal sealed class CodeActivator(IReplicaHost host, TypedStateMachine stateMachine, ReplicaHostOptions options, HostLog log) : IEngineCalls
+/// <summary>Asks the members what their code has, and proposes what the <see cref="ActivationDriver"/> makes of it. Thread-safe.</summary>
+internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMachine, ReplicaHostOptions options, HostLog log) : IEngineCalls
 {
-    /// <summary>The leader asks this often while something is not active.</summary>
-    private const long IntervalNs = 250_000_000;
-
+    private readonly ActivationDriver _driver = new(stateMachine, options.Clock.NowNs);
     private readonly Lock _lock = new();
     private Task<string?>? _attempt;
-    private long _attemptedNs = options.Clock.NowNs;
     private string? _logged;
     private volatile bool _hasAttempted;
 
@@ -24,7 +21,7 @@ internal sealed class CodeActivator(IReplicaHost host, TypedStateMachine stateMa
 
     public void Sweep()
     {
-        if (options.Clock.NowNs - Volatile.Read(ref _attemptedNs) >= IntervalNs && host.Status.Role == Role.Leader && stateMachine.AwaitsActivation)
+        if (_driver.Tick(host.Context))
         {
             _ = AttemptAsync(isNeeded: false).ContinueWith(
                 failed => Waits(failed.Exception!.GetBaseException().Message), CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
@@ -39,7 +36,6 @@ internal sealed class CodeActivator(IReplicaHost host, TypedStateMachine stateMa
     {
         lock (_lock)
         {
-            Volatile.Write(ref _attemptedNs, options.Clock.NowNs);
             return _attempt = _attempt is { IsCompleted: false } ? _attempt : Task.Run(() => ActivateAsync(isNeeded));
         }
     }
@@ -71,25 +67,20 @@ internal sealed class CodeActivator(IReplicaHost host, TypedStateMachine stateMa
 
     private async Task<string?> AskAndProposeAsync(bool isNeeded)
     {
-        Configuration configuration = host.Status.Configuration;
-        MemberId[] others = [.. configuration.AllMembers.Where(member => member != host.Id && !configuration.IsWitness(member))];
+        MemberId[] others = host.Context.Others;
         Capabilities?[] answers = await Task.WhenAll(others.Select(member => this.TryAskAsync(host, options, member, [], Capabilities.Read))).ConfigureAwait(false);
-
-        // A new cluster starts with the newest rules, and need not wait for a member that has not started yet.
-        bool isNew = stateMachine.IsUnused && (isNeeded || stateMachine.CodeVersion > 1);
-        if (others.Where((member, i) => answers[i] is null && (!isNew || host.IsConnected(member))).ToArray() is [var silent, ..])
-        {
-            return $"member {silent.Value} does not answer, or runs an earlier version of Veche. Upgrade, start or remove it";
-        }
-
-        if (stateMachine.Activation([stateMachine.Own, .. answers.OfType<Capabilities>()]) is { } activation)
+        ActivationStep step = _driver.Answered(host.Context, others.Zip(answers).ToDictionary(), host.IsConnected, isNeeded);
+        if (step.Command is { } activation)
         {
             await host.ProposeAsync(activation).ConfigureAwait(false);
             log.Activated(stateMachine.ActiveVersion);
         }
 
-        return stateMachine.Own.Behind(others.Zip(answers).Where(static pair => pair.Second is not null), static pair => pair.Second)
-            .Select(pair => $"member {pair.First.Value} lacks {pair.Second!.Lacks(stateMachine.Own)}")
-            .FirstOrDefault();
+        return step.Obstacle switch
+        {
+            null => null,
+            (var member, null) => $"member {member.Value} does not answer, or runs an earlier version of Veche. Upgrade, start or remove it",
+            var (member, theirs) => $"member {member.Value} lacks {theirs.Lacks(stateMachine.Own)}",
+        };
     }
 }

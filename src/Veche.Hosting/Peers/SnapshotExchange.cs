@@ -59,6 +59,11 @@ internal sealed class SnapshotExchange(
         {
             DnsEndPoint address = links.AddressOf(send.To) ?? throw new IOException("its address is not known");
             using CapturedState captured = await state.CaptureAsync(send.ForWitness).ConfigureAwait(false);
+            if (send.Term == Veche.Replica.Replica.ReseedTerm)
+            {
+                state.Agreement?.Donated(begunNs);
+            }
+
             index = captured.Point.Position.Index;
             loop.Post(new ReplicaInput.SnapshotSending(send.To, index));
             (PeerConnection dialed, Action<Stream> write) = await DialAsync(send, address, captured.Image).ConfigureAwait(false);

@@ -38,10 +38,6 @@ internal sealed class Capabilities(int version, IEnumerable<string> names)
     /// <summary>A later version may drop names. Within one version they are only added.</summary>
     public bool Includes(Capabilities other) => Version > other.Version || (Version == other.Version && Names.IsSupersetOf(other.Names));
 
-    /// <summary>The members that keep this from being used: those that lack some of it, and those that do not say what they have.</summary>
-    public IEnumerable<TMember> Behind<TMember>(IEnumerable<TMember> members, Func<TMember, Capabilities?> of) =>
-        members.Where(member => of(member)?.Includes(this) != true);
-
     /// <summary>What is active after an activation. One that comes late or twice takes nothing back.</summary>
     public Capabilities After(Capabilities activation) =>
         Includes(activation) ? this : activation.Version > Version ? activation : new Capabilities(Version, Names.Union(activation.Names));

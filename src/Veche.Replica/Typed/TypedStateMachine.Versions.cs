@@ -1,3 +1,5 @@
+using Veche.Raft;
+
 namespace Veche.Replica;
 
 /// <summary>New commands, properties and rules take effect at one position of the log, once all members have them.</summary>
@@ -43,9 +45,14 @@ public abstract partial class TypedStateMachine
     internal IEnumerable<string>? ResultNames => _serializer is JsonCommandSerializer ? _handlers.SelectMany(static handler => handler.ResultNames) : null;
 
     /// <summary>The command that activates what these members have in common; null when that is active already.</summary>
-    internal CommandBuffer? Activation(IEnumerable<Capabilities> members)
+    internal CommandBuffer? Activation(IReadOnlyList<Capabilities> members)
     {
         var common = Capabilities.CommonTo(members);
+        if (!members.All(member => member.Includes(common)))
+        {
+            throw new InvariantBrokenException("An activation has something that a member lacks.");
+        }
+
         return _active?.Includes(common) == true ? default(CommandBuffer?) : CommandEnvelope.Write(default, _limits, name: [], common.ToBytes());
     }
 

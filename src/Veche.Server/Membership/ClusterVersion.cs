@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using Veche.Hosting;
 using Veche.Raft;
+using Veche.Replica;
 
 namespace Veche.Server.Membership;
 
@@ -57,7 +58,8 @@ internal sealed class ClusterVersion(MemberContext member, MemberDirectory direc
     }
 
     /// <summary>Whether all others knew something when they were last heard.</summary>
-    public bool AllKnew(SharedFeature feature) => Others().All(other => _heard.GetValueOrDefault(other)?.FeatureLevel >= feature.Level);
+    public bool AllKnew(SharedFeature feature) =>
+        VersionGate.Obstacles(Others().Select(other => (other, _heard.GetValueOrDefault(other))), feature.IsKnownTo).Count == 0;
 
     private IEnumerable<MemberId> Others() => member.Host.Status.Configuration.AllMembers.Where(other => other != member.Identity.Self);
 

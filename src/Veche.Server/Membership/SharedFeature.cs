@@ -20,15 +20,16 @@ internal sealed record SharedFeature(string What, int Level)
     /// <summary>An older leader ignores a gateway's veto, and an older member does not store that leases are open to any keep-alive.</summary>
     public static SharedFeature Cutover { get; } = new("a cutover from etcd", 4);
 
+    public bool IsKnownTo(MemberVersion version) => version.FeatureLevel >= Level;
+
     /// <summary>Null when all others have said that they know it; otherwise who is behind, and what to do.</summary>
     /// <param name="others">Name and version of each other member; without a version when it does not answer.</param>
     public Status? Judge(IEnumerable<(string Name, MemberVersion? Version)> others)
     {
-        string[] behind = [.. new Capabilities(Level, [])
-            .Behind(others, static other => other.Version is { } version ? new Capabilities(version.FeatureLevel, []) : null)
+        string[] behind = [.. VersionGate.Obstacles(others, IsKnownTo)
             .Select(static other => other.Version is { } version
-                ? $"{other.Name} speaks {version.Etcd} at level {version.FeatureLevel}"
-                : $"{other.Name} does not answer")];
+                ? $"{other.Member} speaks {version.Etcd} at level {version.FeatureLevel}"
+                : $"{other.Member} does not answer")];
         return behind.Length == 0 ? null : new Status(
             StatusCode.FailedPrecondition,
             $"veche: {What} waits until all members have feature level {Level}: {string.Join(", ", behind)}. Update or start these first");

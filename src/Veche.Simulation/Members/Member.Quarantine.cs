@@ -3,6 +3,7 @@ using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Integrity;
 using Veche.Simulation.Clients;
 using Veche.Simulation.Tracing;
 using Veche.Simulation.Verdicts;
@@ -11,18 +12,13 @@ using Veche.Store.Integrity;
 
 namespace Veche.Simulation.Members;
 
-/// <summary>
-/// A state that is damaged or not the others': found, no longer shown, replaced by another member's, compared and shown again; as a server does.
-/// </summary>
+/// <summary>A state that rots, and the <see cref="RepairDriver{TCursor}"/> run by events.</summary>
 internal sealed partial class Member
 {
-    private readonly List<QuarantineProposal> _due = [];
-    private StateQuarantine? _quarantine;
+    private RepairDriver<ByteString>? _quarantine;
     private StateTrust _trust;
     private StateCheck? _computing;
-    private StateFinding? _found;
     private bool _wasQuarantined;
-    private int _states;
 
     /// <summary>The last term that it may ask for votes in.</summary>
     private long _campaignsThrough;
@@ -104,8 +100,6 @@ internal sealed partial class Member
         IsStateWrong = false;
     }
 
-    private ulong NextState() => ((ulong)Incarnation << 20) + (ulong)++_states;
-
     /// <summary>Opens the state; one that was found damaged before is put aside, and the next begins empty.</summary>
     private KeyValueStore OpenDurableState()
     {
@@ -125,59 +119,40 @@ internal sealed partial class Member
     {
         _trust = StateTrust.Trusted;
         _computing = null;
-        _found = null;
         _campaignsThrough = long.MaxValue;
-        _quarantine = new StateQuarantine(Id.Value, NextState(), _plan.StateCheckIntervalMs * 1_000_000L, _plan.MaxStateCheckBytes);
+        _quarantine = LogChecks.NewDriver(Id.Value, ((ulong)Incarnation << 20) + 1, _plan.StateCheckIntervalMs * 1_000_000L);
         _store!.StateChecked = Compute;
         _store.StateHashed = Hear;
-        _store.StateReplaced = () => _quarantine.Renew(NextState());
+        _store.StateReplaced = _quarantine.Renew;
 
         // In the middle of something that will fail: it is seen to right after.
-        _store.Damaged = reason => _world.After(this, EventKind.Own, 0, 0, (Action)(() => Suspect(reason, null)));
+        _store.Damaged = reason => _world.After(this, EventKind.Own, 0, 0, (Action)(() => Suspect(reason)));
     }
 
     private void DistrustIfDue()
     {
-        if (_store!.AwaitsState)
+        if (_store!.AwaitsState || _store.IsQuarantined(Id.Value))
         {
-            Enter("the state was damaged when the member was started", null);
-            Step(new ReplicaInput.StateDistrusted(IsReplaced: false));
-        }
-        else if (_store.IsQuarantined(Id.Value))
-        {
-            Enter("the state was replaced before the restart", null, isReplaced: true);
-            _quarantine!.Replaced(0, LocalNow);
-            Step(new ReplicaInput.StateDistrusted(IsReplaced: true));
+            Suspect("it was not trusted before the restart", _store.AwaitsState ? RepairCause.Distrusted : RepairCause.Unverified);
         }
     }
 
-    private void Suspect(string reason, ByteString? doubtful)
+    private void Suspect(string reason, RepairCause cause = RepairCause.Found)
     {
-        if (Enter(reason, doubtful))
-        {
-            FailEverything();
-            Step(new ReplicaInput.StateDistrusted(IsReplaced: false));
-        }
+        _quarantine!.Enter(reason, cause, LocalNow);
+        SeeToFinding();
     }
 
-    private bool Enter(string reason, ByteString? doubtful, bool isReplaced = false)
+    private void StopServing(string reason, RepairCause cause)
     {
-        if (!_quarantine!.Enter(reason, doubtful, NextState(), LocalNow))
-        {
-            return false;
-        }
-
         _followedNs = _world.NowNs;
         _campaignsThrough = Core.Term + (Core.Role == Raft.Role.PreCandidate ? 1 : 0);
         StateLife++;
         _world.Count("states distrusted");
         _world.Note(Number, $"no longer trusts its state: {reason}");
-        if (!isReplaced && !_store!.AwaitsState)
-        {
-            _store.MarkDamaged();
-        }
-
-        return true;
+        LogChecks.Mark(_store!, cause);
+        FailEverything();
+        Step(new ReplicaInput.StateDistrusted(IsReplaced: cause == RepairCause.Unverified));
     }
 
     private void TrustChanged()
@@ -200,29 +175,21 @@ internal sealed partial class Member
     /// <summary>What has come due of it is proposed.</summary>
     private void SeeToQuarantine()
     {
-        _quarantine!.TakeDue(LocalNow, Core.Role == Raft.Role.Leader, _due);
-        List<QuarantineProposal> due = [.. _due];
-        _due.Clear();
-        foreach (QuarantineProposal proposal in due)
-        {
-            Propose(null, new Command { StateHash = proposal.Command }.ToByteArray(), result => Ended(proposal, result is StateHash));
-        }
+        _quarantine!.Tick(LocalNow, Core.Role == Raft.Role.Leader);
+        SeeToFinding();
     }
 
-    private void Ended(QuarantineProposal proposal, bool isApplied)
+    private void Serve()
     {
-        if (_quarantine!.Ended(proposal, isApplied, LocalNow))
+        _world.Count("states trusted again");
+        _world.Note(Number, "trusts its state again");
+        if (IsStateWrong)
         {
-            _world.Count("states trusted again");
-            _world.Note(Number, "trusts its state again");
-            if (IsStateWrong)
-            {
-                throw new ViolationException("a wrong state is trusted again", $"{Id} at {_store!.Applied}");
-            }
-
-            _campaignsThrough = long.MaxValue;
-            Step(new ReplicaInput.StateVerified());
+            throw new ViolationException("a wrong state is trusted again", $"{Id} at {_store!.Applied}");
         }
+
+        _campaignsThrough = long.MaxValue;
+        Step(new ReplicaInput.StateVerified());
     }
 
     /// <summary>A check has come by; the hash is computed some time later, beside whatever is applied meanwhile.</summary>
@@ -235,7 +202,7 @@ internal sealed partial class Member
         }
 
         _computing = check;
-        ulong state = _quarantine!.State;
+        ulong state = _quarantine!.Vote.State;
         _world.After(this, EventKind.Own, _random.Exponential(20_000_000), 0, (Action)(() => Report(check, state)));
     }
 
@@ -249,44 +216,47 @@ internal sealed partial class Member
             {
                 Propose(null, new Command { StateHash = new StateHash { Report = check.Compute(Id.Value, state) } }.ToByteArray());
             }
-            catch (StateDamagedException exception) when (IsStateWrong)
+            catch (StateDamagedException exception) when (IsStateWrong || state != _quarantine!.Vote.State)
             {
-                Suspect(exception.Message, null);
-            }
-            catch (StateDamagedException) when (state != _quarantine!.State)
-            {
-                _world.Count("damaged states hashed after their replacement");
+                _world.Count(IsStateWrong ? "damaged states hashed" : "damaged states hashed after their replacement");
+                _quarantine!.Unreadable(state, exception.Message, LocalNow);
+                SeeToFinding();
             }
         }
     }
 
-    /// <summary>What was learnt while applying, before anybody is answered.</summary>
+    /// <summary>Carries out the driver's effects. After applying, that is before any client is answered.</summary>
     private void SeeToFinding()
     {
-        if (_found is { } finding)
+        while (_quarantine is { } driver && driver.Effects.TryDequeue(out RepairEffect? effect))
         {
-            _found = null;
-            Suspect(finding.Reason, finding.From);
+            switch (effect)
+            {
+                case RepairEffect.StopServing(string reason, RepairCause cause):
+                    StopServing(reason, cause);
+                    break;
+                case RepairEffect.Serve:
+                    Serve();
+                    break;
+                case RepairEffect.Verdict<ByteString> verdict:
+                    _world.StateRules.Finds(this, StateVote.Translate(verdict.Finding));
+                    break;
+                case RepairEffect.Alarm or RepairEffect.Check<ByteString>:
+                    Propose(null, new Command { StateHash = LogChecks.CommandOf(effect, _plan.MaxStateCheckBytes) }.ToByteArray(), result =>
+                    {
+                        driver.Ended(effect, result is StateHash, LocalNow);
+                        SeeToFinding();
+                    });
+                    break;
+            }
         }
     }
 
     /// <summary>In the middle of applying: what comes of it is seen to right behind.</summary>
     private void Hear(StateHash hash, long index)
     {
-        _world.StateRules.Hears(this, _quarantine!.State, index);
-        Configuration members = Core.Configuration;
-        foreach (StateFinding finding in _quarantine!.Hear(
-            hash,
-            index,
-            [.. members.Voters.Where(voter => !members.IsWitness(voter)).Select(static voter => voter.Value)],
-            Core.Role == Raft.Role.Leader,
-            LocalNow))
-        {
-            _world.StateRules.Finds(this, finding);
-            if (finding.Verdict == StateVerdict.Differs)
-            {
-                _found = finding;
-            }
-        }
+        _world.StateRules.Hears(this, _quarantine!.Vote.State, index);
+        var context = new StepContext(LocalNow, Id, Core.Leader, Core.Configuration);
+        _quarantine.Hear(hash, index, context.Voters, context.Leads, LocalNow);
     }
 }

@@ -380,7 +380,7 @@ internal sealed partial class Member
     {
         if (outcome == Outcome.Done)
         {
-            _world.StateRules.Shows(this, _quarantine!.State);
+            _world.StateRules.Shows(this, _quarantine!.Vote.State);
         }
 
         // What a wrong state makes of a request, before anybody could know, says nothing of the others: its connection breaks.

@@ -100,7 +100,7 @@ internal sealed partial class Member : IEventSink
         {
             // What was to be applied is in the log, and is applied to the state that takes this one's place.
             _batch.Clear();
-            Suspect(exception.Message, null);
+            Suspect(exception.Message);
             return false;
         }
 

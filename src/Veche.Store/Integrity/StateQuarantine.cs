@@ -26,8 +26,8 @@ public enum QuarantinePhase
 public sealed record QuarantineProposal(StateHash Command, long Episode);
 
 /// <summary>
-/// The engine's quarantine for the store, whose checks, reports and alarms go through the log: says what is to be proposed, and when. Time, and what becomes
-/// of its proposals, come from outside. Not thread-safe.
+/// The engine's comparison and repair, for a program that hosts the store itself: says what is to be proposed, and when. Time, and what becomes of its
+/// proposals, come from outside. Not thread-safe.
 /// </summary>
 /// <param name="self">The member.</param>
 /// <param name="state">See <see cref="StateVote.Renew"/>.</param>
@@ -36,37 +36,27 @@ public sealed record QuarantineProposal(StateHash Command, long Episode);
 public sealed class StateQuarantine(ulong self, ulong state, long? checkIntervalNs, long maxCheckBytes)
 {
     /// <summary>A command that was not applied is proposed again after this.</summary>
-    public const long RetryAfterNs = 500_000_000;
+    public const long RetryAfterNs = QuarantineAlarm.RetryAfterNs;
 
     /// <summary>A check that was to verify a new state has been missed, by this member or too many others, when nothing has come of it for so long.</summary>
-    public const long VerifyAgainAfterNs = 2_000_000_000;
+    public const long VerifyAgainAfterNs = RepairDriver<ByteString>.AskAgainNs;
 
-    private readonly Quarantine<ByteString> _quarantine = new(self, state, ByteString.Empty);
-    private long _episode;
-    private long _raiseAtNs = long.MaxValue;
-    private long _verifyAtNs = long.MaxValue;
-    private long _liftAtNs = long.MaxValue;
-    private long? _checkAtNs;
-    private bool _isRaised;
-
-    /// <summary>The log has lifted this episode's alarm, which <see cref="Ended"/> may hear only later.</summary>
-    private bool _isLifted;
-    private bool _tellsUndecided;
+    private readonly RepairDriver<ByteString> _driver = LogChecks.NewDriver(self, state, checkIntervalNs, ownerEnters: true);
 
     /// <summary>Why nothing is to be served; null when everything is.</summary>
-    public string? Reason => _quarantine.Reason;
+    public string? Reason => _driver.Reason;
 
     /// <summary>How far it is.</summary>
-    public QuarantinePhase Phase => (QuarantinePhase)_quarantine.Phase;
+    public QuarantinePhase Phase => (QuarantinePhase)_driver.Phase;
 
     /// <summary>Which state this is: what is said of it carries this number.</summary>
-    public ulong State => _quarantine.Vote.State;
+    public ulong State => _driver.Vote.State;
 
     /// <summary>The newest entry at which the state was compared and found to be a majority's; 0 for none yet.</summary>
     public long AgreedAt { get; private set; }
 
     /// <summary>Where the state that took the other's place stood when it came.</summary>
-    public long ReplacedAt => _quarantine.ReplacedAt;
+    public long ReplacedAt => _driver.ReplacedAt;
 
     /// <summary>The state was found wrong: nothing of it may be shown from here on, it is to be marked as damaged, and another one asked for.</summary>
     /// <param name="reason">What was found.</param>
@@ -76,15 +66,13 @@ public sealed class StateQuarantine(ulong self, ulong state, long? checkInterval
     /// <returns>False when that is known already, and being seen to.</returns>
     public bool Enter(string reason, ByteString? doubtful, ulong next, long nowNs)
     {
-        if (!_quarantine.Enter(reason, doubtful is null ? null : Tuple.Create(doubtful), next))
+        if (!_driver.Enter(reason, RepairCause.Found, nowNs, doubtful is null ? null : Tuple.Create(doubtful)))
         {
             return false;
         }
 
-        _episode++;
-        _raiseAtNs = nowNs;
-        _isRaised = _isLifted = false;
-        _verifyAtNs = _liftAtNs = long.MaxValue;
+        _driver.Effects.Clear();
+        Renew(next);
         return true;
     }
 
@@ -93,18 +81,12 @@ public sealed class StateQuarantine(ulong self, ulong state, long? checkInterval
     /// said of that one no longer counts.
     /// </summary>
     /// <param name="next">The number of this one; differs from every number before, across restarts.</param>
-    public void Renew(ulong next) => _quarantine.Vote.Renew(next);
+    public void Renew(ulong next) => _driver.Vote.Renew(next);
 
     /// <summary>Another member's state has taken the place of the one that was found wrong. Does nothing unless one was.</summary>
     /// <param name="index">Where the new one stands.</param>
     /// <param name="nowNs">The time.</param>
-    public void Replaced(long index, long nowNs)
-    {
-        if (_quarantine.Replaced(index))
-        {
-            _verifyAtNs = nowNs;
-        }
-    }
+    public void Replaced(long index, long nowNs) => _driver.Replaced(index, nowNs);
 
     /// <summary>Something has come by in the log.</summary>
     /// <param name="hash">What.</param>
@@ -116,44 +98,11 @@ public sealed class StateQuarantine(ulong self, ulong state, long? checkInterval
     /// is known to be right.</returns>
     public IReadOnlyList<StateFinding> Hear(StateHash hash, long index, IReadOnlyCollection<ulong> voters, bool leads, long nowNs)
     {
-        List<StateFinding> findings = [];
-        bool wasVerifying = Phase == QuarantinePhase.Verifying;
-        switch (hash.BodyCase)
-        {
-            case StateHash.BodyOneofCase.Check:
-                findings.AddRange(_quarantine.Vote.Opened(index, hash.Check.From).Select(StateVote.Translate));
-                break;
-            case StateHash.BodyOneofCase.Report when _quarantine.Reported(StateVote.HashesOf(hash.Report), voters) is { } finding:
-                if (finding.Verdict != HashVerdict.Agrees)
-                {
-                    findings.Add(StateVote.Translate(finding));
-                    break;
-                }
-
-                AgreedAt = finding.Index;
-                if (wasVerifying && Phase == QuarantinePhase.Lifting)
-                {
-                    _verifyAtNs = long.MaxValue;
-                    _liftAtNs = nowNs;
-                }
-
-                break;
-            case StateHash.BodyOneofCase.Quarantine when hash.Quarantine.Member == self && !hash.Quarantine.Lifted:
-                _isRaised = true;
-                if (Phase == QuarantinePhase.None || _isLifted)
-                {
-                    // One that was on its way for long, and came after the one that lifts it.
-                    _liftAtNs = nowNs;
-                }
-
-                break;
-            case StateHash.BodyOneofCase.Quarantine when hash.Quarantine.Member == self:
-                _isLifted = Phase == QuarantinePhase.Lifting;
-                break;
-        }
-
-        _tellsUndecided |= leads && findings.Exists(static finding => finding.Verdict == StateVerdict.Undecided);
-        return findings;
+        _driver.Hear(hash, index, voters, leads, nowNs);
+        List<StateFinding> findings = [.. _driver.Effects.Cast<RepairEffect.Verdict<ByteString>>().Select(static each => StateVote.Translate(each.Finding))];
+        _driver.Effects.Clear();
+        AgreedAt = findings.Find(static finding => finding.Verdict == StateVerdict.Agrees)?.Index ?? AgreedAt;
+        return findings.FindAll(static finding => finding.Verdict != StateVerdict.Agrees);
     }
 
     /// <summary>Takes what is to be proposed by now. Each is to be followed by <see cref="Ended"/>.</summary>
@@ -162,54 +111,15 @@ public sealed class StateQuarantine(ulong self, ulong state, long? checkInterval
     /// <param name="due">Gets them.</param>
     public void TakeDue(long nowNs, bool leads, ICollection<QuarantineProposal> due)
     {
-        void Propose(StateHash command) => due.Add(new QuarantineProposal(command, _episode));
-
-        if (_isRaised && Phase is QuarantinePhase.Lifting or QuarantinePhase.None)
+        _driver.Tick(nowNs, leads);
+        while (_driver.Effects.TryDequeue(out RepairEffect? effect))
         {
-            // The retry of a raising whose outcome was unknown would come after the lifting.
-            _raiseAtNs = long.MaxValue;
-        }
-
-        if (nowNs >= _raiseAtNs)
-        {
-            _raiseAtNs = long.MaxValue;
-            Propose(new StateHash { Quarantine = new StateHash.Types.Quarantine { Member = self } });
-        }
-
-        if (nowNs >= _verifyAtNs)
-        {
-            _verifyAtNs = nowNs + VerifyAgainAfterNs;
-            Propose(Check(_quarantine.VerifyFrom));
-        }
-
-        if (nowNs >= _liftAtNs && _isRaised)
-        {
-            _liftAtNs = long.MaxValue;
-            Propose(new StateHash { Quarantine = new StateHash.Types.Quarantine { Member = self, Lifted = true } });
-        }
-
-        if (_tellsUndecided)
-        {
-            _tellsUndecided = false;
-            Propose(new StateHash { Quarantine = new StateHash.Types.Quarantine() });
-        }
-
-        _checkAtNs ??= nowNs + checkIntervalNs;
-        if (nowNs >= _checkAtNs)
-        {
-            _checkAtNs = nowNs + checkIntervalNs;
-            if (leads && Phase == QuarantinePhase.None)
-            {
-                Propose(Check(_quarantine.Vote.Next));
-            }
+            due.Add(new QuarantineProposal(LogChecks.CommandOf(effect, maxCheckBytes)!, _driver.Alarm!.Episode));
         }
     }
 
     /// <summary>When <see cref="TakeDue"/> may have something, if nothing happens before.</summary>
-    public long NextNs =>
-        Math.Min(
-            Math.Min(Math.Min(_raiseAtNs, _verifyAtNs), Math.Min(_isRaised ? _liftAtNs : long.MaxValue, _tellsUndecided ? long.MinValue : long.MaxValue)),
-            _checkAtNs ?? (checkIntervalNs is null ? long.MaxValue : long.MinValue));
+    public long NextNs => _driver.NextNs;
 
     /// <summary>A proposal has come to its end.</summary>
     /// <param name="proposal">Which.</param>
@@ -218,27 +128,11 @@ public sealed class StateQuarantine(ulong self, ulong state, long? checkInterval
     /// <returns>True when the state is trusted from here on: it may be served, and the member may lead.</returns>
     public bool Ended(QuarantineProposal proposal, bool isApplied, long nowNs)
     {
-        if (proposal.Episode != _episode || proposal.Command.Quarantine is not { } quarantine || quarantine.Member != self)
+        if (proposal.Command.Quarantine is { } alarm)
         {
-            return false;
+            _driver.Ended(new RepairEffect.Alarm(alarm.Member, alarm.Lifted, proposal.Episode), isApplied, nowNs);
         }
 
-        if (!quarantine.Lifted)
-        {
-            // The lifting waits for it: what is raised last stays.
-            _isRaised |= isApplied;
-            _raiseAtNs = isApplied || Phase == QuarantinePhase.None ? long.MaxValue : nowNs + RetryAfterNs;
-            return false;
-        }
-
-        if (!isApplied)
-        {
-            _liftAtNs = Phase is QuarantinePhase.Lifting or QuarantinePhase.None ? nowNs + RetryAfterNs : long.MaxValue;
-            return false;
-        }
-
-        return _quarantine.TryLift();
+        return _driver.Effects.TryDequeue(out RepairEffect? effect) && effect is RepairEffect.Serve;
     }
-
-    private StateHash Check(ByteString from) => new() { Check = new StateHash.Types.Check { From = from, MaxBytes = maxCheckBytes } };
 }

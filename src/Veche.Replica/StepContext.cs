@@ -1,0 +1,17 @@
+using Veche.Raft;
+
+namespace Veche.Replica;
+
+/// <summary>What a step function beside the replica is told of its member.</summary>
+internal readonly record struct StepContext(long NowNs, MemberId Self, MemberId Leader, Configuration Members)
+{
+    public bool Leads => Leader == Self;
+
+    /// <summary>The other members that have a state: all but witnesses.</summary>
+    public MemberId[] Others => [.. Members.AllMembers.Where(HasState).Except([Self])];
+
+    /// <summary>The voters that have a state.</summary>
+    public ulong[] Voters => [.. Members.Voters.Where(HasState).Select(static voter => voter.Value)];
+
+    private bool HasState(MemberId member) => !Members.IsWitness(member);
+}

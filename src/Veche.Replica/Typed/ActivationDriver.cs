@@ -1,0 +1,46 @@
+using Veche.Raft;
+
+namespace Veche.Replica;
+
+/// <summary>The activation to propose, if any, and the member that keeps the rest of this code from being activated, if any.</summary>
+internal sealed record ActivationStep(CommandBuffer? Command, VersionObstacle<MemberId, Capabilities>? Obstacle);
+
+/// <summary>Decides when the members are asked what their code has, and what their answers activate. Not thread-safe.</summary>
+internal sealed class ActivationDriver(TypedStateMachine stateMachine, long startNs)
+{
+    /// <summary>The leader asks this often while something is not active.</summary>
+    private const long IntervalNs = 250_000_000;
+
+    private long _askedNs = startNs;
+
+    /// <summary>True when the other members are to be asked now.</summary>
+    public bool Tick(StepContext context)
+    {
+        bool isDue = context.Leads && stateMachine.AwaitsActivation && context.NowNs - _askedNs >= IntervalNs;
+        _askedNs = isDue ? context.NowNs : _askedNs;
+        return isDue;
+    }
+
+    /// <param name="context">After the answers, so that a member that has joined meanwhile counts as silent.</param>
+    /// <param name="answers">Null or missing for a member that gave none.</param>
+    /// <param name="isConnected">A silent member that is connected runs an earlier version of Veche.</param>
+    /// <param name="isNeeded">A command waits for the activation.</param>
+    public ActivationStep Answered(StepContext context, IReadOnlyDictionary<MemberId, Capabilities?> answers, Func<MemberId, bool> isConnected, bool isNeeded)
+    {
+        Capabilities own = stateMachine.Own;
+        List<VersionObstacle<MemberId, Capabilities>> obstacles =
+            VersionGate.Obstacles(context.Others.Select(other => (other, answers.GetValueOrDefault(other))), theirs => theirs.Includes(own));
+        if (stateMachine.IsUnused && (isNeeded || own.Version > 1))
+        {
+            // A new cluster starts with the newest rules, and need not wait for a member that has not started yet.
+            obstacles.RemoveAll(obstacle => obstacle.Version is null && !isConnected(obstacle.Member));
+        }
+
+        if (obstacles.Find(static obstacle => obstacle.Version is null) is { } silent)
+        {
+            return new ActivationStep(Command: default, silent);
+        }
+
+        return new ActivationStep(stateMachine.Activation([own, .. answers.Values.OfType<Capabilities>()]), obstacles.FirstOrDefault());
+    }
+}

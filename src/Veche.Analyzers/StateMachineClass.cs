@@ -81,7 +81,7 @@ internal sealed class StateMachineClass(ProjectCode code, CancellationToken canc
 
     private static bool IsHandler(IOperation operation) => operation is IDelegateCreationOperation
     {
-        Parent.Parent: IInvocationOperation { TargetMethod: { Name: "Handle", ContainingType.Name: "TypedStateMachine" } },
+        Parent.Parent: IInvocationOperation { TargetMethod: { Name: "Handle" or "MigrateTo", ContainingType.Name: "TypedStateMachine" } },
     };
 
     private static ISymbol? MemberOf(IOperation operation) => operation switch

@@ -119,6 +119,12 @@ public interface IReplica<TStateMachine>
     /// <summary>Ends a pause, with the exceptions of <see cref="PauseAutopilotAsync"/>.</summary>
     Task ResumeAutopilotAsync(CancellationToken cancellationToken = default) => throw Unsupported();
 
+    /// <inheritdoc cref="ReplicaHost.ActivateAsync"/>
+    Task ActivateAsync(CancellationToken cancellationToken = default) => throw Unsupported();
+
+    /// <inheritdoc cref="ReplicaHost.SnapshotAsync"/>
+    Task<long> SnapshotAsync(CancellationToken cancellationToken = default) => throw Unsupported();
+
     /// <inheritdoc cref="ReplicaHost.ExportAsync"/>
     Task<long> ExportAsync(Stream destination, CancellationToken cancellationToken = default) => throw Unsupported();
 

@@ -152,6 +152,10 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
 
     public Task ResumeAutopilotAsync(CancellationToken cancellationToken = default) => RequireAutopilot().SwitchAsync(pauses: false, cancellationToken);
 
+    public Task ActivateAsync(CancellationToken cancellationToken = default) => Member.ActivateAsync(cancellationToken);
+
+    public Task<long> SnapshotAsync(CancellationToken cancellationToken = default) => Member.SnapshotAsync(cancellationToken);
+
     public Task<long> ExportAsync(Stream destination, CancellationToken cancellationToken = default) => Member.ExportAsync(destination, cancellationToken);
 
     public Task<long> RestoreAsync(Stream backup, CancellationToken cancellationToken = default)

@@ -57,6 +57,12 @@ public sealed class ReplicaSettings
     /// <inheritdoc cref="ReplicaHostOptions.StateComparison"/>
     public StateComparison StateComparison { get; set; }
 
+    /// <inheritdoc cref="ReplicaHostOptions.HoldsActivation"/>
+    public bool HoldsActivation { get; set; }
+
+    /// <inheritdoc cref="ReplicaHostOptions.VerifiesReplay"/>
+    public bool VerifiesReplay { get; set; } = true;
+
     /// <summary>
     /// Changes what has no place in configuration, such as TLS between members or how often snapshots are taken. Several are applied in order.
     /// </summary>
@@ -115,6 +121,8 @@ public sealed class ReplicaSettings
             ElectionTimeoutMs = electionTimeoutMs,
             HeartbeatIntervalMs = electionTimeoutMs / HeartbeatsPerElectionTimeout,
             RequestTimeoutMs = (int)RequestTimeout.TotalMilliseconds,
+            HoldsActivation = HoldsActivation,
+            VerifiesReplay = VerifiesReplay,
             StateCheckInterval = StateCheckInterval,
             StateComparison = StateComparison,
         });

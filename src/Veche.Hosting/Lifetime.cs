@@ -1,9 +1,14 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Veche.Hosting;
 
 /// <summary>Whether a member runs, is being stopped, or has stopped itself. Any thread may ask, and any thread may end it.</summary>
 internal sealed class Lifetime : IDisposable
 {
     private readonly CancellationTokenSource _stop = new();
+
+    [SuppressMessage("Usage", "CA2213", Justification = "It has no timer or handle, and a thread may still fail after the disposal.")]
+    private readonly CancellationTokenSource _over = new();
     private readonly Action<Exception> _failed;
     private Exception? _failure;
     private int _isStopping;
@@ -37,11 +42,22 @@ internal sealed class Lifetime : IDisposable
         }
     }
 
+    /// <summary>Waits for another thread's work. It ends the source when it gives up, so that thread can tell that its result is not taken.</summary>
+    /// <exception cref="RefusedException">The member has stopped, or stopped itself.</exception>
+    public async Task<T> AwaitAsync<T>(TaskCompletionSource<T> work, CancellationToken cancellationToken)
+    {
+        using CancellationTokenRegistration cancelled = cancellationToken.Register(() => work.TrySetCanceled(cancellationToken));
+        using CancellationTokenRegistration over = _over.Token.Register(() =>
+            work.TrySetException(new RefusedException(RefusalReason.Stopping, $"the member has stopped: {Failure?.Message ?? "it is shut down"}")));
+        return await work.Task.ConfigureAwait(false);
+    }
+
     /// <summary>The member cannot go on: a disk that failed once is never trusted again in this process.</summary>
     public void Fail(Exception exception)
     {
         if (Interlocked.CompareExchange(ref _failure, exception, null) is null)
         {
+            _over.Cancel();
             _failed(exception);
         }
     }
@@ -54,6 +70,7 @@ internal sealed class Lifetime : IDisposable
             return false;
         }
 
+        await _over.CancelAsync().ConfigureAwait(false);
         await _stop.CancelAsync().ConfigureAwait(false);
         return true;
     }

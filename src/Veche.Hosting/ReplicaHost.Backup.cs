@@ -17,7 +17,7 @@ public sealed partial class ReplicaHost
     {
         ArgumentNullException.ThrowIfNull(destination);
         await ReadBarrierAsync(cancellationToken).ConfigureAwait(false);
-        using CapturedState captured = await _state.CaptureAsync().ConfigureAwait(false);
+        using CapturedState captured = await _state.CaptureAsync(forWitness: false, cancellationToken).ConfigureAwait(false);
         if (_options.IsWitness || Status.Trust != StateTrust.Trusted)
         {
             throw new RefusedException(RefusalReason.StateDiffers, "this member is a witness, or its state is being replaced; ask another member");

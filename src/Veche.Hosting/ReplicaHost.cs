@@ -56,6 +56,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     private readonly RemovalWatch _removal;
 
     private volatile bool _endsWaits;
+    private bool _stopsCleanly;
 
     /// <summary>Null when the state machine hashes itself, and at a witness.</summary>
     private readonly StateAgreement? _agreement;
@@ -122,7 +123,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
             storage.Log, _space, new CommitHintWriter(storage, _log), SaveLineage, options.Rollbacks, _loop, _metrics, _life,
             new StallWatch(Clock, _log));
         _state = new StateThread(Id, stateMachine, _replica.Core.ConfigurationAt(_replica.Applied.Index), storage.Snapshots, _space.State, _commands, _loop,
-            _metrics, _log, _life, new StallWatch(Clock, _log), reason => Distrust(reason)) { Batcher = _batcher, Agreement = _agreement };
+            _metrics, _log, _life, new StallWatch(Clock, _log), reason => Distrust(reason)) { Batcher = _batcher, Agreement = _agreement, Replay = storage.Replay };
         _saver = new StateSaver(stateMachine, _state, _space.State, storage.Snapshots, storage.Log, _loop, _metrics, _log, _life);
         _exchange = new SnapshotExchange(options, stateMachine, _state, storage.Snapshots, _links, dialer, _loop, _metrics, _log, _life)
         {
@@ -162,6 +163,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
             SavedLineage = storage.Lineage,
             ReportsLostEntries = true,
             StartsSuspendedWhenAlone = options.Autopilot is not null,
+            SavedIndex = options.StateIsLost ? null : storage.SavedIndex,
         },
         storage.Start,
         options.StateIsLost ? storage.Start.Base.Position : stateMachine.Applied,
@@ -209,6 +211,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         ReplicaHostOptions options, IStateMachine stateMachine, ICallHandler? calls = null, IReplicaObserver? observer = null, ILogger? logger = null)
     {
         OpenedStorage storage = OpenedStorage.Open(options, stateMachine, new HostLog(logger, options.Id));
+        options = storage.IsStateDamaged ? options with { StateIsLost = true } : options;
         ReplicaHost host;
         try
         {
@@ -369,6 +372,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     public async Task StopAsync(CancellationToken cancellationToken = default)
     {
         await HandOverAsync(cancellationToken).ConfigureAwait(false);
+        _stopsCleanly = true;
         await DisposeAsync().ConfigureAwait(false);
     }
 
@@ -420,7 +424,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         await _links.CloseAsync().ConfigureAwait(false);
         _logThread.Dispose();
         await _state.DisposeAsync().ConfigureAwait(false);
-        await (_agreement?.EndAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+        await (_agreement?.EndAsync(_stopsCleanly) ?? Task.CompletedTask).ConfigureAwait(false);
         _logThread.NoteAppliedAtStop(_state.AppliedIndex);
         FailEverybody(new RefusedException(RefusalReason.Stopping, "the member is stopping"));
         _storage.Dispose();
@@ -451,6 +455,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     private void Begin()
     {
         _agreement?.Begin();
+        _state.SaveAfterActivation();
         FollowIdentities();
         _links.Follow(_status.Current.Configuration);
         _listener.Start();

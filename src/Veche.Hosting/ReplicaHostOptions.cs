@@ -148,6 +148,15 @@ public sealed record ReplicaHostOptions
     /// <summary>How they compare them. Members with different values compare only results. Default <see cref="StateComparison.AnyOrder"/>.</summary>
     public StateComparison StateComparison { get; init; }
 
+    /// <summary>New code is activated only by <see cref="ReplicaHost.ActivateAsync"/>, so the previous build can return. Set it at every member. Default false.</summary>
+    public bool HoldsActivation { get; init; }
+
+    /// <summary>
+    /// A typed state machine starts only if it reads the stored state without a loss, and replays the log to the results that were given. A start with false
+    /// accepts whatever it makes of them. Default true.
+    /// </summary>
+    public bool VerifiesReplay { get; init; } = true;
+
     /// <summary>Keeps what is rolled back. Null, the default, keeps nothing.</summary>
     public IRollbackKeeper? Rollbacks { get; init; }
 

@@ -10,6 +10,7 @@ public sealed partial class Replica
     private readonly List<Entry> _toApply = [];
     private long _applyingSinceNs;
     private bool _isApplyStalled;
+    private bool _isCapturing;
 
     private void ApplyMore(ReplicaOutput output)
     {
@@ -62,7 +63,7 @@ public sealed partial class Replica
     /// <summary>Tells the protocol when a batch takes longer than a member may be ill; it is small enough to be done in a fraction of that.</summary>
     private void ReportApplyStall(ReplicaOutput output)
     {
-        bool isStalled = _state.IsApplying && _options.Raft.StallBoundMs is { } boundMs && _nowNs - _applyingSinceNs > boundMs * 1_000_000L;
+        bool isStalled = _state.IsApplying && !_isCapturing && _options.Raft.StallBoundMs is { } boundMs && _nowNs - _applyingSinceNs > boundMs * 1_000_000L;
         if (isStalled != _isApplyStalled)
         {
             _isApplyStalled = isStalled;

@@ -12,6 +12,7 @@ public sealed partial class Replica
     private long _lastSnapshotBytes;
     private long _savedIndex;
     private long _saveRequestedAt;
+    private bool _isSaveWanted;
 
     /// <summary>Applied index at the last check that found too little to save. There is no new check until it advances.</summary>
     private long _tooLittleAt = -1;
@@ -23,13 +24,14 @@ public sealed partial class Replica
             return;
         }
 
-        if (!IsSaveDue())
+        if (!_isSaveWanted && !IsSaveDue())
         {
             _tooLittleAt = _state.Applied.Index;
             return;
         }
 
         _state.BeginSaving();
+        _isSaveWanted = false;
         _saveRequestedAt = _state.Applied.Index;
         output.SaveState = true;
     }

@@ -39,7 +39,7 @@ public sealed partial class Replica
         _cache = new EntryCache();
         _cache.Reset(_core.LastPosition.Index + 1);
         _state = new StateProgress(applied);
-        _savedIndex = applied.Index;
+        _savedIndex = options.SavedIndex ?? applied.Index;
 
         // A member that restarts before each save is due would otherwise never trim its log.
         _compactDue = applied.Index >= _core.FirstIndex && _core.BytesBetween(_core.FirstIndex - 1, applied.Index) >= options.SnapshotBytes;
@@ -139,6 +139,14 @@ public sealed partial class Replica
                 break;
             case ReplicaInput.StateDistrusted distrusted:
                 Distrust(distrusted.IsReplaced, output);
+                break;
+            case ReplicaInput.SaveWanted:
+                _isSaveWanted = true;
+                _tooLittleAt = -1;
+                break;
+            case ReplicaInput.Capturing capturing:
+                _isCapturing = capturing.IsUnderWay;
+                _applyingSinceNs = _nowNs;
                 break;
             case ReplicaInput.StateVerified:
                 TrustAgain(output);

@@ -105,6 +105,12 @@ public abstract record ReplicaInput
     /// </summary>
     public sealed record StateVerified : ReplicaInput;
 
+    /// <summary>The state is to be saved once, whether or not that is due.</summary>
+    internal sealed record SaveWanted : ReplicaInput;
+
+    /// <summary>The thread that applies begins or ends a capture of the state. Entries wait meanwhile, as they would at any other leader: it is no stall.</summary>
+    internal sealed record Capturing(bool IsUnderWay) : ReplicaInput;
+
     /// <summary>The state machine has been restored from the snapshot of <see cref="ReplicaOutput.Install"/>.</summary>
     public sealed record Installed(SnapshotPoint Point) : ReplicaInput;
 }

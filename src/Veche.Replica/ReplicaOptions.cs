@@ -99,4 +99,7 @@ public sealed record ReplicaOptions
 
     /// <summary>The only voter of an existing log waits for <see cref="ReplicaInput.Suspend"/>, so that its host can look for a cluster that has gone on.</summary>
     internal bool StartsSuspendedWhenAlone { get; init; }
+
+    /// <summary>How far the state survives a crash, when the host has applied further entries before the start; null otherwise.</summary>
+    internal long? SavedIndex { get; init; }
 }

@@ -52,6 +52,12 @@ public sealed class DeploymentTests
         .Invariant("no fees", static till => till.Fees == 0)
         .Fails(BrokenInvariant, "the activation of version 2");
 
+    [Fact]
+    public void An_enum_whose_numbers_have_moved_is_found() => Simulator.For(static () => new Graded<Grade>())
+        .Commands(static client => new Pay(client.Random.Next(2)))
+        .UpgradeTo(static () => new Graded<FinerGrade>())
+        .Fails(BrokenContract, "$state=1 was Gold and is Silver");
+
     private static Simulator<Till> OfTill(int version) => Simulator.For(() => new Till(version))
         .Commands(static client => new Pay(client.Random.Next(1, 9)))
         .Invariant("no money is lost", static (till, history) => till.Total + till.Fees == history.Sum(static applied => ((Pay)applied.Command).Amount));
@@ -97,6 +103,17 @@ public sealed class DeploymentTests
         }
     }
 
+    private sealed class Graded<TGrade> : ImmutableStateMachine<TGrade>
+        where TGrade : struct, Enum
+    {
+        public Graded()
+            : base(default, TillFormats.Default) => Handle("pay", (Pay pay) =>
+            {
+                State = Enum.GetValues<TGrade>()[pay.Amount];
+                return pay.Amount;
+            });
+    }
+
     private sealed class KeepsOneInStock : Warehouse
     {
         protected override bool IsAvailable(Reserve reserve) => StockOf(reserve.Sku) > reserve.Count;
@@ -119,5 +136,9 @@ internal sealed record Pay(long Amount) : ICommand<long>;
 
 internal sealed record Refund(long Amount) : ICommand<long>;
 
-[JsonSerializable(typeof(Pay)), JsonSerializable(typeof(Refund))]
+internal enum Grade { Basic, Gold }
+
+internal enum FinerGrade { Basic, Silver, Gold }
+
+[JsonSerializable(typeof(Grade)), JsonSerializable(typeof(FinerGrade)), JsonSerializable(typeof(Pay)), JsonSerializable(typeof(Refund))]
 internal sealed partial class TillFormats : JsonSerializerContext;

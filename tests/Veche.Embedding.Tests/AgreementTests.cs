@@ -7,7 +7,11 @@ namespace Veche.Embedding.Tests;
 /// <summary>Members compare their states, and one that differs is repaired.</summary>
 public sealed class AgreementTests : IAsyncDisposable
 {
-    private readonly Cluster<Bank> _cluster = new(3) { Options = static options => options with { StateCheckInterval = TimeSpan.FromMilliseconds(50) } };
+    private readonly Cluster<Bank> _cluster = new(3)
+    {
+        // A changed handler stands in for bad memory here, so it has to get past the start.
+        Options = static options => options with { StateCheckInterval = TimeSpan.FromMilliseconds(50), VerifiesReplay = false },
+    };
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
@@ -112,7 +116,8 @@ public sealed class AgreementTests : IAsyncDisposable
     [Fact]
     public async Task Results_are_compared_where_states_are_not()
     {
-        _cluster.Options = static options => options with { StateCheckInterval = TimeSpan.FromMilliseconds(50), StateComparison = StateComparison.ResultsOnly };
+        _cluster.Options = static options =>
+            options with { StateCheckInterval = TimeSpan.FromMilliseconds(50), VerifiesReplay = false, StateComparison = StateComparison.ResultsOnly };
         await Bank.StartAsync(_cluster);
         new Release(UnguardedFee: 1).Deploy(_cluster);
         await _cluster.RestartAsync(3);

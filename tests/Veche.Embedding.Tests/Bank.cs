@@ -21,6 +21,9 @@ internal sealed partial class BankFormats : JsonSerializerContext;
 /// <param name="UnguardedFee">What a deposit costs whatever the active version.</param>
 internal sealed record Release(bool HasBonus = false, int Version = 1, long UnguardedFee = 0)
 {
+    /// <summary>From 2 on, the rule of version 1 is gone.</summary>
+    public int Oldest { get; init; } = 1;
+
     public Action? BeforeLoad { get; init; }
 
     public void Deploy(Cluster<Bank> cluster) => cluster.Services = (_, services) => services.AddSingleton(this);
@@ -46,6 +49,8 @@ internal sealed class Bank : ImmutableStateMachine<long>
     }
 
     public override int CodeVersion => _release.Version;
+
+    public override int OldestCodeVersion => _release.Oldest;
 
     public override void Restore(Stream image, LogPosition applied)
     {
@@ -76,5 +81,5 @@ internal sealed class Bank : ImmutableStateMachine<long>
         }
     }
 
-    private long Add(long amount) => State += amount - _release.UnguardedFee - (ActiveVersion >= 2 ? 1 : 0);
+    private long Add(long amount) => State += amount - _release.UnguardedFee - (Math.Max(ActiveVersion, _release.Oldest) >= 2 ? 1 : 0);
 }

@@ -68,6 +68,42 @@ public sealed class VersionTests : IAsyncDisposable
         Assert.Equal(99, await _cluster[2].ProposeAsync(new Deposit(100)));
     }
 
+    [Fact]
+    public async Task A_held_activation_waits_for_its_call_and_for_all_members()
+    {
+        _cluster.Options = static options => options with { HoldsActivation = true };
+        await Bank.StartAsync(_cluster);
+        new Release(HasBonus: true).Deploy(_cluster);
+        await _cluster.RestartAsync(2, 3);
+        Assert.Contains("member 1 lacks", (await Assert.ThrowsAsync<RefusedException>(() => _cluster[2].ActivateAsync())).Message, StringComparison.Ordinal);
+
+        await _cluster.RestartAsync(1);
+        await AssertNotActiveAsync("'withdraw'", "HoldsActivation", _cluster[1].ProposeAsync(new Withdraw(1)));
+        await _cluster[2].ActivateAsync();
+        Assert.Equal(99, await _cluster[3].ProposeAsync(new Withdraw(1)));
+    }
+
+    [Fact]
+    public async Task A_new_member_without_the_old_rules_takes_a_state_in_place_of_the_log()
+    {
+        await Bank.StartAsync(_cluster);
+        new Release(Version: 2).Deploy(_cluster);
+        await _cluster.RestartAsync(1, 2, 3);
+        await _cluster[1].ActivateAsync();
+
+        new Release(Version: 2) { Oldest = 2 }.Deploy(_cluster);
+        await _cluster.StartAsync(4);
+        Task added = _cluster[1].AddMemberAsync(4, _cluster.AddressOf(4));
+        await UntilAsync(async () =>
+        {
+            // It asks again for a state by its own clock.
+            await ManualHosts.AdvanceAsync(_cluster[4].Host, TimeSpan.FromMilliseconds(50));
+            return added.IsCompleted;
+        });
+        await added;
+        await Bank.AssertBalanceAsync(_cluster, 100, 4);
+    }
+
     [Theory]
     [InlineData(true, 1, "lacks deposit.Bonus, withdraw")]
     [InlineData(false, 2, "lacks version 2")]
@@ -82,12 +118,10 @@ public sealed class VersionTests : IAsyncDisposable
 
         new Release().Deploy(_cluster);
         await _cluster.CrashAsync(3);
-        await _cluster.StartAsync(3);
-        await UntilAsync(() => _cluster[3].Failure is not null);
-        Assert.Contains(reason, (await _cluster.HealthAsync(3)).Description, StringComparison.Ordinal);
+        Assert.Contains(reason, (await Assert.ThrowsAsync<HostStartException>(() => _cluster.StartAsync(3))).Message, StringComparison.Ordinal);
 
         release.Deploy(_cluster);
-        await _cluster.RestartAsync(3);
+        await _cluster.StartAsync(3);
         await Bank.AssertBalanceAsync(_cluster, 99, 3);
     }
 

@@ -93,6 +93,7 @@ internal sealed class Instances(Subject subject)
                 throw new InvalidOperationException($"The factory must return a new {subject.Name} on every call: each replica needs its own.");
             }
 
+            (machine as TypedStateMachine)?.VerifiesLoad = isUpgraded;
             _last = machine;
             return new Instance(machine, member, culture, subject.Hazards.HasFlag(Hazards.ShortReads)) { IsUpgraded = isUpgraded };
         }

@@ -62,6 +62,11 @@ internal sealed class Reference(Subject subject, Instances instances, StateCompa
         {
             instances.UpgradedFrom = Math.Min(instances.UpgradedFrom, _entries.Count + 1);
             _upgraded ??= instances.Replay(_entries.Select(static entry => entry.Entry), instances.UpgradedFrom);
+            if (_upgraded.Machine is TypedStateMachine next && CodeChanges.Find(next, ((TypedStateMachine)Machine).Types) is { } change)
+            {
+                throw Violation.Contract("the new code would not start", $"{next.GetType().Name} cannot take over the data: {change}.");
+            }
+
             return AddActivation(position, item, item.Data);
         }
 

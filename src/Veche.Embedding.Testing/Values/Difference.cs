@@ -21,7 +21,7 @@ internal sealed class Difference(Difference? parent, object name, Value? actual,
     public Value? Expected => expected;
 
     /// <summary>Two collections of one size, of which only one ignores the case of its keys.</summary>
-    public bool IsOfComparer => actual?.Kind == expected?.Kind && actual?.Parts.Count == expected?.Parts.Count && actual?.IgnoresCase != expected?.IgnoresCase;
+    public bool IsOfComparer => actual?.Kind == expected?.Kind && actual?.Parts.Count == expected?.Parts.Count && actual?.KeyComparer != expected?.KeyComparer;
 
     /// <summary>The same time or number with less precision. A cache would come back empty or exact.</summary>
     public bool IsRounded => (actual?.Scalar, expected?.Scalar) switch
@@ -71,7 +71,7 @@ internal sealed class Difference(Difference? parent, object name, Value? actual,
     }
 
     public override string ToString() => IsOfComparer
-        ? $"{Path} {(Actual!.IgnoresCase ? "ignores" : "no longer ignores")} the case of its keys"
+        ? $"{Path} {Actual!.KeyComparer ?? $"no longer {Expected!.KeyComparer}"}"
         : $"{Path} is {Actual?.ToString() ?? "missing"}, expected {Expected?.ToString() ?? "no such key"}";
 
     private static bool AreRoundedTicks(long rounded, long exact) => rounded != 0 && Array.Exists(
@@ -80,7 +80,7 @@ internal sealed class Difference(Difference? parent, object name, Value? actual,
     private static bool HaveSameShape(Value left, Value right, bool hashOrderCounts) => left.Kind == right.Kind && left.Kind switch
     {
         ValueKind.Scalar => Equals(left.Scalar, right.Scalar),
-        _ when left.IgnoresCase != right.IgnoresCase => false,
+        _ when left.KeyComparer != right.KeyComparer => false,
         ValueKind.Map => !hashOrderCounts || HaveSameNames(left.Parts, right.Parts),
         _ => left.TypeName == right.TypeName && left.Parts.Count == right.Parts.Count,
     };

@@ -35,8 +35,8 @@ internal sealed class Value(ValueKind kind, object? scalar = null, string typeNa
 
     public string TypeName => typeName;
 
-    /// <summary>A set or a map for which "a" and "A" are one key.</summary>
-    public bool IgnoresCase { get; init; }
+    /// <summary>What the comparer of a set or a dictionary does, in words; null when it acts like the default.</summary>
+    public string? KeyComparer { get; init; }
 
     /// <summary>In their original order.</summary>
     public List<Part> Parts => field ??= [];

@@ -83,7 +83,7 @@ internal sealed class ValueCopier
             ValueKind kind = !_keepsOrder && layout.Kind == ValueKind.Sequence ? ValueKind.Set : layout.Kind;
             _copies[original] = copy = new Value(kind, typeName: kind == ValueKind.Object ? layout.Name : string.Empty)
             {
-                IgnoresCase = !_readableOnly && layout.Comparer?.GetValue(original) is StringComparer comparer && comparer.Equals("a", "A"),
+                KeyComparer = _readableOnly ? null : KeyComparerOf(original, layout),
             };
             _pending.Enqueue((original, copy, computedDepth));
         }
@@ -167,4 +167,11 @@ internal sealed class ValueCopier
     {
         public override string ToString() => Text;
     }
+
+    private static string? KeyComparerOf(object collection, TypeLayout layout) => layout.Comparer?.GetValue(collection) switch
+    {
+        StringComparer comparer when comparer.Equals("a", "A") => "ignores the case of its keys",
+        StringComparer comparer when comparer == StringComparer.Ordinal && layout.Comparer.PropertyType == typeof(IComparer<string>) => "sorts its keys ordinally",
+        _ => null,
+    };
 }

@@ -6,7 +6,7 @@ namespace Veche.Hosting;
 /// <summary>Asks the members what their code has, and proposes what the <see cref="ActivationDriver"/> makes of it. Thread-safe.</summary>
 internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMachine, ReplicaHostOptions options, HostLog log) : IEngineCalls
 {
-    private readonly ActivationDriver _driver = new(stateMachine, options.Clock.NowNs);
+    private readonly ActivationDriver _driver = new(stateMachine, options.Clock.NowNs, options.HoldsActivation);
     private readonly Lock _lock = new();
     private Task<string?>? _attempt;
     private string? _logged;
@@ -36,7 +36,7 @@ internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMac
     {
         lock (_lock)
         {
-            return _attempt = _attempt is { IsCompleted: false } ? _attempt : Task.Run(() => ActivateAsync(isNeeded));
+            return _attempt = _attempt is { IsCompleted: false } ? _attempt : Task.Run(() => ActivateAsync(isNeeded, isOrdered: false));
         }
     }
 
@@ -48,29 +48,35 @@ internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMac
         }
     }
 
-    private async Task<string?> ActivateAsync(bool isNeeded)
+    /// <summary>One attempt. An operator's order is not held.</summary>
+    public async Task<string?> ActivateAsync(bool isNeeded, bool isOrdered)
     {
         try
         {
             await host.ReadBarrierAsync().ConfigureAwait(false);
-            string? obstacle = stateMachine.AwaitsActivation ? await AskAndProposeAsync(isNeeded).ConfigureAwait(false) : null;
+            string? obstacle = stateMachine.AwaitsActivation ? await AskAndProposeAsync(isNeeded, isOrdered).ConfigureAwait(false) : null;
             _hasAttempted = true;
             Waits(obstacle);
             return obstacle;
         }
-        catch (OutcomeUnknownException unknown)
+        catch (OutcomeUnknownException unknown) when (!isOrdered)
         {
             // The caller's command has not been proposed.
             throw new RefusedException(RefusalReason.NoLeader, unknown.Message);
         }
     }
 
-    private async Task<string?> AskAndProposeAsync(bool isNeeded)
+    private async Task<string?> AskAndProposeAsync(bool isNeeded, bool isOrdered)
     {
+        if (_driver.IsHeld && !isOrdered)
+        {
+            return $"{nameof(options.HoldsActivation)} is set. Call {nameof(host.ActivateAsync)}";
+        }
+
         MemberId[] others = host.Context.Others;
         Capabilities?[] answers = await Task.WhenAll(others.Select(member => this.TryAskAsync(host, options, member, [], Capabilities.Read))).ConfigureAwait(false);
         ActivationStep step = _driver.Answered(host.Context, others.Zip(answers).ToDictionary(), host.IsConnected, isNeeded);
-        if (step.Command is { } activation)
+        if (step.Command is { } activation && !(isOrdered && step.Obstacle is not null))
         {
             await host.ProposeAsync(activation).ConfigureAwait(false);
             log.Activated(stateMachine.ActiveVersion);

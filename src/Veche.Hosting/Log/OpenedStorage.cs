@@ -44,6 +44,15 @@ internal sealed class OpenedStorage : IDisposable
 
     public RaftStart Start { get; private set; }
 
+    /// <summary>Null unless the state machine is typed, and the log outlives the process.</summary>
+    public ReplayGuard? Replay { get; private set; }
+
+    /// <summary>Where the state stood before <see cref="Replay"/> carried it on.</summary>
+    public long? SavedIndex { get; private set; }
+
+    /// <summary>The state machine said so during that replay.</summary>
+    public bool IsStateDamaged { get; private set; }
+
     public long TornTailBytesCut { get; }
 
     public ForceOutcome Force { get; private init; }
@@ -85,10 +94,17 @@ internal sealed class OpenedStorage : IDisposable
             HardState begun = recovery.Start.HardState is { Term: 0 } && !options.Join ? new HardState(FoundersTerm, MemberId.None) : recovery.Start.HardState;
             storage = new OpenedStorage(disk, snapshots, recovery, begun, lostThroughTerm) { Roster = roster, Force = force };
             RequireKind(options, recovery.Start);
+            if (stateMachine.Unwrapped is TypedStateMachine typed && !options.IsWitness && options is not { DataDirectory: null, MemoryDisk: null })
+            {
+                storage.Replay = new ReplayGuard(typed, storage, options);
+            }
+
             if (!options.StateIsLost)
             {
                 storage.Fit(stateMachine);
                 storage.Start = storage.Start with { CommittedIndex = CommitHint.Read(disk, storage.Incarnation.Value, storage.Log) };
+                storage.SavedIndex = stateMachine.Applied.Index;
+                storage.IsStateDamaged = storage.Replay?.Replay(stateMachine, storage) == false;
             }
 
             roster.Recover(storage.Log, storage.Start);
@@ -110,6 +126,7 @@ internal sealed class OpenedStorage : IDisposable
 
     public void Dispose()
     {
+        Replay?.Dispose();
         Log.Dispose();
         (Disk as IDisposable)?.Dispose();
     }

@@ -52,23 +52,25 @@ internal sealed class SnapshotExchange(
     {
         long index = 0;
         bool delivered = false;
-        bool wasConnected = false;
+        bool isCostly = false;
         TransferMetrics sent = metrics.OfPeer(send.To).SnapshotsSent;
         long begunNs = sent.Begin();
         try
         {
             DnsEndPoint address = links.AddressOf(send.To) ?? throw new IOException("its address is not known");
+            isCostly = true;
             using CapturedState captured = await state.CaptureAsync(send.ForWitness).ConfigureAwait(false);
             if (send.Term == Veche.Replica.Replica.ReseedTerm)
             {
                 state.Agreement?.Donated(begunNs);
             }
 
+            isCostly = false;
             index = captured.Point.Position.Index;
             loop.Post(new ReplicaInput.SnapshotSending(send.To, index));
             (PeerConnection dialed, Action<Stream> write) = await DialAsync(send, address, captured.Image).ConfigureAwait(false);
             using PeerConnection connection = dialed;
-            wasConnected = true;
+            isCostly = true;
             log.SendingSnapshot(index, send.To);
             await SnapshotTransfer.SendAsync(connection.Stream, send.Term, captured.Point, write, life.Stopping).ConfigureAwait(false);
             delivered = true;
@@ -85,9 +87,9 @@ internal sealed class SnapshotExchange(
         }
 
         sent.End(begunNs, delivered);
-        if (wasConnected && !delivered)
+        if (isCostly && !delivered)
         {
-            // The protocol retries at the next heartbeat. A receiver with a full disk would be sent the whole state over and over.
+            // The protocol retries at the next heartbeat. A receiver with a full disk or a Save that throws would cost the whole state over and over.
             await Pause.ForAsync(options.ElectionTimeoutMs, life.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 

@@ -23,4 +23,7 @@ internal sealed partial class HostLog
 
     [LoggerMessage(EventId = 769, Level = LogLevel.Warning, Message = "the state could not be compared with the other members': {Reason}")]
     public partial void StateNotCompared(string reason);
+
+    [LoggerMessage(EventId = 779, Level = LogLevel.Warning, Message = "results could not be recorded, so the next start cannot verify their replay: {Reason}")]
+    public partial void ResultsNotRecorded(string reason);
 }

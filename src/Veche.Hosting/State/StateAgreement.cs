@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Veche.Hosting.Threads;
 using Veche.Log;
 using Veche.Raft;
@@ -43,8 +42,16 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
         }
     }
 
-    /// <summary>The state machine may be disposed of after this.</summary>
-    public Task EndAsync() => _hashing;
+    /// <summary>The state machine may be disposed of after this. A clean shutdown records the state, for the code that starts next.</summary>
+    public async Task EndAsync(bool isClean)
+    {
+        await _hashing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (isClean && life.Failure is null && _checks.Driver.Reason is null && stateMachine.Unwrapped is TypedStateMachine typed
+            && host.Options.StateComparison != StateComparison.ResultsOnly)
+        {
+            storage.Replay?.Hashed(typed.Applied.Index, TrySave(() => StateHasher.PartsOf(typed)), log);
+        }
+    }
 
     public void ThrowIfDiffers()
     {
@@ -82,7 +89,14 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
         Func<HashReport<byte>>? hash = TrySave(() => Hasher.Capture(host.Id, state.Value, storage.Snapshots.OpenScratch, life.Stopping));
         _hashing = LongWork.RunAsync(() =>
         {
+            bool wasUnstable = Hasher.IsSaveUnstable;
             HashReport<byte>? report = hash is null ? null : TrySave(hash);
+            if (Hasher.IsSaveUnstable && !wasUnstable)
+            {
+                log.StateNotCompared("Save writes the same state differently each time, as with a timestamp. Only the results of typed commands are compared");
+            }
+
+            storage.Replay?.Hashed(index, report?.Parts, log);
             Step(context => _checks.Hashed(report, Since(beganNs), context));
         });
     }
@@ -104,15 +118,15 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
 
     private long Since(long beganNs) => host.Clock.IsSystem ? MonotonicClock.Read() - beganNs : 0;
 
-    [SuppressMessage("Design", "CA1031", Justification = "Save may throw anything. The next snapshot decides whether that stops the member.")]
-    private T? TrySave<T>(Func<T> save)
+    /// <summary>Save may throw anything. The next snapshot decides whether that stops the member.</summary>
+    private T? TrySave<T>(Func<T?> save)
         where T : class
     {
         try
         {
             return save();
         }
-        catch (Exception exception)
+        catch (Exception exception) when (stateMachine.Unwrapped is not TypedStateMachine { IsBroken: true })
         {
             if (!life.IsStopping)
             {
@@ -149,6 +163,7 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
                 break;
             case RepairEffect.Verdict<byte> { Finding: { Verdict: HashVerdict.Undecided } finding }:
                 _status = _status with { NoMajority = finding.Reason };
+                Hasher.DoubtSave();
                 log.NoMajority(finding.Reason);
                 break;
             case RepairEffect.Verdict<byte> { Finding: { IsCompared: true } finding } when finding.Index > _comparedIndex:

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Veche.Hosting.Threads;
 using Veche.Log;
 using Veche.Replica;
@@ -10,11 +11,28 @@ internal sealed class StateSaver(
     IStateMachine stateMachine, StateThread state, StateSpace space, SnapshotStore snapshots, WriteAheadLog wal, ReplicaLoop loop, ReplicaMetrics metrics,
     HostLog log, Lifetime life)
 {
+    private readonly ConcurrentQueue<TaskCompletionSource<long>> _requests = new();
+
+    /// <summary>Returns how far a save that begins after this call has made the state durable.</summary>
+    public Task<long> RequestAsync(CancellationToken cancellationToken)
+    {
+        var request = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _requests.Enqueue(request);
+        loop.Post(new ReplicaInput.SaveWanted());
+        return life.AwaitAsync(request, cancellationToken);
+    }
+
     /// <summary>The loop hears how far the state is durable with <see cref="ReplicaInput.StateSaved"/>.</summary>
     public void Begin() => _ = Task.Run(SaveAsync);
 
     private async Task SaveAsync()
     {
+        List<TaskCompletionSource<long>> requests = [];
+        while (_requests.TryDequeue(out TaskCompletionSource<long>? request))
+        {
+            requests.Add(request);
+        }
+
         long durable = 0;
         long snapshotBytes = 0;
         long beganNs = MonotonicClock.Read();
@@ -53,10 +71,12 @@ internal sealed class StateSaver(
 
             metrics.SaveSeconds.Observe(MonotonicClock.Read() - beganNs);
             log.StateSaved(durable);
+            requests.ForEach(request => request.TrySetResult(durable));
         }
         catch (Exception exception) when (exception is IOException or OperationCanceledException || life.IsStopping)
         {
-            if (!life.Stopping.IsCancellationRequested)
+            requests.ForEach(request => request.TrySetException(exception));
+            if (!life.IsStopping)
             {
                 log.SaveFailed(exception.Message);
             }

@@ -111,6 +111,9 @@ internal sealed class StateThread : IAsyncDisposable
     /// <summary>Told of every batch and every install; null when the state machine compares states itself.</summary>
     public StateAgreement? Agreement { get; init; }
 
+    /// <summary>Null unless the state machine is typed.</summary>
+    public ReplayGuard? Replay { get; init; }
+
     /// <summary>The last entry that this thread has applied, set before its caller is answered; 0 for none. Any thread may read it.</summary>
     public long AppliedIndex => Volatile.Read(ref _appliedIndex);
 
@@ -126,11 +129,21 @@ internal sealed class StateThread : IAsyncDisposable
     public void Wake() => _queue.Post(default);
 
     /// <summary>Captures the state as it is when the thread comes to it.</summary>
-    public Task<CapturedState> CaptureAsync(bool forWitness = false)
+    public Task<CapturedState> CaptureAsync(bool forWitness = false, CancellationToken cancellationToken = default)
     {
         var capture = new TaskCompletionSource<CapturedState>(TaskCreationOptions.RunContinuationsAsynchronously);
         _queue.Post(new Work(Capture: capture, ForWitness: forWitness));
-        return capture.Task.WaitAsync(_life.Stopping);
+        return _life.AwaitAsync(capture, cancellationToken);
+    }
+
+    /// <summary>Also called once before any work is posted, for what the start has replayed.</summary>
+    public void SaveAfterActivation()
+    {
+        if (_stateMachine.Unwrapped is TypedStateMachine { WantsSnapshot: true } typed)
+        {
+            typed.WantsSnapshot = false;
+            _loop.Post(new ReplicaInput.SaveWanted());
+        }
     }
 
     /// <summary>Ends the thread after what it has begun.</summary>
@@ -150,7 +163,7 @@ internal sealed class StateThread : IAsyncDisposable
                 return;
             }
 
-            if (item.Entries is { } entries)
+            if (item.Entries is { } entries && !_isDamaged)
             {
                 ApplyNow(entries, item.CopiedIndex, isAlone: work.Count == 1 && entries.Count == 1);
             }
@@ -158,9 +171,9 @@ internal sealed class StateThread : IAsyncDisposable
             {
                 InstallNow(install);
             }
-            else if (item.Capture is { } capture)
+            else if (item.Capture is { Task.IsCompleted: false } capture)
             {
-                Capture(capture, item.ForWitness);
+                WhileCapturing(() => Capture(capture, item.ForWitness));
             }
             else if (item.Tidy)
             {
@@ -193,16 +206,35 @@ internal sealed class StateThread : IAsyncDisposable
         }
     }
 
+    private void WhileCapturing(Action capture)
+    {
+        _loop.Post(new ReplicaInput.Capturing(IsUnderWay: true));
+        capture();
+        _loop.Post(new ReplicaInput.Capturing(IsUnderWay: false));
+    }
+
     private void Capture(TaskCompletionSource<CapturedState> capture, bool forWitness)
     {
+        if (_isDamaged)
+        {
+            capture.TrySetException(new StateDamagedException("the state is damaged, and is being replaced"));
+            return;
+        }
+
         IStateImage image;
         try
         {
             image = forWitness ? _stateMachine.CaptureForWitness() : _stateMachine.CaptureOrSpill(_snapshots.OpenScratch);
         }
-        catch (Exception exception) when (exception is NotSupportedException or (IOException and not StateDamagedException))
+        catch (Exception exception) when (_stateMachine.Unwrapped is not TypedStateMachine { IsBroken: true })
         {
             capture.TrySetException(exception);
+            if (exception is StateDamagedException)
+            {
+                _isDamaged = true;
+                _distrust(exception.Message);
+            }
+
             return;
         }
 
@@ -270,6 +302,8 @@ internal sealed class StateThread : IAsyncDisposable
         _pace.Applied(tookNs);
         Volatile.Write(ref _appliedIndex, _batch.Last.Index);
 
+        Replay?.Applied(_batch, _log);
+
         // The replica reuses the list once it has heard.
         bool endsWithCheck = Agreement?.Hasher.Applied(entries, _batch) == true;
 
@@ -297,9 +331,10 @@ internal sealed class StateThread : IAsyncDisposable
         }
 
         NoteAppliedTerm(_batch.Last.Term);
+        SaveAfterActivation();
         if (endsWithCheck)
         {
-            Agreement!.Checked(_batch.Last.Index);
+            WhileCapturing(() => Agreement!.Checked(_batch.Last.Index));
         }
 
         _batch.Clear();

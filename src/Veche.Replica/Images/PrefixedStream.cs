@@ -5,6 +5,9 @@ internal sealed class PrefixedStream(ReadOnlyMemory<byte> prefix, Stream rest) :
 {
     private ReadOnlyMemory<byte> _prefix = prefix;
 
+    /// <summary>Gets all that is read.</summary>
+    public Stream? Copy { get; init; }
+
     public override bool CanRead => true;
 
     public override bool CanSeek => false;
@@ -23,12 +26,15 @@ internal sealed class PrefixedStream(ReadOnlyMemory<byte> prefix, Stream rest) :
     {
         if (_prefix.IsEmpty)
         {
-            return rest.Read(buffer);
+            int read = rest.Read(buffer);
+            Copy?.Write(buffer[..read]);
+            return read;
         }
 
         int count = Math.Min(buffer.Length, _prefix.Length);
         _prefix.Span[..count].CopyTo(buffer);
         _prefix = _prefix[count..];
+        Copy?.Write(buffer[..count]);
         return count;
     }
 

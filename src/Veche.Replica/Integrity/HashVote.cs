@@ -25,7 +25,11 @@ internal enum HashVerdict
 /// <param name="AppliedSince">The index from which <paramref name="Applied"/> counts; 0 when the member has not seen all since the last check.</param>
 /// <param name="Applied">Of what the commands did.</param>
 internal sealed record HashReport<TCursor>(
-    ulong Member, ulong State, long Index, ulong Format, ulong Stored, TCursor Next, ulong AppliedFormat, long AppliedSince, ulong Applied);
+    ulong Member, ulong State, long Index, ulong Format, ulong Stored, TCursor Next, ulong AppliedFormat, long AppliedSince, ulong Applied)
+{
+    /// <summary>See <see cref="StateDigest.Parts"/>. They only name what differs; null when the member gives none.</summary>
+    public IReadOnlyDictionary<string, ulong>? Parts { get; init; }
+}
 
 /// <summary>A verdict on the check at an index, whose slice began at a cursor.</summary>
 internal sealed record HashFinding<TCursor>(long Index, TCursor From, HashVerdict Verdict, string Reason)
@@ -129,7 +133,8 @@ internal sealed class HashVote<TCursor>(ulong self, ulong state, TCursor first)
             return Tell(
                 round,
                 HashVerdict.Differs,
-                $"what it has stored is not what a majority had at index {report.Index}: hash {mine.Stored:x16} instead of {stored.Stored:x16}");
+                $"what it has stored is not what a majority had at index {report.Index}: hash {mine.Stored:x16} instead of {stored.Stored:x16}"
+                + Where([mine, stored]));
         }
 
         if (applied is not null && mine.AppliedSince == applied.AppliedSince && mine.AppliedFormat == applied.AppliedFormat && mine.Applied != applied.Applied)
@@ -163,7 +168,15 @@ internal sealed class HashVote<TCursor>(ulong self, ulong state, TCursor first)
         : null;
 
     private static string Describe(List<HashReport<TCursor>> reports) =>
-        string.Join(", ", reports.Select(static each => $"member {each.Member:x}: {each.Stored:x16} {each.Applied:x16}"));
+        string.Join(", ", reports.Select(static each => $"member {each.Member:x}: {each.Stored:x16} {each.Applied:x16}")) + Where(reports);
+
+    private static string? Where(List<HashReport<TCursor>> reports) =>
+        (from one in reports
+         from other in reports
+         where one.Parts is not null && other.Parts is not null && one.Format == other.Format
+         select StateDigest.FirstDifference(one.Parts!, other.Parts!) into path
+         where path is not null
+         select $", first in {path}").FirstOrDefault();
 
     private static HashReport<TCursor>? Majority<T>(List<HashReport<TCursor>> reports, int needed, Func<HashReport<TCursor>, T> of)
         where T : notnull =>

@@ -115,7 +115,33 @@ internal sealed class PeerChecks(MemberId self, long startNs, long lastIndexAtSt
         using var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);
         Array.ForEach([(ulong)report.Index, report.Format, report.Stored, report.AppliedFormat, (ulong)report.AppliedSince, report.Applied], writer.Write);
+
+        // Earlier versions read no further.
+        foreach ((string path, ulong hash) in report.Parts ?? Enumerable.Empty<KeyValuePair<string, ulong>>())
+        {
+            writer.Write(path);
+            writer.Write(hash);
+        }
+
         return bytes.ToArray();
+    }
+
+    private static Dictionary<string, ulong>? ReadParts(BinaryReader reader)
+    {
+        try
+        {
+            Dictionary<string, ulong> parts = [];
+            while (reader.BaseStream.Position < reader.BaseStream.Length && parts.Count < StateDigest.MaxParts)
+            {
+                parts[reader.ReadString()] = reader.ReadUInt64();
+            }
+
+            return parts.Count > 0 ? parts : null;
+        }
+        catch (Exception exception) when (exception is IOException or FormatException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Returns the index of the report's check; 0 when the bytes are no report.</summary>
@@ -129,7 +155,7 @@ internal sealed class PeerChecks(MemberId self, long startNs, long lastIndexAtSt
         using var reader = new BinaryReader(new MemoryStream(bytes));
         var report = new HashReport<byte>(
             from.Value, 0, reader.ReadInt64(), reader.ReadUInt64(), reader.ReadUInt64(), 0, reader.ReadUInt64(), reader.ReadInt64(), reader.ReadUInt64());
-        Driver.Reported(report, context.Voters, context.Leads, context.NowNs);
+        Driver.Reported(report with { Parts = ReadParts(reader) }, context.Voters, context.Leads, context.NowNs);
         return report.Index;
     }
 }

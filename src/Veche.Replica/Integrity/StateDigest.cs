@@ -1,5 +1,8 @@
 using System.Buffers;
+using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Veche.Log;
 
 namespace Veche.Replica.Integrity;
@@ -8,8 +11,12 @@ namespace Veche.Replica.Integrity;
 /// <param name="isExact">Otherwise in any order.</param>
 /// <param name="shape">Of the JSON, where it is known.</param>
 /// <param name="cancellationToken">Makes the next write throw.</param>
-internal sealed class StateDigest(bool isExact, JsonShape? shape, CancellationToken cancellationToken) : BlockStream(64 << 10)
+/// <param name="isShared">Which of the shape's paths count; null for all. Computed properties never do.</param>
+internal sealed class StateDigest(bool isExact, JsonShape? shape, CancellationToken cancellationToken, Func<string, bool>? isShared = null)
+    : BlockStream(64 << 10)
 {
+    public const int MaxParts = 4096;
+
     private const ulong Seed = 0xCBF29CE484222325;
 
     private static readonly ulong[] OfByte = [.. Enumerable.Range(1, 256).Select(static value => Mix((ulong)value))];
@@ -21,7 +28,7 @@ internal sealed class StateDigest(bool isExact, JsonShape? shape, CancellationTo
     private readonly ArrayBufferWriter<byte> _unread = new();
     private readonly Stack<Container> _enclosing = new();
     private JsonReaderState _reader = new(new JsonReaderOptions { AllowMultipleValues = true, MaxDepth = 1024 });
-    private Container _current = new() { Inner = shape };
+    private Container _current = new() { Inner = shape, Path = shape?.Path };
     private ulong _bytes = Seed;
     private bool _isJson = !isExact;
     private bool? _isContainer;
@@ -31,6 +38,28 @@ internal sealed class StateDigest(bool isExact, JsonShape? shape, CancellationTo
 
     /// <summary>False for a format in which another order gives other bytes altogether. Known after <see cref="Complete"/>.</summary>
     public bool IsComparable => isExact || _isContainer != true;
+
+    /// <summary>By path, a hash of the values and the dictionary keys that lead to them. Null, 0 and false count as missing. Empty without a shape.</summary>
+    public Dictionary<string, ulong> Parts { get; } = [];
+
+    /// <summary>The first path of <paramref name="expected"/> with another hash, as messages name it; null when there is none.</summary>
+    public static string? FirstDifference(
+        IReadOnlyDictionary<string, ulong> expected, IReadOnlyDictionary<string, ulong> actual, Func<string, bool>? counts = null) => expected
+        .Where(part => part.Value != actual.GetValueOrDefault(part.Key) && (part.Key.Length == 0 || counts?.Invoke(part.Key) != false))
+        .Select(static part => Capabilities.State + part.Key)
+        .Min(StringComparer.Ordinal);
+
+    /// <summary>Of what stands between the commas and brackets of JSON, in any order.</summary>
+    public static ulong OfTokens(ReadOnlySpan<byte> json)
+    {
+        ulong hash = 0;
+        foreach (Range token in json.SplitAny(",[]{}"u8))
+        {
+            hash += Mix(InOrder(json[token]));
+        }
+
+        return hash;
+    }
 
     /// <summary>The finalizer of SplitMix64.</summary>
     public static ulong Mix(ulong value)
@@ -132,14 +161,28 @@ internal sealed class StateDigest(bool isExact, JsonShape? shape, CancellationTo
                 {
                     Shape = inner,
                     Inner = inner?.Element,
-                    IsOrdered = reader.TokenType == JsonTokenType.StartArray && inner is { Element: not null, IsSet: false },
+                    IsOrdered = reader.TokenType == JsonTokenType.StartArray && inner is { Element: not null, IsSet: false } && !_current.IsDerived,
+                    IsInDerived = _current.IsDerived,
+                    IsDerived = _current.IsDerived,
+                    Path = _current.Path,
+                    IsInParts = _current.Path is not null,
+                    Keys = _current.Keys + _current.Key,
                     Hash = (ulong)reader.TokenType,
                 };
                 break;
 
             case JsonTokenType.PropertyName:
                 _current.Name = InOrder(reader.ValueSpan);
-                _current.Inner = _current.Shape is { Element: null } owner ? owner.Properties.GetValueOrDefault(reader.GetString()!).Value : _current.Inner;
+                if (_current.Shape is { Info.Kind: JsonTypeInfoKind.Object } owner)
+                {
+                    BeginProperty(owner, reader.GetString()!);
+                }
+                else
+                {
+                    _current.Key = _current.Name;
+                    AddPart(Seed);
+                }
+
                 break;
 
             case JsonTokenType.EndObject or JsonTokenType.EndArray:
@@ -149,8 +192,36 @@ internal sealed class StateDigest(bool isExact, JsonShape? shape, CancellationTo
                 break;
 
             default:
-                _current.Add(InOrder(reader.ValueSpan) + (ulong)reader.TokenType);
+                ulong value = InOrder(reader.ValueSpan) + (ulong)reader.TokenType;
+                _current.Add(value);
+                AddPart(reader.TokenType is JsonTokenType.Null or JsonTokenType.False || reader.ValueSpan is [(byte)'0'] ? 0 : value);
+                if (_current.IsDiscriminator)
+                {
+                    _current.Variant = _current.Shape!.Variants.GetValueOrDefault(Encoding.UTF8.GetString(reader.ValueSpan)).Value;
+                }
+
                 break;
+        }
+    }
+
+    private void BeginProperty(JsonShape owner, string name)
+    {
+        JsonShape.Property? declared = owner.Properties.GetValueOrDefault(name);
+        JsonShape.Property? property = declared ?? _current.Variant?.Properties.GetValueOrDefault(name);
+        string path = property?.Path ?? $"{(_current.Variant ?? owner).Path}.{name}";
+        bool counts = property?.IsStored != false && isShared?.Invoke(path) != false;
+        _current.Inner = property?.Value;
+        _current.IsDiscriminator = name == owner.Discriminator;
+        _current.IsDerived = _current.IsInDerived || declared is null;
+        _current.IsSkipped = property is not null && !counts;
+        _current.Path = counts && _current.IsInParts ? path : null;
+    }
+
+    private void AddPart(ulong value)
+    {
+        if (_current.Path is { } path && (Parts.Count < MaxParts || Parts.ContainsKey(path)))
+        {
+            CollectionsMarshal.GetValueRefOrAddDefault(Parts, path, out _) += value == 0 ? 0 : Mix(value ^ Mix(_current.Keys + _current.Key));
         }
     }
 
@@ -165,6 +236,29 @@ internal sealed class StateDigest(bool isExact, JsonShape? shape, CancellationTo
         public ulong Hash;
         public bool IsOrdered;
 
-        public void Add(ulong value) => Hash = (IsOrdered ? Mix(Hash) : Hash) + Mix(Mix(value) ^ Name);
+        /// <summary>The derived type that the discriminator has named.</summary>
+        public JsonShape? Variant;
+        public bool IsDiscriminator;
+
+        /// <summary>The next value is, and this one is, within a property of a derived type. Members have always hashed lists there in any order.</summary>
+        public bool IsDerived, IsInDerived;
+
+        /// <summary>The next value does not count.</summary>
+        public bool IsSkipped;
+
+        /// <summary>The part that the next value belongs to; null for none.</summary>
+        public string? Path;
+        public bool IsInParts;
+
+        /// <summary>Of the dictionary keys that lead here, and of the next value's.</summary>
+        public ulong Keys, Key;
+
+        public void Add(ulong value)
+        {
+            if (!IsSkipped)
+            {
+                Hash = (IsOrdered ? Mix(Hash) : Hash) + Mix(Mix(value) ^ Name);
+            }
+        }
     }
 }

@@ -14,26 +14,39 @@ internal sealed class StateHasher
     private readonly IStateMachine _stateMachine;
     private readonly TypedStateMachine? _typed;
     private readonly StateComparison _comparison;
-    private readonly ulong _format;
-    private readonly ulong _resultsFormat;
+    private readonly string[] _build;
+    private volatile bool _doubtsSave = true;
+    private volatile bool _isSaveUnstable;
     private (long Since, ulong Hash) _results;
     private (long Since, ulong Hash) _lastResults;
 
     public StateHasher(IStateMachine stateMachine, StateComparison comparison)
     {
         (_stateMachine, _typed, _comparison) = (stateMachine, stateMachine.Unwrapped as TypedStateMachine, comparison);
-
-        // New code may write an equal state or result as other bytes. JSON tells by its names. A typed state machine changes any other format
-        // of its state only with its active version, which is the same for all at one index. Without versions, only one build is compared.
-        string[] build = [stateMachine.Unwrapped.GetType().Module.ModuleVersionId.ToString()];
-        _format = comparison == StateComparison.ResultsOnly ? NotCompared
-            : FormatOf([$"{comparison}", .. (IEnumerable<string>?)_typed?.StateShape?.Paths ?? (_typed is null ? build : [])]);
-        _resultsFormat = FormatOf(_typed?.ResultNames ?? build);
+        _build = [stateMachine.Unwrapped.GetType().Module.ModuleVersionId.ToString()];
         _results.Since = stateMachine.Applied.Index == 0 ? 1 : 0;
     }
 
     /// <summary>The data of a check's entry. It is too short for a <see cref="CommandHeader"/>, so no state machine of any version sees a command.</summary>
     public static ReadOnlyMemory<byte> Check { get; } = "veche.check"u8.ToArray();
+
+    /// <summary><c>Save</c> has written one state in two ways, as with a timestamp. Only results are compared from then on.</summary>
+    public bool IsSaveUnstable => _isSaveUnstable;
+
+    /// <summary>Null for a state without a shape.</summary>
+    public static Dictionary<string, ulong>? PartsOf(TypedStateMachine code)
+    {
+        if (code.StateShape is null)
+        {
+            return null;
+        }
+
+        using var digest = new StateDigest(isExact: false, code.StateShape, CancellationToken.None, code.SharedPaths());
+        using IStateImage image = code.CaptureValues(spillTo: null);
+        image.WriteTo(digest);
+        digest.Complete();
+        return digest.Parts;
+    }
 
     public static bool IsCheck(in Entry entry) => entry.Kind == EntryKind.Command && entry.Data.Span.SequenceEqual(Check.Span);
 
@@ -59,27 +72,68 @@ internal sealed class StateHasher
     /// <summary>Another state was installed, so the results before it are unknown.</summary>
     public void Installed() => _results = default;
 
+    /// <summary>No state had a majority. The next check saves twice, as the first does, to see whether <c>Save</c> is the cause.</summary>
+    public void DoubtSave() => _doubtsSave = true;
+
     /// <summary>Pins the state at a check. What it returns hashes the state, once, on any thread.</summary>
     public Func<HashReport<byte>> Capture(MemberId self, ulong state, Func<Stream>? spillTo, CancellationToken cancellationToken)
     {
-        var report = new HashReport<byte>(self.Value, state, _stateMachine.Applied.Index, _format, 0, 0, _resultsFormat, _lastResults.Since, _lastResults.Hash);
-        if (_comparison == StateComparison.ResultsOnly)
+        var report = new HashReport<byte>(
+            self.Value, state, _stateMachine.Applied.Index, NotCompared, 0, 0, FormatOf(_typed?.ResultNames ?? _build), _lastResults.Since, _lastResults.Hash);
+        if (_comparison == StateComparison.ResultsOnly || _isSaveUnstable)
         {
             return () => report;
         }
 
-        IStateImage image = _typed is null ? _stateMachine.CaptureOrSpill(spillTo) : _typed.CaptureState(spillTo);
+        Func<string, bool>? isShared = _comparison == StateComparison.Exact ? null : _typed?.SharedPaths();
+        IStateImage Pin() => _typed is null ? _stateMachine.CaptureOrSpill(spillTo) : _typed.CaptureValues(spillTo);
+        HashReport<byte> Hash(IStateImage image)
+        {
+            using var digest = new StateDigest(_comparison == StateComparison.Exact, _typed?.StateShape, cancellationToken, isShared);
+            image.WriteTo(digest);
+            ulong hash = digest.Complete();
+            return digest.IsComparable ? report with { Format = StateFormat(isShared), Stored = hash, Parts = digest.Parts.Count > 0 ? digest.Parts : null } : report;
+        }
+
+        IStateImage first = Pin();
+        IStateImage? second;
+        try
+        {
+            second = _doubtsSave && _typed?.StateShape is null && !_stateMachine.IsDurable ? Pin() : null;
+            _doubtsSave = false;
+        }
+        catch
+        {
+            first.Dispose();
+            throw;
+        }
+
         return () =>
         {
-            using (image)
+            using (first)
+            using (second)
             {
-                using var digest = new StateDigest(_comparison == StateComparison.Exact, _typed?.StateShape, cancellationToken);
-                image.WriteTo(digest);
-                ulong hash = digest.Complete();
-                return digest.IsComparable ? report with { Stored = hash } : report with { Format = NotCompared };
+                HashReport<byte> hashed = Hash(first);
+                _isSaveUnstable = second is not null && Hash(second).Stored != hashed.Stored;
+                return _isSaveUnstable ? report : hashed;
             }
         };
     }
 
-    private static ulong FormatOf(IEnumerable<string> names) => StateDigest.InOrder(Encoding.UTF8.GetBytes(string.Join('\n', names.Order(StringComparer.Ordinal))));
+    public static ulong FormatOf(IEnumerable<string> names) => StateDigest.InOrder(Encoding.UTF8.GetBytes(string.Join('\n', names.Order(StringComparer.Ordinal))));
+
+    /// <summary>
+    /// New code may write an equal state as other bytes. JSON tells by the paths that count. A typed state machine changes any other format only with its
+    /// active version, which is the same for all at one index. Without versions, only one build is compared.
+    /// </summary>
+    private ulong StateFormat(Func<string, bool>? isShared)
+    {
+        IEnumerable<string> names = _typed is null ? _build : [];
+        if (_typed?.StateShape is { } shape)
+        {
+            names = shape.Paths.Where(path => isShared is null || (isShared(path) && shape.Types[path] != JsonShape.Computed));
+        }
+
+        return FormatOf([$"{_comparison}", .. names]);
+    }
 }

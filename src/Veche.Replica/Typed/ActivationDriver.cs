@@ -6,17 +6,20 @@ namespace Veche.Replica;
 internal sealed record ActivationStep(CommandBuffer? Command, VersionObstacle<MemberId, Capabilities>? Obstacle);
 
 /// <summary>Decides when the members are asked what their code has, and what their answers activate. Not thread-safe.</summary>
-internal sealed class ActivationDriver(TypedStateMachine stateMachine, long startNs)
+internal sealed class ActivationDriver(TypedStateMachine stateMachine, long startNs, bool holds = false)
 {
     /// <summary>The leader asks this often while something is not active.</summary>
     private const long IntervalNs = 250_000_000;
 
     private long _askedNs = startNs;
 
+    /// <summary>Only an operator's call activates anything. The first activation is not held: it notes what the cluster runs.</summary>
+    public bool IsHeld => holds && stateMachine.Active is not null;
+
     /// <summary>True when the other members are to be asked now.</summary>
     public bool Tick(StepContext context)
     {
-        bool isDue = context.Leads && stateMachine.AwaitsActivation && context.NowNs - _askedNs >= IntervalNs;
+        bool isDue = context.Leads && !IsHeld && stateMachine.AwaitsActivation && context.NowNs - _askedNs >= IntervalNs;
         _askedNs = isDue ? context.NowNs : _askedNs;
         return isDue;
     }

@@ -1,10 +1,13 @@
 using System.Text;
+using Veche.Replica.Integrity;
 
 namespace Veche.Replica;
 
 /// <summary>One kind of command: its name in the log, its serialization and its handler.</summary>
 internal abstract class CommandHandler(string name)
 {
+    private uint? _resultFormat;
+
     public string Name => name;
 
     public byte[] Utf8Name { get; } = Encoding.UTF8.GetBytes(name);
@@ -14,6 +17,12 @@ internal abstract class CommandHandler(string name)
 
     /// <summary>The paths in the JSON of its result.</summary>
     public abstract IEnumerable<string> ResultNames { get; }
+
+    /// <summary>Null unless the command is JSON.</summary>
+    public abstract JsonShape? Shape { get; }
+
+    /// <summary>Differs when equal results would be written with other properties. Never 0.</summary>
+    public uint ResultFormat => _resultFormat ??= (uint)StateHasher.FormatOf(ResultNames.Where(static path => !path.Contains('=', StringComparison.Ordinal))) | 1;
 
     /// <exception cref="ArgumentException">The command does not survive serialization.</exception>
     public abstract byte[] Serialize(ICommand command);
@@ -36,6 +45,8 @@ internal sealed class CommandHandler<TCommand, TResult>(string name, ICommandSer
     public override IEnumerable<string> Names => NamesOf<TCommand>();
 
     public override IEnumerable<string> ResultNames => NamesOf<TResult>();
+
+    public override JsonShape? Shape => _json?.ShapeOf<TCommand>();
 
     public override byte[] Serialize(ICommand command)
     {

@@ -105,6 +105,8 @@ public abstract class DurableStateMachine : TypedStateMachine
     /// <summary>Not used: <see cref="OpenImage"/> takes its place.</summary>
     protected sealed override Action<Stream>? Freeze() => null;
 
+    internal sealed override bool IsBroken => _isBroken;
+
     internal sealed override IStateImage CaptureState(Func<Stream>? spillTo)
     {
         lock (_changing)

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Veche.Replica.Integrity;
 
 namespace Veche.Replica;
 
@@ -12,6 +13,7 @@ public abstract class ImmutableStateMachine<TState> : TypedStateMachine
 {
     private readonly JsonTypeInfo<TState> _format;
     private readonly JsonCommandSerializer _json;
+    private readonly KeyComparers _comparers;
 
     /// <summary>Serializes the state, commands and results as JSON.</summary>
     /// <param name="initial">The state before the first command.</param>
@@ -24,6 +26,7 @@ public abstract class ImmutableStateMachine<TState> : TypedStateMachine
         _json = JsonCommandSerializer.For(formats);
         _json.Require<TState>();
         _format = _json.InfoOf<TState>();
+        _comparers = new KeyComparers(StateShape, initial);
         State = initial;
     }
 
@@ -36,12 +39,48 @@ public abstract class ImmutableStateMachine<TState> : TypedStateMachine
     protected sealed override void Save(Stream destination) => Freeze()(destination);
 
     /// <inheritdoc/>
-    protected sealed override void Load(Stream source) => State = JsonSerializer.Deserialize(source, _format)!;
+    protected sealed override void Load(Stream source)
+    {
+        Func<string, bool> isShared = SharedPaths();
+        using StateDigest? stored = VerifiesLoad ?? AwaitsActivation ? new StateDigest(isExact: false, StateShape, default, isShared) : null;
+        TState loaded = Read(source, stored);
+        if (stored is not null)
+        {
+            using var kept = new StateDigest(isExact: false, StateShape, default, isShared);
+            JsonSerializer.Serialize(kept, loaded, _format);
+            stored.Complete();
+            kept.Complete();
+            if (StateDigest.FirstDifference(stored.Parts, kept.Parts) is { } path)
+            {
+                throw new InvalidDataException($"{GetType().Name} would lose or change the stored values of {path}. {CodeChanges.Advice(path)}.");
+            }
+        }
+
+        State = loaded;
+    }
 
     /// <inheritdoc/>
     protected sealed override Action<Stream> Freeze()
     {
         TState frozen = State;
-        return destination => JsonSerializer.Serialize(destination, frozen, _format);
+        return destination => _comparers.Write(destination, frozen);
+    }
+
+    internal sealed override IStateImage CaptureValues(Func<Stream>? spillTo)
+    {
+        TState frozen = State;
+        return new StateImage(Applied, destination => JsonSerializer.Serialize(destination, frozen, _format), owned: null);
+    }
+
+    private TState Read(Stream source, Stream? copy)
+    {
+        try
+        {
+            return (TState)_comparers.Read(source, copy)!;
+        }
+        catch (Exception exception) when (exception is JsonException or ArgumentException)
+        {
+            throw new InvalidDataException($"{GetType().Name} cannot read the stored state: {exception.Message}", exception);
+        }
     }
 }

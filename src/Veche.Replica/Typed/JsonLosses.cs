@@ -54,7 +54,29 @@ internal static class JsonLosses
             .FirstOrDefault(static loss => loss is not null);
     }
 
-    private static bool IsCarried(JsonPropertyInfo property, JsonTypeInfo owner) => property.Get is not null
+    /// <summary>Where the JSON lacks this property, generated code overwrites its initial value with the default of its type.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Trimmed)]
+    public static bool LosesInitializer(JsonPropertyInfo property, JsonTypeInfo owner)
+    {
+        if (property.AssociatedParameter is not { IsMemberInitializer: true } || owner.ConstructorAttributeProvider is not ConstructorInfo constructor)
+        {
+            return false;
+        }
+
+        try
+        {
+            object? initial = property.Get!(constructor.Invoke(new object?[constructor.GetParameters().Length]));
+            bool isNullable = !property.PropertyType.IsValueType || Nullable.GetUnderlyingType(property.PropertyType) is not null;
+            return !Equals(initial, isNullable ? null : RuntimeHelpers.GetUninitializedObject(property.PropertyType));
+        }
+        catch (TargetInvocationException)
+        {
+            // The constructor refuses empty arguments, so an initial value cannot be ruled out.
+            return true;
+        }
+    }
+
+    public static bool IsCarried(JsonPropertyInfo property, JsonTypeInfo owner) => property.Get is not null
         && (property.Set is not null
             || property.AssociatedParameter is not null
             || (property.ObjectCreationHandling ?? owner.PreferredPropertyObjectCreationHandling ?? owner.Options.PreferredObjectCreationHandling)

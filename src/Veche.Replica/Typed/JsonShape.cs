@@ -10,10 +10,27 @@ namespace Veche.Replica;
 /// </summary>
 internal sealed class JsonShape
 {
+    /// <summary>In <see cref="Types"/>: a property that is written, and not read back.</summary>
+    public const string Computed = "computed";
+
     /// <summary>Bounds the paths of types that refer to each other.</summary>
     private const int MaxDepth = 10;
 
-    private JsonShape(string path) => Path = path;
+    private JsonShape(string path, JsonTypeInfo info)
+    {
+        Path = path;
+        Info = info;
+    }
+
+    public sealed record Property(string Path, JsonShape? Value, JsonPropertyInfo Info, bool IsStored);
+
+    public JsonTypeInfo Info { get; }
+
+    /// <summary>The property whose value this is; null for an element, a derived type and the root.</summary>
+    public JsonPropertyInfo? Owner { get; private init; }
+
+    /// <summary>It is or contains a set or a dictionary.</summary>
+    public bool HasKeys { get; private set; }
 
     public string Path { get; }
 
@@ -23,7 +40,7 @@ internal sealed class JsonShape
     /// <summary>Of a collection or a dictionary.</summary>
     public JsonShape? Element { get; private set; }
 
-    public Dictionary<string, (string Path, JsonShape? Value)> Properties { get; } = [];
+    public Dictionary<string, Property> Properties { get; } = [];
 
     /// <summary>Derived types by their discriminator, and enum values by their JSON.</summary>
     public Dictionary<string, (string Path, JsonShape? Value)> Variants { get; } = [];
@@ -33,10 +50,16 @@ internal sealed class JsonShape
     /// <summary>All paths; filled at the root only.</summary>
     public List<string> Paths { get; } = [];
 
+    /// <summary>The type at each path, or the name of the enum value; filled at the root only. Classes and collections may be renamed, and have no name.</summary>
+    public Dictionary<string, string> Types { get; } = [];
+
+    /// <summary>This shape and all below it; filled at the root only.</summary>
+    public List<JsonShape> Shapes { get; } = [];
+
     public static JsonShape Of(JsonTypeInfo type)
     {
-        var root = new JsonShape(string.Empty);
-        root.Fill(type, new() { [type.Type] = root }, root.Paths);
+        var root = new JsonShape(string.Empty, type);
+        root.Fill(type, new() { [type.Type] = root }, root, isStored: true);
         return root;
     }
 
@@ -65,7 +88,7 @@ internal sealed class JsonShape
             return elements.All(element => Element.Prune(element, isActive, inactive));
         }
 
-        foreach ((string name, (string path, JsonShape? shape)) in value is JsonObject ? Properties : [])
+        foreach ((string name, (string path, JsonShape? shape, _, _)) in value is JsonObject ? Properties : [])
         {
             if (!isActive(path) && value!.AsObject().Remove(name))
             {
@@ -80,47 +103,73 @@ internal sealed class JsonShape
         return true;
     }
 
-    private void Fill(JsonTypeInfo info, Dictionary<Type, JsonShape> enclosing, List<string> paths)
+    private static string NameOf(Type declared, JsonSerializerOptions options, int depth = 0)
     {
+        Type type = Nullable.GetUnderlyingType(declared) ?? declared;
+        if (type.IsEnum)
+        {
+            return "an enum";
+        }
+
+        if (depth < MaxDepth && options.TryGetTypeInfo(type, out JsonTypeInfo? info) && info.ElementType is { } element)
+        {
+            return $"{NameOf(element, options, depth + 1)}[{(info.KeyType is { } key ? NameOf(key, options) : string.Empty)}]";
+        }
+
+        return type.Namespace == "System" && !type.IsGenericType ? type.Name : "an object";
+    }
+
+    private void Fill(JsonTypeInfo info, Dictionary<Type, JsonShape> enclosing, JsonShape root, bool isStored)
+    {
+        root.Shapes.Add(this);
+        foreach (JsonShape outer in enclosing.Values)
+        {
+            outer.HasKeys |= isStored && KeyedCollection.IsOne(info);
+        }
+
         if (info.Type.IsEnum)
         {
             foreach (object number in Enum.GetValuesAsUnderlyingType(info.Type))
             {
                 string json = JsonSerializer.SerializeToNode(Enum.ToObject(info.Type, number), info)!.ToString();
-                Variants[json] = Part($"{Path}={json}", type: null);
+                Variants[json] = Part($"{Path}={json}", type: null, $"{Enum.ToObject(info.Type, number)}");
             }
         }
 
         if (info.ElementType is { } element)
         {
             IsSet = info.Type.Name.Contains("Set`", StringComparison.Ordinal) || info.Type.Name == "ConcurrentBag`1";
-            Element = Within($"{Path}[]", element);
+            Element = Within($"{Path}[]", element, owner: null, isStored);
         }
 
         foreach (JsonPropertyInfo property in info.Kind == JsonTypeInfoKind.Object ? info.Properties.Where(static property => property.Get is not null) : [])
         {
-            Properties[property.Name] = Part($"{Path}.{property.Name}", property.CustomConverter is null ? property.PropertyType : null);
+            (string path, JsonShape? value) = Part(
+                $"{Path}.{property.Name}", property.CustomConverter is null ? property.PropertyType : null, NameOf(property.PropertyType, info.Options), property);
+            Properties[property.Name] = new Property(path, value, property, JsonLosses.IsCarried(property, info));
         }
 
         Discriminator = info.PolymorphismOptions?.TypeDiscriminatorPropertyName;
         foreach (JsonDerivedType derived in info.PolymorphismOptions?.DerivedTypes ?? [])
         {
-            Variants[$"{derived.TypeDiscriminator}"] = Part($"{Path}:{derived.TypeDiscriminator}", derived.DerivedType);
+            Variants[$"{derived.TypeDiscriminator}"] = Part($"{Path}:{derived.TypeDiscriminator}", derived.DerivedType, "a derived type");
         }
 
-        (string, JsonShape?) Part(string path, Type? type)
+        (string, JsonShape?) Part(string path, Type? type, string name, JsonPropertyInfo? owner = null)
         {
-            paths.Add(path);
-            return (path, type is null ? null : Within(path, type));
+            bool isValueStored = isStored && (owner is null || JsonLosses.IsCarried(owner, info));
+            root.Paths.Add(path);
+            root.Types[path] = isValueStored ? name : Computed;
+            return (path, type is null ? null : Within(path, type, owner, isValueStored));
         }
 
-        JsonShape? Within(string path, Type declared)
+        JsonShape? Within(string path, Type declared, JsonPropertyInfo? owner, bool isValueStored)
         {
             Type type = Nullable.GetUnderlyingType(declared) ?? declared;
             if (!enclosing.TryGetValue(type, out JsonShape? shape) && enclosing.Count < MaxDepth && info.Options.TryGetTypeInfo(type, out JsonTypeInfo? inner))
             {
-                enclosing[type] = shape = new JsonShape(path);
-                shape.Fill(inner, enclosing, paths);
+                enclosing[type] = shape = new JsonShape(path, inner) { Owner = owner };
+                shape.Fill(inner, enclosing, root, isValueStored);
                 enclosing.Remove(type);
             }
 

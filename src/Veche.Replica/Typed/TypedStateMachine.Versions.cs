@@ -41,8 +41,10 @@ public abstract partial class TypedStateMachine
     /// <summary>Null unless the state is saved as JSON of a known type.</summary>
     internal virtual JsonShape? StateShape => null;
 
-    /// <summary>Null unless results are JSON.</summary>
-    internal IEnumerable<string>? ResultNames => _serializer is JsonCommandSerializer ? _handlers.SelectMany(static handler => handler.ResultNames) : null;
+    /// <summary>Of the commands that are active. Null unless results are JSON.</summary>
+    internal IEnumerable<string>? ResultNames => _serializer is JsonCommandSerializer
+        ? _handlers.Where(handler => _active?.Names.Contains(handler.Name) != false).SelectMany(static handler => handler.ResultNames)
+        : null;
 
     /// <summary>The command that activates what these members have in common; null when that is active already.</summary>
     internal CommandBuffer? Activation(IReadOnlyList<Capabilities> members)
@@ -61,11 +63,12 @@ public abstract partial class TypedStateMachine
     {
         // Also with nothing active, so that a bad CodeVersion is refused at the start.
         Capabilities own = Own;
+        RequireDeclaredVersions();
         if (active is not null && !own.Includes(active))
         {
             throw new InvalidDataException(
                 $"{GetType().Name} lacks {own.Lacks(active)}, which the cluster has activated. Run code that has it."
-                + (CodeVersion == active.Version ? $" To remove or rename it on purpose, raise {nameof(CodeVersion)}." : string.Empty));
+                + (CodeVersion == active.Version ? $" Keep a renamed property with [JsonPropertyName]. To remove it, raise {nameof(CodeVersion)}." : string.Empty));
         }
     }
 
@@ -81,7 +84,14 @@ public abstract partial class TypedStateMachine
         using var bytes = new MemoryStream(payload.ToArray());
         var activation = Capabilities.Read(bytes);
         Require(activation);
+        int before = ActiveVersion;
+        WantsSnapshot |= activation.Version > before && !IsUnused;
         _active = _active?.After(activation) ?? activation;
+        foreach ((_, Action migrate) in _migrations.Where(migration => migration.Key > before && migration.Key <= ActiveVersion))
+        {
+            migrate();
+        }
+
         return new CommandOutcome(CommandStatus.Applied, default);
     }
 
@@ -90,6 +100,11 @@ public abstract partial class TypedStateMachine
     {
         CommandHandler handler = HandlerOf(command);
         byte[] payload = handler.Serialize(command);
+        if (ActiveVersion < OldestCodeVersion)
+        {
+            throw new NotActiveException($"version {OldestCodeVersion}");
+        }
+
         return CommandEnvelope.Write(id, _limits, handler.Utf8Name, _active is { } active && AwaitsActivation ? handler.Restrict(payload, active) : payload);
     }
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Serialization;
 using Veche.Raft;
+using Veche.Replica.Integrity;
 
 namespace Veche.Replica;
 
@@ -93,9 +94,7 @@ public abstract partial class TypedStateMachine : IStateMachine
             {
                 try
                 {
-                    batch.SetResult(i, !CommandEnvelope.TryRead(entry.Data.Span, out CommandEnvelope command) ? Apply(entry.Data.Span)
-                        : command.Name.IsEmpty ? Activate(command.Payload)
-                        : (command.HasStringKey ? _stringKeys : _sessions).Apply(command, HandlerOf(command.Name)));
+                    batch.SetResult(i, CommandEnvelope.TryRead(entry.Data.Span, out CommandEnvelope command) ? Apply(command) : Apply(entry.Data.Span));
                 }
                 catch (Exception exception) when (exception is not StateDamagedException)
                 {
@@ -135,6 +134,12 @@ public abstract partial class TypedStateMachine : IStateMachine
             // First, so that Load sees the version under which the state was saved.
             ReadTables(format > 0 ? image : null, hasActive: () => format == 2);
             Require(_active);
+            if (!IsUnused && ActiveVersion < OldestCodeVersion)
+            {
+                throw new InvalidDataException(
+                    $"the snapshot is of version {ActiveVersion}, and {nameof(OldestCodeVersion)} is {OldestCodeVersion}. Run a release in between first");
+            }
+
             using var state = new PrefixedStream(format > 0 ? default : start.AsMemory(0, read), image);
             Load(state);
         }
@@ -189,6 +194,22 @@ public abstract partial class TypedStateMachine : IStateMachine
     /// <summary>The application's own state, without the engine's tables.</summary>
     internal virtual IStateImage CaptureState(Func<Stream>? spillTo) => StateImage.Of(Applied, Freeze(), Save, spillTo);
 
+    /// <summary>The same for a hash, which needs nothing but the values.</summary>
+    internal virtual IStateImage CaptureValues(Func<Stream>? spillTo) => CaptureState(spillTo);
+
+    /// <summary>A call into its store has failed half-way, so the member cannot go on.</summary>
+    internal virtual bool IsBroken => false;
+
+    /// <summary>Null for an entry that is no typed command.</summary>
+    internal CommandHandler? HandlerOf(in Committed entry) =>
+        CommandEnvelope.TryRead(entry.Data.Span, out CommandEnvelope command) && !command.Name.IsEmpty ? HandlerOf(command.Name) : null;
+
+    /// <summary>The format of a result in the upper half, and its hash in the lower; 0 unless a handler has run.</summary>
+    internal ulong HashOfResult(in Committed entry, object? result) =>
+        result is CommandOutcome { Status: CommandStatus.Applied, Result: var bytes } && HandlerOf(entry) is { } handler
+            ? ((ulong)handler.ResultFormat << 32) | (uint)(_serializer is JsonCommandSerializer ? StateDigest.OfTokens(bytes.Span) : StateDigest.InAnyOrder(bytes.Span))
+            : 0;
+
     /// <summary>Copies the tables now, and returns what writes the copy.</summary>
     private protected Action<Stream> FreezeTables() =>
         _active is { } active ? _sessions.Freeze() + (destination => destination.Write(active.ToBytes())) + _stringKeys.Freeze() : _sessions.Freeze();
@@ -200,6 +221,17 @@ public abstract partial class TypedStateMachine : IStateMachine
         _sessions = source is null ? new RetainedResults() : RetainedResults.Read(source);
         _active = source is not null && hasActive() ? Capabilities.Read(source) : null;
         _stringKeys = _active is null ? new RetainedResults(byArrival: true) : RetainedResults.Read(source!, byArrival: true);
+    }
+
+    private CommandOutcome Apply(CommandEnvelope command)
+    {
+        if (command.Name.IsEmpty)
+        {
+            return Activate(command.Payload);
+        }
+
+        RequireRules();
+        return (command.HasStringKey ? _stringKeys : _sessions).Apply(command, HandlerOf(command.Name));
     }
 
     private IStateImage CaptureOrSpill(Func<Stream>? spillTo)

@@ -1,0 +1,129 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Text;
+using Veche.Log;
+using Veche.Raft;
+
+namespace Veche.Replica.Integrity;
+
+/// <summary>
+/// What a member's code made of its log, for <see cref="VerifiedReplay"/>: a hash of each recent result, hashes of the state at one entry, and the active
+/// code's types. A part that is torn, or belongs to another log, is ignored. So only the types are synced.
+/// </summary>
+internal sealed class AppliedRecord(IDisk disk, ulong incarnation) : IDisposable
+{
+    /// <summary>The file of results is a ring, by index. A slot has a checksum that covers position and incarnation (8), and the result's hash (8).</summary>
+    public const int Slots = 1 << 19;
+
+    private const int SlotBytes = 16;
+    private const int MaxTableBytes = 16 << 20;
+    private const string ResultsFile = "applied-results";
+    private const string StateFile = "applied-state";
+    private const string TypesFile = "applied-types";
+    private const string At = "@";
+
+    private IDiskFile? _results;
+    private byte[] _slots = [];
+
+    /// <summary>The results and the state are not to be reproduced: they were wrong, or an operator has said so.</summary>
+    public void Forget()
+    {
+        foreach (string name in ((string[])[ResultsFile, StateFile]).Where(disk.Exists))
+        {
+            disk.Delete(name);
+            disk.SyncDirectory();
+        }
+    }
+
+    public void WriteResults(TypedStateMachine code, ApplyBatch batch)
+    {
+        _slots = _slots.Length < batch.Count * SlotBytes ? new byte[2 * batch.Count * SlotBytes] : _slots;
+        for (int i = 0; i < batch.Count; i++)
+        {
+            ulong result = code.HashOfResult(batch.Entries[i], batch.ResultOf(i));
+            BinaryPrimitives.WriteUInt64LittleEndian(_slots.AsSpan(i * SlotBytes), TagOf(batch.Entries[i].Position, result));
+            BinaryPrimitives.WriteUInt64LittleEndian(_slots.AsSpan((i * SlotBytes) + 8), result);
+        }
+
+        _results ??= disk.Open(ResultsFile);
+        for (int done = 0; done < batch.Count;)
+        {
+            int slot = (int)(batch.Entries[done].Position.Index % Slots);
+            int count = Math.Min(batch.Count - done, Slots - slot);
+            _results.Write(slot * SlotBytes, _slots.AsSpan(done * SlotBytes, count * SlotBytes));
+            done += count;
+        }
+    }
+
+    /// <summary>Gives what <see cref="TypedStateMachine.HashOfResult"/> was for an entry; null unless it is known to have been applied.</summary>
+    public Func<LogPosition, ulong?> ReadResults()
+    {
+        byte[] ring = ReadFile(ResultsFile);
+        return position =>
+        {
+            int at = (int)(position.Index % Slots) * SlotBytes;
+            if (at + SlotBytes > ring.Length)
+            {
+                return null;
+            }
+
+            ulong result = BinaryPrimitives.ReadUInt64LittleEndian(ring.AsSpan(at + 8));
+            return BinaryPrimitives.ReadUInt64LittleEndian(ring.AsSpan(at)) == TagOf(position, result) ? result : null;
+        };
+    }
+
+    public void WriteState(long index, IReadOnlyDictionary<string, ulong> parts) => WriteTable(
+        StateFile, parts.Append(new(At, (ulong)index)).ToDictionary(static part => part.Key, static part => part.Value.ToString(CultureInfo.InvariantCulture)));
+
+    /// <summary>The index is 0 when there is none.</summary>
+    public (long Index, Dictionary<string, ulong> Parts) ReadState()
+    {
+        var parts = ReadTable(StateFile).ToDictionary(static part => part.Key, static part => ulong.Parse(part.Value, CultureInfo.InvariantCulture));
+        parts.Remove(At, out ulong index);
+        return ((long)index, parts);
+    }
+
+    public void WriteTypes(IReadOnlyDictionary<string, string> types) => WriteTable(TypesFile, types);
+
+    public Dictionary<string, string> ReadTypes() => ReadTable(TypesFile);
+
+    public void Dispose() => _results?.Dispose();
+
+    private ulong TagOf(LogPosition position, ulong result) =>
+        StateDigest.Mix(StateDigest.Mix(StateDigest.Mix(incarnation + (ulong)position.Index) + (ulong)position.Term) + result);
+
+    /// <summary>A checksum that begins from the incarnation (8), then keys and values in UTF-8, each ended by a zero.</summary>
+    private void WriteTable(string name, IReadOnlyDictionary<string, string> table)
+    {
+        byte[] bytes = [.. new byte[8], .. Encoding.UTF8.GetBytes(string.Concat(table.Select(static pair => $"{pair.Key}\0{pair.Value}\0")))];
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes, StateDigest.InOrder(bytes.AsSpan(8), incarnation));
+        using IDiskFile file = disk.Open(name);
+        file.Write(0, bytes);
+        file.Truncate(bytes.Length);
+        if (name == TypesFile)
+        {
+            file.Sync();
+        }
+    }
+
+    private Dictionary<string, string> ReadTable(string name)
+    {
+        byte[] bytes = ReadFile(name);
+        return bytes.Length > 8 && BinaryPrimitives.ReadUInt64LittleEndian(bytes) == StateDigest.InOrder(bytes.AsSpan(8), incarnation)
+            ? Encoding.UTF8.GetString(bytes.AsSpan(8..^1)).Split('\0').Chunk(2).ToDictionary(static pair => pair[0], static pair => pair[1])
+            : [];
+    }
+
+    private byte[] ReadFile(string name)
+    {
+        if (!disk.Exists(name))
+        {
+            return [];
+        }
+
+        using IDiskFile file = disk.Open(name);
+        byte[] bytes = new byte[Math.Min(file.Length, MaxTableBytes)];
+        file.Read(0, bytes);
+        return bytes;
+    }
+}

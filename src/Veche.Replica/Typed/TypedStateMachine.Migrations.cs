@@ -1,0 +1,90 @@
+namespace Veche.Replica;
+
+/// <summary>What a release declares about the data of the releases before it.</summary>
+public abstract partial class TypedStateMachine
+{
+    private readonly SortedDictionary<int, Action> _migrations = [];
+    private readonly List<(int Version, string Path)> _allowedChanges = [];
+
+    /// <summary>
+    /// The oldest rules that this code still has, from 1 to <see cref="CodeVersion"/>. Raise it when you delete a branch on <see cref="ActiveVersion"/>, a
+    /// migration or a handler. A member whose own data needs older rules does not start, and a new one takes another member's state. Default 1.
+    /// </summary>
+    public virtual int OldestCodeVersion => 1;
+
+    /// <summary>Whether <c>Load</c> checks that it has kept every stored value. Null, the default, for only while this code is not all active.</summary>
+    internal bool? VerifiesLoad { get; set; }
+
+    /// <summary>New rules were activated since the host last reset this. A snapshot is due, so that no restart needs the old ones.</summary>
+    internal bool WantsSnapshot { get; set; }
+
+    internal bool HasPendingMigration => _migrations.Keys.Any(version => version > ActiveVersion);
+
+    /// <summary>The JSON of the state and of each command, and how their paths begin.</summary>
+    internal IEnumerable<(string Prefix, JsonShape Shape)> Shapes => _handlers
+        .Select(static handler => (handler.Name, handler.Shape))
+        .Append((Name: Capabilities.State, Shape: StateShape))
+        .Where(static each => each.Shape is not null)!;
+
+    /// <summary>By path: the type of each property, and the name of each enum value.</summary>
+    internal SortedDictionary<string, string> Types => new(
+        Shapes.SelectMany(static each => each.Shape.Types.Select(type => (Path: each.Prefix + type.Key, type.Value))).DistinctBy(static each => each.Path).ToDictionary(),
+        StringComparer.Ordinal);
+
+    /// <summary>Registers a change of the state that every member makes at the entry that activates a version. Call it in the constructor.</summary>
+    /// <param name="version">From 2 to <see cref="CodeVersion"/>. When versions are skipped, as in a new cluster, their migrations run in order.</param>
+    /// <param name="migrate">Must be deterministic, like a handler. Commands wait for it, and an exception stops the member.</param>
+    /// <exception cref="ArgumentException">The version is below 2, or has a migration already.</exception>
+    protected void MigrateTo(int version, Action migrate)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(version, 2);
+        ArgumentNullException.ThrowIfNull(migrate);
+        _migrations.Add(version, migrate);
+    }
+
+    /// <summary>Declares that a version drops the values at a path, or reads them as another type. Call it in the constructor.</summary>
+    /// <param name="version">From 2 to <see cref="CodeVersion"/>. Once it is active, the declaration allows nothing more.</param>
+    /// <param name="path">As the refusal names it, such as <c>$state.Accounts[].Balance</c>. It covers the paths below it.</param>
+    protected void AllowChange(int version, string path)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(version, 2);
+        ArgumentException.ThrowIfNullOrEmpty(path);
+        _allowedChanges.Add((version, path));
+    }
+
+    internal bool IsChangeAllowed(string path) => _allowedChanges.Exists(allowed => allowed.Version > ActiveVersion && Covers(allowed.Path, path));
+
+    /// <summary>Tells which paths of the state all members have, and read alike, at this entry. It may be used later, on any thread.</summary>
+    internal Func<string, bool> SharedPaths()
+    {
+        string[] changed = [.. _allowedChanges.Where(allowed => allowed.Version > ActiveVersion).Select(static allowed => allowed.Path)];
+        bool IsUnchanged(string path) => !changed.Any(allowed => Covers(allowed, Capabilities.State + path));
+
+        HashSet<string> active = [.. (_active?.Names ?? [])
+            .Where(static name => name.StartsWith(Capabilities.State, StringComparison.Ordinal))
+            .Select(static name => name[Capabilities.State.Length..])];
+        return active.Count == 0 ? IsUnchanged : active.Where(IsUnchanged).ToHashSet().Contains;
+    }
+
+    /// <exception cref="StateDamagedException">Only another member's state can carry this one past the rules that are gone.</exception>
+    internal void RequireRules()
+    {
+        if (ActiveVersion < OldestCodeVersion)
+        {
+            throw new StateDamagedException(
+                $"the entry after {Applied.Index} needs the rules of version {ActiveVersion}, and {nameof(OldestCodeVersion)} is {OldestCodeVersion}");
+        }
+    }
+
+    private static bool Covers(string allowed, string path) =>
+        path.StartsWith(allowed, StringComparison.Ordinal) && (path.Length == allowed.Length || path[allowed.Length] is '.' or '[' or ':' or '=');
+
+    private void RequireDeclaredVersions()
+    {
+        int newest = _allowedChanges.Select(static allowed => allowed.Version).Concat(_migrations.Keys).Append(OldestCodeVersion).Max();
+        if (newest > CodeVersion)
+        {
+            throw new InvalidOperationException($"{GetType().Name} declares version {newest}, and its {nameof(CodeVersion)} is {CodeVersion}. Raise that.");
+        }
+    }
+}

@@ -260,6 +260,7 @@ stage upgrade root "build" "a rolling upgrade from each older feature level, and
 stage_upgrade() {
     check_sum "upgrade from feature level 0" eng/check-upgrade --from 1a681a7
     check_sum "upgrade from feature level 1" eng/check-upgrade --from 9ff70b2
+    check_sum "replacements in a mixed cluster" eng/check-upgrade --from 611dc824 --replace
 }
 
 stage archive root "native-build etcd-tools" "point-in-time restore from a disk and from S3"

@@ -513,3 +513,21 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: veche, instance: a, volume: data}
             exp_annotations: {summary: "a: 19% of its data volume is free.", runbook: "docs/runbooks.md#a-disk-is-full"}
+
+  - name: autopilot waits beside another history
+    interval: 30s
+    input_series:
+      - {series: 'veche_other_history{job="veche", instance="a"}', values: '1x60'}
+      - {series: 'veche_autopilot_waiting{job="veche", instance="a"}', values: '1x60'}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: VecheTwoHistories
+        exp_alerts:
+          - exp_labels: {severity: critical, job: veche}
+            exp_annotations: {summary: "veche: members hold two histories, and each may have writes that the other lacks.", runbook: "docs/runbooks.md#two-histories"}
+      - {eval_time: 10m, alertname: VecheAutopilotWaiting, exp_alerts: []}
+      - eval_time: 20m
+        alertname: VecheAutopilotWaiting
+        exp_alerts:
+          - exp_labels: {severity: warning, job: veche}
+            exp_annotations: {summary: "veche: autopilot cannot bring the cluster to its wanted size.", runbook: "docs/runbooks.md#autopilot-waits"}

@@ -23,6 +23,20 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: {{ $value }} voters answer and know a leader. One more that fails stops all writes."
           runbook: docs/runbooks.md#a-member-is-down
+      - alert: VecheTwoHistories
+        expr: max by (job) (veche_other_history{job=~"veche.*"}) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }}: members hold two histories, and each may have writes that the other lacks."
+          runbook: docs/runbooks.md#two-histories
+      - alert: VecheAutopilotWaiting
+        expr: max by (job) (veche_autopilot_waiting{job=~"veche.*"}) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: autopilot cannot bring the cluster to its wanted size."
+          runbook: docs/runbooks.md#autopilot-waits
       # etcd lists itself among its known peers, and has no connection to itself.
       - alert: VecheMemberDown
         expr: >-

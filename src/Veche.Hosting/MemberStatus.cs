@@ -62,6 +62,9 @@ public sealed record MemberStatus
     /// <inheritdoc cref="Veche.Replica.Replica.IsSuspended"/>
     internal bool IsSuspended { get; init; }
 
+    /// <inheritdoc cref="RaftCore.BehindWitnesses"/>
+    internal IReadOnlyList<MemberId> BehindWitnesses { get; init; } = [];
+
     /// <summary>Its log was damaged, and it keeps out of elections until it holds again what it may have promised to hold. Default false.</summary>
     public bool IsRecovering { get; init; }
 

@@ -83,6 +83,7 @@ public sealed class AutopilotTests : IAsyncDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_majority_keeps_its_data_beside_an_old_copy_that_has_gone_on_alone()
     {
         Reconfigure(1);
@@ -111,6 +112,7 @@ public sealed class AutopilotTests : IAsyncDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Members_that_return_after_a_forced_start_keep_the_writes_that_it_lacks()
     {
         await FormAsync();
@@ -140,6 +142,7 @@ public sealed class AutopilotTests : IAsyncDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Category", "Slow")]
     public async Task An_older_copy_of_a_follower_is_replaced_and_deleted_only_on_proof(bool hasLineage)
     {
         await FormAsync();
@@ -174,6 +177,7 @@ public sealed class AutopilotTests : IAsyncDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Members_that_all_return_at_new_addresses_elect_a_leader()
     {
         await FormAsync();

@@ -73,6 +73,8 @@ public sealed class WitnessTests
         node.Lead();
         node.Propose("a", "b");
         Assert.Equal([M(2)], node.Sent<AppendRequest>().Select(static append => append.To));
+        node.Step(new RaftInput.Unreachable(M(2)));
+        Assert.Empty(node.Sent<AppendRequest>());
         node.Persist();
         AppendRequest append = Assert.Single(node.Sent<AppendRequest>());
         Assert.Equal((M(3), true, node.Core.LastPosition.Index), (append.To, append.ForWitness, append.LastIndex));
@@ -83,11 +85,44 @@ public sealed class WitnessTests
     }
 
     [Fact]
+    public void A_witness_overtakes_a_follower_only_after_an_election_timeout_and_the_leader_says_so()
+    {
+        CoreHarness node = With(Voters(3).WithWitnesses([M(3)]));
+        node.Lead();
+        long before = node.Core.LastPosition.Index;
+        node.Propose("a");
+        node.Persist();
+        Assert.Empty(node.Sent<AppendRequest>());
+        node.Wait(ElectionTimeoutMs);
+        Assert.Empty(node.Sent<AppendRequest>());
+        Assert.Empty(node.Core.BehindWitnesses);
+
+        node.Accept(M(3), before);
+        node.Wait(ElectionTimeoutMs);
+        Assert.Equal(M(3), Assert.Single(node.Sent<AppendRequest>()).To);
+        Assert.Equal([M(2)], node.Core.BehindWitnesses);
+        node.Accept(M(2), before + 1);
+        Assert.Empty(node.Core.BehindWitnesses);
+    }
+
+    [Fact]
+    public void A_witness_stands_in_at_once_for_a_follower_whose_connection_breaks()
+    {
+        CoreHarness node = With(Voters(3).WithWitnesses([M(3)]));
+        node.Lead();
+        node.Propose("a");
+        node.Persist();
+        node.Step(new RaftInput.Unreachable(M(2)));
+        Assert.Equal(M(3), Assert.Single(node.Sent<AppendRequest>()).To);
+    }
+
+    [Fact]
     public void Where_a_commit_needs_two_copies_a_witness_is_sent_what_two_hold()
     {
         // 3 + 1: a leader that is gone for good must not leave a witness that votes for neither of the two that are left.
         CoreHarness node = With(Voters(4).WithWitnesses([M(4)]));
         node.Lead();
+        node.Step(new RaftInput.Unreachable(M(2)));
         node.Propose("a");
         node.Persist();
         Assert.DoesNotContain(node.Sent<AppendRequest>(), static append => append.To == M(4));

@@ -30,7 +30,7 @@ internal static class Checkup
             OfAll(Elections), OfAnswers(Versions), OfAll(Clocks), OfAll(RoundTrips), OfAll(DiskLatency), OfAll(DiskSpace), OfAll(Quota), OfAll(History),
             OfAll(OpenFiles), OfAll(Overload), SecurityChecks.ClientEncryption(patient), SecurityChecks.PeerEncryption(patient),
             SecurityChecks.Certificates(patient), SecurityChecks.Users(patient), BackupCheck.Of(patient), OfAll(WeakWrites), OfAll(ForceSetting),
-            .. StandbyCheck.Of(patient), .. Autopilot(patient),
+            .. StandbyCheck.Of(patient), .. Autopilot(patient), .. KeptCopies(patient),
         ];
     }
 
@@ -98,6 +98,7 @@ internal static class Checkup
     private static Finding[] Autopilot(Patient patient) => EndpointStatus.AutopilotOf(patient.Members.Select(static member => member.Status)) switch
     {
         null => [],
+        { SeesOtherHistory: true } forked => [new Finding("autopilot", Verdict.Wrong, forked.Detail, "see docs/runbooks.md#two-histories")],
         { Activity: "idle" } idle => [new Finding("autopilot", Verdict.Fine, idle.Detail)],
         { } view => [new Finding(
             "autopilot",
@@ -105,6 +106,12 @@ internal static class Checkup
             $"{view.Activity}: {view.Detail}",
             view.Activity == "paused" ? "`veche autopilot resume` ends the pause" : "see docs/autopilot.md")],
     };
+
+    private static IEnumerable<Finding> KeptCopies(Patient patient) =>
+        from member in patient.Members
+        from path in member.Status.More?.Autopilot?.KeptCopies ?? []
+        select new Finding(
+            "copies", Verdict.Look, $"{member.Status.Name} keeps {path}, which may hold writes that the cluster lacks", "see docs/runbooks.md#a-copy-is-kept");
 
     private static Finding Zones(Patient patient)
     {

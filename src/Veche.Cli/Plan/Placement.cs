@@ -22,7 +22,7 @@ internal sealed record Placement(IReadOnlyDictionary<string, int> Zones, QuorumS
     public int Commit => Sizes.CommitOf(Voters);
 
     /// <summary>So many voters may be away, whichever they are, and everything goes on: another leader is elected, and it commits.</summary>
-    public int FailuresSurvived => Voters - Math.Max(Election, Commit);
+    public int FailuresSurvived => FaultTolerance.Of(Voters, Voters - AllWitnesses, Commit, Election);
 
     public IEnumerable<ZoneLoss> Losses =>
         Zones.Where(static zone => zone.Key.Length > 0)

@@ -1,5 +1,6 @@
 using Veche.Api.Members;
 using Veche.Cli.Standby;
+using Veche.Raft;
 using Veche.Server.Standby;
 using Veche.Server.Standby.Etcd;
 
@@ -23,6 +24,8 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
         (int commit, int elect) = QuorumsOf(voters.Length, statuses);
         int healthy = voters.Count(static status => status.IsHealthy);
         bool seesQuorum = voters.Count(static status => status.TakesPart) >= commit;
+        EndpointStatus[] electable = [.. voters.Where(status => status.IsHealthy && IsElectable(status, members))];
+        int mayFail = FaultTolerance.Of(healthy, electable.Length, commit, elect);
         (bool hasQuorum, string verdict) =
             !seesQuorum && voters.Any(static status => status is { IsConfirmed: true, IsHealthy: true })
                 ? (true, "a quorum confirms reads, but too few members answer from here to know how many more may fail")
@@ -30,7 +33,8 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
             : healthy < commit || voters.Any(static status => status is { IsLeader: true, More.Condition.Length: > 0 }) ? (false, WhatIsWrong(voters))
             : healthy < elect ? (true, "writes continue only while this leader lives: no other member can be elected")
             : healthy == Math.Max(commit, elect) ? (true, "not one more may fail")
-            : (true, $"{healthy - Math.Max(commit, elect)} more may fail");
+            : mayFail <= 0 ? (true, "the leader must not fail: a witness knows of writes that the other members lack")
+            : (true, $"{mayFail} more may fail");
         string quorums = elect == commit ? $"quorum {commit}" : $"quorum {commit}, {elect} to elect a leader";
         bool isOutOfService = EndpointStatus.StandbyOf(members).WhyUnhealthy() is not null;
         string count = $"{members.Count(static status => status.IsHealthy)} of {members.Length}";
@@ -81,6 +85,10 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
             : string.Join(", ", versions.Select(static version => $"{string.Join(" and ", version.Select(static status => status.Name))} on {version.Key}"))
                 + ": the cluster speaks the lowest version until the last member is updated";
     }
+
+    private static bool IsElectable(EndpointStatus voter, EndpointStatus[] members) => !members
+        .SelectMany(static status => status.More?.Members ?? [])
+        .Any(view => view.Id == voter.MemberId && (view.IsWitness || view.IsBehindWitnesses));
 
     private static Version NumberOf(string version) => Version.TryParse(version.Split('-')[0], out Version? number) ? number : new Version();
 

@@ -82,7 +82,8 @@ internal sealed record EndpointStatus(string Endpoint, StatusResponse? Response,
 
     /// <summary>What autopilot does, by the member that knows best. Null when it is off.</summary>
     public static AutopilotView? AutopilotOf(IEnumerable<EndpointStatus> statuses) =>
-        statuses.Where(static status => status.More?.Autopilot is not null).MaxBy(static status => (status.IsLeader, status.TakesPart))?.More!.Autopilot;
+        statuses.Where(static status => status.More?.Autopilot is not null)
+            .MaxBy(static status => (status.More!.Autopilot.SeesOtherHistory, status.IsLeader, status.TakesPart))?.More!.Autopilot;
 
     public static bool AreOfSeveralClusters(IEnumerable<EndpointStatus> statuses) =>
         statuses.Select(static status => status.Response?.Header.ClusterId).OfType<ulong>().Distinct().Count() > 1 || HaveTwins(statuses);

@@ -85,6 +85,7 @@ internal sealed class StatusBoard
             || old.AppliedIndex != _replica.Applied.Index
             || old.LastIndex != core.LastPosition.Index || old.FirstIndex != core.FirstIndex || old.Ailments != core.Ailments || old.Trust != _replica.Trust
             || old.IsSuspended != _replica.IsSuspended || old.ForkedLeader != _replica.ForkedLeader || output.Lineage is not null
+            || old.BehindWitnesses.Count != core.BehindWitnesses.Count
             || output.Recovered || (core.Role == Role.Leader && core.Configuration.Learners.Count > 0))
         {
             _current = Build(old);
@@ -184,6 +185,7 @@ internal sealed class StatusBoard
             MemberAtIndex = core.Leader.IsNone ? _replica.MemberAtIndex : null,
             IsRecovering = core.IsRecovering,
             Trust = _replica.Trust,
+            BehindWitnesses = core.BehindWitnesses,
             Lineage = _replica.Lineage,
             SettledIndex = _replica.SettledIndex,
             ForkedLeader = _replica.ForkedLeader,

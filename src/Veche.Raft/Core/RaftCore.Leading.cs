@@ -75,6 +75,11 @@ public sealed partial class RaftCore
         bool isQuestion = follower.Next > through || (_options.ProbeWithoutEntries && follower.State == ReplicationState.Probe);
         long last = isQuestion ? previous : Math.Min(through, _trail.LastWithin(follower.Next, _options.MaxBytesPerAppend, _options.MaxEntriesPerAppend));
         Send(new AppendRequest(Id, follower.Member, Term, new LogPosition(previous, previousTerm), last, CommitIndex) { ForWitness = follower.IsWitness });
+        if (follower.IsWitness && last > previous && _state is LeaderState leader)
+        {
+            leader.WitnessedIndex = Math.Max(leader.WitnessedIndex, last);
+        }
+
         if (last > previous || follower.State == ReplicationState.Probe)
         {
             follower.Sent(last, _trail.BytesBetween(previous, last));
@@ -194,6 +199,7 @@ public sealed partial class RaftCore
         {
             follower.Probe(follower.Match + 1);
             follower.ProbeSent = true;
+            SendToWitnesses(leader);
         }
     }
 
@@ -258,6 +264,8 @@ public sealed partial class RaftCore
                 BecomeFollower(Term, MemberId.None);
                 return;
             }
+
+            ReleaseToWitnesses(leader);
 
             // Steady reads keep postponing the heartbeat. Then this is the only tick, and after it no follower counts as active.
             HandOverIfIll(leader);

@@ -17,17 +17,55 @@ public sealed partial class RaftCore
         : _state is LeaderState ? Math.Max(_own.CopiedIndex, Math.Min(CommitIndex, Configuration.DataQuorumIndex(_matchOf)))
         : _own.CopiedIndex;
 
+    /// <summary>
+    /// On a leader, the voters with data that may lack an entry of which a witness knows, and so would not get its vote. Empty elsewhere, and without witnesses.
+    /// </summary>
+    public IReadOnlyList<MemberId> BehindWitnesses => Configuration.Witnesses.Count > 0 && _state is LeaderState leader ? DataVotersBehind(leader) : [];
+
+    private MemberId[] DataVotersBehind(LeaderState leader) =>
+        [.. leader.Followers.Where(follower => IsDataVoter(follower) && follower.Match < leader.WitnessedIndex).Select(static follower => follower.Member)];
+
+    private bool IsDataVoter(Progress follower) => !follower.IsWitness && Configuration.IsVoter(follower.Member);
+
     private long CopiedFor(long commit) => Configuration.Witnesses.Count == 0 ? 0 : Math.Min(commit, CopiedIndex);
 
     /// <summary>
     /// A witness gets what would be committed if all witnesses had it; others get everything. Where a witness knew of an entry that nobody has who may lead
     /// (its leader has lost it in a crash, is being removed, or is gone for good), it could vote for nobody, and where its vote is needed, nobody would lead
     /// any more. So as many members with data hold what it knows of as hold what is committed with its help, and the loss that brings elections to an end is
-    /// one that loses what was committed. It costs no commit: each needs those members anyway.
+    /// one that loses what was committed.
     /// </summary>
     private long LastFor(Progress follower) => follower.IsWitness ? Math.Min(LastPosition.Index, ForWitnesses()) : LastPosition.Index;
 
-    private long ForWitnesses() => Configuration.QuorumIndex(member => Configuration.IsWitness(member) ? long.MaxValue : _matchOf(member));
+    /// <summary>
+    /// A witness does not overtake a follower that keeps up, until the members with data have committed the entry by themselves. It could not vote for that
+    /// follower, so a cluster of two and a witness would not survive its leader.
+    /// </summary>
+    private long ForWitnesses()
+    {
+        var leader = (LeaderState)_state;
+        long index = Configuration.QuorumIndex(member => Configuration.IsWitness(member) ? long.MaxValue : _matchOf(member));
+        foreach (Progress follower in leader.Followers)
+        {
+            if (IsDataVoter(follower) && follower.State == ReplicationState.Replicate && follower.Match >= leader.OverdueIndex)
+            {
+                index = Math.Min(index, follower.Match);
+            }
+        }
+
+        return Math.Max(index, Configuration.DataQuorumIndex(_matchOf));
+    }
+
+    /// <summary>At each check of the quorum: witnesses stand in for the followers that have not kept up since the last.</summary>
+    private void ReleaseToWitnesses(LeaderState leader)
+    {
+        if (Configuration.Witnesses.Count > 0)
+        {
+            leader.OverdueIndex = leader.LastIndexAtCheck;
+            leader.LastIndexAtCheck = LastPosition.Index;
+            SendToWitnesses(leader);
+        }
+    }
 
     /// <summary>To be called when the match index of a member with data has grown.</summary>
     private void SendToWitnesses(LeaderState leader)

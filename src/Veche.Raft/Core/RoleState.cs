@@ -100,6 +100,15 @@ internal sealed class LeaderState(MemberId self, long termStartIndex) : RoleStat
     /// <summary>When the last round that a quorum has confirmed was sent.</summary>
     public long ConfirmedAtNs { get; set; } = long.MinValue;
 
+    /// <summary>With witnesses: where the log ended at the last check of the quorum.</summary>
+    public long LastIndexAtCheck { get; set; }
+
+    /// <summary>The same of the check before. A follower that lacks this index has had a whole election timeout for it.</summary>
+    public long OverdueIndex { get; set; }
+
+    /// <summary>No witness knows of a later entry.</summary>
+    public long WitnessedIndex { get; set; } = termStartIndex;
+
     public Progress? Find(MemberId member)
     {
         foreach (Progress follower in Followers)
@@ -126,6 +135,9 @@ internal sealed class LeaderState(MemberId self, long termStartIndex) : RoleStat
             NextReliefNs = NextReliefNs,
             LooksToPass = LooksToPass,
             LeaseVoid = LeaseVoid,
+            LastIndexAtCheck = LastIndexAtCheck,
+            OverdueIndex = OverdueIndex,
+            WitnessedIndex = WitnessedIndex,
             ConfirmedAtNs = ConfirmedAtNs,
         };
         copy.Reads.CopyFrom(Reads);
@@ -146,6 +158,8 @@ internal sealed class LeaderState(MemberId self, long termStartIndex) : RoleStat
         writer.Number(LastIndexAtLook);
         writer.Number(LooksToPass);
         writer.Flag(LeaseVoid);
+        writer.Number(LastIndexAtCheck);
+        writer.Number(OverdueIndex);
         writer.Number(Followers.Count);
         foreach (Progress follower in writer.InOrder(Followers, static follower => follower.Member))
         {

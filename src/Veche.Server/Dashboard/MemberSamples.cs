@@ -86,6 +86,7 @@ internal sealed class MemberSamples(MemberContext member, ArchiveWriter? archive
                 Term = status.Term,
                 Committed = status.CommitIndex,
                 Applied = status.AppliedIndex,
+                BehindWitnesses = { status.BehindWitnesses.Select(static voter => voter.Value) },
                 Trouble = TroubleOf(status) ?? string.Empty,
                 Warnings = { _warnings.Of(Measure() with { OpenFilesShare = ProcessMetrics.OpenFilesShare() }), MemberWarnings.Of(member.ReadStandbyStatus()) },
                 Version = MemberVersion.Own.Veche,

@@ -92,6 +92,10 @@ internal sealed class ServerMetrics
         Gauge isWitness = make.CreateGauge("veche_member_is_witness", "Whether this member votes and holds no data. 1 is yes, 0 is no.");
         make.CreateGauge("veche_force_new_cluster_set", "Whether this member was started with force-new-cluster. 1 is yes, 0 is no.")
             .Set(member.Options.ForceNewCluster || member.Options.ForceNewClusterIsUsedUp ? 1 : 0);
+        Gauge wantedVoters = make.CreateGauge("veche_autopilot_wanted_voters", "The number of voters that autopilot is set to keep. 0 when it is off.");
+        Gauge autopilotWaits = make.CreateGauge("veche_autopilot_waiting", "Whether autopilot waits for something that it cannot change. 1 is yes, 0 is no.");
+        Gauge keptCopies = make.CreateGauge("veche_autopilot_kept_copies", "Directories of earlier ids that may hold writes which the cluster lacks.");
+        Gauge otherHistory = make.CreateGauge("veche_other_history", "Whether this member has met a peer with another history. 1 is yes, 0 is no.");
         Gauge uncopied = make.CreateGauge(
             "veche_entries_not_copied",
             "Committed entries of which, for all this member knows, fewer members with data than a majority hold the last: a witness stands in for a copy.");
@@ -194,6 +198,11 @@ internal sealed class ServerMetrics
             hasLeader.Set(status.Leader.IsNone ? 0 : 1);
             isLeader.Set(status.Role == Role.Leader ? 1 : 0);
             isWitness.Set(member.IsWitness ? 1 : 0);
+            AutopilotRunner? autopilot = member.Options.AutopilotRunner;
+            wantedVoters.Set(autopilot?.WantedSize ?? 0);
+            autopilotWaits.Set(autopilot?.Status.Activity == Replica.AutopilotActivity.Waiting ? 1 : 0);
+            keptCopies.Set(autopilot?.KeptCopies.Count ?? 0);
+            otherHistory.Set(autopilot?.SeesOtherHistory == true || !status.ForkedLeader.IsNone ? 1 : 0);
             uncopied.Set(Math.Max(0, status.CommitIndex - status.CopiedIndex));
             isLearner.Set(status.Configuration.IsLearner(member.Identity.Self) ? 1 : 0);
             leaderChanges.IncTo(member.Metrics.LeaderChanges);

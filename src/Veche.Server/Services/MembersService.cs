@@ -96,6 +96,18 @@ internal sealed class MembersService(
         }
     }
 
+    private static AutopilotView ViewOf(AutopilotRunner autopilot)
+    {
+        Replica.AutopilotStatus status = autopilot.Status;
+        return new AutopilotView
+        {
+            Activity = status.Activity.ToString().ToLowerInvariant(),
+            Detail = status.Detail,
+            KeptCopies = { autopilot.KeptCopies },
+            SeesOtherHistory = autopilot.SeesOtherHistory,
+        };
+    }
+
     private DescribeReply DescribeHere()
     {
         MemberStatus status = member.Host.Status;
@@ -111,9 +123,7 @@ internal sealed class MembersService(
             VecheVersion = MemberVersion.Own.Veche,
             FeatureLevel = MemberVersion.Own.FeatureLevel,
             Certificates = { member.Certificates.At(DateTimeOffset.UtcNow) },
-            Autopilot = member.Options.AutopilotRunner?.Status is { } autopilot
-                ? new AutopilotView { Activity = autopilot.Activity.ToString().ToLowerInvariant(), Detail = autopilot.Detail }
-                : null,
+            Autopilot = member.Options.AutopilotRunner is { } autopilot ? ViewOf(autopilot) : null,
         };
         if (!member.IsWitness && member.ReadStandbyStatus() is { State: { Generation: > 0 } or { History.Count: > 0 } } standby)
         {
@@ -135,6 +145,7 @@ internal sealed class MembersService(
                 Priority = configuration.PriorityOf(id),
                 Zone = published?.Zone ?? string.Empty,
                 IsWitness = configuration.IsWitness(id),
+                IsBehindWitnesses = status.BehindWitnesses.Contains(id),
                 Lag = status.Followers.FirstOrDefault(follower => follower.Id == id) is { } progress
                     ? new FollowerLag
                     {

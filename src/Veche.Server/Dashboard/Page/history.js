@@ -62,6 +62,7 @@ export class ClusterHistory {
       samples.push(...(report.samples ?? []).map(sample => numbers(sample, names.sample)).filter(sample => sample.at_ms > last));
       const now = report.now && { ...numbers(report.now, names.now), leader: report.now.leader, trouble: report.now.trouble, version: report.now.version, etcd_version: report.now.etcd_version };
       if (now) Object.assign(now, { warnings: report.now.warnings ?? [], certificates: report.now.certificates ?? [] });
+      if (now) now.behind_witnesses = report.now.behind_witnesses ?? [];
       if (report.now?.archive) now.archive = { ...numbers(report.now.archive, names.archive), trouble: report.now.archive.trouble };
       const off = now ? this.nowMs - now.at_ms : 0;
       this.members.set(report.id, {

@@ -3,5 +3,8 @@
 /** How many more of the reachable voters may fail before the cluster cannot commit, or cannot elect a leader. */
 export function mayFail(history) {
   const { commit, election } = history.cluster.quorums;
-  return [...history.members.values()].filter(member => !member.view.is_learner && member.isThere).length - Math.max(commit, election);
+  const voters = [...history.members.values()].filter(member => !member.view.is_learner && member.isThere);
+  const behind = history.leader?.now?.behind_witnesses ?? [];
+  const electable = voters.filter(({ view }) => !view.is_witness && !behind.includes(view.id));
+  return Math.min(voters.length - Math.max(commit, election), electable.length - 1);
 }

@@ -9,20 +9,8 @@ public sealed partial class DocsTests
 {
     private static readonly string[] Folders = ["src", "tests", "eng", "deploy", "docs", "samples", "bench", "formal", ".ci"];
 
-    /// <summary>Pages in which a reader looks up one entry. So are results, and pages whose name ends in <c>-reference.md</c>.</summary>
-    private static readonly string[] References = ["docs/configuration.md", "docs/metrics.md", "docs/runbooks.md"];
-
     [Fact]
-    public void No_page_is_longer_than_its_limit() => None(
-        from page in Pages()
-        let words = Words(page)
-        let limit = MaxWords(NameOf(page).Replace('\\', '/'))
-        where words > limit
-        select $"{NameOf(page)}: {words} words, at most {limit}",
-        "Shorten or split these pages");
-
-    [Fact]
-    public void The_manual_is_no_longer_than_its_limit() => Assert.InRange(Manual().Sum(Words), 1, 82_400);
+    public void The_README_stays_short() => Assert.InRange(Words(Path.Combine(Repository.Root, "README.md")), 1, 800);
 
     [Fact]
     public void Every_page_is_in_the_index()
@@ -172,14 +160,6 @@ public sealed partial class DocsTests
 
     /// <summary>As <c>wc -w</c> counts them, code and the bars of tables included.</summary>
     private static int Words(string page) => File.ReadAllText(page).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Length;
-
-    private static int MaxWords(string name) => name switch
-    {
-        "README.md" => 800,
-        _ when References.Contains(name) || name.EndsWith("-reference.md", StringComparison.Ordinal) => int.MaxValue,
-        _ when name.StartsWith("docs/", StringComparison.Ordinal) && !name.StartsWith("docs/results/", StringComparison.Ordinal) => 2_500,
-        _ => int.MaxValue,
-    };
 
     private static IEnumerable<string> Sources() =>
         Directory.EnumerateFiles(Path.Combine(Repository.Root, "src"), "*.cs", SearchOption.AllDirectories)

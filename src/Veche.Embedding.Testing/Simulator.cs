@@ -109,6 +109,9 @@ public sealed class Simulator<TStateMachine>
     /// </summary>
     public Simulator<TStateMachine> RetryBlindly() => With(_subject with { RetriesBlindly = true });
 
+    /// <summary>The application's <see cref="ReplicaSettings.StateComparison"/>, by which states must also be equal. Default <see cref="StateComparison.AnyOrder"/>.</summary>
+    public Simulator<TStateMachine> CompareStates(StateComparison comparison) => With(_subject with { Comparison = comparison });
+
     /// <summary>
     /// Adds a rolling deployment: after a third of the commands, the members restart on the new code one at a time. The new code must apply the old code's
     /// commands as the old code does, and each must load the other's snapshots. Once all have it, what it adds is activated, and the commands go on.

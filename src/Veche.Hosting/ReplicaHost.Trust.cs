@@ -26,6 +26,8 @@ public sealed partial class ReplicaHost
     /// <inheritdoc/>
     public void StateVerified() => _loop.Post(new ReplicaInput.StateVerified());
 
+    internal void SaveSoon() => _loop.Post(new ReplicaInput.SaveWanted());
+
     /// <summary>Has the leader of a term append an entry that is no command, and for which no caller waits.</summary>
     internal void Append(ReadOnlyMemory<byte> data, long term)
     {

@@ -35,6 +35,13 @@ public sealed class CorrectMachineTests
     public void Snapshots_may_be_in_any_order_and_carry_metadata() => Assert.Equal(FewSeeds, OfWarehouse<SavesDifferently>().Run(FewSeeds).Clusters);
 
     [Fact]
+    public void What_would_raise_the_engines_alarm_is_found()
+    {
+        OfWarehouse<SignsItsSnapshots>().Fails(SimulationFailure.Divergence, "saves an equal state differently");
+        Assert.Equal(2, OfWarehouse<SignsItsSnapshots>().CompareStates(StateComparison.ResultsOnly).Run(seeds: 2).Clusters);
+    }
+
+    [Fact]
     public void Caches_and_facts_about_the_instance_are_no_divergence() =>
         Assert.Equal(["_stamps"], OfWarehouse<KeepsLocalThings>().Run(FewSeeds).UnsavedFields);
 
@@ -78,6 +85,23 @@ public sealed class CorrectMachineTests
             .Commands(static client => new Restock(client.Pick("apple", "pear"), 1))
             .Invariant("each command counts once", static (totals, history) => totals.State.Values.Sum() == history.Count)
             .Run(FewSeeds).Duplicates > 0);
+
+    private sealed class SignsItsSnapshots : Warehouse
+    {
+        private readonly Guid _process = Guid.NewGuid();
+
+        protected override void Save(Stream destination)
+        {
+            destination.Write(_process.ToByteArray());
+            base.Save(destination);
+        }
+
+        protected override void Load(Stream source)
+        {
+            source.ReadExactly(new byte[16]);
+            base.Load(source);
+        }
+    }
 
     private sealed class SavesDifferently : Warehouse
     {

@@ -275,6 +275,11 @@ internal sealed class Execution : IDisposable
             // Queries and invariants know the old class only, and an old member must be able to load this snapshot anyway.
             using Instance old = Instances.RoundTrip(instance);
             CheckState(old, $"{name} {LoadedByOldCode}");
+            if (_subject.IsTyped)
+            {
+                Comparer.RequireEqualHashes(instance, old, name);
+            }
+
             return;
         }
 
@@ -285,6 +290,7 @@ internal sealed class Execution : IDisposable
         }
 
         Reference.CheckInvariants(instance, name);
+        Comparer.RequireEqualHashes(instance, expected, name);
     }
 
     /// <summary>It runs after every entry, so it compares with the instance that has saved, and replays the log only when they differ.</summary>

@@ -1,5 +1,6 @@
 using Veche.Embedding.Testing.Values;
 using Veche.Replica;
+using Veche.Replica.Integrity;
 
 namespace Veche.Embedding.Testing.Checks;
 
@@ -21,6 +22,23 @@ internal sealed class StateComparer(Subject subject, Instances instances)
 
         // Twice: a timestamp that Save writes and Load keeps may have ticked between the two snapshots.
         return CompareSaved(actual, expected) is not null && CompareSaved(actual, expected) is { } saved ? $"in its snapshot, {saved}" : null;
+    }
+
+    /// <summary>By the engine's own hashes, which raise the alarm in a real cluster. Twice, because a coarse timestamp may tick in between.</summary>
+    public void RequireEqualHashes(Instance actual, Instance expected, string name)
+    {
+        HashReport<byte> Hash(Instance instance) => Cultures.Call(instance.Culture, () => Violation.Guard("taking a snapshot", () =>
+            new StateHasher(instance.Machine, subject.Comparison).Capture(default, state: 0, spillTo: null, CancellationToken.None)()));
+        bool Differs() => (Hash(actual), Hash(expected)) is var (one, other) && one.Format == other.Format && one.Stored != other.Stored;
+
+        if (Differs() && Differs())
+        {
+            throw new Violation(SimulationFailure.Divergence, "members would take equal states for different", $"{name} saves an equal state differently.")
+            {
+                Cause = "Save writes something that is local to a member, or new code has another format before its version is active. "
+                    + "If the application sets StateComparison, pass that to CompareStates.",
+            };
+        }
     }
 
     /// <summary>The first difference that a query or a public member shows.</summary>

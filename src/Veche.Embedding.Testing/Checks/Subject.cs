@@ -22,6 +22,8 @@ internal sealed record Subject(string Name, Func<SimulatedMember, IStateMachine>
     /// <summary>Creates the next version, to which each cluster is upgraded; null without a deployment.</summary>
     public Func<SimulatedMember, IStateMachine>? CreateUpgraded { get; init; }
 
+    public StateComparison Comparison { get; init; }
+
     public bool RetriesBlindly { get; init; }
 
     public int CommandsPerCluster { get; init; } = 60;

@@ -161,7 +161,8 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
         try
         {
             notActive = null;
-            return key is null ? stateMachine.Encode(command, id) : stateMachine.Encode(command, key);
+            CommandBuffer encoded = key is null ? stateMachine.Encode(command, id) : stateMachine.Encode(command, key);
+            return stateMachine.ActiveVersion >= stateMachine.OldestCodeVersion ? encoded : throw new NotActiveException($"version {stateMachine.OldestCodeVersion}");
         }
         catch (NotActiveException exception)
         {

@@ -105,8 +105,7 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
     public void Installed(long index) => Step(context =>
     {
         Hasher.Installed();
-        _checks.Driver.Renew();
-        _checks.Driver.Replaced(index, context.NowNs);
+        _checks.Installed(index, context);
     });
 
     private static byte[] Rest(Stream body)
@@ -183,6 +182,8 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
                 host.StateVerified();
                 if (_status.Differs is not null)
                 {
+                    // A snapshot of the wrong state may be newer than the one that has replaced it.
+                    host.SaveSoon();
                     Mark(differs: false);
                     stateMachine.Quarantine(null);
                     _status = _status with { Differs = null, Repairs = _status.Repairs + 1 };

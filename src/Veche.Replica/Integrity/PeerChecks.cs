@@ -84,6 +84,13 @@ internal sealed class PeerChecks(MemberId self, long startNs, long lastIndexAtSt
         }
     }
 
+    /// <summary>Another member's state has replaced this one's, for whatever reason.</summary>
+    public void Installed(long index, StepContext context)
+    {
+        Driver.Renew();
+        Driver.Replaced(index, context.NowNs);
+    }
+
     public byte[] Answer(MemberId from, byte[] request, StepContext context)
     {
         if (request.Length > 0)

@@ -100,11 +100,6 @@ public abstract partial class TypedStateMachine
     {
         CommandHandler handler = HandlerOf(command);
         byte[] payload = handler.Serialize(command);
-        if (ActiveVersion < OldestCodeVersion)
-        {
-            throw new NotActiveException($"version {OldestCodeVersion}");
-        }
-
         return CommandEnvelope.Write(id, _limits, handler.Utf8Name, _active is { } active && AwaitsActivation ? handler.Restrict(payload, active) : payload);
     }
 }

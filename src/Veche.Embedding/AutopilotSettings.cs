@@ -18,6 +18,9 @@ public sealed class AutopilotSettings
     /// <summary>Where the others reach this process. Default: its address in <see cref="ReplicaSettings.Members"/>.</summary>
     public string? Address { get; set; }
 
+    /// <summary>Where this process is, in up to 64 characters. Autopilot spreads the voters over the zones. Default null: not known.</summary>
+    public string? Zone { get; set; }
+
     /// <summary>How long a member may be silent before a spare replaces it. Default 10 minutes.</summary>
     public TimeSpan ReplaceAfter { get; set; } = TimeSpan.FromMinutes(10);
 
@@ -37,6 +40,7 @@ public sealed class AutopilotSettings
         ReplicaSettings.Check(
             ReplaceAfter >= 3 * replica.ElectionTimeout && ReplaceAfter <= TimeSpan.FromDays(365),
             $"{Section}:{nameof(ReplaceAfter)} is {ReplaceAfter}; it goes from three election timeouts to a year.");
+        ReplicaSettings.Check(Zone is not { Length: > 64 }, $"{Section}:{nameof(Zone)} has more than 64 characters.");
         string? address = Address ?? (replica.Members.TryGetValue($"{replica.Id}", out string? listed) ? listed : null);
         ReplicaSettings.Check(address is not null, $"{Section}:{nameof(Address)} is not set. Name where the others reach this process, such as 10.0.0.1:7000.");
         return new AutopilotOptions(
@@ -46,6 +50,7 @@ public sealed class AutopilotSettings
             [.. Seeds.Select(static seed => Normalize(seed, $"An entry of {Section}:{nameof(Seeds)}")).Distinct()],
             ReplaceAfter)
         {
+            Zone = Zone ?? string.Empty,
             MayFound = !replica.Join,
             Runbook = "ForceNewCluster, in docs/embedding-operations.md",
         };

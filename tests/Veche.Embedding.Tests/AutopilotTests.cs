@@ -188,6 +188,17 @@ public sealed class AutopilotTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_addresses_of_two_members_that_swap_them_are_stored()
+    {
+        await FormAsync();
+        await CrashAsync(0, 1, 2);
+        Array.Reverse(_ports, 0, 2);
+        await StartAsync(0, 1, 2);
+        await UntilAsync(() => _hosts.Keys.All(process => this[2].Host.Status.Configuration.AddressOf(this[process].Host.Id) == $"127.0.0.1:{_ports[process]}"));
+        await SettledAsync(0, 1, 2);
+    }
+
+    [Fact]
     public void Without_mutual_TLS_it_is_refused()
     {
         Dictionary<string, string?> settings = SettingsOf(0);

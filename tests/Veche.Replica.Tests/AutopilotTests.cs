@@ -106,6 +106,6 @@ public sealed class AutopilotTests
             })];
         var view = new MemberView(configuration, [.. all.Where(one => configuration.Contains(one.Id))], all[0].Id, 1, 10) { IsCommitted = isCommitted };
         var survey = new Survey(reports) { Seeded = [.. seeded.Select(static name => $"{name}")], WithoutAutopilot = Those(static word => word == "off") };
-        return new Reconciler(reports[0].State, Options(size), view, survey, 10, id => WordOf(id) == "gone").Next();
+        return new Reconciler(reports[0].State, Options(size), view, survey, 10, id => WordOf(id) == "gone", new LearnerProgress()).Next();
     }
 }

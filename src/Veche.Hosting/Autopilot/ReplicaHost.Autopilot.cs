@@ -1,3 +1,4 @@
+using System.Net;
 using Veche.Hosting.Peers;
 using Veche.Raft;
 using Veche.Replica;
@@ -13,7 +14,7 @@ public sealed partial class ReplicaHost
     {
         MemberStatus status = _status.Current;
         MemberAddress[] members = [.. status.Configuration.AllMembers.Select(member => new MemberAddress(
-            member, _addresses.CandidatesOf(member) is [var address, ..] ? SocketFileEndPoint.NameOf(address) : $"member {member}"))];
+            member, StoredAddressOf(member) is { } address ? SocketFileEndPoint.NameOf(address) : $"member {member}"))];
         return new MemberView(status.Configuration, members, status.Leader, status.Term, status.CommitIndex)
         {
             IsCommitted = status.IsConfigurationCommitted,
@@ -49,6 +50,10 @@ public sealed partial class ReplicaHost
     }
 
     /// <summary>Without the probes of <see cref="ChangeConfigurationAsync"/>: a spare is no member yet, and the survey has just asked the others.</summary>
-    internal Task ChangeForAutopilotAsync(ConfigurationChange change, CancellationToken cancellationToken) =>
-        CheckAndChangeAsync(Roster.Complete(change, _links.AddressOf), new MembershipChecks([], []), cancellationToken);
+    internal Task ChangeForAutopilotAsync(ConfigurationChange change, CancellationToken cancellationToken) => change.Operations.Count == 0
+        ? Roster.StoreAddressesAsync(this, change, cancellationToken)
+        : CheckAndChangeAsync(Roster.Complete(change, StoredAddressOf), new MembershipChecks([], []), cancellationToken);
+
+    private DnsEndPoint? StoredAddressOf(MemberId member) =>
+        PeerAddresses.Parse(_status.Current.Configuration.AddressOf(member) ?? string.Empty) ?? _addresses.CandidatesOf(member).FirstOrDefault();
 }

@@ -26,6 +26,9 @@ internal interface IPeerRoster
     /// <summary>Adds to a change what the rosters of all members need to know of it, given where each member was last found.</summary>
     ConfigurationChange Complete(ConfigurationChange change, Func<MemberId, DnsEndPoint?> addressOf);
 
+    /// <summary>Replicates a change that has only addresses. Called at the leader.</summary>
+    Task StoreAddressesAsync(IReplicaHost host, ConfigurationChange change, CancellationToken cancellationToken);
+
     /// <summary>The log is open, and the state machine is inside it. No peer has connected yet.</summary>
     void Recover(WriteAheadLog log, RaftStart start);
 

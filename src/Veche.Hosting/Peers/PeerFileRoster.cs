@@ -14,9 +14,9 @@ internal sealed class PeerFileRoster(ReplicaHostOptions options, IDisk disk, Hos
     private volatile Configuration _configuration = Configuration.Empty;
 
     public string LostLogMessage =>
-        $"the other members know member {options.Id.Value} with another log: its data directory was lost, replaced or emptied. It has forgotten its votes and "
-        + "acknowledgements, so they do not admit it. Start it on its own directory. If that is lost, start a member with a new id and Join, "
-        + "and call ReplaceMemberAsync. After a restore, this also means that this member was not restored from the same backup.";
+        $"the other members know member {options.Id.Value} with another log: its data directory was lost, replaced or emptied, or is an older copy. "
+        + "It has forgotten its votes and acknowledgements, so they do not admit it. Start it on its own directory. If that is lost, start a member with "
+        + "a new id and Join, and call ReplaceMemberAsync. After a restore, this also means that this member was not restored from the same backup.";
 
     /// <summary>Only the log names the cluster that a forced start continues.</summary>
     public static IPeerRoster Open(ReplicaHostOptions options, IDisk disk, HostLog log) =>
@@ -73,6 +73,9 @@ internal sealed class PeerFileRoster(ReplicaHostOptions options, IDisk disk, Hos
 
         return change with { Addresses = addresses };
     }
+
+    public Task StoreAddressesAsync(IReplicaHost host, ConfigurationChange change, CancellationToken cancellationToken) =>
+        host.ChangeConfigurationAsync(change, cancellationToken);
 
     /// <summary>Saves before it returns, so a peer's incarnation is durable before its first vote or acknowledgement arrives.</summary>
     private T Step<T>(Func<T> step)

@@ -82,7 +82,8 @@ public sealed record ConfigurationChange(IReadOnlyList<(ConfigurationOperation O
             }
         }
 
-        if (Operations.Count + Priorities.Count == 0 && Quorums is null)
+        if (Operations.Count + Priorities.Count == 0 && Quorums is null
+            && !Addresses.Any(pair => current.Contains(pair.Key) && current.AddressOf(pair.Key) != pair.Value))
         {
             reason = "The change changes nothing.";
             return false;

@@ -16,6 +16,7 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
     private const long SeedIntervalNs = 15_000_000_000;
 
     private readonly OtherHistories _others = new();
+    private readonly LearnerProgress _progress = new();
     private readonly DataCopies _copies = new(directory);
     private Dictionary<MemberId, long> _heardAtNs = [];
     private long _seedsDueNs = long.MinValue;
@@ -58,6 +59,7 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
         new(State, options.Token, options.Address, options.Size, status)
         {
             MayFound = options.MayFound,
+            Zone = options.Zone,
             HasEntries = view?.HasEntries ?? false,
             CommitIndex = view?.CommitIndex ?? 0,
             AppliedIndex = view is { IsSuspended: true } ? -1 : view?.AppliedIndex ?? 0,
@@ -173,6 +175,7 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
     {
         long caughtUpAt = _lastCommitIndex ?? view.CommitIndex;
         _lastCommitIndex = view.CommitIndex;
+        _progress.Update(options, view, survey, nowNs);
         _heardAtNs = view.Configuration.AllMembers.ToDictionary(
             static member => member,
             member => survey.Of(member) is not null || survey.WithoutAutopilot.Contains(member) ? nowNs : _heardAtNs.GetValueOrDefault(member, nowNs));
@@ -188,7 +191,7 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
 
         if (view.Leader == state.Id)
         {
-            return new Reconciler(state, options, view, survey, caughtUpAt, IsGone).Next();
+            return new Reconciler(state, options, view, survey, caughtUpAt, IsGone, _progress).Next();
         }
 
         if (survey.Of(view.Leader) is { } leader)

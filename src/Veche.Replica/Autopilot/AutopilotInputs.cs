@@ -3,7 +3,7 @@ using Veche.Replica.Forks;
 
 namespace Veche.Replica.Autopilot;
 
-/// <summary>The settings of one process. All but <paramref name="Address"/> are meant to be the same everywhere.</summary>
+/// <summary>The settings of one process. All but <paramref name="Address"/> and the zone are meant to be the same everywhere.</summary>
 /// <param name="Address">Where the others reach it.</param>
 /// <param name="Token">Names the cluster that it is meant for.</param>
 /// <param name="Size">The wanted number of voters.</param>
@@ -18,6 +18,9 @@ internal sealed record AutopilotOptions(string Address, string Token, int Size, 
 
     /// <summary>False when the operator says that the cluster exists.</summary>
     public bool MayFound { get; init; } = true;
+
+    /// <summary>Processes that fail together are in one zone. Empty when it is not known.</summary>
+    public string Zone { get; init; } = string.Empty;
 
     /// <summary>The page that says how to recover from a lost majority.</summary>
     public string Runbook { get; init; } = "the manual";

@@ -29,6 +29,9 @@ internal sealed record AutopilotReport(AutopilotState State, string Token, strin
     /// <summary>It is a member that knows no leader, so it serves no writes.</summary>
     public bool IsLeaderless { get; init; }
 
+    /// <summary>Processes that fail together are in one zone. Empty when it is not known.</summary>
+    public string Zone { get; init; } = string.Empty;
+
     public MemberId Id => State.Id;
 
     /// <exception cref="IOException">The bytes are no report.</exception>
@@ -54,6 +57,7 @@ internal sealed record AutopilotReport(AutopilotState State, string Token, strin
             {
                 IsLeaderless = reader.ReadBoolean(),
                 Lineage = Lineage.TryRead(reader.ReadBytes(reader.ReadUInt16())) ?? throw new IOException("its lineage cannot be read"),
+                Zone = reader.ReadString(),
             };
         }
         catch (FormatException exception)
@@ -81,6 +85,7 @@ internal sealed record AutopilotReport(AutopilotState State, string Token, strin
         byte[] lineage = Lineage.Write();
         writer.Write((ushort)lineage.Length);
         writer.Write(lineage);
+        writer.Write(Zone);
         return bytes.ToArray();
     }
 }

@@ -7,7 +7,6 @@ internal enum ObstacleKind
     AutopilotOff,
     OtherSize,
     Twin,
-    OtherCluster,
     NoMajority,
 }
 
@@ -21,7 +20,6 @@ internal sealed record Obstacle(ObstacleKind Kind, string Where = "")
         ObstacleKind.AutopilotOff => $"autopilot is not on at {Where}",
         ObstacleKind.OtherSize => $"the wanted size is {options.Size} at the leader, and another at {Where}",
         ObstacleKind.Twin => $"{Where} has this member's id and data of its own, as after a restore at both. Keep one, and empty the other's data directory",
-        ObstacleKind.OtherCluster => $"{Where} holds the data of another cluster. Take it out of the seeds, or empty its data directory",
         _ => $"no healthy majority: {Where} does not answer or keep up",
     };
 }

@@ -8,6 +8,7 @@ using Veche.Hosting.Peers;
 using Veche.Log;
 using Veche.Raft;
 using Veche.Replica.Peers;
+using Veche.Server.Writes;
 
 namespace Veche.Server.Membership;
 
@@ -19,7 +20,8 @@ internal sealed class MembershipFollower(MemberContext member, MemberDirectory d
     private CancellationToken _stopping;
 
     public string LostLogMessage => $"the other members know member {member.Identity.Self} with a log that is not here any more: its disk was lost, replaced or "
-        + "emptied, or only the file log/incarnation is missing. What it had promised them is forgotten, so they cannot trust it. "
+        + "emptied, its directory is an older copy, or only the file log/incarnation is missing. "
+        + "What it had promised them is forgotten, so they cannot trust it. "
         + $"Remove it ('etcdctl member remove {member.Identity.Self}') and add it anew with an empty directory ('etcdctl member add').";
 
     public void Recover(WriteAheadLog log, RaftStart start) => member.Roster.Recover(log, start);
@@ -45,12 +47,23 @@ internal sealed class MembershipFollower(MemberContext member, MemberDirectory d
     public ConfigurationChange Complete(ConfigurationChange change, Func<MemberId, DnsEndPoint?> addressOf)
     {
         IEnumerable<ulong> Of(ConfigurationOperation kind) => change.Operations.Where(one => one.Operation == kind).Select(static one => one.Member.Value);
-        string UrlOf(string address) => Urls.Plain(PeerUrls.Of(address, member.Options.AdvertisePeerUrls[0]));
         MembershipChange context = MembershipChange.Parser.ParseFrom(change.Context.Span);
         context.Added.Add(change.Addresses.Select(added => new MemberAttributes { Id = added.Key.Value, PeerUrls = { UrlOf(added.Value) } }));
         context.Promoted.Add(Of(ConfigurationOperation.Promote));
         context.Removed.Add(Of(ConfigurationOperation.Remove));
         return change with { Context = context.ToByteArray(), Addresses = new Dictionary<MemberId, string>() };
+    }
+
+    public async Task StoreAddressesAsync(IReplicaHost host, ConfigurationChange change, CancellationToken cancellationToken)
+    {
+        foreach ((MemberId id, string address) in change.Addresses)
+        {
+            if (AddressesOf(id).Select(SocketFileEndPoint.NameOf).FirstOrDefault() != address)
+            {
+                var update = new MemberUpdate { Id = id.Value, PeerUrls = { UrlOf(address) } };
+                await host.ProposeAsync(new Command { MemberUpdate = update }.ToBuffer(), cancellationToken).ConfigureAwait(false);
+            }
+        }
     }
 
     /// <summary>What somebody who wants to join is told.</summary>
@@ -92,6 +105,8 @@ internal sealed class MembershipFollower(MemberContext member, MemberDirectory d
             }
         }
     }
+
+    private string UrlOf(string address) => Urls.Plain(PeerUrls.Of(address, member.Options.AdvertisePeerUrls[0]));
 
     private async Task LeaveAsync(ReplicaHost host, MemberId removed)
     {

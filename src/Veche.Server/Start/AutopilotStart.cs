@@ -110,6 +110,7 @@ internal static class AutopilotStart
             AddressOf(options.AdvertisePeerUrls[0]), options.InitialClusterToken, settings.Size, [.. settings.Seeds.Select(AddressOf).Distinct()],
             settings.ReplaceAfter)
         {
+            Zone = options.Zone,
             MayFound = !options.JoinExisting,
             Runbook = "docs/runbooks.md#a-majority-is-lost-for-good",
         };

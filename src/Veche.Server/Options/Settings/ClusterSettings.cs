@@ -63,7 +63,7 @@ internal static class ClusterSettings
         new("veche-commit-quorum", Number, Cluster, null,
             "initial commit quorum: members that must store a write; the same on every member; 0 for a majority (default: 0)")
             { See = "members.md" },
-        new("veche-zone", Text, Cluster, null, "the zone this member is in, for write concerns such as zones:2"),
+        new("veche-zone", Text, Cluster, null, "the zone this member is in, for autopilot and write concerns such as zones:2"),
         new("veche-etcd-version", Text, Cluster, null,
             $"the version of etcd that this member reports to clients; it turns no feature on or off (default: {EtcdVersion.Server})")
             { See = "versions.md" },

@@ -158,6 +158,28 @@ public sealed class IdentityTests
         await AssertRefusedAsync("needs a new id", () => cluster[3].AddMemberAsync(2, cluster.AddressOf(2)));
     }
 
+    [Fact]
+    public async Task An_older_copy_does_not_tell_a_member_that_it_never_knew_that_it_was_removed()
+    {
+        await using var cluster = new Cluster<Tally>(1);
+        await cluster.StartAsync(1);
+        await cluster[1].ProposeAsync(new Count(1));
+        await cluster.CrashAsync(1);
+        DirectoryInfo copy = Directory.CreateDirectory(cluster.DirectoryOf(3));
+        Array.ForEach(Directory.GetFiles(cluster.DirectoryOf(1)), file => File.Copy(file, Path.Combine(copy.FullName, Path.GetFileName(file))));
+        await cluster.StartAsync(1, 2);
+        await cluster[1].AddMemberAsync(2, cluster.AddressOf(2));
+        await cluster.CrashAsync(1, 2);
+
+        Directory.Delete(cluster.DirectoryOf(1), recursive: true);
+        copy.MoveTo(cluster.DirectoryOf(1));
+        await cluster.StartAsync(1);
+        await cluster[1].ProposeAsync(new Count(1));
+        await cluster.StartAsync(2);
+        await UntilAsync(() => cluster[2].Host.IsConnected(new MemberId(1)));
+        Assert.False(MembershipCalls.ReadView(await cluster[2].Host.CallAsync(new MemberId(1), MembershipCalls.ViewRequest)).ExcludesCaller);
+    }
+
     private static async Task AssertRefusedAsync(string reason, Func<Task> change) =>
         Assert.Contains(reason, (await Assert.ThrowsAsync<RefusedException>(change)).Message, StringComparison.Ordinal);
 

@@ -22,7 +22,7 @@ internal sealed class SimulationRun(Subject subject, string reportDirectory, Can
         {
             cancellationToken.ThrowIfCancellationRequested();
             using var execution = new Execution(subject);
-            var cluster = new Cluster(subject, execution, seed);
+            var cluster = new UserScenario(subject, execution, seed);
             try
             {
                 cluster.Run();
@@ -68,7 +68,7 @@ internal sealed class SimulationRun(Subject subject, string reportDirectory, Can
         _ => null,
     };
 
-    private SimulationFailedException Explain(Cluster cluster, Counterexample found)
+    private SimulationFailedException Explain(UserScenario cluster, Counterexample found)
     {
         Counterexample shrunk = found.Violation.Kind == SimulationFailure.Engine ? found : new Shrinker(subject, found, cancellationToken).Shrink();
         var failure = new FailureText(subject.Name, cluster.Seed, found, shrunk, new Diagnosis(subject, shrunk).Explain());

@@ -1,5 +1,7 @@
 using Veche.Simulation.Clients;
+using Veche.Simulation.Disks;
 using Veche.Simulation.Faults;
+using Veche.Simulation.Members;
 using Veche.Simulation.Network;
 
 namespace Veche.Simulation;
@@ -13,10 +15,11 @@ public static class Scenarios
         [WithUsers] =
             ("users, roles and permissions that come and go, and clients that act as them, while leaders change, members crash, and snapshots are taken", Auth),
         ["archives"] = ("one archive that all members write, while leaders change, members crash and join, and its storage is away", Archives),
-        [Autopilot.AutopilotWorld.Scenario] = (
+        [Autopilot.AutopilotScenario.Name] = (
             "empty machines found a cluster and keep its size, while they are wiped, lost, partitioned, added and taken away",
-            static (plan, _) => plan with { Nodes = Autopilot.AutopilotWorld.MachineCount, FaultsMs = 30_000, RecoveryMs = 40_000 }),
+            Piloted),
         ["calm"] = ("no faults at all", static (plan, _) => plan with { Faults = FaultPlan.None, Network = new NetworkPlan() }),
+        [Sites.StandbyScenario.CombinedName] = ("a primary and a standby under autopilot, with full disks, torn logs and a rolling deployment", Combined),
         ["elections"] = ("leaders change many times a second, in the middle of replication", Elections),
         ["membership"] = ("members come and go while leaders change", Membership),
         ["disks"] = ("power losses, failed syncs, full and damaged disks", Disks),
@@ -29,7 +32,7 @@ public static class Scenarios
         ["pipelines"] = ("sessions with many writes under way, out of order, and asked for again long after they were answered", Pipelines),
         ["preferences"] = ("who should lead and how many decide are changed while leaders and members change", Preferences),
         ["stalls"] = ("disks that stall for long, and nothing else", Stalls),
-        [Sites.SiteWorld.Scenario] = ("two or three clusters that switch over, fail over and are restored while they and their links break", Standby),
+        [Sites.StandbyScenario.Name] = ("two or three clusters that switch over, fail over and are restored while they and their links break", Standby),
         ["states"] = ("stored states that rot, are found and replaced, while members crash and leaders change", States),
         ["transactions"] = ("transactions of every shape on few keys, applied many at a time", Transactions),
         ["watches"] = ("many watches on one connection, ended and begun again, from revisions that are compacted or yet to come", Watches),
@@ -90,8 +93,42 @@ public static class Scenarios
         FaultsMs = random.Between(5_000, 20_000),
     };
 
+    private static SimulationPlan Piloted(SimulationPlan plan, SimulationRandom random) => plan with
+    {
+        Nodes = Autopilot.Fleet.MachineCount,
+        Faults = Often(random, 1, (FaultKind.Partition, 30_000), (FaultKind.Clog, 5000), (FaultKind.Kill, 15_000), (FaultKind.PowerLoss, 15_000)) with
+        {
+            MeanDurationMs = 3000,
+            MeanRestartMs = 1500,
+        },
+        Network = new NetworkPlan { MeanDelayUs = 2000, Loss = 0.02, Reorders = true },
+        Member = new MemberPlan { ElectionTimeoutMs = 300, HeartbeatIntervalMs = 50, SnapshotEntries = 20, TrailingEntries = 5, SegmentBytes = 32 << 10 },
+        FaultsMs = 30_000,
+        RecoveryMs = 40_000,
+    };
+
+    private static SimulationPlan Combined(SimulationPlan plan, SimulationRandom random)
+    {
+        plan = Replicated(plan, random);
+        return plan with
+        {
+            Nodes = Autopilot.Fleet.MachineCount,
+            Faults = plan.Faults.With(FaultKind.DiskFull, 8000).With(FaultKind.PowerLoss, 3000).With(FaultKind.PowerLossAtSwitch, 8000),
+
+            // A slow sync is often under way when the power goes, and a small segment soon needs space.
+            Member = plan.Member with { SyncUs = random.Between(3000L, 15_000), SegmentBytes = random.Pick([8 << 10, 64 << 10]), Crash = new CrashPlan { Tear = 4 } },
+            FaultsMs = 20_000,
+        };
+    }
+
+    private static SimulationPlan Standby(SimulationPlan plan, SimulationRandom random)
+    {
+        plan = Replicated(plan, random);
+        return random.Chance(0.3) ? plan with { Faults = plan.Faults.With(FaultKind.DiskFull, 4000).With(FaultKind.Alarm, 5000) } : plan;
+    }
+
     /// <summary>Each of the clusters has <see cref="SimulationPlan.Nodes"/> members. They are quick, so that roles change often in a world.</summary>
-    private static SimulationPlan Standby(SimulationPlan plan, SimulationRandom random) => plan with
+    private static SimulationPlan Replicated(SimulationPlan plan, SimulationRandom random) => plan with
     {
         Nodes = random.Pick([1, 3, 3, 3]),
         Faults = Often(
@@ -114,6 +151,8 @@ public static class Scenarios
         {
             HeartbeatIntervalMs = 50,
             ElectionTimeoutMs = 250,
+            StallBoundMs = null,
+            LeaseClockDriftBoundMs = null,
             RequestTimeoutMs = random.Between(150, 800),
             SyncUs = Math.Min(plan.Member.SyncUs, 5000),
             ApplyUs = Math.Min(plan.Member.ApplyUs, 3000),

@@ -18,10 +18,9 @@ namespace Veche.Simulation;
 /// </summary>
 public sealed class Simulation
 {
-    private readonly World _world;
+    private readonly StoreScenario _world;
     private readonly SimulationPlan _plan;
     private readonly SimulationRandom _random;
-    private string? _unrecoverable;
 
     /// <summary>Who is not healed is gone: nobody hears it, and it hears nobody.</summary>
     private bool _othersAreGone;
@@ -30,7 +29,7 @@ public sealed class Simulation
     {
         _plan = plan;
         _random = new SimulationRandom(plan.Seed ^ 0x5EED_0F1E_A1ED_5EED);
-        _world = new World(plan, trace);
+        _world = new StoreScenario(plan, trace);
     }
 
     /// <summary>Simulates a world.</summary>
@@ -38,38 +37,18 @@ public sealed class Simulation
     /// <param name="trace">Gets everything that happens, or null.</param>
     public static SimulationResult Run(SimulationPlan plan, TraceRecorder? trace = null)
     {
-        if (plan.Scenario == SiteWorld.Scenario)
+        if (plan.Scenario is StandbyScenario.Name or StandbyScenario.CombinedName)
         {
-            return SiteWorld.Run(plan, trace);
+            return StandbyScenario.Run(plan, trace);
         }
 
-        if (plan.Scenario == AutopilotWorld.Scenario)
+        if (plan.Scenario == AutopilotScenario.Name)
         {
-            return AutopilotWorld.Run(plan, trace);
+            return AutopilotScenario.Run(plan, trace);
         }
 
         var simulation = new Simulation(plan, trace);
-        Violation? violation = Violation.Of(simulation.Run, () => simulation._world.NowNs);
-        World world = simulation._world;
-        if (trace is not null)
-        {
-            world.History.TraceWaiting(trace);
-            if (violation is not null)
-            {
-                trace.Violated(violation);
-            }
-        }
-
-        var counts = new SortedDictionary<string, long>(world.Counts.ToDictionary(), StringComparer.Ordinal)
-        {
-            ["messages"] = world.Delivery.Messages,
-            ["operations"] = world.History.Count,
-            ["operations done"] = world.History.Done,
-            ["terms led"] = world.Judge.TermsLed,
-            ["entries committed"] = world.Judge.Canon.CommittedIndex,
-            ["checks"] = world.Judge.Checks,
-        };
-        return new SimulationResult(plan, violation, simulation._unrecoverable, world.EventHash, world.Events, world.NowNs, counts);
+        return simulation._world.ResultOf(simulation.Run);
     }
 
     private void Run()
@@ -93,9 +72,9 @@ public sealed class Simulation
         _world.Faults.End();
         _world.Operator.End();
         List<Member> core = ChooseCore();
-        if (_unrecoverable is not null)
+        if (_world.Unrecoverable is not null)
         {
-            _world.Note(-1, $"unrecoverable: {_unrecoverable}", TraceKind.Recovery);
+            _world.Note(-1, $"unrecoverable: {_world.Unrecoverable}", TraceKind.Recovery);
             return;
         }
 
@@ -209,10 +188,10 @@ public sealed class Simulation
             && member.IsBelieved)];
         // One that runs goes by its configuration, and may have told others of it, whatever its disk will turn out to be.
         List<Configuration> configurations = [.. whole.Union(_world.Members.Where(static member => member.IsRunning))
-            .Select(static member => member.LastConfiguration)
+            .Select(static member => member.Host.LastConfiguration)
             .OfType<Configuration>()
             .Where(static configuration => configuration.Voters.Count > 0)];
-        if (configurations.Exists(configuration => !whole.Exists(member => configuration.Equals(member.LastConfiguration))))
+        if (configurations.Exists(configuration => !whole.Exists(member => configuration.Equals(member.Host.LastConfiguration))))
         {
             _world.Count("configurations that only a damaged member has at the healing");
         }
@@ -227,7 +206,7 @@ public sealed class Simulation
             && configurations.TrueForAll(configuration => Atlas.Suffice(configuration, id => members.Exists(member => member.Id == id)));
         if (configurations.Count == 0 || !Suffices(whole))
         {
-            _unrecoverable = $"{_world.Atlas.RuinedCount} disks are lost, and those left are no quorum of every configuration in use, or may not lead";
+            _world.Unrecoverable = $"{_world.Atlas.RuinedCount} disks are lost, and those left are no quorum of every configuration in use, or may not lead";
             return [];
         }
 
@@ -299,7 +278,7 @@ public sealed class Simulation
 
         List<Member> few = [.. members.Where(member => member.IsWitness && configuration.IsVoter(member.Id))];
         foreach (Member member in members.Where(member => !member.IsWitness && configuration.IsVoter(member.Id))
-            .OrderByDescending(static member => member.Durable.TermAt(member.Durable.LastIndex)).ThenByDescending(static member => member.Durable.LastIndex))
+            .OrderByDescending(static member => member.Host.Durable.TermAt(member.Host.Durable.LastIndex)).ThenByDescending(static member => member.Host.Durable.LastIndex))
         {
             if (few.TrueForAll(static one => one.IsWitness) && configuration.PriorityOf(member.Id) == 0)
             {
@@ -344,15 +323,15 @@ public sealed class Simulation
         {
             if (core.Contains(member))
             {
-                member.Resume();
+                member.Host.Resume();
                 if (member.State == MemberState.Down)
                 {
-                    member.Start();
+                    member.Host.Start();
                 }
             }
             else if (member.IsRunning && _random.Chance(0.5))
             {
-                member.Kill();
+                member.Host.Kill();
             }
         }
     }

@@ -1,5 +1,6 @@
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Simulation.Members;
 using Veche.Simulation.Verdicts;
 
 namespace Veche.Simulation.Tests;

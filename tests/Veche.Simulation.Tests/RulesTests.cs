@@ -1,6 +1,7 @@
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Simulation.Disks;
+using Veche.Simulation.Members;
 using Veche.Simulation.Verdicts;
 using Veche.Store.Engine;
 

@@ -66,7 +66,20 @@ public sealed class SweepTests
     [InlineData("auth", 10)]
     [InlineData("standby", 5)]
     [InlineData("autopilot", 5)]
+    [InlineData("combined", 2)]
     public void The_same_seeds_do_the_same_things_in_the_same_order(string? scenario, int count) => Assert.All(Sweep(scenario, 1, count), WorldTests.AssertRepeats);
+
+    /// <summary>Each count is an effect, not an attempt, and one seed must have them all.</summary>
+    [Fact]
+    public void A_single_seed_combines_autopilot_a_standby_a_full_disk_a_torn_log_and_a_deployment()
+    {
+        string[] effects =
+        [
+            "emptied voters removed", "revisions replicated", "Promote commands", "commands refused by a full disk", "torn logs opened",
+            "batches applied in store format 1", "deployments", "batches applied in store format 2",
+        ];
+        Assert.Contains(Sweep("combined", 1, 25), result => effects.All(what => result.Counts.GetValueOrDefault(what) > 0));
+    }
 
     [Fact]
     public void A_world_with_habits_does_the_same_things_twice()

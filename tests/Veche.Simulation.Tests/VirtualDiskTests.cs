@@ -154,4 +154,17 @@ public sealed class VirtualDiskTests
     }
 
     private static byte[] Content(VirtualDisk disk) => disk.ContentOf("a").ToArray();
+
+    [Fact]
+    public void A_clone_is_durable_and_does_not_follow_its_original()
+    {
+        var disk = new VirtualDisk();
+        using IDiskFile file = disk.Open("a");
+        file.Write(0, [1, 2, 3]);
+        VirtualDisk clone = disk.Clone();
+        file.Write(0, [9]);
+
+        clone.Crash(new CrashPlan { Keep = 0 }, new SimulationRandom(1));
+        Assert.Equal([1, 2, 3], clone.ContentOf("a").ToArray());
+    }
 }

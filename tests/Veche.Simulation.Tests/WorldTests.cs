@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Veche.Simulation.Faults;
 
 namespace Veche.Simulation.Tests;
 
@@ -29,6 +30,13 @@ public sealed partial class WorldTests
     [InlineData(1, "auth")]
     [InlineData(1, "standby")]
     public void The_same_seed_does_the_same_things_in_the_same_order(ulong seed, string? scenario) => AssertRepeats(Drawn.Result(seed, scenario));
+
+    [Theory]
+    [InlineData("standby")]
+    [InlineData("autopilot")]
+    [InlineData("combined")]
+    public void A_scenario_leaves_out_the_faults_that_it_has_no_operator_for(string name) =>
+        AssertClean(Simulation.Run(Scenarios.Shape(SimulationPlan.Draw(2), name) with { Faults = FaultPlan.Of(FaultPlan.Kinds) }));
 
     [Fact]
     public void Other_seeds_do_other_things() => Assert.Distinct(Enumerable.Range(1, 8).Select(static seed => Drawn.Result((ulong)seed).EventHash));

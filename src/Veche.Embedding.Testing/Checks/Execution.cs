@@ -96,7 +96,18 @@ internal sealed class Execution : IDisposable
     public object? Generate(int member, Request request) => Violation.Guard(Generator, () =>
     {
         bool hasRead = false;
-        return _subject.Generate!(request, () =>
+        try
+        {
+            return _subject.Generate!(request, Read);
+        }
+        catch when (!hasRead)
+        {
+            // So that the script fails too, and is shrunk to nothing.
+            _steps.Add(new Step(StepKind.Read, member, Request: request));
+            throw;
+        }
+
+        IStateMachine Read()
         {
             if (!hasRead)
             {
@@ -113,7 +124,7 @@ internal sealed class Execution : IDisposable
             // The generator knows the old class only.
             _helpers.Add(Reference.At(Math.Min(upgraded.Position, Instances.UpgradedFrom - 1)));
             return _helpers[^1].Machine;
-        });
+        }
     });
 
     public void Do(Step step)

@@ -28,6 +28,9 @@ internal sealed class Shrinker(Subject subject, Counterexample found, Cancellati
         {
             Steps = [.. _best.Script.Steps.Select(static step => step.Kind == StepKind.Upgrade ? step with { Kind = StepKind.Restart } : step)],
         });
+
+        // A wrong result explains more than the wrong state that follows it.
+        Try(_best.Script with { Steps = [.. _best.Script.Steps.Select(static step => step with { WantsResults = true })] });
         for (int before = int.MaxValue; Size < before;)
         {
             before = Size;

@@ -1,144 +1,107 @@
 using Veche.Embedding.Testing.Checks;
-using Veche.Embedding.Testing.Reports;
 using Veche.Raft;
 using Veche.Replica;
-using Veche.Simulation.Hosts;
+using Veche.Simulation.Clients;
+using Veche.Simulation.Members;
 
 namespace Veche.Embedding.Testing.Clusters;
 
-/// <summary>A member whose snapshots are the numbers under which the execution knows them.</summary>
-internal sealed partial class Member(Cluster cluster, int number, Configuration founders) : SimulatedHost<long>(IdOf(number))
+/// <summary>
+/// Stands between a host and the user's state machine. Each call becomes a step of the execution, which checks it and can replay it. A snapshot file holds
+/// the number under which the execution knows the snapshot.
+/// </summary>
+internal sealed class Member(UserScenario world, MemberHost host) : Application(host), IStateMachine
 {
-    private readonly MemberDisk _disk = new(founders);
-    private readonly SortedDictionary<long, Proposal> _awaited = [];
-    private int _starts;
-    private long _diskFreeAtNs;
-    private Standing _standing;
+    private readonly List<Proposal> _awaited = [];
 
-    public int Number => number;
+    public LogPosition Applied => Machine.Applied;
 
-    public bool IsRetired { get; private set; }
+    public bool IsDurable => Machine.IsDurable;
 
-    protected override long NowNs => cluster.NowNs;
+    public long DurableIndex => Machine.DurableIndex;
 
-    public static MemberId IdOf(int number) => new((ulong)number + 1);
+    private IStateMachine Machine => world.Execution.MachineOf(Number);
 
-    public static int NumberOf(MemberId id) => (int)id.Value - 1;
-
-    public void Start()
+    /// <summary>Returns the command's sequence at this member.</summary>
+    public long Propose(Proposal proposal, ReadOnlyMemory<byte> data)
     {
-        if (IsRetired || Replica is not null)
+        _awaited.Add(proposal);
+        return Host.Propose(data, result =>
         {
-            return;
-        }
-
-        cluster.Trace.Note(cluster.NowNs, number, "starts", EventKind.Start, ShownRole.Follower);
-        IStateMachine machine = OpenState(isRestart: _starts++ > 0);
-        var options = new ReplicaOptions
-        {
-            Raft = new RaftOptions
+            _awaited.Remove(proposal);
+            Outcome outcome = result switch
             {
-                Id = Id,
-                Seed = (ulong)cluster.Random.NextInt64(),
-                ElectionTimeoutMs = ClusterPlan.ElectionTimeoutMs,
-                HeartbeatIntervalMs = ClusterPlan.HeartbeatIntervalMs,
-            },
-            SnapshotEntries = cluster.Plan.SnapshotEntries + cluster.Random.Next(3),
-            TrailingEntries = cluster.Plan.TrailingEntries,
-            MaxEntriesPerApply = cluster.Plan.MaxEntriesPerApply,
-            StateIsDurable = machine.IsDurable,
-        };
-        BeginProcess(new Veche.Replica.Replica(options, _disk.Open(), machine.Applied, forwardEpoch: (long)_starts << 32, cluster.NowNs));
-        _appliedConfiguration = Replica!.Core.ConfigurationAt(machine.Applied.Index);
-        _standing = default;
-        Step(ReplicaInput.Tick.Instance);
+                ReferenceEntry => Outcome.Done,
+                RefusedSubmission => Outcome.Refused,
+                _ => Outcome.Unknown,
+            };
+            proposal.End(outcome, result as ReferenceEntry);
+        });
     }
 
-    /// <summary>Writes that are not synced yet are lost.</summary>
-    public void Kill() => Stop("is killed", ShownRole.Down);
+    /// <summary>Apply goes on while an image is written, and a slow turn lets a larger batch gather.</summary>
+    public override long DrawDurationNs(HostWork work) =>
+        work is HostWork.WriteSaved or HostWork.WriteSent ? world.DrawNs(1, 30) : world.DrawNs(0.1, world.Random.Chance(0.1) ? 20 : 1);
 
-    public void Retire()
+    /// <summary>So that members take their snapshots at different entries.</summary>
+    public override void Configure() => Host.Plan = Host.Plan with { SnapshotEntries = world.Plan.Member.SnapshotEntries + world.Random.Below(3) };
+
+    public override IStateMachine OpenState()
     {
-        IsRetired = true;
-        Stop("is removed and switched off", ShownRole.Retired);
+        if (Host.Incarnation > 1 || Host.IsUpgraded)
+        {
+            Do(Host.IsUpgraded ? StepKind.Upgrade : StepKind.Restart);
+        }
+
+        return this;
     }
 
-    public void Propose(Proposal proposal)
+    public override bool TryApply(List<Entry> entries, ApplyBatch batch)
     {
-        _awaited[proposal.Sequence] = proposal;
-        Submit(proposal.Sequence, proposal.DeadlineNs, proposal.Data);
+        entries.ForEach(world.NoteCommitted);
+        Apply(batch);
+        if (Machine.NeedsTidying && world.Random.Chance(0.5))
+        {
+            Do(StepKind.Tidy);
+        }
+
+        if (world.Random.Chance(0.05))
+        {
+            Do(StepKind.Query);
+        }
+
+        return true;
     }
 
-    public void Submit(long sequence, long deadlineNs, ReadOnlyMemory<byte> data) =>
-        Step(new ReplicaInput.Submit([new Submission(sequence, deadlineNs, CommandHeader.Wrap(Id, sequence, data.Span))]));
+    public override void Complete(RequestTable.Waiter waiter, long index, object? result) =>
+        base.Complete(waiter, index, world.Execution.Reference.Entries[(int)index - 1]);
 
-    protected override void At(long timeNs, Action action) => cluster.At(timeNs, InThisProcess(action));
-
-    /// <summary>A slow turn lets a larger batch gather.</summary>
-    protected override long DrawDurationNs(HostWork work) => cluster.In(0.1, cluster.Chance(0.1) ? 20 : 1) - NowNs;
-
-    protected override void StepReplica(Veche.Replica.Replica replica, ReplicaInput input, ReplicaOutput output)
+    public override void CloseState()
     {
-        try
-        {
-            replica.Step(input, NowNs, output);
-        }
-        catch (Exception exception) when (exception is InvariantBrokenException or InvalidOperationException)
-        {
-            throw Cluster.EngineFailure("a replica failed", $"{History.NameOf(number)}: {exception.Message}", exception);
-        }
-
-        Standing now = Standing.Of(replica);
-        if (now != _standing)
-        {
-            cluster.Trace.Standing(cluster.NowNs, number, now, (now.Role, now.Term, now.Leader) != (_standing.Role, _standing.Term, _standing.Leader));
-            _standing = now;
-        }
-    }
-
-    protected override void Write(List<LogWrite> writes) => writes.ForEach(write => OnDisk(() =>
-    {
-        _disk.Write(write);
-        Step(new ReplicaInput.Persisted(write.WriteId));
-    }));
-
-    protected override void Compact(SnapshotPoint through) => OnDisk(() => _disk.Compact(through));
-
-    protected override List<Entry> Read(LogRead read) => _disk.Read(read.FirstIndex, read.LastIndex);
-
-    protected override void Send(PeerMessage message) => cluster.Network.Send(this, message);
-
-    protected override void Answer(ReplicaOutput output) => output.Refused.ForEach(refused => At(NowNs, () => OnRefused(refused)));
-
-    private void OnRefused(RefusedSubmission refused)
-    {
-        if (!_awaited.Remove(refused.Sequence, out Proposal? proposal))
-        {
-            return;
-        }
-
-        if (refused.Reason == SubmissionRefusal.NotLeading)
-        {
-            Propose(proposal);
-        }
-        else
-        {
-            proposal.End(Outcome.Refused);
-        }
-    }
-
-    private void Stop(string why, ShownRole role)
-    {
-        cluster.Trace.Note(cluster.NowNs, number, why, EventKind.Stop, role);
-        EndProcess();
-        foreach (Proposal proposal in _awaited.Values)
-        {
-            proposal.End(Outcome.Unknown);
-        }
-
+        _awaited.ForEach(static proposal => proposal.End(Outcome.Unknown, null));
         _awaited.Clear();
     }
 
-    /// <summary>The disk does one thing after the other.</summary>
-    private void OnDisk(Action action) => At(_diskFreeAtNs = Math.Max(_diskFreeAtNs, cluster.In(0.2, 2)), action);
+    /// <summary>A real member wants only the results of its own callers. Asking for more of them gives more to compare.</summary>
+    public void Apply(ApplyBatch batch) =>
+        world.Execution.Do(new Step(StepKind.Apply, Number, batch.Last.Index, WantsResults: _awaited.Count > 0 || world.Random.Chance(0.6)));
+
+    public void Flush() => Do(StepKind.Flush);
+
+    public IStateImage Capture()
+    {
+        long snapshot = world.NextNumber();
+        world.Note(Number, $"takes a snapshot at {Applied.Index}");
+        Do(StepKind.Capture, snapshot);
+        return new NumberImage(Applied, snapshot, () => Do(StepKind.Write, snapshot));
+    }
+
+    public void Restore(Stream image, LogPosition applied)
+    {
+        world.Note(Number, $"loads a snapshot at {applied.Index}");
+        world.Count("snapshots loaded");
+        Do(StepKind.Restore, NumberImage.Read(image));
+    }
+
+    private void Do(StepKind kind, long argument = 0) => world.Execution.Do(new Step(kind, Number, argument));
 }

@@ -1,75 +1,53 @@
 using Veche.Embedding.Testing.Checks;
-using Veche.Embedding.Testing.Reports;
 using Veche.Embedding.Testing.Values;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Simulation.Clients;
+using Veche.Simulation.Tracing;
 
 namespace Veche.Embedding.Testing.Clusters;
 
-/// <summary>One attempt to have a request applied. The first outcome counts, and later ones are dropped.</summary>
-internal sealed class Proposal(Request request, int attempt, long sequence, ReadOnlyMemory<byte> data, long deadlineNs, Action<Outcome, ReferenceEntry?> ended)
-{
-    private bool _hasEnded;
-
-    public Request Request => request;
-
-    public int Attempt => attempt;
-
-    public long Sequence => sequence;
-
-    public ReadOnlyMemory<byte> Data => data;
-
-    public long DeadlineNs => deadlineNs;
-
-    public void End(Outcome outcome, ReferenceEntry? applied = null)
-    {
-        if (!_hasEnded)
-        {
-            _hasEnded = true;
-            ended(outcome, applied);
-        }
-    }
-}
+/// <summary>One attempt to have a request applied.</summary>
+internal sealed record Proposal(Request Request, int Attempt, Action<Outcome, ReferenceEntry?> End);
 
 /// <summary>The clients. Each proposes one command after the other, at any member, until the cluster has had its number of them.</summary>
-internal sealed class Workload(Cluster cluster, FaultInjector faults)
+internal sealed class Workload(UserScenario world, Operator person)
 {
     private const int MaxAttempts = 6;
 
-    private readonly Dictionary<long, Proposal> _proposals = [];
+    private readonly Dictionary<(MemberId Origin, long Sequence), Proposal> _proposals = [];
     private int _requests;
     private int _clientsDone;
 
-    public bool IsDone => _clientsDone == cluster.Plan.Clients;
+    public bool IsDone => _clientsDone == world.Plan.Clients;
 
     public long LastCommandNs { get; private set; }
 
-    /// <summary>0 for an entry that is not a command.</summary>
-    public static long SequenceOf(Entry entry) =>
-        entry.Kind == EntryKind.Command && CommandHeader.TryRead(entry.Data, out _, out long sequence, out _) ? sequence : 0;
-
-    public Proposal? ProposalOf(Entry entry) => _proposals.GetValueOrDefault(SequenceOf(entry));
+    /// <summary>Null for an entry that no client has proposed.</summary>
+    public Proposal? ProposalOf(Entry entry) => entry.Kind == EntryKind.Command && CommandHeader.TryRead(entry.Data, out MemberId origin, out long sequence, out _)
+        ? _proposals.GetValueOrDefault((origin, sequence))
+        : null;
 
     public void Start()
     {
-        foreach (int client in Enumerable.Range(0, cluster.Plan.Clients))
+        foreach (int client in Enumerable.Range(0, world.Plan.Clients))
         {
             // About when the first leader is elected.
-            AtAnyMember(cluster.In(ClusterPlan.ElectionTimeoutMs, 2 * ClusterPlan.ElectionTimeoutMs), member => Begin(client, member));
+            AtAnyMember(world.DrawNs(ClusterPlan.ElectionTimeoutMs, 2 * ClusterPlan.ElectionTimeoutMs), member => Begin(client, member));
         }
     }
 
     private void Begin(int client, Member member)
     {
-        if (_requests == cluster.Subject.CommandsPerCluster)
+        if (_requests == world.Subject.CommandsPerCluster)
         {
             _clientsDone++;
             return;
         }
 
-        LastCommandNs = cluster.NowNs;
-        var request = new Request(++_requests, client, cluster.Random.Next(), ClockOf(client));
-        request.Command = cluster.Execution.Generate(member.Number, request);
+        LastCommandNs = world.NowNs;
+        var request = new Request(++_requests, client, world.Random.Below(int.MaxValue), ClockOf(client));
+        request.Command = world.Execution.Generate(member.Number, request);
         if (request.Command is null)
         {
             Think(client);
@@ -79,10 +57,10 @@ internal sealed class Workload(Cluster cluster, FaultInjector faults)
             Propose(request, member, attempt: 0);
         }
 
-        faults.MaybeInject();
-        if (cluster.Subject.CreateUpgraded is not null && _requests == (cluster.Subject.CommandsPerCluster / 3) + 1)
+        person.MaybeInject();
+        if (world.Subject.CreateUpgraded is not null && _requests == (world.Subject.CommandsPerCluster / 3) + 1)
         {
-            faults.Deploy();
+            person.Deploy();
         }
     }
 
@@ -90,39 +68,43 @@ internal sealed class Workload(Cluster cluster, FaultInjector faults)
     {
         const long SkewNsPerClient = 3_000_000;
         ReadOnlySpan<int> offsetsInMinutes = [330, -480, 0, 60, 765];
-        long nowNs = (cluster.NowNs + (client * SkewNsPerClient)) / cluster.Plan.ClockResolutionNs * cluster.Plan.ClockResolutionNs;
+        long nowNs = (world.NowNs + (client * SkewNsPerClient)) / world.Plan.ClockResolutionNs * world.Plan.ClockResolutionNs;
         return Request.Epoch
-            .AddTicks((long)((double)nowNs * cluster.Plan.ClockSpeed / TimeSpan.NanosecondsPerTick))
-            .ToOffset(TimeSpan.FromMinutes(cluster.Plan.HasTimeZones ? offsetsInMinutes[client % offsetsInMinutes.Length] : 0));
+            .AddTicks((long)((double)nowNs * world.Plan.ClockSpeed / TimeSpan.NanosecondsPerTick))
+            .ToOffset(TimeSpan.FromMinutes(world.Plan.HasTimeZones ? offsetsInMinutes[client % offsetsInMinutes.Length] : 0));
     }
 
     private void Propose(Request request, Member member, int attempt)
     {
-        long callNs = cluster.NowNs;
-        long deadlineNs = cluster.In(ClusterPlan.RequestTimeoutMs, ClusterPlan.RequestTimeoutMs);
-        ReadOnlyMemory<byte> data = cluster.Subject.Encode(cluster.Execution.Reference.Machine, request.Command!, request, attempt);
-        var proposal = new Proposal(request, attempt, cluster.NextNumber(), data, deadlineNs, (outcome, applied) =>
+        long callNs = world.NowNs;
+        var proposal = new Proposal(request, attempt, (outcome, applied) =>
         {
-            outcome = outcome == Outcome.Done && cluster.Chance(cluster.Plan.ReplyLoss) ? Outcome.Unknown : outcome;
-            cluster.Trace.Operation(callNs, cluster.NowNs, request.Client, member.Number, outcome, () =>
-                $"{(attempt > 0 ? "retry of " : string.Empty)}{(applied is null ? string.Empty : $"#{applied.Number} ")}"
-                + $"{ValueCopier.Fields(request.Command)} -> "
-                + (outcome == Outcome.Done ? $"{applied!.ResultValue}" : outcome == Outcome.Refused ? "refused" : "outcome unknown"));
+            outcome = outcome == Outcome.Done && world.Random.Chance(world.Plan.ReplyLoss) ? Outcome.Unknown : outcome;
+            long endNs = world.NowNs;
+            world.Trace!.Add(endNs, TraceKind.Operation, () => new TraceEvent
+            {
+                TimeNs = endNs,
+                Kind = TraceKind.Operation,
+                Member = member.Number,
+                Client = request.Client,
+                CallNs = callNs,
+                Outcome = outcome,
+                Text = $"{(attempt > 0 ? "retry of " : string.Empty)}{(applied is null ? string.Empty : $"#{applied.Number} ")}"
+                    + $"{ValueCopier.Fields(request.Command)} -> "
+                    + (outcome == Outcome.Done ? $"{applied!.ResultValue}" : outcome == Outcome.Refused ? "refused" : "outcome unknown"),
+            });
             Continue(request, attempt, outcome);
         });
-        _proposals.Add(proposal.Sequence, proposal);
-        member.Propose(proposal);
-
-        // Just after the member's own deadline, at which it refuses what it has not sent.
-        cluster.At(deadlineNs + 1, () => proposal.End(Outcome.Unknown));
+        long sequence = member.Propose(proposal, world.Subject.Encode(world.Execution.Reference.Machine, request.Command!, request, attempt));
+        _proposals.Add((member.Id, sequence), proposal);
     }
 
     private void Continue(Request request, int attempt, Outcome outcome)
     {
-        bool retries = outcome == Outcome.Refused || (outcome == Outcome.Unknown && (cluster.Subject.IsTyped || cluster.Subject.RetriesBlindly));
+        bool retries = outcome == Outcome.Refused || (outcome == Outcome.Unknown && (world.Subject.IsTyped || world.Subject.RetriesBlindly));
         if (retries && attempt + 1 < MaxAttempts)
         {
-            AtAnyMember(cluster.In(1, 50), member => Propose(request, member, attempt + 1));
+            AtAnyMember(world.DrawNs(1, 50), member => Propose(request, member, attempt + 1));
         }
         else
         {
@@ -130,18 +112,18 @@ internal sealed class Workload(Cluster cluster, FaultInjector faults)
         }
     }
 
-    private void Think(int client) => AtAnyMember(cluster.In(0, 2 * cluster.Plan.ThinkMs), member => Begin(client, member));
+    private void Think(int client) => AtAnyMember(world.DrawNs(0, 2 * world.Plan.ThinkMs), member => Begin(client, member));
 
     /// <summary>While all members are down, the client waits.</summary>
-    private void AtAnyMember(long timeNs, Action<Member> action) => cluster.At(timeNs, () =>
+    private void AtAnyMember(long delayNs, Action<Member> action) => world.Later(delayNs, () =>
     {
-        if (cluster.Running is [_, ..] running)
+        if (world.Running is [_, ..] running)
         {
-            action(cluster.Pick(running));
+            action((Member)world.Random.Pick(running).Application);
         }
         else
         {
-            AtAnyMember(cluster.In(20, 50), action);
+            AtAnyMember(world.DrawNs(20, 50), action);
         }
     });
 }

@@ -13,15 +13,14 @@ internal static class Report
     private const int MaxSlugLength = 60;
 
     /// <summary>Returns the path of the page.</summary>
-    public static string Write(string directory, Cluster cluster, FailureText? failure)
+    public static string Write(string directory, UserScenario cluster, FailureText? failure)
     {
         using var run = new MemoryStream();
         using (var json = new Utf8JsonWriter(run))
         {
             json.WriteStartObject();
             WriteRun(json, cluster, failure);
-            WriteNames(json);
-            EventRows.Write(json, cluster.Trace.Rows);
+            EventRows.Write(json, cluster.Trace!.Events);
             json.WriteEndObject();
         }
 
@@ -37,16 +36,16 @@ internal static class Report
         return path;
     }
 
-    private static void WriteRun(Utf8JsonWriter json, Cluster cluster, FailureText? failure)
+    private static void WriteRun(Utf8JsonWriter json, UserScenario cluster, FailureText? failure)
     {
         json.WriteString("seed", cluster.Seed.ToString(CultureInfo.InvariantCulture));
         json.WriteString("command", $".Replay({cluster.Seed})");
         json.WriteString("scenario", cluster.Subject.Name);
         json.WriteNumber("endNs", cluster.NowNs);
         json.WriteNumber("nodes", cluster.Plan.Members);
-        json.WriteNumber("members", cluster.Members.Count);
+        json.WriteNumber("members", cluster.Hosts.Count);
         json.WriteNumber("clients", cluster.Plan.Clients);
-        json.WriteNumber("dropped", cluster.Trace.Dropped);
+        json.WriteNumber("dropped", cluster.Trace!.Dropped);
         json.WriteNumber("completeFromNs", cluster.Trace.CompleteFromNs);
         if (failure is not null)
         {
@@ -60,7 +59,7 @@ internal static class Report
 
         SimulationSummary summary = cluster.Summary;
         WriteTexts(json, "faults", ["crashes", "partitions", "membership changes", "lost replies"]);
-        WriteTexts(json, "unusual", [$"a snapshot every {cluster.Plan.SnapshotEntries} entries"]);
+        WriteTexts(json, "unusual", [$"a snapshot every {cluster.Plan.Member.SnapshotEntries} entries"]);
         json.WriteStartObject("counts");
         json.WriteNumber("commands", summary.Commands);
         json.WriteNumber("duplicates", summary.Duplicates);
@@ -68,17 +67,6 @@ internal static class Report
         json.WriteNumber("partitions", summary.Partitions);
         json.WriteNumber("membership changes", summary.MembershipChanges);
         json.WriteNumber("snapshots loaded", summary.SnapshotsLoaded);
-        json.WriteEndObject();
-    }
-
-    private static void WriteNames(Utf8JsonWriter json)
-    {
-        json.WriteStartObject("names");
-        WriteTexts(json, "kind", Enum.GetNames<EventKind>());
-        WriteTexts(json, "role", Enum.GetNames<ShownRole>());
-        WriteTexts(json, "message", Enum.GetNames<MessageKind>());
-        WriteTexts(json, "outcome", Enum.GetNames<Outcome>());
-        WriteTexts(json, "fault", ["Partition"]);
         json.WriteEndObject();
     }
 }

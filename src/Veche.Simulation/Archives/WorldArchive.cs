@@ -10,7 +10,7 @@ namespace Veche.Simulation.Archives;
 /// <summary>
 /// The storage that all members archive to. It is away now and then, and for long. What is in it must be what was committed, and restore what the model says.
 /// </summary>
-internal sealed class WorldArchive(World world, SimulationRandom random)
+internal sealed class WorldArchive(StoreScenario world, SimulationRandom random)
 {
     private const int Looks = 12;
     private static readonly Caller Cluster = new() { IsMember = true };

@@ -1,33 +1,33 @@
 using Veche.Raft;
 using Veche.Replica.Autopilot;
+using Veche.Simulation.Members;
 
 namespace Veche.Simulation.Autopilot;
 
 /// <summary>What must hold of a cluster that changes its own members.</summary>
-internal sealed class AutopilotJudge(AutopilotWorld world)
+internal sealed class AutopilotJudge(SimulatedWorld world, Fleet fleet)
 {
-    /// <summary>The state after each committed entry.</summary>
-    private readonly List<long> _states = [];
+    private readonly List<Entry> _committed = [];
     private readonly Dictionary<(MemberId Asker, MemberId Member), long> _heardAtNs = [];
     private ulong _cluster;
 
     /// <summary>The last that is committed.</summary>
     public Configuration Configuration { get; private set; } = Configuration.Empty;
 
-    public long CommittedIndex => _states.Count;
+    public long CommittedIndex => _committed.Count;
 
-    public void Applied(PilotedMember member, Entry entry, long state, Configuration configuration)
+    public void Applies(MemberHost member, Entry entry)
     {
         _cluster = _cluster == 0 ? member.ClusterId : _cluster;
         Require(member.ClusterId == _cluster, "a second cluster was founded", $"{member.Id} has committed {entry.Position} in cluster {member.ClusterId:x}");
-        if (entry.Index > _states.Count)
+        if (entry.Index > _committed.Count)
         {
-            _states.Add(state);
-            Configuration = configuration;
-            world.Count("operations done", entry.Kind == EntryKind.Command ? 1 : 0);
+            _committed.Add(entry);
+            Configuration = member.AppliedConfiguration;
         }
 
-        Require(_states[(int)entry.Index - 1] == state, "an acknowledged write is lost", $"{member.Id} has another history at {entry.Position}");
+        Entry first = _committed[(int)entry.Index - 1];
+        Require(first.Term == entry.Term && first.Data.Span.SequenceEqual(entry.Data.Span), "an acknowledged write is lost", $"{member.Id} has another {entry.Position}");
     }
 
     public void Decided(Machine machine, AutopilotOptions options, MemberView? view, Survey survey, AutopilotStep step)
@@ -35,7 +35,7 @@ internal sealed class AutopilotJudge(AutopilotWorld world)
         MemberId self = machine.State.Id;
         foreach (AutopilotReport report in survey.Reports.Where(static report => report.State.Phase != AutopilotPhase.Removed))
         {
-            _heardAtNs[(self, report.Id)] = world.NowNs;
+            _heardAtNs[(self, report.Id)] = machine.Host.LocalNow;
         }
 
         if (step.State?.Phase == AutopilotPhase.Removed)
@@ -55,12 +55,12 @@ internal sealed class AutopilotJudge(AutopilotWorld world)
     /// <summary>Null when the members that are left could elect a leader.</summary>
     public string? WhyUnrecoverable()
     {
-        List<PilotedMember> left = [.. world.Machines.Select(static machine => machine.Member).OfType<PilotedMember>().Where(static one => one.IsRunning)];
-        PilotedMember? newest = left.MaxBy(static member => (member.Disk.Last.Term, member.Disk.Last.Index));
+        List<MemberHost> left = fleet.Cluster.Hosts.FindAll(static host => host.IsRunning);
+        MemberHost? newest = left.MaxBy(static member => (member.Log.Last.Term, member.Log.Last.Index));
         bool Remains(Configuration configuration) => configuration.HasQuorum(id => left.Exists(member => member.Id == id));
-        return newest is not { Disk.Last.Index: > 0 }
-            ? world.Machines.Any(static machine => machine.RemembersCluster) ? "every log is lost" : null
-            : Remains(newest.Replica!.Core.Configuration) && (CommittedIndex == 0 || Remains(Configuration)) ? null
+        return newest is not { Log.Last.Index: > 0 }
+            ? fleet.Machines.Any(static machine => machine.RemembersCluster) ? "every log is lost" : null
+            : Remains(newest.Core.Configuration) && (CommittedIndex == 0 || Remains(Configuration)) ? null
             : "the majority is lost";
     }
 
@@ -73,8 +73,8 @@ internal sealed class AutopilotJudge(AutopilotWorld world)
         Require(next.Voters.Except(current.Voters).All(Answered), "a voter that has not caught up", detail);
         foreach (MemberId removed in current.Voters.Except(next.Voters))
         {
-            bool isEmptied = world.MachineOf(removed).Member?.Id != removed;
-            bool isGone = world.NowNs - _heardAtNs.GetValueOrDefault((leader.State.Id, removed)) >= options.ReplaceAfter.Ticks * TimeSpan.NanosecondsPerTick;
+            bool isEmptied = !fleet.MachineOf(removed).HasLogOf(removed);
+            bool isGone = leader.Host.LocalNow - _heardAtNs.GetValueOrDefault((leader.State.Id, removed)) >= options.ReplaceAfter.Ticks * TimeSpan.NanosecondsPerTick;
             bool isSurplus = current.Voters.Count > options.Size;
             Require(isEmptied || isSurplus || (isGone && next.Voters.Count == current.Voters.Count), "a voter is removed that may be needed", detail);
             Require(!Answered(removed) || survey.Of(removed)!.AppliedIndex < CommittedIndex || next.Voters.All(Answered), "fault tolerance is lowered", detail);

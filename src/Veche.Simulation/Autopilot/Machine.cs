@@ -1,108 +1,131 @@
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Autopilot;
+using Veche.Simulation.Members;
 
 namespace Veche.Simulation.Autopilot;
 
-/// <summary>An address with a disk, and a process that does by events what <c>AutopilotRunner</c> does.</summary>
-internal sealed class Machine(AutopilotWorld world, int number) : IAutopilotDirectory
+/// <summary>An address with a directory. Its process runs the real <see cref="AutopilotDriver"/>, and opens the member that this decides on.</summary>
+internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
 {
-    private const long PatienceNs = (2 * AutopilotWorld.MaxDelayNs) + 1;
+    private const long UsualRoundTripNs = 25_000_000;
+    private const long PatienceNs = 300_000_000;
 
-    private readonly List<DataCopy> _copies = [];
+    private AutopilotDriver? _driver;
+    private Connections? _connections;
 
-    /// <summary>Null while no process runs.</summary>
-    private AutopilotDriver? _core;
-    private AutopilotState? _saved;
+    public MemberHost Host => host;
 
-    public int Number => number;
+    public string Address { get; } = $"m{host.Number + 1}";
 
-    public string Address { get; } = $"m{number + 1}";
+    public MachineDirectory Directory { get; private set; } = new();
 
     public AutopilotOptions Options { get; set; } = null!;
 
-    public AutopilotState State => _core?.State ?? _saved ?? new(MemberId.None);
+    public AutopilotState State => host.HasProcess ? _driver!.State : Directory.Load() ?? new AutopilotState(MemberId.None);
 
     public AutopilotStatus Status { get; private set; } = new(AutopilotActivity.Working, "starting");
 
-    /// <summary>Null without a log.</summary>
-    public PilotedMember? Member { get; private set; }
-
-    public bool IsRunning => _core is not null;
+    public Connections Connections => _connections!;
 
     /// <summary>What an operator has asked of it, until its next round.</summary>
     public bool? Pauses { get; set; }
 
-    /// <summary>Whether its disk would keep a cluster from being founded.</summary>
-    public bool RemembersCluster => _saved?.KnowsCluster == true || Member?.Disk.Last.Index > 0;
+    /// <summary>Whether its directory would keep a cluster from being founded.</summary>
+    public bool RemembersCluster => Directory.Load()?.KnowsCluster == true || (Directory.Identity is not null && host.Durable.LastIndex > 0);
 
-    public void Start()
+    private SimulatedWorld World => fleet.World;
+
+    public bool HasLogOf(MemberId member) => Directory.Identity?.MemberId == member;
+
+    public void Wipe() => Replace(new MachineDirectory());
+
+    /// <summary>Ends the process. The next one finds this directory.</summary>
+    public void Replace(MachineDirectory directory)
     {
-        if (IsRunning)
+        host.Kill();
+        Directory = directory;
+        Mount();
+    }
+
+    public void Started() => StopIfDiskFails(() =>
+    {
+        _driver = new AutopilotDriver(Directory, () => fleet.NewId(this), (what, _) => World.Note(host.Number, $"autopilot {what}"));
+        _connections = new Connections(fleet, this);
+        Status = new AutopilotStatus(AutopilotActivity.Working, "starting");
+        _driver.Open(_ => Directory.Identity is { } stored ? (stored.MemberId, stored.ClusterId) : null);
+        Continue();
+    });
+
+    public void Applying(List<Entry> entries) => entries.ForEach(entry => fleet.Judge.Applies(host, entry));
+
+    private void Mount()
+    {
+        if (host.Disk != Directory.Files)
         {
-            return;
+            host.ReplaceDisk(Directory.Files);
+        }
+    }
+
+    private void StopIfDiskFails(Action action)
+    {
+        try
+        {
+            action();
+        }
+        catch (IOException exception) when (host.Disk.IsFull)
+        {
+            host.Fail(exception.Message);
+        }
+    }
+
+    private void Continue()
+    {
+        Mount();
+        if (State.Phase == AutopilotPhase.Member && !host.IsRunning)
+        {
+            Configuration founders = State.Joins || Directory.Identity is not null ? Configuration.Empty : Configuration.Of(State.Members.Select(static one => one.Id));
+            host.Id = State.Id;
+            host.ClusterId = State.ClusterId;
+            host.InitialBase = new SnapshotPoint(LogPosition.Zero, founders);
+            host.OpenMember();
+            if (!host.IsRunning)
+            {
+                return;
+            }
+
+            Directory.Identity = host.LogOptions.Identity;
         }
 
-        _core = new AutopilotDriver(this, () => world.NewId(this), (what, _) => world.Note(number, $"autopilot {what}"));
-        Status = new AutopilotStatus(AutopilotActivity.Working, "starting");
-        _core.Open(_ => Member is null ? null : (Member.Id, Member.ClusterId));
-        Member?.Start();
         BeginRound();
     }
 
-    public void Kill()
+    /// <summary>Null while no member runs.</summary>
+    private MemberView? View() => host.Replica is not { Core: var core } replica ? null : new MemberView(
+        core.Configuration,
+        [.. core.Configuration.AllMembers.Select(member => new MemberAddress(member, fleet.MachineOf(member).Address))],
+        core.Leader,
+        core.Term,
+        core.CommitIndex)
     {
-        _core = null;
-        Member?.Kill();
-    }
+        IsCommitted = core.ConfigurationIndex <= core.CommitIndex,
+        HasEntries = core.LastPosition.Index > 0,
+        AppliedIndex = host.AppliedIndex,
+        Lineage = replica.Lineage,
+        LastIndex = core.LastPosition.Index,
+        SettledIndex = replica.SettledIndex,
+    };
 
-    public void Wipe()
-    {
-        Kill();
-        (_saved, Member) = (null, null);
-    }
-
-    private AutopilotReport Report() =>
-        AutopilotReport.Read(new MemoryStream(_core!.Report(Options, Member?.View(), Status).Write()));
-
-    public AutopilotState? Load() => _saved;
-
-    public void Save(AutopilotState state) => _saved = state;
-
-    public void PutAside(MemberId member)
-    {
-        if (Member is not null)
-        {
-            _copies.Add(new DataCopy($"{member}", new(Member.Lineage.FitTo(Member.Disk.Open()), Member.Disk.Last.Index), BlocksJoin: false));
-            Member = null;
-        }
-    }
-
-    public IReadOnlyList<DataCopy> ReadCopies() => [.. _copies];
-
-    public bool Exists(DataCopy copy) => _copies.Contains(copy);
-
-    public void Delete(DataCopy copy) => _copies.Remove(copy);
-
-    private void Later(long delayNs, Action action)
-    {
-        AutopilotDriver? process = _core;
-        world.Later(delayNs, () =>
-        {
-            if (process == _core)
-            {
-                action();
-            }
-        });
-    }
+    private AutopilotReport Report() => AutopilotReport.Read(new MemoryStream(_driver!.Report(Options, View(), Status).Write()));
 
     private void BeginRound()
     {
-        (MemberView? view, AutopilotOptions options) = (Member?.View(), Options);
+        MemberView? view = View();
+        AutopilotOptions options = Options;
         Ask(view?.Members.Select(static member => member.Address) ?? [], answers =>
         {
             var members = new Survey([.. answers.Where(report => report.State.IsMemberOf(State.ClusterId) && view!.Configuration.Contains(report.Id))]);
-            if (view is not null && !_core!.NeedsSeeds(options, view, members, world.NowNs))
+            if (view is not null && !_driver!.NeedsSeeds(options, view, members, host.LocalNow))
             {
                 Decide(options, view, members);
                 return;
@@ -119,15 +142,18 @@ internal sealed class Machine(AutopilotWorld world, int number) : IAutopilotDire
 
     private void Ask(IEnumerable<string> addresses, Action<List<AutopilotReport>> answered)
     {
-        List<Machine> asked = [.. world.Machines.Where(machine => addresses.Contains(machine.Address))];
-        List<AutopilotReport> reports = [];
+        List<Machine> asked = [.. fleet.Machines.Where(machine => addresses.Contains(machine.Address))];
+        OrderedDictionary<Machine, AutopilotReport> reports = [];
         bool isOver = false;
         foreach (Machine other in asked)
         {
-            world.Send(this, other, () =>
+            World.Delivery.Call(host, other.Host, () =>
             {
-                AutopilotReport report = other.Report();
-                world.Send(other, this, () => reports.Add(report));
+                if (other.Host.State == MemberState.Up)
+                {
+                    AutopilotReport report = other.Report();
+                    World.Delivery.Call(other.Host, host, () => reports.TryAdd(other, report));
+                }
             });
         }
 
@@ -136,58 +162,50 @@ internal sealed class Machine(AutopilotWorld world, int number) : IAutopilotDire
             if (isDue && !isOver)
             {
                 isOver = true;
-                answered([.. reports]);
+                StopIfDiskFails(() => answered([.. reports.Values]));
             }
         }
 
-        Later(AutopilotWorld.UsualDelayNs * 2, () => EndIf(reports.Count == asked.Count));
-        Later(PatienceNs, () => EndIf(true));
+        host.After(UsualRoundTripNs, () => EndIf(reports.Count == asked.Count));
+        host.After(PatienceNs, () => EndIf(true));
     }
 
     private void Decide(AutopilotOptions options, MemberView? view, Survey survey)
     {
-        AutopilotStep step = _core!.Next(options, view, survey, view is null ? null : Pauses, world.NowNs);
-        world.Judge.Decided(this, options, view, survey, step);
+        AutopilotStep step = _driver!.Next(options, view, survey, view is null ? null : Pauses, host.LocalNow);
+        fleet.Judge.Decided(this, options, view, survey, step);
         if (step.Status != Status)
         {
-            world.Note(number, $"autopilot is {step.Status}");
+            World.Note(host.Number, $"autopilot is {step.Status}");
         }
 
-        (Status, Pauses) = (step.Status, null);
+        Status = step.Status;
+        Pauses = null;
         if (State.Phase == AutopilotPhase.Removed)
         {
-            Kill();
-            Start();
+            host.Kill();
+            host.Start();
             return;
         }
 
-        if (view is not null && Member!.View()!.Continues(view))
+        if (view is not null && View()!.Continues(view))
         {
             TakeStep(step);
         }
 
-        Later(world.Random.Between(20_000_000L, 300_000_000L), () =>
-        {
-            // A crash before this leaves a member's state without a log.
-            if (State.Phase == AutopilotPhase.Member && Member is null)
-            {
-                Member = new PilotedMember(world, this, State);
-                Member.Start();
-            }
-
-            BeginRound();
-        });
+        // A crash before this leaves a member's state without a log.
+        host.After(host.Random.Between(20_000_000L, 300_000_000L), Continue);
     }
 
     private void TakeStep(AutopilotStep step)
     {
         if (step.Change is { } change)
         {
-            Member!.Step(new ReplicaInput.Reconfigure(0, change));
+            host.Step(new ReplicaInput.Reconfigure(0, change));
         }
         else if (step.Successor is { } successor)
         {
-            Member!.Step(new ReplicaInput.Transfer(0, successor));
+            host.Step(new ReplicaInput.Transfer(0, successor));
         }
     }
 }

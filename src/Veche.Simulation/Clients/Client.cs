@@ -15,7 +15,7 @@ internal sealed class Client
 
     private const int MostPatienceMs = 5000;
 
-    private readonly World _world;
+    private readonly StoreScenario _world;
     private readonly SimulationRandom _random;
     private readonly long[] _believed;
     private readonly int _weightSum;
@@ -32,7 +32,7 @@ internal sealed class Client
     private long _lease;
     private int _leases;
 
-    public Client(World world, int number, SimulationRandom random)
+    public Client(StoreScenario world, int number, SimulationRandom random)
     {
         _world = world;
         _random = random;
@@ -199,7 +199,7 @@ internal sealed class Client
             : operation.Who;
         operation.Retries++;
         _world.Count("operations repeated");
-        _world.Delivery.Request(operation);
+        _world.Request(operation);
         _ticket++;
         _world.WakeClient(this, _world.NowNs + (PatienceMs * 1_000_000L), _ticket);
     }
@@ -306,7 +306,7 @@ internal sealed class Client
 
         _waitingFor = operation;
         _world.History.Began(operation);
-        _world.Delivery.Request(operation);
+        _world.Request(operation);
         _ticket++;
         _world.WakeClient(this, _world.NowNs + (PatienceMs * 1_000_000L), _ticket);
     }

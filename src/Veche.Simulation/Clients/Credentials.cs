@@ -5,14 +5,14 @@ namespace Veche.Simulation.Clients;
 /// <summary>Whom a client or a watcher acts as: one user for a while, then perhaps another, or nobody. Where a world has no users, nobody.</summary>
 internal sealed class Credentials
 {
-    private readonly World _world;
+    private readonly StoreScenario _world;
     private readonly SimulationRandom _random;
     private readonly bool _isUsed;
     private bool _hasToken;
 
     /// <param name="world">The world.</param>
     /// <param name="luck">Sets apart whose they are: chance of their own, so that a world without users does what it did.</param>
-    public Credentials(World world, ulong luck)
+    public Credentials(StoreScenario world, ulong luck)
     {
         _world = world;
         _random = new SimulationRandom(world.Plan.Seed ^ luck);

@@ -20,7 +20,7 @@ internal sealed class PipelinedClient
     /// <summary>How it is said that a write was done whose answer was too large to be kept.</summary>
     private static readonly string DoneBefore = SessionErrors.AnswerNotKept(0).Message.Split('0')[0];
 
-    private readonly World _world;
+    private readonly StoreScenario _world;
     private readonly SimulationRandom _random;
     private readonly RequestMaker _maker;
     private readonly int _mostUnderWay;
@@ -39,7 +39,7 @@ internal sealed class PipelinedClient
     /// <summary>It has closed a session. One of the requests to open it may still be on its way, and would open it without its past.</summary>
     private bool _hasClosed;
 
-    public PipelinedClient(World world, int number)
+    public PipelinedClient(StoreScenario world, int number)
     {
         _world = world;
         _random = new SimulationRandom(world.Plan.Seed ^ (0x91BE_1100_0000UL + (ulong)number));
@@ -306,6 +306,6 @@ internal sealed class PipelinedClient
             Command = command,
         };
         _attempts.Add(attempt, write);
-        _world.Delivery.Request(attempt);
+        _world.Request(attempt);
     }
 }

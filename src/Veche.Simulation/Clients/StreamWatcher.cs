@@ -11,7 +11,7 @@ namespace Veche.Simulation.Clients;
 /// A client with several watches on one connection: begun at any revision, compacted and future ones too, under numbers of its own or the member's, ended soon,
 /// and begun again under the same number at once. What each is told is judged in the end. It has chance and delays of its own.
 /// </summary>
-internal sealed class StreamWatcher(World world, int number)
+internal sealed class StreamWatcher(StoreScenario world, int number)
 {
     private const int MostWatches = 8;
     private const long LooksNs = 700_000_000;

@@ -15,7 +15,7 @@ internal sealed class Watcher
 {
     private const long GivesUpNs = 1_500_000_000;
 
-    private readonly World _world;
+    private readonly StoreScenario _world;
     private readonly SimulationRandom _random;
     private readonly int _number;
     private readonly int _key;
@@ -34,7 +34,7 @@ internal sealed class Watcher
     private long _heardNs;
     private int _attempt;
 
-    public Watcher(World world, int number)
+    public Watcher(StoreScenario world, int number)
     {
         _world = world;
         _number = number;

@@ -39,8 +39,8 @@ internal sealed partial class Operator
             member.Peers.Url = url;
             if (member.IsRunning)
             {
-                member.Kill();
-                member.Start();
+                member.Host.Kill();
+                member.Host.Start();
             }
         }
     }
@@ -55,7 +55,7 @@ internal sealed partial class Operator
 
         Dictionary<MemberId, string> urls = leader.Core.Configuration.AllMembers.ToDictionary(
             static member => member, member => peers.StoredUrlsOf(member).LastOrDefault() ?? world.Find(member)!.Peers!.Url);
-        urls.Add(World.IdOf(world.Members.Count), FreeUrl([]));
+        urls.Add(SimulatedCluster.IdOf(world.Members.Count), FreeUrl([]));
         return urls;
     }
 
@@ -90,5 +90,5 @@ internal sealed partial class Operator
         return free.Count > 0 && random.Chance(0.7) ? random.Pick(free) : NewUrl();
     }
 
-    private string NewUrl() => World.UrlOf(World.MaxMembers + _urls++);
+    private string NewUrl() => StoreScenario.UrlOf(StoreScenario.MaxMembers + _urls++);
 }

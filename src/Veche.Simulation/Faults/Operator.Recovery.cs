@@ -16,12 +16,12 @@ internal sealed partial class Operator
         long committed = world.Judge.Canon.CommittedIndex;
         bool HasEverything(Member member) =>
             IsIntact(member)
-            && !member.LogThread.IsBusy
+            && !member.Host.LogThread.IsBusy
             && !member.StartedWithForceSetting
             && member.Core.Configuration.Contains(member.Id)
-            && member.Durable.HardState.Term == HighestTerm()
-            && member.Durable.Holds(committed, world.Judge.Canon.CommittedTerm(committed))
-            && member.Store.AppliedIndex >= member.Durable.Base.Index;
+            && member.Host.Durable.HardState.Term == HighestTerm()
+            && member.Host.Durable.Holds(committed, world.Judge.Canon.CommittedTerm(committed))
+            && member.Store.AppliedIndex >= member.Host.Durable.Base.Index;
         if (world.Members.Where(HasEverything).ToList() is not { Count: > 0 } candidates)
         {
             return;
@@ -31,8 +31,8 @@ internal sealed partial class Operator
         LoseAllBut(survivor);
         world.Count("clusters forced");
         world.Note(survivor.Number, "is forced to be a cluster of its own");
-        survivor.Disk.FreeBytes = 1L << 40;
-        survivor.Disk.NextSyncFails = false;
+        survivor.Host.Disk.FreeBytes = 1L << 40;
+        survivor.Host.Disk.NextSyncFails = false;
         survivor.ForceNewCluster();
         world.Later(random.Exponential(10_000_000_000), () => survivor.HasForceSetting = false);
     }
@@ -43,7 +43,7 @@ internal sealed partial class Operator
         // A backup has neither sessions nor the running hash of the state, and an archive would begin a new timeline.
         SimulationPlan plan = world.Plan;
         if (plan is not { Member: { DurableState: true, StateCheckIntervalMs: null }, Workload.Sessions: 0, Habits.Pipelines: 0, Archives: false }
-            || world.Members.Count + plan.Nodes > World.MaxMembers
+            || world.Members.Count + plan.Nodes > StoreScenario.MaxMembers
             || world.Members.FirstOrDefault(member => IsIntact(member) && member.Store.AppliedIndex == world.Judge.Canon.CommittedIndex) is not { } source
             || source.Store.AppliedIndex == 0)
         {
@@ -64,14 +64,14 @@ internal sealed partial class Operator
         var urls = new Dictionary<MemberId, string>();
         for (int i = 0; i < plan.Nodes; i++)
         {
-            urls.Add(World.IdOf(world.Members.Count + i), FreeUrl(urls.Values));
+            urls.Add(SimulatedCluster.IdOf(world.Members.Count + i), FreeUrl(urls.Values));
         }
 
         var point = new SnapshotPoint(position, Configuration.Of(urls.Keys));
         world.BeginRestoredCluster(point);
         List<Member> restored = [.. urls.Select(_ => world.AddMember(joins: true, urls: urls))];
         restored.ForEach(member => member.Restore(content.ToArray(), point, term));
-        restored.ForEach(static member => member.Start());
+        restored.ForEach(static member => member.Host.Start());
     }
 
     private bool IsIntact(Member member) =>
@@ -79,13 +79,13 @@ internal sealed partial class Operator
         && !world.Atlas.ExpectsRuin(member.Number)
         && !world.Atlas.IsRecovering(member.Number);
 
-    private long HighestTerm() => world.Members.Max(static member => Math.Max(member.LogThread.Issued.HardState.Term, member.Durable.HardState.Term));
+    private long HighestTerm() => world.Members.Max(static member => Math.Max(member.Issued.HardState.Term, member.Host.Durable.HardState.Term));
 
     private void LoseAllBut(Member? survivor)
     {
         foreach (Member member in world.Members.Where(member => member != survivor && member.State is not (MemberState.Ruined or MemberState.Retired)))
         {
-            member.Wipe();
+            member.Host.Wipe();
         }
     }
 }

@@ -5,7 +5,7 @@ using Veche.Simulation.Members;
 namespace Veche.Simulation.Faults;
 
 /// <summary>The people who run the cluster: they replace members whose disks are lost, let others come and go, and hand leadership over.</summary>
-internal sealed partial class Operator(World world, SimulationRandom random)
+internal sealed partial class Operator(StoreScenario world, SimulationRandom random)
 {
     private const long LookEveryNs = 1_000_000_000;
 
@@ -15,24 +15,12 @@ internal sealed partial class Operator(World world, SimulationRandom random)
     private long _token;
     private bool _isOver;
 
-    /// <summary>Configuration changes that were completed.</summary>
-    public long Changes { get; private set; }
-
     public void Begin() => world.Later(LookEveryNs, Look);
 
     public void End()
     {
         _isOver = true;
         FinishMoves();
-    }
-
-    public void Ended(Member member, AdministrationOutcome outcome)
-    {
-        if (outcome.Refusal == Refusal.None && !outcome.OutcomeUnknown)
-        {
-            Changes++;
-            world.Count("administration done");
-        }
     }
 
     /// <summary>Hands leadership over to somebody, or to the best.</summary>
@@ -119,19 +107,7 @@ internal sealed partial class Operator(World world, SimulationRandom random)
     }
 
     /// <summary>The best leader there is to talk to.</summary>
-    public Member? Leader()
-    {
-        Member? best = null;
-        foreach (Member member in world.Members)
-        {
-            if (member.State == MemberState.Up && member.Core.Role == Role.Leader && (best is null || member.Core.Term > best.Core.Term))
-            {
-                best = member;
-            }
-        }
-
-        return best;
-    }
+    public Member? Leader() => (Member?)world.Cluster.Leader?.Application;
 
     private void Look()
     {
@@ -197,13 +173,13 @@ internal sealed partial class Operator(World world, SimulationRandom random)
             member.IsRunning && member.Number >= world.Plan.Nodes && member.Core.Configuration.AllMembers.Count == 0 && !_askedToLeave.Contains(member.Id));
         if (newcomer is null)
         {
-            if (world.Members.Count == World.MaxMembers)
+            if (world.Members.Count == StoreScenario.MaxMembers)
             {
                 return;
             }
 
             newcomer = world.AddMember(joins: true, isWitness: world.Plan.Habits.AddsWitnesses && _witnessLuck.Chance(0.4), UrlsForNewcomer(leader));
-            newcomer.Start();
+            newcomer.Host.Start();
             world.Count("members started");
         }
 
@@ -229,7 +205,7 @@ internal sealed partial class Operator(World world, SimulationRandom random)
             // There would be too many of them, or commits with their help would stand on too few disks that are whole. Somebody else may join.
             if (joins && !current.IsJoint)
             {
-                changed.Retire();
+                changed.Host.Retire();
             }
 
             return;
@@ -259,10 +235,10 @@ internal sealed partial class Operator(World world, SimulationRandom random)
         {
             if (member.State is MemberState.Up or MemberState.Down
                 && !core.Configuration.Contains(member.Id)
-                && member.LastConfiguration is { AllMembers.Count: > 0 }
+                && member.Host.LastConfiguration is { AllMembers.Count: > 0 }
                 && random.Chance(0.2))
             {
-                member.Retire();
+                member.Host.Retire();
             }
         }
     }

@@ -17,7 +17,7 @@ internal sealed partial class Member
     private bool _archiveListed;
 
     /// <summary>It takes part in writing an archive.</summary>
-    private bool Archives => _world.Archive is not null && !IsWitness;
+    public override bool Archives => _world.Archive is not null && !IsWitness;
 
     private void BeginArchiving()
     {
@@ -26,7 +26,7 @@ internal sealed partial class Member
             _archiveWriter = _world.Archive!.Random.Next();
             _archive = new ArchivePlan(_world.Archive.Policy, _archiveWriter);
             _archiveListed = false;
-            _world.After(this, EventKind.Own, _world.Archive.Random.Below(ArchivingNs), 0, (Action)ArchiveSome);
+            Host.After(_world.Archive.Random.Below(ArchivingNs), ArchiveSome);
         }
     }
 
@@ -67,7 +67,7 @@ internal sealed partial class Member
         catch (LogDamagedException exception)
         {
             // Reading for an archive finds what any reading finds.
-            Fail(exception.Message);
+            Host.Fail(exception.Message);
             return;
         }
         catch (IOException exception)
@@ -83,15 +83,15 @@ internal sealed partial class Member
 
         if (IsRunning)
         {
-            _world.After(this, EventKind.Own, ArchivingNs, 0, (Action)ArchiveSome);
+            Host.After(ArchivingNs, ArchiveSome);
         }
     }
 
     private LogView ViewForArchive()
     {
         List<Entry> last = [];
-        bool leads = Core.Role == Role.Leader && _log!.Read(AppliedIndex, AppliedIndex, 1, last) > 0 && last[0].Term == Core.Term;
-        return new LogView(leads, _log!.Base.Index + 1, AppliedIndex, Core.LastPosition.Index, _world.NowNs / 1_000_000, _world.Archive!.NowMs);
+        bool leads = Core.Role == Role.Leader && Host.Log.Read(AppliedIndex, AppliedIndex, 1, last) > 0 && last[0].Term == Core.Term;
+        return new LogView(leads, Host.Log.Base.Index + 1, AppliedIndex, Core.LastPosition.Index, _world.NowNs / 1_000_000, _world.Archive!.NowMs);
     }
 
     private bool ArchiveNext(WorldArchive archive)
@@ -101,7 +101,7 @@ internal sealed partial class Member
         {
             case ArchiveStep.Compare compare:
                 List<Entry> own = [];
-                bool isHeld = _log!.Read(compare.End.Last.Index, compare.End.Last.Index, 1, own) > 0;
+                bool isHeld = Host.Log.Read(compare.End.Last.Index, compare.End.Last.Index, 1, own) > 0;
                 if (isHeld || view.Leads)
                 {
                     _archive.Compared(compare.End, isHeld && own[0].Position == compare.End.Last);
@@ -111,12 +111,12 @@ internal sealed partial class Member
 
             case ArchiveStep.Append append:
                 List<Entry> entries = [];
-                if (_log!.Read(append.First, AppliedIndex, archive.Random.Between(1, 20_000), entries) == 0)
+                if (Host.Log.Read(append.First, AppliedIndex, archive.Random.Between(1, 20_000), entries) == 0)
                 {
                     return false;
                 }
 
-                ArchiveName segment = _archive.SegmentName(World.FirstClusterId, append.Stretch, append.First, entries[^1].Position, archive.NowMs);
+                ArchiveName segment = _archive.SegmentName(StoreScenario.FirstClusterId, append.Stretch, append.First, entries[^1].Position, archive.NowMs);
                 archive.Write(segment, SegmentFormat.Encode(entries, [new TimeMark(entries[^1].Index, archive.NowMs)]));
                 _archive.Catalog.Add([segment]);
                 return true;
@@ -156,7 +156,7 @@ internal sealed partial class Member
         {
             var name = new ArchiveName
             {
-                ClusterId = World.FirstClusterId,
+                ClusterId = StoreScenario.FirstClusterId,
                 Stretch = stretch,
                 Kind = part == last ? ArchiveKind.BaseEnd : ArchiveKind.BasePart,
                 First = image.Applied.Index,

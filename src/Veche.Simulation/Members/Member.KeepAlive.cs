@@ -98,7 +98,7 @@ internal sealed partial class Member
     {
         if (!isInTurn)
         {
-            Step(new ReplicaInput.Read(_requests.Add(new RequestTable.PendingRead(null, 0, then))));
+            Step(new ReplicaInput.Read(Host.Requests.AddRead(then)));
             return;
         }
 

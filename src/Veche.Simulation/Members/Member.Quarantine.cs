@@ -120,13 +120,13 @@ internal sealed partial class Member
         _trust = StateTrust.Trusted;
         _computing = null;
         _campaignsThrough = long.MaxValue;
-        _quarantine = LogChecks.NewDriver(Id.Value, ((ulong)Incarnation << 20) + 1, _plan.StateCheckIntervalMs * 1_000_000L);
+        _quarantine = LogChecks.NewDriver(Id.Value, ((ulong)Incarnation << 20) + 1, Host.Plan.StateCheckIntervalMs * 1_000_000L);
         _store!.StateChecked = Compute;
         _store.StateHashed = Hear;
         _store.StateReplaced = _quarantine.Renew;
 
         // In the middle of something that will fail: it is seen to right after.
-        _store.Damaged = reason => _world.After(this, EventKind.Own, 0, 0, (Action)(() => Suspect(reason)));
+        _store.Damaged = reason => Host.After(0, () => Suspect(reason));
     }
 
     private void DistrustIfDue()
@@ -203,7 +203,7 @@ internal sealed partial class Member
 
         _computing = check;
         ulong state = _quarantine!.Vote.State;
-        _world.After(this, EventKind.Own, _random.Exponential(20_000_000), 0, (Action)(() => Report(check, state)));
+        Host.After(_random.Exponential(20_000_000), () => Report(check, state));
     }
 
     private void Report(StateCheck check, ulong state)
@@ -242,7 +242,7 @@ internal sealed partial class Member
                     _world.StateRules.Finds(this, StateVote.Translate(verdict.Finding));
                     break;
                 case RepairEffect.Alarm or RepairEffect.Check<ByteString>:
-                    Propose(null, new Command { StateHash = LogChecks.CommandOf(effect, _plan.MaxStateCheckBytes) }.ToByteArray(), result =>
+                    Propose(null, new Command { StateHash = LogChecks.CommandOf(effect, Host.Plan.MaxStateCheckBytes) }.ToByteArray(), result =>
                     {
                         driver.Ended(effect, result is StateHash, LocalNow);
                         SeeToFinding();

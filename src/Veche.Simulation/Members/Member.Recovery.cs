@@ -24,10 +24,10 @@ internal sealed partial class Member
     /// <summary>Restarts it as the only member. The setting stays until the operator removes it.</summary>
     public void ForceNewCluster()
     {
-        Kill();
+        Host.Kill();
         _isToForce = true;
         HasForceSetting = true;
-        Start();
+        Host.Start();
     }
 
     /// <summary>Fills its empty disks from a backup.</summary>
@@ -38,12 +38,12 @@ internal sealed partial class Member
     {
         _home = new VirtualStoreHome(_random.Fork());
         KeyValueStore.Import(_home, directory: null, BackupFile.Open(new MemoryStream(backup), checkHash: false), point.Position, bumpRevision: 0);
-        RestoredLog.Begin(Disk, LogOptionsOf(new LogIdentity(ClusterId, Id)) with { InitialBase = point }, term);
+        RestoredLog.Begin(Host.Disk, Host.LogOptions with { InitialBase = point }, term);
     }
 
     private long ReadCommitHint()
     {
-        long hint = Peers is null || _store!.AwaitsState ? 0 : CommitHint.Read(Disk, Peers.LogIncarnation, _log!);
+        long hint = Peers is null || _store!.AwaitsState ? 0 : CommitHint.Read(Host.Disk, Peers.LogIncarnation, Host.Log);
         if (hint > _store!.Applied.Index)
         {
             _world.Count("starts that apply without a leader");
@@ -56,7 +56,7 @@ internal sealed partial class Member
     {
         try
         {
-            CommitHint.Write(Disk, Peers!.LogIncarnation, Replica!.Applied);
+            CommitHint.Write(Host.Disk, Peers!.LogIncarnation, Replica!.Applied);
         }
         catch (IOException)
         {
@@ -64,11 +64,13 @@ internal sealed partial class Member
         }
     }
 
-    private void ForceIfAsked(LogOptions options, ref LogRecovery recovery)
+    public override LogRecovery Recover(LogRecovery recovery) => Peers is null ? recovery : ForceIfAsked(recovery);
+
+    private LogRecovery ForceIfAsked(LogRecovery recovery)
     {
         LogPosition last = recovery.Log.Last;
         byte[] context = MemberRoster.ForcedChange(Id, Peers!.InitialUrls.Keys.Order()).ToByteArray();
-        ForceOutcome outcome = ForcedCluster.Apply(Disk, options, ref recovery, HasForceSetting, context);
+        ForceOutcome outcome = ForcedCluster.Apply(Host.Disk, Host.LogOptions, ref recovery, HasForceSetting, context);
         StartedWithForceSetting = HasForceSetting;
         if ((outcome == ForceOutcome.Forced) != _isToForce)
         {
@@ -90,5 +92,7 @@ internal sealed partial class Member
         {
             _world.Count("starts with the force setting left over");
         }
+
+        return recovery;
     }
 }

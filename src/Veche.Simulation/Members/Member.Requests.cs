@@ -15,12 +15,11 @@ internal sealed partial class Member
     private const long SweepNs = 200_000_000;
     private const int MaxRevocationsPerSweep = 50;
 
-    private readonly RequestTable _requests;
     private readonly List<long> _expired = [];
 
-    private void OnRequest(Operation operation)
+    public void OnRequest(Operation operation)
     {
-        _requests.DropExpired(LocalNow);
+        Host.Requests.DropExpired(LocalNow);
         if (IsWitness)
         {
             Refuse(operation, "a witness");
@@ -43,8 +42,9 @@ internal sealed partial class Member
         {
             case OperationKind.Get or OperationKind.GetAll or OperationKind.ReadTransact:
             case OperationKind.Range when !operation.IsSerializable:
-                long readId = _requests.Add(new RequestTable.PendingRead(operation, _world.Judge.Canon.CommittedIndex));
-                Step(new ReplicaInput.Read(readId, AllowLease: _plan.LeaseClockDriftBoundMs is not null && _random.Chance(0.7)));
+                long committed = _world.Judge.Canon.CommittedIndex;
+                long readId = Host.Requests.AddRead(() => ServeConfirmed(operation, committed));
+                Step(new ReplicaInput.Read(readId, AllowLease: Host.Plan.LeaseClockDriftBoundMs is not null && _random.Chance(0.7)));
                 break;
             case OperationKind.GetSerializable or OperationKind.Range:
                 ServeAfter(operation);
@@ -58,9 +58,18 @@ internal sealed partial class Member
         }
     }
 
-    private void OnCall(CallMessage call)
+    /// <summary>Another member asks this one to keep a lease alive.</summary>
+    private void OnCall(Member caller, Operation operation)
     {
-        void Answer(long? ttl, string? denied) => _world.Delivery.Answer(this, call.From, new CallAnswer(ttl, call.Operation, denied));
+        void Answer(long? ttl, string? denied)
+        {
+            long? arrivalNs = _world.Network.Arrival(Number, caller.Number, _world.NowNs);
+            _world.Trace?.Lease(Number, caller.Number, _world.NowNs, arrivalNs, ttl is null ? "does not lead" : $"the lease has {ttl} s");
+            if (arrivalNs is { } arrival)
+            {
+                caller.Host.After(arrival - _world.NowNs, () => caller.OnCallReply(operation, ttl, denied), EventKind.CallReply);
+            }
+        }
 
         if (IsQuarantined)
         {
@@ -68,35 +77,35 @@ internal sealed partial class Member
         }
         else
         {
-            RenewFor(call.Operation, Answer);
+            RenewFor(operation, Answer);
         }
     }
 
-    private void OnCallReply(CallAnswer answer)
+    private void OnCallReply(Operation operation, long? ttlSeconds, string? denied)
     {
         if (IsQuarantined)
         {
-            Refuse(answer.Operation, "in quarantine");
+            Refuse(operation, "in quarantine");
         }
-        else if (answer.Ttl is { } ttl)
+        else if (ttlSeconds is { } ttl)
         {
-            Renewed(answer.Operation, ttl);
+            Renewed(operation, ttl);
         }
         else
         {
-            Refuse(answer.Operation, answer.Denied ?? "not the leader");
+            Refuse(operation, denied ?? "not the leader");
         }
     }
 
     /// <summary>What a server does several times a second: leases that have run out, and a disk that may have room again.</summary>
     private void OnSweep()
     {
-        if (!_log!.HasRoom && !PrepareNextSegment())
+        if (!Host.Log.HasRoom && !Host.PrepareNextSegment())
         {
             return;
         }
 
-        _requests.DropExpired(LocalNow);
+        Host.Requests.DropExpired(LocalNow);
         SeeToQuarantine();
         if (!IsRunning)
         {
@@ -143,7 +152,7 @@ internal sealed partial class Member
     {
         if (IsRunning)
         {
-            _world.After(this, EventKind.Sweep, SweepNs, 0, null);
+            Host.After(SweepNs, OnSweep, EventKind.Sweep);
         }
     }
 
@@ -151,11 +160,16 @@ internal sealed partial class Member
     {
         if (_lessor!.IsPrimary)
         {
-            RenewFor(operation, (ttl, denied) => OnCallReply(new CallAnswer(ttl, operation, denied)));
+            RenewFor(operation, (ttl, denied) => OnCallReply(operation, ttl, denied));
         }
         else if (_world.Find(Core.Leader) is { } leader && leader != this)
         {
-            _world.Delivery.Call(this, leader, new CallMessage(Number, operation.Lease, operation));
+            long? arrivalNs = _world.Delivery.Arrival(Host, leader.Host);
+            _world.Trace?.Lease(Number, leader.Number, _world.NowNs, arrivalNs, $"asks to keep lease {operation.Lease} alive");
+            if (arrivalNs is { } arrival)
+            {
+                _world.Queue.Add(arrival, EventKind.Call, leader.Number, -1, 0, () => leader.OnCall(this, operation));
+            }
         }
         else
         {
@@ -171,10 +185,10 @@ internal sealed partial class Member
 
     private void Propose(Operation? operation, ReadOnlyMemory<byte> command, Action<object?>? then = null)
     {
-        Submission submission = Await(operation, command, then);
-        if (_log is { HasRoom: false } && operation is not null)
+        Submission submission = Host.Requests.Add(operation, command, then);
+        if (Host.Log is { HasRoom: false } && operation is not null)
         {
-            _requests.Take(submission.Sequence);
+            Host.Requests.Take(submission.Sequence);
             Refuse(operation, "no space");
             return;
         }
@@ -183,21 +197,15 @@ internal sealed partial class Member
     }
 
     /// <summary>In the middle of a turn, so that it goes in with the next.</summary>
-    private void ProposeOwn(ReadOnlyMemory<byte> command, Action<object?> then) => _requests.SubmitNext(Await(null, command, then));
+    private void ProposeOwn(ReadOnlyMemory<byte> command, Action<object?> then) => Host.Requests.SubmitNext(Host.Requests.Add(null, command, then));
 
-    private Submission Await(Operation? operation, ReadOnlyMemory<byte> command, Action<object?>? then) =>
-        _requests.Add(operation, command, LocalNow + (_plan.RequestTimeoutMs * 1_000_000L), _plan.AcknowledgementRules, then);
+    public override AckRule? RuleFor(long sequence) => Host.Plan.AcknowledgementRules ? AcknowledgementJudge.RuleFor(sequence) : null;
 
-    private void Complete(long sequence, long index, object? result)
+    public override void Complete(RequestTable.Waiter waiter, long index, object? result)
     {
-        if (_requests.Take(sequence) is not { } waiter)
-        {
-            return;
-        }
-
         waiter.Then?.Invoke(result);
         Expected expected = _world.Model.TakeAnswerAt(index);
-        if (waiter.Operation is not { } operation)
+        if (waiter.Operation is not Operation operation)
         {
             CheckOwn(index, result, expected);
             return;
@@ -254,30 +262,17 @@ internal sealed partial class Member
         Reply(operation, refusal is null ? Outcome.Done : Outcome.Refused);
     }
 
-    private void ServeReads(List<long> ready)
+    /// <summary>A linearizable read must show what was committed when it was asked.</summary>
+    private void ServeConfirmed(Operation operation, long committedBefore)
     {
-        foreach (long readId in ready)
+        if (AppliedIndex < committedBefore)
         {
-            if (_requests.TakeRead(readId) is not { } read)
-            {
-                continue;
-            }
-
-            if (read.Then is { } then)
-            {
-                then();
-                continue;
-            }
-
-            if (AppliedIndex < read.CommittedBefore)
-            {
-                throw new ViolationException(
-                    "a linearizable read would not show what was committed before it",
-                    $"{Id} serves {read.Operation} with {AppliedIndex} applied; {read.CommittedBefore} was committed when it was asked");
-            }
-
-            Serve(read.Operation!);
+            throw new ViolationException(
+                "a linearizable read would not show what was committed before it",
+                $"{Id} serves {operation} with {AppliedIndex} applied; {committedBefore} was committed when it was asked");
         }
+
+        Serve(operation);
     }
 
     /// <summary>From the state as it is here.</summary>
@@ -337,36 +332,12 @@ internal sealed partial class Member
         Reply(operation, Outcome.Done);
     }
 
-    private void TakeRefused(List<RefusedSubmission> refusals)
+    public override void Refuse(RequestTable.Waiter waiter, RefusedSubmission refused)
     {
-        foreach (RefusedSubmission refused in refusals)
+        waiter.Then?.Invoke(refused);
+        if (waiter.Operation is Operation operation)
         {
-            if (_requests.Find(refused.Sequence) is not { } waiter)
-            {
-                continue;
-            }
-
-            if (refused.Reason == SubmissionRefusal.NotLeading && waiter.Submission.DeadlineNs > LocalNow)
-            {
-                // Provably not proposed, so it may be tried again, as long as somebody waits for it.
-                _requests.SubmitNext(waiter.Submission);
-                continue;
-            }
-
-            _requests.Take(refused.Sequence);
-            waiter.Then?.Invoke(refused);
-            if (waiter.Operation is { } operation)
-            {
-                Refuse(operation, refused.Reason.ToString());
-            }
-        }
-    }
-
-    protected override void AfterStep()
-    {
-        if (IsRunning && _requests.TakeNext() is { } submissions)
-        {
-            Step(new ReplicaInput.Submit(submissions));
+            Refuse(operation, refused.Reason.ToString());
         }
     }
 
@@ -386,13 +357,13 @@ internal sealed partial class Member
         // What a wrong state makes of a request, before anybody could know, says nothing of the others: its connection breaks.
         if (!IsStateWrong)
         {
-            _world.Delivery.Reply(this, operation, outcome);
+            _world.Reply(this, operation, outcome);
         }
     }
 
     private void FailEverything()
     {
-        _requests.Clear();
+        Host.Requests.Clear();
         DropWaitingForTokens();
     }
 }

@@ -1,54 +1,54 @@
 using Veche.Raft;
 using Veche.Replica;
-using Veche.Simulation.Hosts;
-using Veche.Simulation.Tracing;
 using Veche.Simulation.Verdicts;
 
 namespace Veche.Simulation.Members;
 
-/// <summary>One input into the replica, and everything it wants done.</summary>
+/// <summary>Shows the judges each step of the replica.</summary>
 internal sealed partial class Member
 {
     private long _commitSeen;
     private bool _leads;
-
-    /// <summary>What the trace last said of it.</summary>
-    private Standing _standing;
 
     private StepRules? _rules;
 
     /// <summary>It would answer a read by its lease now.</summary>
     public bool HoldsLease => Core.HoldsLeaseAt(LocalNow);
 
-    protected override long NowNs => _world.NowNs;
+    /// <summary>What the log will durably hold when everything under way is.</summary>
+    public DurableLog Issued { get; } = new();
 
-    protected override long LocalNow => Clock.Local(_world.NowNs);
-
-    protected override long WorldTimeOf(long localNs) => Clock.True(localNs);
-
-    protected override void At(long timeNs, Action action) => _world.At(this, EventKind.Own, timeNs, 0, action);
-
-    protected override long DrawDurationNs(HostWork work) => _plan.DrawDurationNs(work, _random);
-
-    /// <summary>Whatever an input breaks ends the world.</summary>
-    protected override void StepReplica(Veche.Replica.Replica replica, ReplicaInput input, ReplicaOutput output)
+    public override void Compacted(LogPosition through)
     {
-        long now = LocalNow;
-        _rules!.Before(Core);
-        try
+        if (through.Index > Issued.Base.Index)
         {
-            replica.Step(input, now, output);
+            Issued.Compact(through);
         }
-        catch (InvariantBrokenException exception)
-        {
-            throw new ViolationException("a member found an invariant broken", $"{Id}: {exception.Message}");
-        }
+    }
 
-        _rules.After(Core, input, now);
+    public override void Stepping() => _rules!.Before(Core);
+
+    public override void Stepped(ReplicaInput input, ReplicaOutput output)
+    {
+        _rules!.After(Core, input, LocalNow);
         TrustChanged();
         Look(output);
-        _installing = output.Install ?? _installing;
-        _savePending |= output.SaveState;
+        foreach (PeerMessage message in output.Sends)
+        {
+            _world.Judge.Sends(message, Host.Durable);
+            _world.MessageRules.Sends(Core, message, Host.Durable);
+            _world.StateRules.Sends(Core, _campaignsThrough, _world.NowNs - _followedNs, message);
+        }
+
+        if (output.Compact is { } compact)
+        {
+            CheckConfiguration(compact, "a log was compacted with another configuration than was committed");
+        }
+
+        if (output.Administration.Count > 0)
+        {
+            _world.Count("administration done", output.Administration.Count(static outcome => outcome is { Refusal: Refusal.None, OutcomeUnknown: false }));
+        }
     }
 
     private void Look(ReplicaOutput output)
@@ -56,14 +56,15 @@ internal sealed partial class Member
         RaftCore core = Core;
         foreach (LogWrite write in output.Writes)
         {
-            AcknowledgementJudge.Removes(core, write, LogThread.Issued, _commitSeen, output.Rollbacks);
-            _world.Judge.Writes(core, write, LogThread.Issued);
+            AcknowledgementJudge.Removes(core, write, Issued, _commitSeen, output.Rollbacks);
+            _world.Judge.Writes(core, write, Issued);
             _world.PreferenceRules.Writes(core, write);
+            Peers?.Observe(write);
         }
 
         if (output.Writes.Count > 0)
         {
-            _world.Judge.GoesBy(core, LogThread.Issued);
+            _world.Judge.GoesBy(core, Issued);
         }
 
         if (output.LeadershipChanged)
@@ -80,7 +81,7 @@ internal sealed partial class Member
             {
                 _world.Operator.Elected(this);
                 _renewed.Clear();
-                _lessor!.Promote(LocalNow, _plan.ElectionTimeoutMs * 1_000_000L, core.Term);
+                _lessor!.Promote(LocalNow, Host.Plan.ElectionTimeoutMs * 1_000_000L, core.Term);
             }
             else if (!leads && _leads)
             {
@@ -103,10 +104,6 @@ internal sealed partial class Member
         }
 
         LookAtAcknowledgements(core, output);
-        if (_world.Trace is { } trace)
-        {
-            LookAtStanding(trace);
-        }
     }
 
     /// <summary>What a leader says to those who submitted, here or at others. What a member hears of its own from another leader was judged there.</summary>
@@ -116,7 +113,7 @@ internal sealed partial class Member
         {
             if (core.Role == Role.Leader && core.Term == acknowledged.Position.Term)
             {
-                _world.Acknowledgements.Acknowledges(core, LogThread.Issued, acknowledged.Sequence, acknowledged.Position);
+                _world.Acknowledgements.Acknowledges(core, Issued, acknowledged.Sequence, acknowledged.Position);
             }
         }
 
@@ -126,73 +123,9 @@ internal sealed partial class Member
             {
                 foreach ((long sequence, long index) in commands.Commands)
                 {
-                    _world.Acknowledgements.Acknowledges(core, LogThread.Issued, sequence, new LogPosition(index, commands.Term));
+                    _world.Acknowledgements.Acknowledges(core, Issued, sequence, new LogPosition(index, commands.Term));
                 }
             }
         }
-    }
-
-    private void LookAtStanding(TraceRecorder trace)
-    {
-        Standing now = Standing.Of(this);
-        if (now != _standing)
-        {
-            trace.Standing(_world.NowNs, this, now, now.OnlyMovedSince(_standing));
-            _standing = now;
-        }
-    }
-
-    protected override void Write(List<LogWrite> writes)
-    {
-        foreach (LogWrite write in writes)
-        {
-            Peers?.Observe(write);
-            LogThread.Write(write);
-        }
-    }
-
-    protected override void BeginSync() => LogThread.Begin();
-
-    protected override void Answer(ReplicaOutput output)
-    {
-        ServeReads(output.ReadyReads);
-        TakeRefused(output.Refused);
-        foreach (AdministrationOutcome outcome in output.Administration)
-        {
-            _world.Operator.Ended(this, outcome);
-        }
-    }
-
-    protected override void Send(PeerMessage message)
-    {
-        RaftCore core = Core;
-        _world.Judge.Sends(message, Durable);
-        _world.MessageRules.Sends(core, message, Durable);
-        _world.StateRules.Sends(core, _campaignsThrough, _world.NowNs - _followedNs, message);
-        if (_lost.Count > 0)
-        {
-            KeepsOutOfElections(message);
-        }
-
-        _world.Delivery.Send(this, message);
-    }
-
-    /// <summary>What leaves the log must survive in the state, with the configuration that was in force.</summary>
-    protected override void Compact(SnapshotPoint point)
-    {
-        if (point.Position.Index > _savedThrough)
-        {
-            throw new ViolationException(
-                "a log was compacted beyond what is saved", $"{Id} forgets its log through {point.Position}, and its state is saved through {_savedThrough}");
-        }
-
-        if (!_world.Judge.Canon.IsInForce(point.Configuration, point.Position.Index))
-        {
-            throw new ViolationException(
-                "a log was compacted with another configuration than was committed",
-                $"{Id} forgets its log through {point.Position} with {point.Configuration}; it should be {_world.Judge.Canon.ConfigurationAt(point.Position.Index)}");
-        }
-
-        LogThread.Compact(point);
     }
 }

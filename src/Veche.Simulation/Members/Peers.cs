@@ -13,7 +13,7 @@ namespace Veche.Simulation.Members;
 /// <param name="world">The world.</param>
 /// <param name="self">Whose they are.</param>
 /// <param name="initialUrls">The members as its flags had them, or the cluster when it joined.</param>
-internal sealed class Peers(World world, Member self, IReadOnlyDictionary<MemberId, string> initialUrls)
+internal sealed class Peers(StoreScenario world, Member self, IReadOnlyDictionary<MemberId, string> initialUrls)
 {
     private const long RedialNs = 100_000_000;
     private const long PublishAgainNs = 1_000_000_000;
@@ -49,10 +49,10 @@ internal sealed class Peers(World world, Member self, IReadOnlyDictionary<Member
     public List<string> StoredUrlsOf(MemberId member) => _roster!.PeerUrlsOf(member, initialUrls.GetValueOrDefault(member));
 
     /// <summary>The answer to a process that connects.</summary>
-    public HandshakeStatus Answer(Handshake hello) => hello.Judge(self.ClusterId, self.Id, _roster!.Admit);
+    public HandshakeStatus Answer(Handshake hello) => hello.Judge(self.Host.ClusterId, self.Id, _roster!.Admit);
 
     /// <summary>What it says first to a member.</summary>
-    public Handshake HelloTo(MemberId member) => new(Handshake.CurrentVersion, ConnectionPurpose.Messages, self.ClusterId, self.Id, member, LogIncarnation);
+    public Handshake HelloTo(MemberId member) => new(Handshake.CurrentVersion, ConnectionPurpose.Messages, self.Host.ClusterId, self.Id, member, LogIncarnation);
 
     /// <summary>True when there is a connection to a member, or one can be made now.</summary>
     public bool Connect(Member to)
@@ -126,12 +126,12 @@ internal sealed class Peers(World world, Member self, IReadOnlyDictionary<Member
         return true;
     }
 
-    private void Expel() => world.After(self, EventKind.Own, 0, 0, (Action)(() =>
+    private void Expel() => self.Host.After(0, () =>
     {
         world.PeerRules.Expelled(self);
         world.Count("removed members stopped");
-        self.Retire();
-    }));
+        self.Host.Retire();
+    });
 
     private void Publish()
     {

@@ -1,25 +1,44 @@
 using Veche.Api.Replication;
 using Veche.Raft;
+using Veche.Replica;
+using Veche.Simulation.Autopilot;
+using Veche.Simulation.Faults;
+using static Veche.Simulation.Faults.FaultKind;
 
 namespace Veche.Simulation.Sites;
 
 /// <summary>One of the clusters.</summary>
 internal sealed class Site
 {
-    private readonly SiteWorld _world;
+    private readonly StandbyScenario _world;
     private readonly int _number;
+    private readonly List<SiteMember> _machines;
 
-    public Site(SiteWorld world, int number, SimulationRandom random)
+    public Site(StandbyScenario world, int number)
     {
-        (_world, _number) = (world, number);
-        Members = [.. Enumerable.Range(number * world.Plan.Nodes, world.Plan.Nodes).Select(place => new SiteMember(world, this, place, random.Fork()))];
-        Founders = Configuration.Of(Members.Select(static member => member.Id));
+        _world = world;
+        _number = number;
+        FaultPlan faults = world.Plan.Faults.Only(
+            Partition, OneWay, Clog, Kill, PowerLoss, PowerLossAtSwitch, TotalPowerLoss, EarlyTimeout, Transfer, DiskFull, SyncStall, Alarm);
+        Cluster = new SimulatedCluster(world, world.Plan.Member, faults) { HasConnections = true, Faults = { LeaderShare = 0.5 } };
+        Cluster.Faults.Define(Transfer, () => Leader?.Step(new ReplicaInput.Transfer(world.NowNs, world.Random.Pick(Members).Id)));
+        Founders = Configuration.Of(Enumerable.Range(world.Hosts.Count, world.IsCombined ? Fleet.MachineCount : world.Plan.Nodes).Select(SimulatedCluster.IdOf));
+        _machines = [.. Founders.Voters.Select(_ => Cluster.Add(ClusterId, Founders, host => new SiteMember(world, this, host)))];
+        Autopilot = world.IsCombined ? new Fleet(Cluster, isCareful: true) : null;
         Remote = new RemoteCluster { ClusterId = ClusterId, Endpoints = { ToString() } };
     }
 
+    public SimulatedCluster Cluster { get; }
+
+    /// <summary>Null when the founders stay the members.</summary>
+    public Fleet? Autopilot { get; }
+
     public ulong ClusterId => 0xAUL + (ulong)_number;
 
-    public IReadOnlyList<SiteMember> Members { get; }
+    /// <summary>The machines that callers know. Under autopilot those of the committed members, once there are any.</summary>
+    public List<SiteMember> Members => Autopilot is { Judge.CommittedIndex: > 0 } fleet
+        ? _machines.FindAll(member => fleet.Judge.Configuration.Contains(member.Id))
+        : _machines;
 
     public Configuration Founders { get; }
 
@@ -44,13 +63,8 @@ internal sealed class Site
     /// <summary>What it has committed.</summary>
     public SiteCanon Canon { get; } = new();
 
-    /// <summary>No member starts while this is set.</summary>
-    public bool IsLost { get; set; }
-
     /// <summary>The member that leads in the highest term; null for none.</summary>
-    public SiteMember? Leader => Members.Where(static member => member.Leads).MaxBy(static member => member.Term);
-
-    public SiteMember Find(MemberId id) => Members.First(member => member.Id == id);
+    public SiteMember? Leader => (SiteMember?)Cluster.Leader?.Application;
 
     public override string ToString() => $"site {ClusterId:X}";
 }

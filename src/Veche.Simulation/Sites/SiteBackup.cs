@@ -45,7 +45,7 @@ internal sealed record SiteBackup(LogPosition Position, byte[] Image)
         site.RestoredFrom = this;
         foreach (SiteMember member in site.Members)
         {
-            member.ReplaceDisk(this);
+            member.Host.Restore(new SnapshotPoint(Position, site.Founders), Image);
         }
     }
 }

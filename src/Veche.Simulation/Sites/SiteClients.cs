@@ -7,7 +7,7 @@ using Veche.Store;
 namespace Veche.Simulation.Sites;
 
 /// <summary>Clients that have the endpoints of all clusters, and write to any member: the cluster's role alone decides what is accepted.</summary>
-internal sealed class SiteClients(SiteWorld world, SimulationRandom random)
+internal sealed class SiteClients(StandbyScenario world, SimulationRandom random)
 {
     private const int Keys = 10;
     private const int Leases = 5;
@@ -39,7 +39,7 @@ internal sealed class SiteClients(SiteWorld world, SimulationRandom random)
         }
 
         Command command = Draw(member.Store);
-        command.Caller = SiteWorld.Itself;
+        command.Caller = StandbyScenario.Itself;
         member.Propose(command, result =>
         {
             if (result is not (null or StoreError))

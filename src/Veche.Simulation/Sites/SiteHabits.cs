@@ -13,7 +13,6 @@ namespace Veche.Simulation.Sites;
 /// <param name="Temptation">The chance of a fault right at a step of a takeover.</param>
 /// <param name="Sites">How many clusters there are.</param>
 /// <param name="RestoreShare">The share of the operator's changes that save a backup of the primary, or restore it.</param>
-/// <param name="FillsDisks">Disks fill up, and NOSPACE alarms are raised.</param>
 internal sealed record SiteHabits(
     int DistanceMs,
     int MaxCommandBytes,
@@ -26,8 +25,7 @@ internal sealed record SiteHabits(
     double FailoverShare,
     double Temptation,
     int Sites,
-    double RestoreShare,
-    bool FillsDisks)
+    double RestoreShare)
 {
     public static SiteHabits Draw(SimulationRandom random) => new(
         DistanceMs: random.Pick([0, 2, 25]),
@@ -41,6 +39,5 @@ internal sealed record SiteHabits(
         FailoverShare: random.Pick([0, 0, 0.15, 0.5]),
         Temptation: random.Pick([0, 0.05, 0.2]),
         Sites: random.Pick([2, 3]),
-        RestoreShare: random.Pick([0, 0, 0.6]),
-        FillsDisks: random.Chance(0.3));
+        RestoreShare: random.Pick([0, 0, 0.6]));
 }

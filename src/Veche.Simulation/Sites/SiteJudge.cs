@@ -14,12 +14,12 @@ internal sealed partial class SiteJudge
 {
     private const string NotTheSource = "a standby's state is none that its source had";
 
-    private readonly SiteWorld _world;
+    private readonly StandbyScenario _world;
     private readonly SimulationRandom _random;
     private readonly List<MadeRevision> _made = [];
     private readonly HashSet<ulong> _forcedEpochs = [];
 
-    public SiteJudge(SiteWorld world, SimulationRandom random)
+    public SiteJudge(StandbyScenario world, SimulationRandom random)
     {
         (_world, _random) = (world, random);
         _made.Add(new MadeRevision(null, KeyValueStore.FirstRevision, [], []));
@@ -90,7 +90,7 @@ internal sealed partial class SiteJudge
     {
         try
         {
-            return store.Range(new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0), Revision = revision }, SiteWorld.Itself).Kvs;
+            return store.Range(new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0), Revision = revision }, StandbyScenario.Itself).Kvs;
         }
         catch (StoreException)
         {

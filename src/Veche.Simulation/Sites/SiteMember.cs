@@ -1,244 +1,106 @@
 using Google.Protobuf;
 using Veche.Api.Commands;
-using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Simulation.Disks;
-using Veche.Simulation.Faults;
-using Veche.Simulation.Hosts;
 using Veche.Simulation.Members;
-using Veche.Simulation.Tracing;
+using Veche.Store;
 
 namespace Veche.Simulation.Sites;
 
-/// <summary>
-/// A member of one of the clusters: a real replica, log and store on a virtual disk. Raft's own rules are judged in a <see cref="World"/>, not here.
-/// </summary>
-internal sealed partial class SiteMember(SiteWorld world, Site site, int number, SimulationRandom random) : SimulatedHost<byte[]>(World.IdOf(number))
+/// <summary>A store that follows another cluster, or is followed. Raft's own rules are judged in a <see cref="StoreScenario"/>, not here.</summary>
+internal sealed class SiteMember(StandbyScenario world, Site site, MemberHost host) : Application(host)
 {
-    private readonly SortedDictionary<long, (Submission Submission, Action<object?> Done)> _proposals = [];
-    private readonly SortedDictionary<long, Action<bool>> _reads = [];
-    private readonly List<LogWrite> _unsynced = [];
-    private VirtualDisk _disk = new();
-    private WriteAheadLog? _log;
-    private long _starts;
-    private long _sequence;
-    private bool _isDiskBusy;
-    private SnapshotPoint? _compaction;
-
-    /// <summary>Its place in the world, from 0.</summary>
-    public int Number => number;
+    private VirtualStoreHome? _home;
+    private KeyValueStore? _store;
 
     public Site Site => site;
 
-    public bool Leads => Replica?.Core.Role == Role.Leader;
+    public KeyValueStore Store => _store!;
 
-    /// <summary>Its disk has only the reserve left.</summary>
-    public bool IsFull { get; set; }
-
-    public long Term => Replica!.Core.Term;
-
-    /// <summary>What its process does about the other cluster; null while it is down.</summary>
+    /// <summary>What its process does about the other clusters; null while no member runs.</summary>
     public StandbyProcess? Standby { get; private set; }
 
-    protected override long NowNs => world.NowNs;
+    public override bool IsFlushed => _home!.IsFlushed;
 
-    private MemberPlan Plan => world.Plan.Member;
-
-    public void Start()
-    {
-        if (IsRunning || site.IsLost)
-        {
-            return;
-        }
-
-        var identity = new LogIdentity(site.ClusterId, Id);
-        _snapshots = SnapshotStore.Open(_disk, identity);
-        var first = new SnapshotPoint(site.RestoredFrom?.Position ?? LogPosition.Zero, site.Founders);
-        LogRecovery recovery = WriteAheadLog.Open(_disk, new LogOptions { Identity = identity, SegmentBytes = Plan.SegmentBytes, InitialBase = first });
-        _log = recovery.Log;
-        OpenStore();
-        _sequence = ++_starts << 40;
-        var options = new ReplicaOptions
-        {
-            Raft = new RaftOptions
-            {
-                Id = Id,
-                Seed = random.Next(),
-                ElectionTimeoutMs = Plan.ElectionTimeoutMs,
-                HeartbeatIntervalMs = Plan.HeartbeatIntervalMs,
-                MaxEntriesPerAppend = Plan.MaxEntriesPerAppend,
-            },
-            MaxEntriesPerApply = Plan.MaxEntriesPerApply,
-            EntryCacheBytes = Plan.EntryCacheBytes,
-            SnapshotEntries = Plan.SnapshotEntries,
-            TrailingEntries = Plan.TrailingEntries,
-        };
-
-        // A restored log begins in the backup's term.
-        RaftStart start = recovery.Start.HardState.Term < first.Position.Term
-            ? recovery.Start with { HardState = recovery.Start.HardState with { Term = first.Position.Term } }
-            : recovery.Start;
-        BeginProcess(new Veche.Replica.Replica(options, start, Store.Applied, _sequence, world.NowNs));
-        world.Note(number, $"starts in {site}", TraceKind.Start, TraceRole.Follower);
-        Standby = new StandbyProcess(world, this, random);
-        Standby.AskAtStart();
-        Step(ReplicaInput.Tick.Instance);
-    }
-
-    /// <summary>Ends the process, perhaps between a write of the log and its sync.</summary>
-    public void Stop(bool losesPower)
-    {
-        if (!IsRunning)
-        {
-            return;
-        }
-
-        if (random.Chance(0.5))
-        {
-            _unsynced.ForEach(write => _log!.Write(write));
-        }
-
-        // Before the store is closed, which would flush it.
-        _home?.ProcessEnded();
-        Store.Dispose();
-        EndProcess();
-        (_log, _store, Standby, _compaction, _isDiskBusy) = (null, null, null, null, false);
-        _unsynced.Clear();
-        _proposals.Clear();
-        _reads.Clear();
-        if (losesPower)
-        {
-            _disk.Crash(Plan.Crash, random);
-        }
-
-        world.Note(number, losesPower ? "loses power" : "is killed", TraceKind.Stop, TraceRole.Down, losesPower ? FaultKind.PowerLoss : FaultKind.Kill);
-    }
-
-    /// <summary>Proposes a command.</summary>
-    /// <param name="command">The command.</param>
-    /// <param name="done">Gets the store's answer, or null when the outcome is unknown. Not called when the process ends first.</param>
+    /// <summary>Proposes a command. The callback gets the store's answer, or null when there is none.</summary>
     public void Propose(Command command, Action<object?> done)
     {
-        if (IsFull && !Store.MayUseReserve(command.ToByteArray()))
+        byte[] bytes = command.ToByteArray();
+        if (Host.Disk.IsFull && !Store.MayUseReserve(bytes))
         {
             world.Count("commands refused by a full disk");
-            Later(0, () => done(Veche.Store.StoreErrors.NoSpace));
+            Host.After(0, () => done(StoreErrors.NoSpace));
             return;
         }
 
-        long sequence = ++_sequence;
-        long timeoutNs = Plan.RequestTimeoutMs * 1_000_000L;
-        var submission = new Submission(sequence, world.NowNs + timeoutNs, CommandHeader.Wrap(Id, sequence, command.ToByteArray()));
-        _proposals.Add(sequence, (submission, done));
-        Later(0, () => Step(new ReplicaInput.Submit([submission])));
-        Later(timeoutNs, () => Answer(sequence, null));
+        Host.Propose(bytes, result => done(result is RefusedSubmission ? null : result));
     }
 
-    /// <summary>Waits until the store may serve a linearizable read, and says whether it may.</summary>
-    public void Confirm(Action<bool> done)
+    public override IStateMachine OpenState()
     {
-        long id = ++_sequence;
-        _reads.Add(id, done);
-        Later(0, () => Step(new ReplicaInput.Read(id)));
-        Later(Plan.RequestTimeoutMs * 1_000_000L, () => EndRead(id, false));
-    }
-
-    /// <summary>Schedules work of this process: it is lost when the process ends.</summary>
-    public void Later(long delayNs, Action action) => world.Later(delayNs, InThisProcess(action));
-
-    protected override void At(long timeNs, Action action) => Later(timeNs - NowNs, action);
-
-    protected override long DrawDurationNs(HostWork work) => Plan.DrawDurationNs(work, random);
-
-    protected override void StepReplica(Veche.Replica.Replica replica, ReplicaInput input, ReplicaOutput output)
-    {
-        replica.Step(input, NowNs, output);
-        if (output.LeadershipChanged)
+        _store = Host.Plan.DurableState ? KeyValueStore.Open(_home ??= new VirtualStoreHome(Host.Random.Fork())) : KeyValueStore.Open(new StoreOptions());
+        if (world.IsCombined)
         {
-            world.Count("terms led", Leads ? 1 : 0);
-            world.Note(number, $"{replica.Core.Role} of term {Term}", TraceKind.Role, Leads ? TraceRole.Leader : TraceRole.Follower);
+            _store.LargeValueBytes = 1;
+            if (!site.Cluster.IsDeployed)
+            {
+                // The old release knows no other.
+                _store.ConvertToFormat1();
+            }
+        }
+
+        _store.RollingBack = forkRevision => world.Judge.RollsBack(this, forkRevision);
+        return _store;
+    }
+
+    public override void Started()
+    {
+        world.Judge.Holds(this);
+        Standby = new StandbyProcess(world, this, Host.Random);
+        Standby.AskAtStart();
+    }
+
+    public override void Stepped(ReplicaInput input, ReplicaOutput output)
+    {
+        if (output.LeadershipChanged && Host.Leads)
+        {
+            world.Count("terms led");
         }
     }
 
-    protected override void Write(List<LogWrite> writes) => _unsynced.AddRange(writes);
-
-    protected override void Compact(SnapshotPoint through) => _compaction = through;
-
-    protected override List<Entry> Read(LogRead read)
+    public override bool TryApply(List<Entry> entries, ApplyBatch batch)
     {
-        List<Entry> entries = [];
-        _log!.Read(read.FirstIndex, read.LastIndex, read.MaxBytes, entries);
-        return entries;
-    }
-
-    protected override void Send(PeerMessage message)
-    {
-        SiteMember to = site.Find(message.To);
-        world.Send(number, to.Number, () => to.Step(new ReplicaInput.Received(message)));
-    }
-
-    protected override void Answer(ReplicaOutput output)
-    {
-        output.ReadyReads.ForEach(id => Later(0, () => EndRead(id, true)));
-        output.Refused.ForEach(refused => Later(0, () => OnRefused(refused)));
-    }
-
-    protected override void BeginSync()
-    {
-        if (_isDiskBusy || (_unsynced.Count == 0 && _compaction is null))
+        if (site.Cluster.IsDeployed)
         {
-            return;
+            // What the new release brings, once no member has the old one.
+            Store.AllowFormat2();
         }
 
-        _isDiskBusy = true;
-        Later((Plan.SyncUs * 500) + random.Exponential(Plan.SyncUs * 500), EndSync);
+        entries.ForEach(entry => world.Judge.Commits(site, entry));
+        Store.Apply(batch);
+        if (Store.NeedsTidying && Host.Random.Chance(0.5))
+        {
+            Store.ReclaimSlice(Host.Random.Between(1, 50));
+        }
+
+        world.Count(Store.Format == 1 ? "batches applied in store format 1" : "batches applied in store format 2");
+        world.Judge.Holds(this);
+        return true;
     }
 
-    private void EndSync()
+    public override void Answered() => Host.After(0, Standby!.Applied);
+
+    public override void Installed() => world.Judge.Holds(this);
+
+    public override void CloseState()
     {
-        long written = _unsynced.Count > 0 ? _unsynced[^1].WriteId : 0;
-        _unsynced.ForEach(write => _log!.Write(write));
-        _log!.Sync();
-        if (_compaction is { } point)
-        {
-            _log.Compact(point.Position, point.Configuration);
-        }
-
-        _log.PrepareNextSegment();
-        _unsynced.Clear();
-        (_compaction, _isDiskBusy) = (null, false);
-        if (written > 0)
-        {
-            Step(new ReplicaInput.Persisted(written));
-        }
+        // Before the store is closed, which would flush it.
+        _home?.ProcessEnded();
+        _store?.Dispose();
+        _store = null;
+        Standby = null;
     }
 
-    private void OnRefused(RefusedSubmission refused)
-    {
-        if (refused.Reason == SubmissionRefusal.NotLeading && _proposals.TryGetValue(refused.Sequence, out (Submission Submission, Action<object?>) waiting))
-        {
-            Step(new ReplicaInput.Submit([waiting.Submission]));
-        }
-        else
-        {
-            Answer(refused.Sequence, null);
-        }
-    }
-
-    private void Answer(long sequence, object? result)
-    {
-        if (_proposals.Remove(sequence, out (Submission, Action<object?> Done) waiting))
-        {
-            waiting.Done(result);
-        }
-    }
-
-    private void EndRead(long id, bool isConfirmed)
-    {
-        if (_reads.Remove(id, out Action<bool>? done))
-        {
-            done(isConfirmed);
-        }
-    }
+    public override void LoseState() => _home = null;
 }

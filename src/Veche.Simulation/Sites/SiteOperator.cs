@@ -1,13 +1,14 @@
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Api.Replication;
+using Veche.Simulation.Faults;
 using Veche.Store.Standby;
 using static Veche.Api.Replication.StandbyCommand.Types;
 
 namespace Veche.Simulation.Sites;
 
 /// <summary>Runs the commands of <c>veche standby</c>: switches over and back, fails over, fences, and does what a problem in the status says.</summary>
-internal sealed class SiteOperator(SiteWorld world, SimulationRandom random)
+internal sealed class SiteOperator(StandbyScenario world, SimulationRandom random)
 {
     private const long RemedyNs = 700_000_000;
 
@@ -21,11 +22,9 @@ internal sealed class SiteOperator(SiteWorld world, SimulationRandom random)
     /// <summary>Whether it does what a problem in the status says.</summary>
     public bool Remedies { get; set; } = true;
 
-    public static Command Alarm(AlarmRequest.Types.AlarmAction action) =>
-        new() { Alarm = new AlarmRequest { Action = action, Alarm = AlarmType.Nospace, MemberID = 1 }, Caller = SiteWorld.Itself };
-
     public void Start()
     {
+        world.Sites.ForEach(site => site.Cluster.Faults.Define(FaultKind.Alarm, () => At(site, RaiseAlarm)));
         ScheduleChange();
         ScheduleRemedy();
     }
@@ -36,7 +35,7 @@ internal sealed class SiteOperator(SiteWorld world, SimulationRandom random)
         (_changesRoles, Remedies) = (false, false);
         foreach (Site site in world.Sites)
         {
-            site.IsLost &= world.NowNs < _restoredAtNs + RestoreNs;
+            site.Cluster.IsLost &= world.NowNs < _restoredAtNs + RestoreNs;
         }
     }
 
@@ -91,12 +90,12 @@ internal sealed class SiteOperator(SiteWorld world, SimulationRandom random)
     private string? Obstacle(SiteMember member, StandbyState state) =>
         PromotionChecks.OfStandby(state, member.Store.Alarms)
         ?? PromotionChecks.OfSource(world.SiteOf(state.Source).Canon.State)
-        ?? PromotionChecks.OfMembers(member.Site.Members.Select(static one => new MemberReadiness { WriteProblem = one.IsFull ? "full" : string.Empty }));
+        ?? PromotionChecks.OfMembers(member.Site.Members.Select(static one => new MemberReadiness { WriteProblem = one.Host.Disk.IsFull ? "full" : string.Empty }));
 
     /// <summary>Only the one primary, and with its old cluster id, which makes the restore hardest to notice.</summary>
     private void BackUpOrRestore(Site site)
     {
-        if (!site.IsPrimary || site.IsLost || site.Canon.Store.Applied.Index == 0
+        if (!site.IsPrimary || site.Cluster.IsLost || site.Canon.Store.Applied.Index == 0
             || site.Others.Any(other => other.HasJoined
                 && (other.Canon.State.Takeover is not null || !other.Canon.State.History.Equals(site.Canon.State.History))))
         {
@@ -118,19 +117,19 @@ internal sealed class SiteOperator(SiteWorld world, SimulationRandom random)
 
     private void Lose(Site site, long forNs)
     {
-        site.IsLost = true;
-        site.Members.ToList().ForEach(static lost => lost.Stop(losesPower: true));
+        site.Cluster.IsLost = true;
+        site.Cluster.Hosts.ForEach(static lost => lost.LosePower());
         world.Later(forNs, () =>
         {
-            site.IsLost = false;
-            site.Members.ToList().ForEach(static lost => lost.Start());
+            site.Cluster.IsLost = false;
+            site.Cluster.Hosts.ForEach(static lost => lost.Start());
         });
     }
 
     /// <summary>Another site is lost for a while, or the operator only believes so. A small bump makes both clusters use the same revisions.</summary>
     private void FailOver(SiteMember member, StandbyState state)
     {
-        if (_changesRoles && AnyOther(member.Site) is { IsLost: false } other && other != member.Site && world.Plan.Faults.MeanIntervalMs.Count > 0
+        if (_changesRoles && AnyOther(member.Site) is { Cluster.IsLost: false } other && other != member.Site && world.Plan.Faults.MeanIntervalMs.Count > 0
             && random.Chance(0.5))
         {
             world.Count("sites lost");
@@ -224,13 +223,17 @@ internal sealed class SiteOperator(SiteWorld world, SimulationRandom random)
     {
         if (random.Pick(site.Members) is { IsRunning: true } member)
         {
-            member.Confirm(isConfirmed =>
-            {
-                if (isConfirmed)
-                {
-                    act(member, member.Store.Standby);
-                }
-            });
+            member.Host.Confirm(() => act(member, member.Store.Standby));
         }
     }
+
+    /// <summary>It stays until the operator disarms it.</summary>
+    private void RaiseAlarm(SiteMember member, StandbyState state)
+    {
+        world.Count("alarms raised");
+        member.Propose(Alarm(AlarmRequest.Types.AlarmAction.Activate), static _ => { });
+    }
+
+    private static Command Alarm(AlarmRequest.Types.AlarmAction action) =>
+        new() { Alarm = new AlarmRequest { Action = action, Alarm = AlarmType.Nospace, MemberID = 1 }, Caller = StandbyScenario.Itself };
 }

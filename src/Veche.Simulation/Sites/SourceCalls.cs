@@ -9,7 +9,7 @@ namespace Veche.Simulation.Sites;
 /// A member's calls to another cluster, and what a member there does for each, as the server's Standby service does. A call or its reply may be lost, and a
 /// call may arrive twice or long after its caller gave up. Each callback gets null for a failure.
 /// </summary>
-internal sealed class SourceCalls(SiteWorld world, SiteMember caller, Site site, SimulationRandom random)
+internal sealed class SourceCalls(StandbyScenario world, SiteMember caller, Site site, SimulationRandom random)
 {
     public void Fetch(FetchRequest request, Action<SourceReport?> done) => Read(done, (member, reply) =>
     {
@@ -19,7 +19,7 @@ internal sealed class SourceCalls(SiteWorld world, SiteMember caller, Site site,
         }
 
         long waitNs = member.Store.CurrentRevision == request.After ? random.Between(0, request.WaitMs * 1_000_000L) : 0;
-        member.Later(waitNs, () =>
+        member.Host.After(waitNs, () =>
         {
             SourceReport report = member.Store.Report(request);
             report.ClusterId = member.Site.ClusterId;
@@ -53,14 +53,11 @@ internal sealed class SourceCalls(SiteWorld world, SiteMember caller, Site site,
         member.Standby!.Propose(command, error => reply(error is null ? new StandbyStatus { Revision = member.Store.CurrentRevision } : null)));
 
     private void Read<T>(Action<T?> done, Action<SiteMember, Action<T?>> serve)
-        where T : class => Call(world.Habits.CallTimeoutMs, done, (member, reply) => member.Confirm(isConfirmed =>
+        where T : class => Call(world.Habits.CallTimeoutMs, done, (member, reply) => member.Host.Confirm(() =>
         {
             try
             {
-                if (isConfirmed)
-                {
-                    serve(member, reply);
-                }
+                serve(member, reply);
             }
             catch (StoreException)
             {
@@ -87,21 +84,21 @@ internal sealed class SourceCalls(SiteWorld world, SiteMember caller, Site site,
         {
             if (callee.IsRunning)
             {
-                serve(callee, reply => world.Send(callee.Number, caller.Number, () => End(reply)));
+                serve(callee, reply => world.Send(callee, caller, () => End(reply)));
             }
             else
             {
-                world.Send(callee.Number, caller.Number, () => End(null));
+                world.Send(callee, caller, () => End(null));
             }
         }
 
         world.Count("calls between the sites");
-        world.Send(caller.Number, callee.Number, Arrive);
-        if (world.Faults.RepeatsLate())
+        world.Send(caller, callee, Arrive);
+        if (world.HasFaults && random.Chance(0.1))
         {
-            world.Later(random.Exponential(1_000_000_000), world.Addressed(callee.Number, world.Addressed(caller.Number, Arrive)));
+            world.Later(random.Exponential(1_000_000_000), StandbyScenario.Addressed(callee, StandbyScenario.Addressed(caller, Arrive)));
         }
 
-        caller.Later(timeoutMs * 1_000_000, () => End(null));
+        caller.Host.After(timeoutMs * 1_000_000, () => End(null));
     }
 }

@@ -6,7 +6,7 @@ using Veche.Store.Standby;
 namespace Veche.Simulation.Sites;
 
 /// <summary>Runs the real <see cref="StandbyDriver"/> while a member leads, and carries out its steps as the server does.</summary>
-internal sealed class StandbyProcess(SiteWorld world, SiteMember member, SimulationRandom random)
+internal sealed class StandbyProcess(StandbyScenario world, SiteMember member, SimulationRandom random)
 {
     private const string Failed = "no answer, or a refusal";
 
@@ -62,7 +62,7 @@ internal sealed class StandbyProcess(SiteWorld world, SiteMember member, Simulat
     {
         _readers.Update(NowMs);
         _gaveWayAt = _gaveWayAt is { } known && !RelatedClusters.HasGivenWay(known, member.Store.Standby) ? known : null;
-        if (member.Leads && member.Term > _term && member.Store.Applied.Term == member.Term)
+        if (member.Host.Leads && member.Core.Term > _term && member.Store.Applied.Term == member.Core.Term)
         {
             Begin();
         }
@@ -74,20 +74,20 @@ internal sealed class StandbyProcess(SiteWorld world, SiteMember member, Simulat
 
     /// <summary>Proposes a command, and says why it failed, or null.</summary>
     public void Propose(StandbyCommand command, Action<string?> done) => member.Propose(
-        new Command { Standby = command, Caller = SiteWorld.Itself },
+        new Command { Standby = command, Caller = StandbyScenario.Itself },
         result => done(result is null ? "the outcome is unknown" : (result as StoreError)?.Message));
 
     private void GiveWay(StandbyCommand command)
     {
         if (command.Generation == member.Store.Standby.Generation)
         {
-            Propose(command, _ => member.Later(100_000_000, () => GiveWay(command)));
+            Propose(command, _ => member.Host.After(100_000_000, () => GiveWay(command)));
         }
     }
 
     private void Begin()
     {
-        (_term, _waiting) = (member.Term, null);
+        (_term, _waiting) = (member.Core.Term, null);
         _driver = new StandbyDriver(member.Store, new StandbyDriverOptions
         {
             Term = _term,
@@ -105,7 +105,7 @@ internal sealed class StandbyProcess(SiteWorld world, SiteMember member, Simulat
     private void Next(StandbyDriver driver, IEnumerator<StandbyStep> steps)
     {
         // The host's thread may take some more steps before it notices that the member no longer leads.
-        if (driver != _driver || (!(member.Leads && member.Term == _term) && random.Chance(0.25)))
+        if (driver != _driver || (!(member.Host.Leads && member.Core.Term == _term) && random.Chance(0.25)))
         {
             _driver = driver == _driver ? null : _driver;
             return;
@@ -115,11 +115,11 @@ internal sealed class StandbyProcess(SiteWorld world, SiteMember member, Simulat
         StandbyStep step = steps.Current;
         StandbyState state = member.Store.Standby;
         bool isDelicate = state.Takeover is not null || state.YieldedToAttempt != 0;
-        world.Faults.Tempt(member, world.Habits.Temptation * (isDelicate && step is not StandbyStep.Wait ? 0.5 : state.Role == ClusterRole.Copying ? 0.05 : 0));
+        world.Tempt(member, world.Habits.Temptation * (isDelicate && step is not StandbyStep.Wait ? 0.5 : state.Role == ClusterRole.Copying ? 0.05 : 0));
         CarryOut(step, error =>
         {
             step.Error = error;
-            member.Later(random.Exponential(random.Chance(0.02) ? 50_000_000 : 50_000), () => Next(driver, steps));
+            member.Host.After(random.Exponential(random.Chance(0.02) ? 50_000_000 : 50_000), () => Next(driver, steps));
         });
     }
 
@@ -129,7 +129,7 @@ internal sealed class StandbyProcess(SiteWorld world, SiteMember member, Simulat
         {
             case StandbyStep.Wait wait:
                 _waiting = (wait, () => done(null));
-                member.Later(ReferenceEquals(wait.Seen, member.Store.Standby) ? Math.Min(wait.Ms, 3_600_000) * 1_000_000 : 0, () => EndWait(wait));
+                member.Host.After(ReferenceEquals(wait.Seen, member.Store.Standby) ? Math.Min(wait.Ms, 3_600_000) * 1_000_000 : 0, () => EndWait(wait));
                 break;
             case StandbyStep.Propose propose:
                 Propose(propose.Command, done);

@@ -12,7 +12,7 @@ namespace Veche.Simulation.Verdicts;
 /// What the clients saw, judged as it comes in. Every answer carries a revision, so no search is needed: the answer must be what the state at its
 /// revision says, and revisions must respect real time.
 /// </summary>
-internal sealed partial class History(World world)
+internal sealed partial class History(StoreScenario world)
 {
     private readonly List<Operation> _operations = [];
     private readonly Dictionary<int, long> _floors = [];
@@ -196,7 +196,7 @@ internal sealed partial class History(World world)
 
     private void CheckSerializable(Operation operation)
     {
-        if (world.Members[operation.Member].StartedNs > operation.CallNs)
+        if (world.Members[operation.Member].Host.StartedNs > operation.CallNs)
         {
             // It may have answered before it was started anew, and what it knew to be committed then it need not know now.
             return;

@@ -5,7 +5,7 @@ using Veche.Simulation.Members;
 namespace Veche.Simulation.Verdicts;
 
 /// <summary>What may be said of other members: held against what they really hold, which no member could know.</summary>
-internal sealed class MessageRules(World world)
+internal sealed class MessageRules(StoreScenario world)
 {
     /// <summary>Who has said to whom that it would vote for it in which term.</summary>
     private readonly HashSet<(MemberId Voter, MemberId Candidate, long Term)> _wouldVote = [];

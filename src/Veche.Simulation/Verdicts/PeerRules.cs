@@ -7,7 +7,7 @@ using Veche.Simulation.Members;
 namespace Veche.Simulation.Verdicts;
 
 /// <summary>What a member needs to find and admit its peers is as durable as the log entry that changed it. Held against the committed entries.</summary>
-internal sealed class PeerRules(World world)
+internal sealed class PeerRules(StoreScenario world)
 {
     private readonly Dictionary<MemberId, (long Index, string Url)> _urls = [];
     private readonly Dictionary<MemberId, long> _publishedAt = [];
@@ -42,13 +42,13 @@ internal sealed class PeerRules(World world)
     public void Check(Member member)
     {
         // A state that is damaged, or about to be replaced by a snapshot, lacks what the log no longer has.
-        if (!member.IsBelieved || member.Store.AwaitsState || member.Store.AppliedIndex < member.LogThread.Issued.Base.Index)
+        if (!member.IsBelieved || member.Store.AwaitsState || member.Store.AppliedIndex < member.Issued.Base.Index)
         {
             return;
         }
 
         CatchUp();
-        foreach (Member other in world.Members.Where(other => other != member && other.ClusterId == member.ClusterId))
+        foreach (Member other in world.Members.Where(other => other != member && other.Host.ClusterId == member.Host.ClusterId))
         {
             CheckAddress(member, other.Id);
             Handshake hello = other.Peers!.HelloTo(member.Id);
@@ -107,7 +107,7 @@ internal sealed class PeerRules(World world)
     /// <summary>The store forgets a leaving voter while the configuration is still joint (see <c>MemberRoster.Admit</c>).</summary>
     private bool Stays(Member member, MemberId other) => _configuration.Contains(other) && !member.Store.RemovedMembers.Contains(other.Value);
 
-    private bool Holds(Member member, long index) => index <= Canon.CommittedIndex && member.Durable.Holds(index, Canon.CommittedTerm(index));
+    private bool Holds(Member member, long index) => index <= Canon.CommittedIndex && member.Host.Durable.Holds(index, Canon.CommittedTerm(index));
 
     private void CatchUp()
     {

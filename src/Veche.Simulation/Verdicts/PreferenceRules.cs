@@ -5,7 +5,7 @@ using Veche.Simulation.Members;
 namespace Veche.Simulation.Verdicts;
 
 /// <summary>Who leads: never for long one that is not to lead, in the end the one that should, and not one that is ill while others are well.</summary>
-internal sealed class PreferenceRules(World world)
+internal sealed class PreferenceRules(StoreScenario world)
 {
     /// <summary>Far more than the election timeouts that an offer of leadership and its repetition take.</summary>
     private const int MostTimeoutsToGiveWay = 40;
@@ -56,22 +56,22 @@ internal sealed class PreferenceRules(World world)
         RaftCore core = member.Core;
         bool othersAreWell = core.Configuration.HasElectionQuorum(id =>
             id != core.Id
-            && world.Find(id) is { State: MemberState.Up, LogThread.IsBusy: var isBusy } other
-            && !world.Faults.IsStalled(other)
-            && (!isBusy || world.NowNs - other.LogThread.BusySinceNs < ElectionTimeoutNs / 2));
-        if (_leader != core.Id || !othersAreWell || !member.LogThread.IsBusy || !world.Faults.IsStalled(member))
+            && world.Find(id) is { State: MemberState.Up, Host.LogThread.IsBusy: var isBusy } other
+            && !world.Faults.IsStalled(other.Host)
+            && (!isBusy || world.NowNs - other.Host.LogThread.BusySinceNs < ElectionTimeoutNs / 2));
+        if (_leader != core.Id || !othersAreWell || !member.Host.LogThread.IsBusy || !world.Faults.IsStalled(member.Host))
         {
             (_leader, _othersWellSinceNs) = (core.Id, world.NowNs);
             return;
         }
 
         // From when it can know to be ill, through as many timeouts as an attempt that fails and the next one take.
-        long illSinceNs = member.LogThread.BusySinceNs + (boundMs * 1_000_000L);
+        long illSinceNs = member.Host.LogThread.BusySinceNs + (boundMs * 1_000_000L);
         if (world.NowNs - Math.Max(illSinceNs, _othersWellSinceNs + (boundMs * 1_000_000L)) > 10 * ElectionTimeoutNs)
         {
             throw new ViolationException(
                 "an unhealthy leader goes on leading while enough others are healthy",
-                $"{core.Id} leads term {core.Term}; its disk has stalled for {(world.NowNs - member.LogThread.BusySinceNs) / 1_000_000} ms");
+                $"{core.Id} leads term {core.Term}; its disk has stalled for {(world.NowNs - member.Host.LogThread.BusySinceNs) / 1_000_000} ms");
         }
     }
 

@@ -17,7 +17,7 @@ internal static class SearchedHistory
     private readonly record struct Step(OperationKind Kind, long Value, long Expected);
 
     /// <summary>Judges every key that no lease touched, for what an expired lease deletes no client has asked for, nor any request of many keys.</summary>
-    public static void Check(World world)
+    public static void Check(StoreScenario world)
     {
         if (world.Plan.Habits.Pipelines > 0)
         {

@@ -10,7 +10,7 @@ namespace Veche.Simulation.Verdicts;
 /// A state that is not what was committed: once the members' own reports show whose it is, nothing of it may be shown; and a state that is right is never taken
 /// for wrong. Counts the reports for itself, in the order they were committed in.
 /// </summary>
-internal sealed class StateRules(World world)
+internal sealed class StateRules(StoreScenario world)
 {
     private readonly List<long> _checks = [];
     private readonly Dictionary<long, List<StateHash.Types.Report>> _reports = [];

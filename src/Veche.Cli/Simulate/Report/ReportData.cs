@@ -2,8 +2,6 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Veche.Simulation;
-using Veche.Simulation.Clients;
-using Veche.Simulation.Faults;
 using Veche.Simulation.Tracing;
 using static Veche.Cli.Simulate.Report.EventRows;
 
@@ -89,34 +87,6 @@ internal static class ReportData
     {
         json.WriteNumber(
             "members", Math.Max(nodes, events.Count == 0 ? 0 : events.Max(static happened => Math.Max(happened.Member, happened.Other)) + 1));
-        json.WriteStartObject("names");
-        WriteTexts(json, "kind", Enum.GetNames<TraceKind>());
-        WriteTexts(json, "role", Enum.GetNames<TraceRole>());
-        WriteTexts(json, "message", Enum.GetNames<TraceMessage>());
-        WriteTexts(json, "outcome", Enum.GetNames<Outcome>());
-        WriteTexts(json, "operation", Enum.GetNames<OperationKind>());
-        WriteTexts(json, "fault", Enum.GetNames<FaultKind>());
-        json.WriteEndObject();
-        EventRows.Write(json, events.Select(ToRow));
+        EventRows.Write(json, events);
     }
-
-    private static EventRow ToRow(TraceEvent happened) => new(happened.TimeNs, (int)happened.Kind, happened.Member, happened.Text)
-    {
-        Other = happened.Other,
-        EndNs = happened.EndNs,
-        Message = (int)happened.Message,
-        Term = happened.Term,
-        Index = happened.Index,
-        Commit = happened.Commit,
-        Applied = happened.Applied,
-        Role = (int)happened.Role,
-        Client = happened.Client,
-        CallNs = happened.CallNs,
-        Outcome = (int)happened.Outcome,
-        Operation = (int?)happened.Operation ?? -1,
-        Fault = (int?)happened.Fault ?? -1,
-        Span = happened.Span,
-        Members = happened.Members,
-        Others = happened.Others,
-    };
 }

@@ -1,42 +1,9 @@
 using System.Text.Json;
+using Veche.Simulation.Clients;
+using Veche.Simulation.Faults;
+using Veche.Simulation.Tracing;
 
 namespace Veche.Cli.Simulate.Report;
-
-/// <summary>An event as the page reads it. Kinds are indexes into the lists under <c>names</c>; -1 is none.</summary>
-internal sealed record EventRow(long TimeNs, int Kind, int Member, string Text)
-{
-    public int Other { get; init; } = -1;
-
-    public long EndNs { get; init; } = -1;
-
-    public int Message { get; init; }
-
-    public long Term { get; init; }
-
-    public long Index { get; init; }
-
-    public long Commit { get; init; }
-
-    public long Applied { get; init; }
-
-    public int Role { get; init; }
-
-    public int Client { get; init; } = -1;
-
-    public long CallNs { get; init; } = -1;
-
-    public int Outcome { get; init; }
-
-    public int Operation { get; init; } = -1;
-
-    public int Fault { get; init; } = -1;
-
-    public int Span { get; init; }
-
-    public IReadOnlyList<int> Members { get; init; } = [];
-
-    public IReadOnlyList<int> Others { get; init; } = [];
-}
 
 /// <summary>Writes events as rows of numbers. What stands where is in <c>columns</c>, and what is left out at the end of a row is 0.</summary>
 internal static class EventRows
@@ -51,14 +18,22 @@ internal static class EventRows
             "operation", "fault", "span", "members", "others"
         ];
 
-    public static void Write(Utf8JsonWriter json, IEnumerable<EventRow> events)
+    public static void Write(Utf8JsonWriter json, IEnumerable<TraceEvent> events)
     {
+        json.WriteStartObject("names");
+        WriteTexts(json, "kind", Enum.GetNames<TraceKind>());
+        WriteTexts(json, "role", Enum.GetNames<TraceRole>());
+        WriteTexts(json, "message", Enum.GetNames<TraceMessage>());
+        WriteTexts(json, "outcome", Enum.GetNames<Outcome>());
+        WriteTexts(json, "operation", Enum.GetNames<OperationKind>());
+        WriteTexts(json, "fault", Enum.GetNames<FaultKind>());
+        json.WriteEndObject();
         WriteTexts(json, "columns", Columns);
         var texts = new TextTable();
         List<long?> values = [];
         long lastNs = 0;
         json.WriteStartArray("events");
-        foreach (EventRow happened in events)
+        foreach (TraceEvent happened in events)
         {
             values.Clear();
             int text = texts.Add(happened.Text, values);
@@ -81,30 +56,30 @@ internal static class EventRows
         json.WriteEndArray();
     }
 
-    private static void WriteRow(Utf8JsonWriter json, EventRow happened, long lastNs, int text, List<long?> values)
+    private static void WriteRow(Utf8JsonWriter json, TraceEvent happened, long lastNs, int text, List<long?> values)
     {
         long[] rest =
         [
             happened.Other + 1,
             happened.EndNs < 0 ? 0 : happened.EndNs - happened.TimeNs + 1,
-            happened.Message,
+            (int)happened.Message,
             happened.Term,
             happened.Index,
             happened.Commit,
             happened.Applied,
-            happened.Role,
+            (int)happened.Role,
             happened.Client + 1,
             happened.CallNs < 0 ? 0 : happened.TimeNs - happened.CallNs + 1,
-            happened.Outcome,
-            happened.Operation + 1,
-            happened.Fault + 1,
+            (int)happened.Outcome,
+            (int?)happened.Operation + 1 ?? 0,
+            (int?)happened.Fault + 1 ?? 0,
             happened.Span,
         ];
         bool hasSides = happened.Members.Count > 0 || happened.Others.Count > 0;
         int length = hasSides ? rest.Length : Array.FindLastIndex(rest, static value => value != 0) + 1;
         json.WriteStartArray();
         json.WriteNumberValue(happened.TimeNs - lastNs);
-        json.WriteNumberValue(happened.Kind);
+        json.WriteNumberValue((int)happened.Kind);
         json.WriteNumberValue(happened.Member + 1);
         json.WriteNumberValue(text);
         if (length > 0 || values.Count > 0)

@@ -1,0 +1,107 @@
+using Veche.Log;
+using Veche.Raft;
+using Veche.Replica;
+
+namespace Veche.Simulation.Members;
+
+/// <summary>
+/// What is replicated on one machine: it supplies the state machine, and shows its judges what the host does. It outlives the machine's processes. The
+/// methods are in the order of a process's life.
+/// </summary>
+internal abstract class Application(MemberHost host)
+{
+    public MemberHost Host => host;
+
+    public int Number => host.Number;
+
+    public MemberId Id => host.Id;
+
+    public MemberState State => host.State;
+
+    public bool IsRunning => host.IsRunning;
+
+    public Veche.Replica.Replica? Replica => host.Replica;
+
+    public RaftCore Core => host.Core;
+
+    public long AppliedIndex => host.AppliedIndex;
+
+    /// <summary>It votes, and holds no data.</summary>
+    public bool IsWitness { get; protected init; }
+
+    /// <summary>It reads the log, and tells the replica what it has taken.</summary>
+    public virtual bool Archives => false;
+
+    /// <summary>The state was put aside, and must come from another member.</summary>
+    public virtual bool AwaitsState => false;
+
+    /// <summary>It counts as a copy when a fault is to take another.</summary>
+    public virtual bool HasTrustedState => true;
+
+    public virtual bool MaySendState => true;
+
+    /// <summary>False when a durable state is known to have something that a crash could take.</summary>
+    public virtual bool IsFlushed => true;
+
+    public void Step(ReplicaInput input) => host.Step(input);
+
+    public virtual long DrawDurationNs(HostWork work) => host.Plan.DrawDurationNs(work, host.Random);
+
+    /// <summary>May change the settings, before anything is opened.</summary>
+    public virtual void Configure() { }
+
+    /// <summary>May change the log that was just opened, as a forced start does.</summary>
+    public virtual LogRecovery Recover(LogRecovery recovery) => recovery;
+
+    /// <summary>The state machine as a new process finds it.</summary>
+    public abstract IStateMachine OpenState();
+
+    /// <summary>A snapshot has replaced the state, at the start or later.</summary>
+    public virtual void Restored() { }
+
+    /// <summary>Log and state are open. Returns what the replica starts from.</summary>
+    public virtual RaftStart Prepare(RaftStart start) => start;
+
+    /// <summary>The replica exists, and has taken no step.</summary>
+    public virtual void Attach(ReplicaOptions options) { }
+
+    /// <summary>The replica has taken its first step.</summary>
+    public virtual void Started() { }
+
+    /// <summary>Before each step.</summary>
+    public virtual void Stepping() { }
+
+    /// <summary>After each step, before its output is carried out. Must not step.</summary>
+    public virtual void Stepped(ReplicaInput input, ReplicaOutput output) { }
+
+    /// <summary>True when there is a connection to a peer, or one can be made now.</summary>
+    public virtual bool Connect(MemberHost to) => true;
+
+    /// <summary>The write concern of a command; null for the default.</summary>
+    public virtual AckRule? RuleFor(long sequence) => null;
+
+    /// <summary>Applies the batch of these entries. False when the state is found damaged, and takes no more.</summary>
+    public abstract bool TryApply(List<Entry> entries, ApplyBatch batch);
+
+    public virtual void Complete(RequestTable.Waiter waiter, long index, object? result) => waiter.Then?.Invoke(result);
+
+    public virtual void Refuse(RequestTable.Waiter waiter, RefusedSubmission refused) => waiter.Then?.Invoke(refused);
+
+    /// <summary>The callers of a batch have their results.</summary>
+    public virtual void Answered() { }
+
+    /// <summary>An image is pinned, to be saved or sent.</summary>
+    public virtual void Captured(SnapshotPoint point) { }
+
+    /// <summary>The log has durably dropped its entries through a position.</summary>
+    public virtual void Compacted(LogPosition through) { }
+
+    /// <summary>Another member's snapshot is installed.</summary>
+    public virtual void Installed() { }
+
+    /// <summary>The process ends, without a flush. Also called when no state is open.</summary>
+    public virtual void CloseState() { }
+
+    /// <summary>The files of a durable state are gone.</summary>
+    public virtual void LoseState() { }
+}

@@ -1,0 +1,149 @@
+using Veche.Raft;
+using Veche.Replica;
+using Veche.Simulation.Tracing;
+
+namespace Veche.Simulation.Members;
+
+/// <summary>One input into the replica, and everything that it wants done.</summary>
+internal sealed partial class MemberHost
+{
+    private readonly ReplicaOutput _output = new();
+    private long _tickAtNs;
+    private long _stateFreeAtNs;
+
+    /// <summary>What the trace last said of it.</summary>
+    private Standing _standing;
+
+    /// <summary>Gives the replica one input, unless no member runs, and carries out its output.</summary>
+    public void Step(ReplicaInput input)
+    {
+        if (Replica is null)
+        {
+            return;
+        }
+
+        Application.Stepping();
+        try
+        {
+            Replica.Step(input, LocalNow, _output);
+        }
+        catch (Exception exception) when (exception is InvariantBrokenException or InvalidOperationException)
+        {
+            throw new ViolationException("a member found an invariant broken", $"{Id}: {exception.Message}");
+        }
+
+        Application.Stepped(input, _output);
+        TraceStanding();
+        CarryOut();
+        Answer();
+        long deadlineNs = _output.DeadlineNs;
+        _output.Clear();
+        LogThread.Begin();
+        Arm(deadlineNs);
+        if (Requests.TakeNext() is { } submissions)
+        {
+            Step(new ReplicaInput.Submit(submissions));
+        }
+    }
+
+    private void CarryOut()
+    {
+        if (_output.Lineage is { } lineage && Supervisor is not null)
+        {
+            SaveLineage(lineage);
+        }
+
+        foreach (LogWrite write in _output.Writes)
+        {
+            LogThread.Write(write);
+        }
+
+        foreach (PeerMessage message in _output.Sends)
+        {
+            KeepsOutOfElections(message);
+            _world.Delivery.Send(this, message);
+        }
+
+        if (_output.Apply is { } entries)
+        {
+            OnStateThread(HostWork.Apply, () => Apply(entries));
+        }
+
+        if (_output.Install is { } install)
+        {
+            _installing = install;
+            OnStateThread(HostWork.Install, () => Install(install));
+        }
+
+        _output.Declined.ForEach(Discard);
+        if (_output.Recovered)
+        {
+            EndRepair();
+        }
+
+        if (_output.SaveState)
+        {
+            _savePending = true;
+            After(Application.DrawDurationNs(HostWork.Save), BeginSave);
+        }
+
+        if (_output.Compact is { } compact)
+        {
+            Compact(compact);
+        }
+
+        foreach (LogRead read in _output.LogReads)
+        {
+            After(Application.DrawDurationNs(HostWork.ReadLog), () => Read(read));
+        }
+
+        foreach (SnapshotSend send in _output.SnapshotSends)
+        {
+            After(Application.DrawDurationNs(HostWork.Capture), () => SendSnapshot(send));
+        }
+    }
+
+    /// <summary>What leaves the log must survive in the state.</summary>
+    private void Compact(SnapshotPoint point)
+    {
+        if (point.Position.Index > _savedThrough)
+        {
+            throw new ViolationException(
+                "a log was compacted beyond what is saved", $"{Id} forgets its log through {point.Position}, and its state is saved through {_savedThrough}");
+        }
+
+        LogThread.Compact(point);
+    }
+
+    /// <summary>One thread changes the state machine, so that happens in the order in which it was asked for.</summary>
+    private void OnStateThread(HostWork work, Action action)
+    {
+        _stateFreeAtNs = Math.Max(_world.NowNs, _stateFreeAtNs) + Application.DrawDurationNs(work);
+        After(_stateFreeAtNs - _world.NowNs, action);
+    }
+
+    private void Arm(long localDeadlineNs)
+    {
+        if (localDeadlineNs == long.MaxValue || !IsRunning)
+        {
+            return;
+        }
+
+        long deadlineNs = Math.Max(_world.NowNs, Clock.True(localDeadlineNs));
+        if (_tickAtNs <= _world.NowNs || deadlineNs < _tickAtNs)
+        {
+            // The tick of a deadline that this replaces still comes: an early one is harmless.
+            _tickAtNs = deadlineNs;
+            After(deadlineNs - _world.NowNs, () => Step(ReplicaInput.Tick.Instance));
+        }
+    }
+
+    private void TraceStanding()
+    {
+        if (_world.Trace is { } trace && Standing.Of(this) is var now && now != _standing)
+        {
+            trace.Standing(_world.NowNs, this, now, now.OnlyMovedSince(_standing));
+            _standing = now;
+        }
+    }
+}

@@ -18,6 +18,9 @@ public static class Scenarios
         [Autopilot.AutopilotScenario.Name] = (
             "empty machines found a cluster and keep its size, while they are wiped, lost, partitioned, added and taken away",
             Piloted),
+        [Autopilot.MistakesScenario.Name] = (
+            "an operator empties, swaps, clones and puts back directories, restores, forces, and changes addresses and seeds",
+            static (plan, random) => Piloted(plan, random) with { Nodes = Autopilot.MistakesScenario.MachineCount }),
         ["calm"] = ("no faults at all", static (plan, _) => plan with { Faults = FaultPlan.None, Network = new NetworkPlan() }),
         [Sites.StandbyScenario.CombinedName] = ("a primary and a standby under autopilot, with full disks, torn logs and a rolling deployment", Combined),
         ["elections"] = ("leaders change many times a second, in the middle of replication", Elections),

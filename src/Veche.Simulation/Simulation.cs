@@ -42,6 +42,11 @@ public sealed class Simulation
             return StandbyScenario.Run(plan, trace);
         }
 
+        if (plan.Scenario == MistakesScenario.Name)
+        {
+            return MistakesScenario.Run(plan, trace);
+        }
+
         if (plan.Scenario == AutopilotScenario.Name)
         {
             return AutopilotScenario.Run(plan, trace);

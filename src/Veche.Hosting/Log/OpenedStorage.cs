@@ -74,19 +74,18 @@ internal sealed class OpenedStorage : IDisposable
     public static OpenedStorage Open(ReplicaHostOptions options, IStateMachine stateMachine, HostLog log)
     {
         var identity = new LogIdentity(options.ClusterId, options.Id);
-        if (options is { ForceNewCluster: true, IsWitness: true })
-        {
-            throw new HostStartException("a witness holds no data, so it cannot become the only member. Use a member with data.");
-        }
-
         IDisk? disk = null;
         OpenedStorage? storage = null;
         try
         {
             disk = options.DataDirectory is { } directory ? new RealDisk(directory) : options.MemoryDisk ?? new MemoryDisk();
-            RequireWhole(disk, options);
+            if (StartCheck.Of(disk, options.Id, options.ForceNewCluster, options.IsWitness) is { } refusal)
+            {
+                throw new InvalidDataException(refusal.Describe());
+            }
+
             IPeerRoster roster = options.OpenRoster(options, disk, log);
-            long? lostThroughTerm = Repair(disk, options);
+            long? lostThroughTerm = Repair(disk);
             SnapshotStore snapshots = SnapshotStore.Open(disk, identity);
             LogOptions logOptions = LogOptionsOf(options);
             LogRecovery recovery = WriteAheadLog.Open(disk, logOptions);
@@ -131,29 +130,14 @@ internal sealed class OpenedStorage : IDisposable
         (Disk as IDisposable)?.Dispose();
     }
 
-    private static void RequireWhole(IDisk disk, ReplicaHostOptions options)
-    {
-        bool forces = options.ForceNewCluster && !ForcedCluster.IsUsedUp(disk, null, options.Id);
-        string? refusal = RestoredFounders.IsIncomplete(disk) ? "a restore into the data directory did not finish. Restore the backup again."
-            : forces && disk.Exists(StateAgreement.FileName)
-            ? "this member's state differed from that of the majority. Continue the cluster from another member, or delete the file "
-                + $"'{StateAgreement.FileName}' in the data directory to accept this state."
-            : null;
-        if (refusal is not null)
-        {
-            throw new InvalidDataException(refusal);
-        }
-    }
-
     /// <summary>While a repair is under way, the last term in which the member may have promised what it has lost.</summary>
-    private static long? Repair(IDisk disk, ReplicaHostOptions options)
+    private static long? Repair(IDisk disk)
     {
         (RepairPhase phase, long lostThroughTerm) = LogRepair.Read(disk);
         return phase switch
         {
             RepairPhase.None => null,
-            RepairPhase.Refilling when !options.ForceNewCluster || ForcedCluster.IsUsedUp(disk, null, options.Id) => lostThroughTerm,
-            RepairPhase.Refilling => throw new HostStartException("this member's log was damaged and is still being copied from the other members. It may lack what they have, so it cannot become the only member. Use another one."),
+            RepairPhase.Refilling => lostThroughTerm,
             _ =>
                 throw new HostStartException(
                     $"a repair of the damaged log was begun, and the state that went with it is not emptied yet (see {nameof(DamagedLogRepair)})."),

@@ -14,9 +14,6 @@ public static class ReplicaBackup
     private const int HeadLength = 20;
     private const int Version = 1;
 
-    /// <summary>Terms are fencing tokens, and the old cluster may have had more of them after its backup.</summary>
-    private const long SkippedTerms = 1_000_000;
-
     private static ReadOnlySpan<byte> Magic => "vechebak"u8;
 
     /// <summary>
@@ -35,20 +32,25 @@ public static class ReplicaBackup
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(backup);
         ulong source = await ReadHeadAsync(backup, cancellationToken).ConfigureAwait(false);
-        Require(options.DataDirectory is not null, "A restore needs a DataDirectory.");
-        Require(!options.Join && options.InitialWitnesses.Count == 0, "A backup is restored at the first members, without Join and without witnesses.");
-        Require(
-            options.ClusterId != source,
-            $"The backup is of cluster {source}. Give the restored cluster another ClusterId, so that a member of the old one cannot disturb it.");
+        using var disk = new RealDisk(options.DataDirectory ?? throw new InvalidOperationException("A restore needs a DataDirectory."));
+        var restore = new BackupRestore(disk, OpenedStorage.LogOptionsOf(options), source);
+        if (restore.Check() is { } refusal)
+        {
+            throw new InvalidOperationException(refusal switch
+            {
+                RestoreRefusal.NotFirstMembers => "A backup is restored at the first members, without Join and without witnesses.",
+                RestoreRefusal.SameClusterId =>
+                    $"The backup is of cluster {source}. Give the restored cluster another ClusterId, so that a member of the old one cannot disturb it.",
+                _ => $"{options.DataDirectory} holds a member already. Restore into an empty directory.",
+            });
+        }
 
-        using var disk = new RealDisk(options.DataDirectory!);
-        Require(
-            RestoredFounders.IsIncomplete(disk) || !disk.List().Any(RestoredFounders.IsOfAMember),
-            $"{options.DataDirectory} holds a member already. Restore into an empty directory.");
+        uint random = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint)));
         try
         {
             (_, SnapshotPoint restored) = await SnapshotTransfer.ReceiveAsync(
-                backup, (point, image) => Write(disk, options, source, point.Position, image), cancellationToken).ConfigureAwait(false);
+                backup, (point, image) => restore.Run(point.Position, image, random, value => Incarnation.Create(disk, value)), cancellationToken)
+                .ConfigureAwait(false);
             return restored.Position.Index;
         }
         catch (Exception exception) when (exception is InvalidDataException or EndOfStreamException)
@@ -77,32 +79,5 @@ public static class ReplicaBackup
         return read < HeadLength || !head.AsSpan().StartsWith(Magic) ? throw new InvalidDataException("This is not a backup that ExportAsync wrote.")
             : BinaryPrimitives.ReadInt32LittleEndian(head.AsSpan(8)) != Version ? throw new InvalidDataException("The backup is of a later version of Veche.")
             : BinaryPrimitives.ReadUInt64LittleEndian(head.AsSpan(12));
-    }
-
-    private static void Write(IDisk disk, ReplicaHostOptions options, ulong source, LogPosition position, Stream image)
-    {
-        LogOptions log = OpenedStorage.LogOptionsOf(options);
-        log = log with { InitialBase = log.InitialBase with { Position = position } };
-        var founders = new RestoredFounders(
-            Checksum.Crc32C([.. BitConverter.GetBytes(source), .. BitConverter.GetBytes(position.Index), .. BitConverter.GetBytes(position.Term)]),
-            log.InitialBase.Configuration.AllMembers);
-        founders.Begin(disk);
-        using (SnapshotWriter snapshot = SnapshotStore.Open(disk, log.Identity).Begin(log.InitialBase))
-        {
-            image.CopyTo(snapshot.Content);
-            snapshot.Commit();
-        }
-
-        Incarnation.Create(disk, founders.IncarnationWith(BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint)))));
-        RestoredLog.Begin(disk, log, position.Term + SkippedTerms);
-        RestoredFounders.Complete(disk);
-    }
-
-    private static void Require(bool holds, string otherwise)
-    {
-        if (!holds)
-        {
-            throw new InvalidOperationException(otherwise);
-        }
     }
 }

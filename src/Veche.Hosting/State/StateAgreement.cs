@@ -10,7 +10,7 @@ namespace Veche.Hosting;
 internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachine, OpenedStorage storage, HostLog log, Lifetime life) : IEngineCalls
 {
     /// <summary>An empty file. A member that restarts before its repair must not serve the state either.</summary>
-    public const string FileName = "state-differs";
+    public const string FileName = Veche.Replica.Recovery.StartCheck.StateDiffersFile;
 
     private readonly Lock _lock = new();
     private readonly PeerChecks _checks = new(

@@ -48,9 +48,12 @@ internal static class ForcedCluster
             return ForceOutcome.NotAsked;
         }
 
+        LogPosition last = recovery.Log.Last;
         Mark(disk, ForcedPrefix, AppendOnlyMember(recovery, self, context));
         recovery = WriteAheadLog.Open(disk, options);
-        return ForceOutcome.Forced;
+        return recovery.Log.PositionAt(last.Index) == last && IsUsedUp(disk, recovery.Start, self)
+            ? ForceOutcome.Forced
+            : throw new InvariantBrokenException($"A forced start must keep the log through {last}, and use its request up.");
     }
 
     /// <summary>True when a request would not be carried out again.</summary>

@@ -23,7 +23,7 @@ internal sealed class AutopilotScenario : Scenario
         var cluster = new SimulatedCluster(this, plan.Member, faults) { HasConnections = true };
         for (int i = 0; i < Fleet.MachineCount; i++)
         {
-            cluster.Add(clusterId: 0, Configuration.Empty, host => new DigestMember(host, Applied));
+            cluster.Add(clusterId: 0, Configuration.Empty, host => new DigestMember(host, (member, _) => Applied(member)));
         }
 
         _fleet = new Fleet(cluster, isCareful: Random.Chance(0.5));

@@ -8,9 +8,12 @@ namespace Veche.Simulation.Autopilot;
 /// <summary>The smallest state machine: a hash of the entries that it has applied. A command's result is its position.</summary>
 /// <param name="host">Where it runs.</param>
 /// <param name="judge">Called after each entry.</param>
-internal sealed class DigestMember(MemberHost host, Action<DigestMember> judge) : Application(host), IStateMachine
+internal sealed class DigestMember(MemberHost host, Action<DigestMember, Committed> judge) : Application(host), IStateMachine
 {
     public ulong Digest { get; private set; }
+
+    /// <summary>The digest before the last entry.</summary>
+    public ulong Previous { get; private set; }
 
     public LogPosition Applied { get; private set; }
 
@@ -39,9 +42,10 @@ internal sealed class DigestMember(MemberHost host, Action<DigestMember> judge) 
         for (int i = 0; i < batch.Count; i++)
         {
             Applied = batch.Entries[i].Position;
+            Previous = Digest;
             Digest = StateDigest.InOrder(batch.Entries[i].Data.Span, (Digest * 31) + (ulong)Applied.Term);
             batch.SetResult(i, Applied);
-            judge(this);
+            judge(this, batch.Entries[i]);
         }
     }
 

@@ -15,6 +15,7 @@ internal sealed class Fleet
     public Fleet(SimulatedCluster cluster, bool isCareful)
     {
         Cluster = cluster;
+        RefusesRemoved = World.Random.Chance(0.5);
         Machines = [.. cluster.Hosts.Select(host => new Machine(this, host))];
         Machines.ForEach(static machine => machine.Host.Supervisor = machine);
         Judge = new AutopilotJudge(World, this);
@@ -29,6 +30,12 @@ internal sealed class Fleet
     public List<Machine> Machines { get; }
 
     public AutopilotJudge Judge { get; }
+
+    /// <summary>Set when the operator may fork the cluster. It then takes the place of <see cref="Judge"/>, which knows one history.</summary>
+    public LastCopyJudge? Copies { get; set; }
+
+    /// <summary>A removed member is refused in the handshake, as by the server. The embedded engine lets it ask.</summary>
+    public bool RefusesRemoved { get; }
 
     public FleetOperator Operator { get; }
 

@@ -1,6 +1,8 @@
+using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Autopilot;
+using Veche.Replica.Recovery;
 using Veche.Simulation.Members;
 
 namespace Veche.Simulation.Autopilot;
@@ -10,13 +12,16 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
 {
     private const long UsualRoundTripNs = 25_000_000;
     private const long PatienceNs = 300_000_000;
+    private const int MaxCrashes = 3;
 
     private AutopilotDriver? _driver;
     private Connections? _connections;
+    private Expulsion _expulsion;
+    private int _crashes;
 
     public MemberHost Host => host;
 
-    public string Address { get; } = $"m{host.Number + 1}";
+    public string Address { get; set; } = $"m{host.Number + 1}";
 
     public MachineDirectory Directory { get; private set; } = new();
 
@@ -30,6 +35,9 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
 
     /// <summary>What an operator has asked of it, until its next round.</summary>
     public bool? Pauses { get; set; }
+
+    /// <summary>Its settings ask for a forced start.</summary>
+    public bool Forces { get; set; }
 
     /// <summary>Whether its directory would keep a cluster from being founded.</summary>
     public bool RemembersCluster => Directory.Load()?.KnowsCluster == true || (Directory.Identity is not null && host.Durable.LastIndex > 0);
@@ -45,19 +53,93 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
     {
         host.Kill();
         Directory = directory;
+        _crashes = 0;
         Mount();
     }
 
     public void Started() => StopIfDiskFails(() =>
     {
         _driver = new AutopilotDriver(Directory, () => fleet.NewId(this), (what, _) => World.Note(host.Number, $"autopilot {what}"));
-        _connections = new Connections(fleet, this);
+        _expulsion = Expulsion.None;
         Status = new AutopilotStatus(AutopilotActivity.Working, "starting");
+        if (StartCheck.Of(Directory.Files, Directory.Identity?.MemberId ?? MemberId.None, Forces, isWitness: false) is { } refusal)
+        {
+            World.Count("starts refused");
+            host.Fail(refusal.Describe());
+            return;
+        }
+
         _driver.Open(_ => Directory.Identity is { } stored ? (stored.MemberId, stored.ClusterId) : null);
         Continue();
     });
 
-    public void Applying(List<Entry> entries) => entries.ForEach(entry => fleet.Judge.Applies(host, entry));
+    public LogRecovery Recover(LogRecovery recovery)
+    {
+        if (Directory.Identity is null)
+        {
+            Directory.Incarnation = host.Random.Next() | 1;
+            Forces = false;
+        }
+
+        ForceOutcome outcome = ForcedCluster.Apply(host.Disk, host.LogOptions, ref recovery, Forces, context: default);
+        World.Count("clusters forced", outcome == ForceOutcome.Forced ? 1 : 0);
+        _connections = new Connections(fleet, this, recovery.Start);
+        return recovery with { Start = recovery.Start with { CommittedIndex = CommitHint.Read(host.Disk, Directory.Incarnation, recovery.Log) } };
+    }
+
+    public void Stepped(ReplicaOutput output)
+    {
+        Connections.FollowConfiguration();
+        foreach (Rollback rollback in output.Rollbacks)
+        {
+            fleet.Copies?.RollsBack(host, rollback);
+        }
+
+        if (fleet.Copies is null && output.HasLostEntries)
+        {
+            throw new ViolationException("a log has lost what it acknowledged", $"{host.Id} ends at {host.Core.LastPosition}");
+        }
+
+        if (output.HasLostEntries)
+        {
+            World.Count("older copies recognized");
+            Expel(Expulsion.LostEntries);
+        }
+    }
+
+    /// <summary>Two leaders of one term may meet once a directory was copied. A member that keeps crashing is a fault all the same.</summary>
+    public bool MayCrash() => fleet.Copies is not null && ++_crashes <= MaxCrashes;
+
+    public void Applying(List<Entry> entries)
+    {
+        if (fleet.Copies is null)
+        {
+            entries.ForEach(entry => fleet.Judge.Applies(host, entry));
+        }
+    }
+
+    public void Expel(Expulsion why)
+    {
+        if (_expulsion == Expulsion.None)
+        {
+            _expulsion = why;
+            World.Note(host.Number, $"is refused: {why}");
+            host.After(0, () => host.Step(new ReplicaInput.Suspend(true) { IsFinal = true }));
+        }
+    }
+
+    /// <summary>For a file that a member goes on without.</summary>
+    public void TryWrite(Action write)
+    {
+        try
+        {
+            write();
+        }
+        catch (IOException exception)
+        {
+            World.Note(host.Number, $"cannot write a file: {exception.Message}");
+        }
+    }
 
     private void Mount()
     {
@@ -103,7 +185,7 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
     /// <summary>Null while no member runs.</summary>
     private MemberView? View() => host.Replica is not { Core: var core } replica ? null : new MemberView(
         core.Configuration,
-        [.. core.Configuration.AllMembers.Select(member => new MemberAddress(member, fleet.MachineOf(member).Address))],
+        [.. core.Configuration.AllMembers.Select(member => new MemberAddress(member, Connections.AddressOf(member)))],
         core.Leader,
         core.Term,
         core.CommitIndex)
@@ -114,6 +196,10 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
         Lineage = replica.Lineage,
         LastIndex = core.LastPosition.Index,
         SettledIndex = replica.SettledIndex,
+        IsSuspended = replica.IsSuspended,
+        HasMetFork = !replica.ForkedLeader.IsNone,
+        Expulsion = _expulsion,
+        HasRemoved = Connections.Identities.IsRemoved,
     };
 
     private AutopilotReport Report() => AutopilotReport.Read(new MemoryStream(_driver!.Report(Options, View(), Status).Write()));
@@ -122,17 +208,20 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
     {
         MemberView? view = View();
         AutopilotOptions options = Options;
-        Ask(view?.Members.Select(static member => member.Address) ?? [], answers =>
+        AutopilotReport[] own = view is null ? [] : [Report()];
+        IEnumerable<MemberId> peers = view?.Configuration.AllMembers.Where(id => id != host.Id) ?? [];
+        Ask([.. peers.Select(id => Connections.To(id)?.Supervisor).OfType<Machine>()], answers =>
         {
-            var members = new Survey([.. answers.Where(report => report.State.IsMemberOf(State.ClusterId) && view!.Configuration.Contains(report.Id))]);
+            var members = new Survey([.. own, .. answers]);
             if (view is not null && !_driver!.NeedsSeeds(options, view, members, host.LocalNow))
             {
                 Decide(options, view, members);
                 return;
             }
 
-            Ask(options.Seeds.Union((view?.Members ?? State.Members).Select(static member => member.Address)), more => Decide(options, view, new Survey(
-                [.. members.Reports.Concat(more).DistinctBy(static report => report.Id)])
+            string[] addresses = [.. options.Seeds, .. (view?.Members ?? State.Members).Select(static member => member.Address)];
+            Ask(fleet.Machines.FindAll(machine => addresses.Contains(machine.Address)), more => Decide(options, view, new Survey(
+                [.. members.Reports.Concat(more).DistinctBy(static report => (report.Id, report.Address))])
             {
                 SilentSeeds = [.. options.Seeds.Except(more.Select(static report => report.Address))],
                 Seeded = options.Seeds,
@@ -140,9 +229,8 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
         });
     }
 
-    private void Ask(IEnumerable<string> addresses, Action<List<AutopilotReport>> answered)
+    private void Ask(List<Machine> asked, Action<List<AutopilotReport>> answered)
     {
-        List<Machine> asked = [.. fleet.Machines.Where(machine => addresses.Contains(machine.Address))];
         OrderedDictionary<Machine, AutopilotReport> reports = [];
         bool isOver = false;
         foreach (Machine other in asked)
@@ -173,7 +261,13 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
     private void Decide(AutopilotOptions options, MemberView? view, Survey survey)
     {
         AutopilotStep step = _driver!.Next(options, view, survey, view is null ? null : Pauses, host.LocalNow);
-        fleet.Judge.Decided(this, options, view, survey, step);
+        if (fleet.Copies is null)
+        {
+            fleet.Judge.Decided(this, options, view, survey, step);
+        }
+
+        World.Count("rounds beside another history", _driver.SeesOtherHistory ? 1 : 0);
+        World.Count("rounds with a kept copy", _driver.KeptCopies.Count > 0 ? 1 : 0);
         if (step.Status != Status)
         {
             World.Note(host.Number, $"autopilot is {step.Status}");
@@ -188,20 +282,38 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
             return;
         }
 
-        if (view is not null && View()!.Continues(view))
+        if (view is not null)
         {
-            TakeStep(step);
+            TakeStep(view, step);
         }
 
         // A crash before this leaves a member's state without a log.
         host.After(host.Random.Between(20_000_000L, 300_000_000L), Continue);
     }
 
-    private void TakeStep(AutopilotStep step)
+    private void TakeStep(MemberView view, AutopilotStep step)
     {
+        TryWrite(() => CommitHint.Write(host.Disk, Directory.Incarnation, host.Replica!.Applied));
+        foreach ((MemberId member, string address) in step.Moved)
+        {
+            Connections.Book.Found(member, address);
+        }
+
+        if (step.Suspends != view.IsSuspended)
+        {
+            host.Step(new ReplicaInput.Suspend(step.Suspends));
+        }
+
+        if (!View()!.Continues(view))
+        {
+            return;
+        }
+
         if (step.Change is { } change)
         {
-            host.Step(new ReplicaInput.Reconfigure(0, change));
+            var addresses = new Dictionary<MemberId, string>(change.Addresses);
+            view.Members.ToList().ForEach(member => addresses.TryAdd(member.Id, member.Address));
+            host.Step(new ReplicaInput.Reconfigure(0, change with { Addresses = addresses }) { Checks = new MembershipChecks([], []) });
         }
         else if (step.Successor is { } successor)
         {

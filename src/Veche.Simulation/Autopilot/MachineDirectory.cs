@@ -17,10 +17,16 @@ internal sealed class MachineDirectory : IAutopilotDirectory
     /// <summary>Whose log <see cref="Files"/> holds; null without one.</summary>
     public LogIdentity? Identity { get; set; }
 
-    public List<(string Path, VirtualDisk Files)> Copies { get; private init; } = [];
+    public ulong Incarnation { get; set; }
+
+    public List<(string Path, VirtualDisk Files, LogIdentity Identity)> Copies { get; private init; } = [];
+
+    /// <summary>The member's, and those that were put aside.</summary>
+    public IEnumerable<(VirtualDisk Files, LogIdentity Identity)> Logs =>
+        Copies.Select(static copy => (copy.Files, copy.Identity)).Concat(Identity is { } own ? [(Files, own)] : []);
 
     /// <summary>The copies are never written, so both share them.</summary>
-    public MachineDirectory Clone() => new() { _saved = _saved, Files = Files.Clone(), Identity = Identity, Copies = [.. Copies] };
+    public MachineDirectory Clone() => new() { _saved = _saved, Files = Files.Clone(), Identity = Identity, Incarnation = Incarnation, Copies = [.. Copies] };
 
     public AutopilotState? Load() => _saved;
 
@@ -28,16 +34,16 @@ internal sealed class MachineDirectory : IAutopilotDirectory
 
     public void PutAside(MemberId member)
     {
-        if (Identity is not null)
+        if (Identity is { } identity)
         {
-            Copies.Add((Enumerable.Range(1, Copies.Count + 1).Select(number => $"{member}-{number}").First(path => !Exists(path)), Files));
+            Copies.Add((Enumerable.Range(1, Copies.Count + 1).Select(number => $"{member}-{number}").First(path => !Exists(path)), Files, identity));
         }
 
         Files = new VirtualDisk();
         Identity = null;
     }
 
-    public IReadOnlyList<DataCopy> ReadCopies() => Copies.ConvertAll(static copy => new DataCopy(copy.Path, StoppedLog.Read(copy.Files), BlocksJoin: false));
+    public IReadOnlyList<DataCopy> ReadCopies() => Copies.ConvertAll(copy => new DataCopy(copy.Path, StoppedLog.Read(copy.Files), BlocksJoin: Files.IsFull));
 
     public bool Exists(DataCopy copy) => Exists(copy.Path);
 

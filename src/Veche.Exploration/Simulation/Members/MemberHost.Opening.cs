@@ -111,7 +111,7 @@ internal sealed partial class MemberHost
         }
 
         _world.Count("torn logs opened", recovery.TornTailBytesCut > 0 ? 1 : 0);
-        recovery = Application.Recover(recovery);
+        recovery = Application.Recover(Supervisor?.Recover(recovery) ?? recovery);
         _log = recovery.Log;
         LogThread.Open(_log, Plan.SyncUs);
         return recovery.Start;
@@ -147,7 +147,9 @@ internal sealed partial class MemberHost
     {
         LogThread.Adopt(start);
         _hasOpenedDisk = true;
-        long epoch = (long)Incarnation << 40;
+
+        // Under a supervisor, the directory may have run on another machine before.
+        long epoch = Supervisor is null ? (long)Incarnation << 40 : _world.NowNs << 20;
         Requests.Begin(epoch);
         ReplicaOptions options = Options();
         LogPosition applied = Application.AwaitsState ? start.Base.Position : _state!.Applied;
@@ -189,6 +191,8 @@ internal sealed partial class MemberHost
         SnapshotBytes = Plan.SnapshotBytes ?? long.MaxValue,
         LogIsRead = Application.Archives,
         StateIsDurable = _state!.IsDurable,
+        ReportsLostEntries = Supervisor is not null,
+        StartsSuspendedWhenAlone = Supervisor is not null,
         SavedLineage = Supervisor is null ? null : LineageFile.Read(Disk),
     };
 

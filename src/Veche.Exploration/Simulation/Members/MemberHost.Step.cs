@@ -27,12 +27,19 @@ internal sealed partial class MemberHost
         {
             Replica.Step(input, LocalNow, _output);
         }
+        catch (InvariantBrokenException exception) when (Supervisor?.MayCrash() == true)
+        {
+            Kill();
+            Fail(exception.Message);
+            return;
+        }
         catch (Exception exception) when (exception is InvariantBrokenException or InvalidOperationException)
         {
             throw new ViolationException("a member found an invariant broken", $"{Id}: {exception.Message}");
         }
 
         Application.Stepped(input, _output);
+        Supervisor?.Stepped(_output);
         TraceStanding();
         CarryOut();
         Answer();

@@ -1,0 +1,101 @@
+using Veche.Raft;
+using Veche.Replica;
+using Veche.Simulation.Faults;
+using Veche.Simulation.Tracing;
+
+namespace Veche.Simulation.Autopilot;
+
+/// <summary>A cluster under autopilot and a <see cref="CarelessOperator"/>. In the end it must recover: by itself if it can, and otherwise by the runbook.</summary>
+internal sealed class MistakesScenario : Scenario
+{
+    public const string Name = "mistakes";
+
+    public const int MachineCount = 5;
+
+    private const long WriteIntervalNs = 150_000_000;
+    private const long RunbookAfterNs = 8_000_000_000;
+
+    private readonly Fleet _fleet;
+    private readonly LastCopyJudge _judge;
+    private readonly CarelessOperator _operator;
+    private long _lastAcknowledged;
+
+    private MistakesScenario(SimulationPlan plan, TraceRecorder? trace)
+        : base(plan, 0x0B5E_55ED, MachineCount, trace)
+    {
+        FaultPlan faults = plan.Faults.Only(FaultKind.Partition, FaultKind.OneWay, FaultKind.Clog, FaultKind.Kill, FaultKind.PowerLoss, FaultKind.TotalPowerLoss);
+        var cluster = new SimulatedCluster(this, plan.Member, faults) { HasConnections = true };
+        for (int i = 0; i < MachineCount; i++)
+        {
+            cluster.Add(clusterId: 0, Configuration.Empty, host => new DigestMember(host, Applied));
+        }
+
+        _fleet = new Fleet(cluster, isCareful: false);
+        _fleet.Copies = _judge = new LastCopyJudge(_fleet);
+        _operator = new CarelessOperator(_fleet, IsSettled);
+    }
+
+    public static SimulationResult Run(SimulationPlan plan, TraceRecorder? trace)
+    {
+        var world = new MistakesScenario(plan, trace);
+        return world.ResultOf(world.Run);
+    }
+
+    private void Run()
+    {
+        _operator.Start();
+        _fleet.Cluster.Faults.Begin();
+        Write();
+        RunUntil(Plan.FaultsMs * 1_000_000L);
+        Note(-1, "all faults end", TraceKind.Recovery);
+        _operator.End();
+        _fleet.Cluster.Heal();
+        long healedNs = NowNs;
+        bool Serves() => _lastAcknowledged > healedNs && IsSettled();
+        bool IsRunbookDue() => (_operator.NeedsRunbook || _judge.HasForked) && NowNs > healedNs + RunbookAfterNs;
+        if (Recovers(() => Serves() || IsRunbookDue()) && !Serves())
+        {
+            Count("runbooks followed");
+            Note(-1, "the operator follows the runbook");
+            _operator.FollowRunbook();
+            healedNs = NowNs;
+            Recovers(Serves);
+        }
+
+        _judge.Check();
+        Count("forked clusters", _judge.HasForked ? 1 : 0);
+        if (!Serves())
+        {
+            throw new ViolationException("the cluster does not reach the wanted size", _fleet.ToString());
+        }
+    }
+
+    /// <summary>The only members are the wanted number of voters, with one configuration, and their autopilot has nothing to do.</summary>
+    private bool IsSettled()
+    {
+        List<Machine> members = _fleet.Machines.FindAll(static machine => machine.Directory.Identity is not null);
+        return members.Count == _operator.Size && members.TrueForAll(machine =>
+            machine is { Status.Activity: AutopilotActivity.Idle, Host.Replica: { IsSuspended: false, Core.Configuration: { IsJoint: false } all } }
+            && all.Voters.Count == members.Count && members.TrueForAll(other => all.IsVoter(other.Host.Id)));
+    }
+
+    private void Applied(DigestMember member, Committed entry) => _judge.Applied(member, entry);
+
+    private void Write()
+    {
+        long write = NowNs;
+        if (Random.Pick(Hosts) is { IsRunning: true } host)
+        {
+            host.Propose(BitConverter.GetBytes(write), result =>
+            {
+                if (result is LogPosition)
+                {
+                    Count("operations done");
+                    _judge.Acknowledged(_lastAcknowledged = write);
+                }
+            });
+        }
+
+        Later(1 + Random.Below(WriteIntervalNs), Write);
+    }
+}

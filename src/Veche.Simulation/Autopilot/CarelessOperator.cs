@@ -180,6 +180,8 @@ internal sealed class CarelessOperator
 
     private void Move(Machine machine)
     {
+        // A founder that moves before it has a log takes a new id. The others cannot tell that from a machine that is down with data.
+        NeedsRunbook |= machine is { State.Phase: not AutopilotPhase.Spare, Directory.Identity: null };
         Restart(machine, Second);
         machine.Address = $"m{machine.Host.Number + 1}.{++_moves}";
         Configure(Size);

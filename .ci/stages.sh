@@ -93,6 +93,7 @@ stage_seeds() {
     check "seeds 1 to 2000 show no violation" simulate_twice 1 2000
     check "a primary and its standby show none in seeds 1 to 150" simulate_twice 1 150 --scenario standby
     check "autopilot shows none in seeds 1 to 150" simulate_twice 1 150 --scenario autopilot
+    check "an operator's mistakes show none in seeds 1 to 250" simulate_twice 1 250 --scenario mistakes
     check "both together, with full disks, torn logs and a deployment, show none in seeds 1 to 40" simulate_twice 1 40 --scenario combined
 }
 
@@ -149,6 +150,7 @@ stage_fresh_seeds() {
     check "archives restore every revision in 300 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 300 --scenario archives
     check "a primary and its standby show no violation in 2000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 2000 --scenario standby
     check "autopilot shows none in 5000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 5000 --scenario autopilot
+    check "an operator's mistakes show none in 5000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 5000 --scenario mistakes
     check "both together show none in 500 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 500 --scenario combined
     check "logs stay bounded in 300 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 300 --scenario restarts
 }

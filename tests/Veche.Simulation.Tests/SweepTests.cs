@@ -33,6 +33,11 @@ public sealed class SweepTests
         "surplus voters removed", "voters replaced that are gone", "handovers before a removal", "lost majorities", "clusters of the wanted size",
         "snapshots installed")]
     [InlineData(
+        "mistakes", 1, 100,
+        "directories emptied", "directories swapped", "directories cloned", "directories put back", "restores refused", "restores interrupted",
+        "clusters forced", "addresses changed", "seeds left out", "forked clusters", "older copies recognized", "peers with other founders",
+        "rounds beside another history", "rounds with a kept copy", "runbooks followed")]
+    [InlineData(
         "auth", 1, 25,
         "auth changes asked for", "refused to the operator", "writes of users done", "writes refused without permission",
         "writes refused as of an old revision", "writes refused without a user", "writes refused in another user's session", "reads that users may see",
@@ -66,6 +71,7 @@ public sealed class SweepTests
     [InlineData("auth", 10)]
     [InlineData("standby", 5)]
     [InlineData("autopilot", 5)]
+    [InlineData("mistakes", 5)]
     [InlineData("combined", 2)]
     public void The_same_seeds_do_the_same_things_in_the_same_order(string? scenario, int count) => Assert.All(Sweep(scenario, 1, count), WorldTests.AssertRepeats);
 

@@ -24,6 +24,8 @@ public static class Scenarios
         ["calm"] = ("no faults at all", static (plan, _) => plan with { Faults = FaultPlan.None, Network = new NetworkPlan() }),
         [Sites.StandbyScenario.CombinedName] = ("a primary and a standby under autopilot, with full disks, torn logs and a rolling deployment", Combined),
         ["elections"] = ("leaders change many times a second, in the middle of replication", Elections),
+        [Embedded.EmbeddedScenario.Name] = (
+            "an application's state machine gets new code while a member's state rots, and then all disks fill up", Embedded.EmbeddedScenario.Shape),
         ["membership"] = ("members come and go while leaders change", Membership),
         ["disks"] = ("power losses, failed syncs, full and damaged disks", Disks),
         ["snapshots"] = ("short logs and slow followers, so that many need snapshots", Snapshots),

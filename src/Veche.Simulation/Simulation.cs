@@ -52,6 +52,11 @@ public sealed class Simulation
             return AutopilotScenario.Run(plan, trace);
         }
 
+        if (plan.Scenario == Embedded.EmbeddedScenario.Name)
+        {
+            return Embedded.EmbeddedScenario.Run(plan, trace);
+        }
+
         var simulation = new Simulation(plan, trace);
         return simulation._world.ResultOf(simulation.Run);
     }

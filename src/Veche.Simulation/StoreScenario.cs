@@ -27,6 +27,9 @@ internal sealed class StoreScenario : Scenario
         : base(plan, 0xA5A5_5A5A_1234_9876, MaxMembers + plan.AllClients, trace)
     {
         Cluster = new SimulatedCluster(this, plan.Member, plan.Faults) { HasConnections = plan.HasAddresses };
+
+        // Without a reserve, a log is written until its segments run out.
+        Cluster.MinFreeBytes = plan.Scenario == "disks" ? Cluster.MinFreeBytes : 0;
         Founders = Configuration.Of(Enumerable.Range(0, plan.Nodes).Select(IdOf))
             .WithWitnesses([.. Enumerable.Range(plan.Nodes - plan.Witnesses, plan.Witnesses).Select(IdOf)]);
         Judge = new Judge { Canon = new Canon { Founders = Founders } };

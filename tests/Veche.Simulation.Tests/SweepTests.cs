@@ -19,6 +19,9 @@ public sealed class SweepTests
         "states", 1, 60,
         "states changed", "states made unreadable", "states hashed", "states distrusted", "states put aside", "states reseeded", "states trusted again")]
     [InlineData(
+        "embedded", 1, 40,
+        "states trusted again", "repairs backed off", "activations", "logs that waited for space", "hand-overs for lack of space", "full clusters that freed space")]
+    [InlineData(
         "archives", 100, 60,
         "archived revisions restored", "archive gaps", "archive storages away", "archive objects removed", "archive states written")]
     [InlineData(
@@ -70,6 +73,7 @@ public sealed class SweepTests
     [InlineData(null, 30)]
     [InlineData("auth", 10)]
     [InlineData("standby", 5)]
+    [InlineData("embedded", 5)]
     [InlineData("autopilot", 5)]
     [InlineData("mistakes", 5)]
     [InlineData("combined", 2)]

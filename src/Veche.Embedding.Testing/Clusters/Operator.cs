@@ -34,7 +34,7 @@ internal sealed class Operator(UserScenario world)
         world.Cluster.Faults.Deploy(maxPauseNs: 50_000_000, Activate);
     }
 
-    /// <summary>As the leader does when all members have the new code. It is proposed until it is committed, and may be committed twice.</summary>
+    /// <summary>The leader tries until the activation is committed, which may happen twice.</summary>
     private void Activate()
     {
         if (world.Execution.Log.Any(static item => item.ActivatesUpgrade) || world.Execution.ActivationOfUpgrade() is not { } activation)
@@ -43,7 +43,17 @@ internal sealed class Operator(UserScenario world)
             return;
         }
 
-        world.Cluster.Leader?.Propose(activation, static _ => { });
+        TypedStateMachine CodeAt(MemberHost host) => (TypedStateMachine)world.Execution.MachineOf(host.Number);
+        if (world.Cluster.Leader is { } leader && CodeAt(leader).AwaitsActivation)
+        {
+            leader.TryActivate(new ActivationDriver(CodeAt(leader), leader.LocalNow), CodeAt);
+        }
+        else
+        {
+            // The new code adds nothing. The checks still need the entry from which states are the new class's.
+            world.Cluster.Leader?.Propose(activation, static _ => { });
+        }
+
         world.Later(world.DrawNs(50, 100), Activate);
     }
 

@@ -34,6 +34,9 @@ internal sealed class SimulatedCluster
     /// <summary>The machine that a host sends a member's messages to; null for none. By default the one that has that id.</summary>
     public Func<MemberHost, MemberId, MemberHost?> Route { get; set; }
 
+    /// <summary>The members' reserve. A full disk has up to 1 MiB left, so by default half of them have no space for entries either.</summary>
+    public long MinFreeBytes { get; set; } = 1 << 20;
+
     /// <summary>All machines have the new release of a deployment, and so do those that are added.</summary>
     public bool IsDeployed { get; set; }
 

@@ -68,15 +68,10 @@ internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMac
 
     private async Task<string?> AskAndProposeAsync(bool isNeeded, bool isOrdered)
     {
-        if (_driver.IsHeld && !isOrdered)
-        {
-            return $"{nameof(options.HoldsActivation)} is set. Call {nameof(host.ActivateAsync)}";
-        }
-
         MemberId[] others = host.Context.Others;
         Capabilities?[] answers = await Task.WhenAll(others.Select(member => this.TryAskAsync(host, options, member, [], Capabilities.Read))).ConfigureAwait(false);
-        ActivationStep step = _driver.Answered(host.Context, others.Zip(answers).ToDictionary(), host.IsConnected, isNeeded);
-        if (step.Command is { } activation && !(isOrdered && step.Obstacle is not null))
+        ActivationStep step = _driver.Answered(host.Context, others.Zip(answers).ToDictionary(), host.IsConnected, isNeeded, isOrdered);
+        if (step.Command is { } activation)
         {
             await host.ProposeAsync(activation).ConfigureAwait(false);
             log.Activated(stateMachine.ActiveVersion);
@@ -84,6 +79,7 @@ internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMac
 
         return step.Obstacle switch
         {
+            null when step.IsHeld => $"{nameof(options.HoldsActivation)} is set. Call {nameof(host.ActivateAsync)}",
             null => null,
             (var member, null) => $"member {member.Value} does not answer, or runs an earlier version of Veche. Upgrade, start or remove it",
             var (member, theirs) => $"member {member.Value} lacks {theirs.Lacks(stateMachine.Own)}",

@@ -3,7 +3,10 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>The activation to propose, if any, and the member that keeps the rest of this code from being activated, if any.</summary>
-internal sealed record ActivationStep(CommandBuffer? Command, VersionObstacle<MemberId, Capabilities>? Obstacle);
+internal sealed record ActivationStep(CommandBuffer? Command, VersionObstacle<MemberId, Capabilities>? Obstacle)
+{
+    public bool IsHeld { get; init; }
+}
 
 /// <summary>Decides when the members are asked what their code has, and what their answers activate. Not thread-safe.</summary>
 internal sealed class ActivationDriver(TypedStateMachine stateMachine, long startNs, bool holds = false)
@@ -14,7 +17,7 @@ internal sealed class ActivationDriver(TypedStateMachine stateMachine, long star
     private long _askedNs = startNs;
 
     /// <summary>Only an operator's call activates anything. The first activation is not held: it notes what the cluster runs.</summary>
-    public bool IsHeld => holds && stateMachine.Active is not null;
+    private bool IsHeld => holds && stateMachine.Active is not null;
 
     /// <summary>True when the other members are to be asked now.</summary>
     public bool Tick(StepContext context)
@@ -28,8 +31,16 @@ internal sealed class ActivationDriver(TypedStateMachine stateMachine, long star
     /// <param name="answers">Null or missing for a member that gave none.</param>
     /// <param name="isConnected">A silent member that is connected runs an earlier version of Veche.</param>
     /// <param name="isNeeded">A command waits for the activation.</param>
-    public ActivationStep Answered(StepContext context, IReadOnlyDictionary<MemberId, Capabilities?> answers, Func<MemberId, bool> isConnected, bool isNeeded)
+    /// <param name="isOrdered">By an operator. It is not held, and activates all of this code or nothing.</param>
+    public ActivationStep Answered(
+        StepContext context, IReadOnlyDictionary<MemberId, Capabilities?> answers, Func<MemberId, bool> isConnected, bool isNeeded, bool isOrdered)
     {
+        // Only now is the state up to date, which tells whether this is the first activation.
+        if (IsHeld && !isOrdered)
+        {
+            return new ActivationStep(Command: default, Obstacle: null) { IsHeld = true };
+        }
+
         Capabilities own = stateMachine.Own;
         List<VersionObstacle<MemberId, Capabilities>> obstacles =
             VersionGate.Obstacles(context.Others.Select(other => (other, answers.GetValueOrDefault(other))), theirs => theirs.Includes(own));
@@ -39,9 +50,9 @@ internal sealed class ActivationDriver(TypedStateMachine stateMachine, long star
             obstacles.RemoveAll(obstacle => obstacle.Version is null && !isConnected(obstacle.Member));
         }
 
-        if (obstacles.Find(static obstacle => obstacle.Version is null) is { } silent)
+        if (obstacles.Find(obstacle => obstacle.Version is null || isOrdered) is { } blocking)
         {
-            return new ActivationStep(Command: default, silent);
+            return new ActivationStep(Command: default, blocking);
         }
 
         return new ActivationStep(stateMachine.Activation([own, .. answers.Values.OfType<Capabilities>()]), obstacles.FirstOrDefault());

@@ -256,7 +256,7 @@ internal sealed partial class Member
     private void Hear(StateHash hash, long index)
     {
         _world.StateRules.Hears(this, _quarantine!.Vote.State, index);
-        var context = new StepContext(LocalNow, Id, Core.Leader, Core.Configuration);
+        StepContext context = Host.Context;
         _quarantine.Hear(hash, index, context.Voters, context.Leads, LocalNow);
     }
 }

@@ -97,14 +97,9 @@ internal sealed partial class Member
         }
     }
 
-    /// <summary>What a server does several times a second: leases that have run out, and a disk that may have room again.</summary>
+    /// <summary>What a server does several times a second: deadlines, checks of the state, and leases that have run out.</summary>
     private void OnSweep()
     {
-        if (!Host.Log.HasRoom && !Host.PrepareNextSegment())
-        {
-            return;
-        }
-
         Host.Requests.DropExpired(LocalNow);
         SeeToQuarantine();
         if (!IsRunning)
@@ -186,7 +181,7 @@ internal sealed partial class Member
     private void Propose(Operation? operation, ReadOnlyMemory<byte> command, Action<object?>? then = null)
     {
         Submission submission = Host.Requests.Add(operation, command, then);
-        if (Host.Log is { HasRoom: false } && operation is not null)
+        if (operation is not null && !Host.HasRoom && !_store!.MayUseReserve(command))
         {
             Host.Requests.Take(submission.Sequence);
             Refuse(operation, "no space");

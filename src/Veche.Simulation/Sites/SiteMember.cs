@@ -27,7 +27,7 @@ internal sealed class SiteMember(StandbyScenario world, Site site, MemberHost ho
     public void Propose(Command command, Action<object?> done)
     {
         byte[] bytes = command.ToByteArray();
-        if (Host.Disk.IsFull && !Store.MayUseReserve(bytes))
+        if (!Host.HasRoom && !Store.MayUseReserve(bytes))
         {
             world.Count("commands refused by a full disk");
             Host.After(0, () => done(StoreErrors.NoSpace));

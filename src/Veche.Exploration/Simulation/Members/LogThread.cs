@@ -10,7 +10,7 @@ namespace Veche.Simulation.Members;
 /// </summary>
 internal sealed class LogThread(SimulatedWorld world, MemberHost member, SimulationRandom random)
 {
-    private readonly Queue<Work> _work = new();
+    private readonly List<Work> _work = [];
 
     /// <summary>What the disk is doing.</summary>
     private readonly List<Work> _job = [];
@@ -32,6 +32,9 @@ internal sealed class LogThread(SimulatedWorld world, MemberHost member, Simulat
     /// <summary>True while the disk has something to do.</summary>
     public bool IsBusy { get; private set; }
 
+    /// <summary>It does nothing until the host ends this.</summary>
+    public bool WaitsForSpace { get; set; }
+
     /// <summary>When what the disk is doing was begun.</summary>
     public long BusySinceNs { get; private set; }
 
@@ -52,6 +55,7 @@ internal sealed class LogThread(SimulatedWorld world, MemberHost member, Simulat
     {
         _log = null;
         _work.Clear();
+        WaitsForSpace = false;
         _job.Clear();
         IsBusy = false;
     }
@@ -97,26 +101,23 @@ internal sealed class LogThread(SimulatedWorld world, MemberHost member, Simulat
     public void TakeBack(DurableLog held) => Durable = held;
 
     /// <summary>Has a write made durable, after what came before it. <see cref="Begin"/> sees to it.</summary>
-    public void Write(LogWrite write) => _work.Enqueue(new Work(Write: write));
+    public void Write(LogWrite write) => _work.Add(new Work(Write: write));
 
     /// <summary>Has the entries through a point dropped.</summary>
-    public void Compact(SnapshotPoint point) => _work.Enqueue(new Work(Compact: point));
+    public void Compact(SnapshotPoint point) => _work.Add(new Work(Compact: point));
 
     /// <summary>Gives the disk what has gathered, unless it is still busy.</summary>
     public void Begin()
     {
-        if (IsBusy || _work.Count == 0 || !member.IsRunning)
+        if (IsBusy || WaitsForSpace || _work.Count == 0 || !member.IsRunning)
         {
             return;
         }
 
         IsBusy = true;
         BusySinceNs = world.NowNs;
-        while (_work.TryDequeue(out Work work))
-        {
-            _job.Add(work);
-        }
-
+        _job.AddRange(_work);
+        _work.Clear();
         _doneAtNs = world.NowNs + member.Cluster.Faults.SyncTimeNs(member, (_syncUs * 500) + random.Exponential(_syncUs * 500));
         world.Queue.Add(_doneAtNs, EventKind.LogDone, member.Number, member.Incarnation, ++_jobs, null);
     }
@@ -190,32 +191,42 @@ internal sealed class LogThread(SimulatedWorld world, MemberHost member, Simulat
         return member.Disk.OperationsUntilCrash < 0 ? lastWrite : throw new CrashException();
     }
 
+    /// <summary>What has to wait for space leaves the job, and is the first of the next.</summary>
     private long Do()
     {
-        long lastWrite = 0;
-        foreach (Work work in _job)
-        {
-            if (work.Write is { } write)
-            {
-                _log!.Write(write);
-                lastWrite = write.WriteId;
-            }
-        }
-
-        if (lastWrite > 0)
+        List<Work> writes = _job.FindAll(static work => work.Write is not null);
+        List<Work> compactions = _job.FindAll(static work => work.Write is null);
+        int written = writes.TakeWhile(work => member.Space!.Admits(work.Write!) && Fits(() => _log!.Write(work.Write!))).Count();
+        if (written > 0)
         {
             _log!.Sync();
         }
 
-        foreach (Work work in _job)
+        int compacted = compactions.TakeWhile(work => written == writes.Count && Fits(() => _log!.Compact(work.Compact!.Position, work.Compact.Configuration))).Count();
+        if (written + compacted < _job.Count)
         {
-            if (work.Compact is { } compact)
-            {
-                _log!.Compact(compact.Position, compact.Configuration);
-            }
+            world.Count("logs that waited for space");
+            WaitsForSpace = member.Space!.MustWait;
+            _work.InsertRange(0, [.. writes[written..], .. compactions[compacted..]]);
+            _job.Clear();
+            _job.AddRange([.. writes[..written], .. compactions[..compacted]]);
         }
 
         _log!.PrepareNextSegment();
-        return lastWrite;
+        return written > 0 ? writes[written - 1].Write!.WriteId : 0;
+    }
+
+    private bool Fits(Action change)
+    {
+        try
+        {
+            change();
+            return true;
+        }
+        catch (LogFullException)
+        {
+            member.Space!.LogFull();
+            return false;
+        }
     }
 }

@@ -24,6 +24,7 @@ internal sealed partial class MemberHost
         try
         {
             long lastWrite = LogThread.End();
+            WatchSpace();
             if (lastWrite > 0)
             {
                 Step(new ReplicaInput.Persisted(lastWrite));
@@ -61,7 +62,7 @@ internal sealed partial class MemberHost
     }
 
     /// <summary>False when that has ended the process.</summary>
-    public bool PrepareNextSegment()
+    private bool PrepareNextSegment()
     {
         try
         {

@@ -158,6 +158,7 @@ internal sealed partial class MemberHost
         AppliedConfiguration = Core.ConfigurationAt(applied.Index);
         _tickAtNs = 0;
         _standing = default;
+        OpenSpace();
         Application.Attach(options);
         State = MemberState.Up;
         _world.Note(Number, "starts", TraceKind.Start, TraceRole.Follower);

@@ -46,6 +46,7 @@ internal sealed partial class MemberHost
         long deadlineNs = _output.DeadlineNs;
         _output.Clear();
         LogThread.Begin();
+        WatchSpace();
         Arm(deadlineNs);
         if (Requests.TakeNext() is { } submissions)
         {
@@ -62,6 +63,7 @@ internal sealed partial class MemberHost
 
         foreach (LogWrite write in _output.Writes)
         {
+            CarryOut(Space!.Queued(write, Leads));
             LogThread.Write(write);
         }
 

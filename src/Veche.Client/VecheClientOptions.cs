@@ -70,7 +70,7 @@ public sealed record VecheClientOptions
     /// <summary>The password of <see cref="User"/>.</summary>
     public string? Password { get; init; }
 
-    /// <summary>Client certificates and server validation for https; null for the system's defaults.</summary>
+    /// <summary>Client certificates and server validation for https; null for the system's defaults. Missing intermediates are not downloaded.</summary>
     public SslClientAuthenticationOptions? Tls { get; init; }
 
     /// <summary>The default settings of calls.</summary>

@@ -55,6 +55,8 @@ internal static class CallFailure
                 case SocketException { SocketErrorCode: SocketError.ConnectionRefused }:
                     // `veche dev` looks for these words. Windows has others, in the user's language.
                     return "connection refused";
+                case TimeoutException or SocketException { SocketErrorCode: SocketError.TimedOut }:
+                    return "no connection in time";
                 case SocketException socket:
                     return socket.Message.ToLowerInvariant();
                 case CertificateOutOfDateException outOfDate:
@@ -63,8 +65,6 @@ internal static class CallFailure
                     return $"TLS: {tls.Message} (--cacert names the CA to trust)";
                 case HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError, InnerException: IOException }:
                     return "it closed the connection in the https handshake";
-                case TimeoutException:
-                    return "no connection in time";
                 default:
                     break;
             }

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Veche.Hosting.Network;
 using Veche.Server.Tls;
 
 namespace Veche.Cli.Client;
@@ -13,6 +14,8 @@ internal static class Channels
     public static SocketsHttpHandler NewHandler(ConnectionSettings settings) => new()
     {
         ConnectTimeout = settings.Timeout < MostToConnect ? settings.Timeout : Stretch(MostToConnect, settings),
+        AllowAutoRedirect = false,
+        ConnectCallback = TcpDialer.ConnectHttpAsync,
 
         // A watch may be silent for hours: this is how it learns that the other side is gone.
         KeepAlivePingDelay = TimeSpan.FromSeconds(10),
@@ -33,7 +36,15 @@ internal static class Channels
         SslClientAuthenticationOptions options = ClientTls.Load(
             settings.AuthorityFile, settings.CertificateFile, settings.KeyFile, settings.SkipVerification,
             static (_, cause) => new CommandFailedException(ExitCode.Usage, $"cannot read the TLS files: {cause.Message}"));
-        options.RemoteCertificateValidationCallback ??= static (_, _, chain, errors) => errors == SslPolicyErrors.None ? true : throw Refusal(chain, errors);
+        if (!settings.SkipVerification)
+        {
+            options.RemoteCertificateValidationCallback = static (_, shown, chain, errors) =>
+            {
+                SslPolicyErrors remaining = CertificateTrust.RemainingErrors(shown, chain, errors);
+                return remaining == SslPolicyErrors.None ? true : throw Refusal(chain, remaining);
+            };
+        }
+
         return options;
     }
 

@@ -10,7 +10,7 @@ internal sealed class Examination(ConnectionSettings settings) : IDisposable
 {
     private const long MostBytesOfMetrics = 16 << 20;
 
-    private readonly HttpClient _http = new(new SocketsHttpHandler { SslOptions = Channels.Tls(settings) })
+    private readonly HttpClient _http = new(Channels.NewHandler(settings))
     {
         Timeout = settings.Timeout,
         MaxResponseContentBufferSize = MostBytesOfMetrics

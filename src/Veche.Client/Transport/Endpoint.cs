@@ -2,6 +2,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Polly;
 using Polly.CircuitBreaker;
+using Veche.Client.Network;
 using Veche.Client.Telemetry;
 
 namespace Veche.Client.Transport;
@@ -82,6 +83,8 @@ internal sealed class Endpoint : IDisposable
         var handler = new SocketsHttpHandler
         {
             ConnectTimeout = options.ConnectTimeout,
+            AllowAutoRedirect = false,
+            ConnectCallback = TcpDialer.ConnectHttpAsync,
 
             // Each watch and each held lock takes a stream. Keep-alives must not queue behind them at the server's limit of streams.
             EnableMultipleHttp2Connections = true,
@@ -92,11 +95,7 @@ internal sealed class Endpoint : IDisposable
             KeepAlivePingTimeout = options.PingTimeout,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
         };
-        if (options.Tls is { } tls)
-        {
-            handler.SslOptions = tls;
-        }
-
+        handler.SslOptions = OfflineTls.From(options.Tls ?? handler.SslOptions);
         return handler;
     }
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
+using Veche.Hosting.Network;
 using Veche.Raft;
 using Veche.Replica.Peers;
 
@@ -29,20 +30,19 @@ internal sealed class PeerDialer(
     {
         using Deadline timeout = clock.Limit(DialTimeout, cancellationToken);
         var file = address as SocketFileEndPoint;
-        Socket socket = file is null
-            ? new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }
-            : new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        Socket? socket = null;
         PeerConnection? connection = null;
         try
         {
             EndPoint target = address switch { SocketFileEndPoint path => path.ToSocket(), ResolvedEndPoint one => one.Target, _ => address };
-            await socket.ConnectAsync(target, timeout.Token).ConfigureAwait(false);
+            socket = await TcpDialer.ConnectAsync(target, timeout.Token).ConfigureAwait(false);
             PeerSockets.DetectStuckPeers(socket, stuckAfterMs);
             Stream stream = new NetworkStream(socket, ownsSocket: false);
             if (tls is not null)
             {
                 var secured = new SslStream(stream, leaveInnerStreamOpen: false);
-                await secured.AuthenticateAsClientAsync(tls.Client(file?.CertificateHost ?? address.Host), timeout.Token).ConfigureAwait(false);
+                SslClientAuthenticationOptions settings = OfflineTls.From(tls.Client(file?.CertificateHost ?? address.Host));
+                await secured.AuthenticateAsClientAsync(settings, timeout.Token).ConfigureAwait(false);
                 stream = secured;
             }
 
@@ -76,7 +76,7 @@ internal sealed class PeerDialer(
         catch (Exception exception)
         {
             connection?.Dispose();
-            socket.Dispose();
+            socket?.Dispose();
             if (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested)
             {
                 throw new IOException($"{SocketFileEndPoint.NameOf(address)} did not answer within {DialTimeout.TotalSeconds} s", exception);

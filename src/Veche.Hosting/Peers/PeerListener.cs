@@ -300,7 +300,7 @@ internal sealed class PeerListener : IAsyncDisposable
             var secured = new SslStream(stream, leaveInnerStreamOpen: false);
             SslServerAuthenticationOptions settings = _tls.Server();
             settings.ClientCertificateRequired |= !_tls.AllowsMembersWithoutCertificate;
-            await secured.AuthenticateAsServerAsync(settings, timeout.Token).ConfigureAwait(false);
+            await secured.AuthenticateAsServerAsync(Network.OfflineTls.From(settings), timeout.Token).ConfigureAwait(false);
 
             // A validation callback may have accepted that there is none.
             if (!_tls.AllowsMembersWithoutCertificate && secured.RemoteCertificate is null)

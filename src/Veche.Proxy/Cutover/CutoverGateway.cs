@@ -51,7 +51,7 @@ public sealed class CutoverGateway : IAsyncDisposable
         MemberAddress[] veche = Addresses(cutover.Standby, "--standby", cutover);
         var tls = new MemberTls(cutover.MemberTls);
         Dictionary<string, MemberTlsFiles> userFiles = UserCertificates(cutover);
-        var users = userFiles.ToDictionary(static user => user.Key, static user => new MemberTls(user.Value, isOfUser: true));
+        var users = userFiles.ToDictionary(static user => user.Key, static user => new MemberTls(user.Value, user.Key));
         TlsHandshakeCallbackOptions? clientTls = cutover.ClientTls is { } files ? TlsSetup.ForClients(files, log.CertificatesNotUsed) : null;
         EndPoint listen = ProxyWeb.Places(new GrpcProxyOptions { ListenAddress = options.ListenAddress }).Clients;
         _links = links ?? new GatewayLinks(etcd, veche, cutover, userFiles);

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
+using Veche.Hosting.Network;
 using Veche.Proxy.Members;
 using Veche.Server;
 using Veche.Server.Options;
@@ -90,7 +91,7 @@ public sealed class TcpGateway : IAsyncDisposable
 
         try
         {
-            return await Dns.GetHostAddressesAsync(target.Host).ConfigureAwait(false);
+            return await TcpDialer.Resolve(target.Host, CancellationToken.None).ConfigureAwait(false);
         }
         catch (SocketException exception)
         {
@@ -182,8 +183,7 @@ public sealed class TcpGateway : IAsyncDisposable
         Socket? socket = null;
         try
         {
-            socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-            await socket.ConnectAsync(target.EndPoint, patience.Token).ConfigureAwait(false);
+            socket = await TcpDialer.ConnectAsync(target.EndPoint, patience.Token).ConfigureAwait(false);
             Relay.Prepare(socket);
             if (target.IsSetAside)
             {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Veche.Hosting.Network;
 using Veche.Server.Options;
 
 namespace Veche.Proxy.Members;
@@ -34,9 +35,8 @@ internal sealed record MemberAddress(string Text, Uri Url, string? SocketPath)
     /// <summary>Connects, and has the operating system notice when the other machine is gone.</summary>
     public async ValueTask<Stream> ConnectAsync(DnsEndPoint endPoint, CancellationToken cancellationToken)
     {
-        Socket socket = SocketPath is null
-            ? new Socket(SocketType.Stream, ProtocolType.Tcp)
-            : new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        EndPoint target = SocketPath is null ? endPoint : new UnixDomainSocketEndPoint(SocketPath);
+        Socket socket = await TcpDialer.ConnectAsync(target, cancellationToken).ConfigureAwait(false);
         try
         {
             if (SocketPath is null)
@@ -44,7 +44,6 @@ internal sealed record MemberAddress(string Text, Uri Url, string? SocketPath)
                 Gateway.Relay.Prepare(socket);
             }
 
-            await socket.ConnectAsync(SocketPath is null ? endPoint : new UnixDomainSocketEndPoint(SocketPath), cancellationToken).ConfigureAwait(false);
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch

@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using Veche.Server;
 using Veche.Server.Options;
 using Veche.Server.Tls;
@@ -10,26 +9,22 @@ namespace Veche.Proxy.Members;
 internal sealed class MemberTls
 {
     private readonly MemberTlsFiles _files;
+    private readonly string _user;
 
     /// <param name="files">Which files.</param>
-    /// <param name="isOfUser">The certificate is meant to name a user.</param>
+    /// <param name="user">The common name that the certificate must have; empty for none.</param>
     /// <exception cref="OptionException">The files do not belong together.</exception>
     /// <exception cref="ServerStartException">A file cannot be used.</exception>
-    public MemberTls(MemberTlsFiles files, bool isOfUser = false)
+    public MemberTls(MemberTlsFiles files, string user = "")
     {
         _files = files;
+        _user = user;
         if (files.CertificateFile is null != files.KeyFile is null)
         {
             throw new OptionException("--cert and --key must be set together");
         }
 
-        using X509Certificate2? own = Load().ClientCertificateContext?.TargetCertificate;
-        if (!isOfUser && own is not null && CertificateNames.CommonName(own) is { Length: > 0 })
-        {
-            // A member would take the name for a user, and every client of the proxy for that user.
-            throw new OptionException(
-                $"cert has non empty Common Name ({own.GetNameInfo(X509NameType.SimpleName, forIssuer: false)}): {files.CertificateFile}");
-        }
+        Load();
     }
 
     /// <summary>For a handler's connect callback. The handler does not secure a stream again that is an <see cref="SslStream"/> already.</summary>
@@ -58,7 +53,28 @@ internal sealed class MemberTls
         }
     }
 
-    private SslClientAuthenticationOptions Load() => ClientTls.Load(
-        _files.TrustedCaFile, _files.CertificateFile, _files.KeyFile, _files.SkipsVerification,
-        (path, cause) => new ServerStartException($"{(path == _files.CertificateFile ? "--cert" : "--cacert")} {path} cannot be used: {cause.Message}", cause));
+    private SslClientAuthenticationOptions Load()
+    {
+        SslClientAuthenticationOptions options = ClientTls.Load(
+            _files.TrustedCaFile, _files.CertificateFile, _files.KeyFile, _files.SkipsVerification,
+            (path, cause) =>
+                new ServerStartException($"{(path == _files.CertificateFile ? "--cert" : "--cacert")} {path} cannot be used: {cause.Message}", cause));
+        if (options.ClientCertificateContext is { } own)
+        {
+            CheckName(CertificateNames.CommonName(own.TargetCertificate) ?? string.Empty);
+        }
+
+        return options;
+    }
+
+    /// <summary>A member takes the common name for a user, and every call on the connection for that user's.</summary>
+    private void CheckName(string name)
+    {
+        if (name != _user)
+        {
+            throw new OptionException(_user.Length == 0
+                ? $"cert has non empty Common Name ({name}): {_files.CertificateFile}"
+                : $"{_files.CertificateFile} was for the user '{_user}', and is now for '{name}': put it back, or restart the gateway");
+        }
+    }
 }

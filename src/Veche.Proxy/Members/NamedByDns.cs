@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Veche.Hosting.Network;
 using Veche.Server;
 using Veche.Server.Discovery;
 using Veche.Server.Options;
@@ -60,13 +61,12 @@ internal static class NamedByDns
         }
 
         using var limit = new CancellationTokenSource(HandshakeTimeout);
-        using var client = new TcpClient();
         try
         {
-            await client.ConnectAsync(url.IdnHost, url.Port, limit.Token).ConfigureAwait(false);
-            using var secured = new SslStream(client.GetStream());
-            await secured.AuthenticateAsClientAsync(
-                new SslClientAuthenticationOptions { TargetHost = url.IdnHost, CertificateChainPolicy = trust }, limit.Token).ConfigureAwait(false);
+            using Socket socket = await TcpDialer.ConnectAsync(new DnsEndPoint(url.IdnHost, url.Port), limit.Token).ConfigureAwait(false);
+            using var secured = new SslStream(new NetworkStream(socket));
+            var options = new SslClientAuthenticationOptions { TargetHost = url.IdnHost, CertificateChainPolicy = trust };
+            await secured.AuthenticateAsClientAsync(OfflineTls.From(options), limit.Token).ConfigureAwait(false);
             return null;
         }
         catch (Exception exception) when (exception is SocketException or IOException or AuthenticationException or OperationCanceledException)

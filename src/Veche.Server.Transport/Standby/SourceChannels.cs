@@ -4,6 +4,7 @@ using Grpc.Net.Client;
 using Veche.Api;
 using Veche.Client.Transport;
 using Veche.Hosting;
+using Veche.Hosting.Network;
 using Veche.Server.Options;
 using Veche.Server.Tls;
 
@@ -78,6 +79,7 @@ internal sealed class SourceChannels(IReadOnlyList<string> endpoints, SourceOpti
     public SocketsHttpHandler NewHandler(string endpoint) => new()
     {
         ConnectTimeout = Clock.InRealTime(TimeSpan.FromSeconds(3)),
+        ConnectCallback = TcpDialer.ConnectHttpAsync,
         KeepAlivePingDelay = TimeSpan.FromSeconds(10),
         KeepAlivePingTimeout = Clock.InRealTime(TimeSpan.FromSeconds(5)),
 

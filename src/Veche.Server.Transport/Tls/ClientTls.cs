@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Veche.Hosting.Network;
 
 namespace Veche.Server.Tls;
 
@@ -26,14 +27,7 @@ internal static class ClientTls
                     SslStreamCertificateContext.Create(PemCertificate.Load(certificateFile, keyFile), chain, offline: true);
             }
 
-            if (caFile is not null)
-            {
-                options.CertificateChainPolicy = new X509ChainPolicy
-                {
-                    TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true,
-                };
-                options.CertificateChainPolicy.CustomTrustStore.AddRange(Read(reading = caFile));
-            }
+            options.CertificateChainPolicy = CertificateTrust.PolicyFor(caFile is null ? null : Read(reading = caFile));
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
@@ -43,7 +37,7 @@ internal static class ClientTls
 #pragma warning disable CA5359 // That is what the option asks for.
         options.RemoteCertificateValidationCallback = skipsVerification ? static (_, _, _, _) => true : null;
 #pragma warning restore CA5359
-        return options;
+        return OfflineTls.From(options);
     }
 
     private static X509Certificate2Collection Read(string path)

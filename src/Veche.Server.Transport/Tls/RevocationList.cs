@@ -5,33 +5,64 @@ using System.Text;
 
 namespace Veche.Server.Tls;
 
-/// <summary>The serial numbers on a certificate revocation list (RFC 5280, section 5.1), PEM or DER.</summary>
+/// <summary>The serial numbers on all certificate revocation lists (RFC 5280, section 5.1) of one file, PEM or DER.</summary>
 internal sealed class RevocationList
 {
-    private readonly HashSet<string> _serials;
-    private readonly ReadOnlyMemory<byte> _issuer;
+    private readonly Dictionary<string, HashSet<string>> _serialsByIssuer = new(StringComparer.OrdinalIgnoreCase);
 
-    private RevocationList(HashSet<string> serials, ReadOnlyMemory<byte> issuer)
+    private RevocationList()
     {
-        _serials = serials;
-        _issuer = issuer;
     }
 
-    /// <exception cref="CryptographicException">No list.</exception>
-    /// <exception cref="AsnContentException">No list.</exception>
+    /// <exception cref="CryptographicException">The file has no list, or a damaged one.</exception>
+    /// <exception cref="AsnContentException">A list is damaged.</exception>
     public static RevocationList Parse(byte[] file)
     {
-        byte[] der = file;
+        var all = new RevocationList();
+        var lists = new AsnReader(DerOf(file), AsnEncodingRules.DER);
+        while (lists.HasData)
+        {
+            all.Add(lists.ReadSequence().ReadSequence());
+        }
 
+        return all._serialsByIssuer.Count > 0 ? all : throw new CryptographicException("it contains no revocation list");
+    }
+
+    /// <summary>Each CA numbers its certificates itself, so only the issuer's lists count. If the file has none, every list counts, as in etcd.</summary>
+    public bool Revokes(X509Certificate2 leaf)
+    {
+        string serial = Normal(leaf.SerialNumberBytes.Span);
+        return _serialsByIssuer.TryGetValue(leaf.IssuerName.Name, out HashSet<string>? serials)
+            ? serials.Contains(serial)
+            : _serialsByIssuer.Values.Any(others => others.Contains(serial));
+    }
+
+    /// <summary>For a CA on the way to the trusted one, only its issuer's lists count.</summary>
+    public bool RevokesCa(X509Certificate2 authority) => _serialsByIssuer.ContainsKey(authority.IssuerName.Name) && Revokes(authority);
+
+    private static byte[] DerOf(byte[] file)
+    {
         // A byte-order mark says when an editor has saved it as UTF-16.
         using var reader = new StreamReader(new MemoryStream(file), Encoding.ASCII);
         string text = reader.ReadToEnd();
-        if (PemEncoding.TryFind(text, out PemFields fields))
+        int boundaries = text.AsSpan().Count("-----BEGIN") + text.AsSpan().Count("-----END");
+        if (boundaries == 0)
         {
-            der = Convert.FromBase64String(text[fields.Base64Data]);
+            return file;
         }
 
-        AsnReader list = new AsnReader(der, AsnEncodingRules.DER).ReadSequence().ReadSequence();
+        // Joined files may lack a line break between them. Every signed list in DER has a zero byte, and no text has.
+        List<(string Label, byte[] Der)> blocks = PemBlocks.In(text.Replace("-----BEGIN", "\n-----BEGIN", StringComparison.Ordinal));
+        if (boundaries != 2 * blocks.Count || text.Contains('\0', StringComparison.Ordinal))
+        {
+            throw new CryptographicException("a list in it is damaged or cut short, or it mixes PEM and DER");
+        }
+
+        return [.. blocks.Where(static block => block.Label != "CERTIFICATE").SelectMany(static block => block.Der)];
+    }
+
+    private void Add(AsnReader list)
+    {
         if (list.PeekTag().HasSameClassAndValue(Asn1Tag.Integer))
         {
             list.ReadInteger();
@@ -39,14 +70,15 @@ internal sealed class RevocationList
 
         // Algorithm, issuer, this update and perhaps the next one come before what is revoked.
         list.ReadSequence();
-        ReadOnlyMemory<byte> issuer = list.ReadEncodedValue();
+        string issuer = new X500DistinguishedName(list.ReadEncodedValue().Span).Name;
         list.ReadEncodedValue();
         if (list.HasData && (list.PeekTag().HasSameClassAndValue(Asn1Tag.UtcTime) || list.PeekTag().HasSameClassAndValue(Asn1Tag.GeneralizedTime)))
         {
             list.ReadEncodedValue();
         }
 
-        HashSet<string> serials = new(StringComparer.Ordinal);
+        _serialsByIssuer.TryAdd(issuer, []);
+        HashSet<string> serials = _serialsByIssuer[issuer];
         if (list.HasData && list.PeekTag().HasSameClassAndValue(Asn1Tag.Sequence))
         {
             AsnReader revoked = list.ReadSequence();
@@ -55,16 +87,7 @@ internal sealed class RevocationList
                 serials.Add(Normal(revoked.ReadSequence().ReadIntegerBytes().Span));
             }
         }
-
-        return new RevocationList(serials, issuer);
     }
-
-    /// <summary>An authority on the way to the one that is trusted: authorities number by themselves, so another one's list says nothing of it.</summary>
-    public bool Names(X509Certificate2 authority) =>
-        authority.IssuerName.RawData.AsSpan().SequenceEqual(_issuer.Span) && Contains(authority.SerialNumberBytes.Span);
-
-    /// <param name="serial">Big-endian.</param>
-    public bool Contains(ReadOnlySpan<byte> serial) => _serials.Contains(Normal(serial));
 
     private static string Normal(ReadOnlySpan<byte> serial) => Convert.ToHexString(serial.TrimStart((byte)0));
 }

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Veche.Hosting.Network;
 using Veche.Server.Options;
 
 namespace Veche.Server.Tls;
@@ -8,10 +9,8 @@ namespace Veche.Server.Tls;
 /// <summary>What the files held when they were read together.</summary>
 internal sealed class TlsMaterial
 {
-    private const X509ChainStatusFlags EndsElsewhere = X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain;
-
     private readonly string _side;
-    private readonly List<X509Certificate2Collection> _trusted;
+    private readonly X509Certificate2Collection? _trusted;
     private readonly RevocationList? _revoked;
 
     private TlsMaterial(
@@ -24,7 +23,7 @@ internal sealed class TlsMaterial
         _side = side;
         Context = context;
         ClientContext = clientContext;
-        _trusted = Apart(trusted ?? []);
+        _trusted = trusted;
         _revoked = revoked;
     }
 
@@ -68,9 +67,9 @@ internal sealed class TlsMaterial
             yield return CertificateValidity.OfChain(_side + "client-cert-file", asClient);
         }
 
-        if (_trusted.Count > 0)
+        if (_trusted is not null)
         {
-            yield return CertificateValidity.OfCas(_side + "trusted-ca-file", _trusted.SelectMany(static set => set), [.. own, .. asClient], now);
+            yield return CertificateValidity.OfCas(_side + "trusted-ca-file", _trusted, [.. own, .. asClient], now);
         }
     }
 
@@ -78,67 +77,19 @@ internal sealed class TlsMaterial
     /// <param name="shown">The certificate.</param>
     /// <param name="sent">With what the other side has sent beside it: those between its own and the authority that is trusted.</param>
     /// <param name="purpose">What it must be for.</param>
-    public bool Trusts(X509Certificate2 shown, X509Chain? sent, Oid purpose) => _trusted.Exists(authorities => Trusts(authorities, shown, sent, purpose));
-
-    private bool Trusts(X509Certificate2Collection authorities, X509Certificate2 shown, X509Chain? sent, Oid purpose)
+    public bool Trusts(X509Certificate2 shown, X509Chain? sent, Oid purpose)
     {
-        using var chain = new X509Chain();
-        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.CustomTrustStore.AddRange(authorities);
-        chain.ChainPolicy.ExtraStore.AddRange(authorities);
-        if (sent is not null)
-        {
-            chain.ChainPolicy.ExtraStore.AddRange(sent.ChainPolicy.ExtraStore);
-        }
-
-        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
-        chain.ChainPolicy.ApplicationPolicy.Add(purpose);
-        chain.ChainPolicy.DisableCertificateDownloads = true;
-        chain.Build(shown);
-
-        // The framework wants to come to one that has signed itself. Here each one in the file is trusted for itself, and nothing above it matters.
-        for (int i = 0; i < chain.ChainElements.Count; i++)
-        {
-            X509ChainElement element = chain.ChainElements[i];
-            if (element.ChainElementStatus.Any(static found => (found.Status & ~EndsElsewhere) != 0) || (i > 0 && _revoked?.Names(element.Certificate) == true))
-            {
-                return false;
-            }
-
-            // By content: the framework's own comparison looks only at issuer and number, which anybody can copy.
-            if (authorities.Any(authority => authority.RawDataMemory.Span.SequenceEqual(element.Certificate.RawDataMemory.Span)))
-            {
-                return true;
-            }
-        }
-
-        return false;
+        X509ChainPolicy policy = NewPolicy();
+        policy.ExtraStore.AddRange(sent?.ChainPolicy.ExtraStore ?? []);
+        policy.ApplicationPolicy.Add(purpose);
+        return CertificateTrust.Accepts(policy, shown, authority => _revoked?.RevokesCa(authority) == true);
     }
 
-    /// <summary>
-    /// Authorities in sets in which each has a name of its own. An authority that was made anew under its old name is usually listed beside the old one,
-    /// and the framework tries only one of two that both may have signed.
-    /// </summary>
-    private static List<X509Certificate2Collection> Apart(X509Certificate2Collection authorities)
-    {
-        List<X509Certificate2Collection> sets = [];
-        foreach (X509Certificate2 authority in authorities)
-        {
-            X509Certificate2Collection? set = sets.Find(set =>
-                !set.Any(other => other.SubjectName.RawData.AsSpan().SequenceEqual(authority.SubjectName.RawData)));
-            if (set is null)
-            {
-                sets.Add(set = []);
-            }
-
-            set.Add(authority);
-        }
-
-        return sets;
-    }
+    /// <summary>Without a policy, the framework fetches the URLs in the other side's certificate before it calls back.</summary>
+    public X509ChainPolicy NewPolicy() => CertificateTrust.PolicyFor(_trusted);
 
     /// <summary>On the revocation list.</summary>
-    public bool IsRevoked(X509Certificate2 shown) => _revoked is not null && _revoked.Contains(shown.SerialNumberBytes.Span);
+    public bool IsRevoked(X509Certificate2 shown) => _revoked is not null && _revoked.Revokes(shown);
 
     private static SslStreamCertificateContext LoadCertificate(string certificateFile, string keyFile, string side) => Try(
         () =>

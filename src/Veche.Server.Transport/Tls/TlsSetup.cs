@@ -54,7 +54,7 @@ internal static class TlsSetup
         // A resumed session has the other side's certificate, and no more those that came with it and lead to the authority that is trusted.
         AllowTlsResume = !files.RequireClientCertificate,
         ClientCertificateRequired = files.RequireClientCertificate,
-        CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+        CertificateChainPolicy = material.NewPolicy(),
         EnabledSslProtocols = files.Protocols,
         CipherSuitesPolicy = ciphers,
         RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
@@ -69,7 +69,7 @@ internal static class TlsSetup
         TargetHost = host,
         ClientCertificateContext = material.ClientContext,
         AllowTlsResume = false,
-        CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+        CertificateChainPolicy = material.NewPolicy(),
         EnabledSslProtocols = files.Protocols,
         CipherSuitesPolicy = ciphers,
         RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>

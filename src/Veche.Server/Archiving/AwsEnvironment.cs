@@ -15,7 +15,7 @@ internal sealed record AwsEnvironment(Func<string, string?> Variable, Func<AWSCr
     public static AwsEnvironment OfProcess { get; } =
         new(Environment.GetEnvironmentVariable, static () => DefaultAWSCredentialsIdentityResolver.GetCredentials());
 
-    /// <summary>Sets the timeout and, when the environment names one, the endpoint.</summary>
+    /// <summary>Sets the timeout, the trusted CAs and, when the environment names one, the endpoint.</summary>
     /// <param name="config">Of the service's client.</param>
     /// <param name="service">The suffix of the service's own endpoint variable: S3 or STS.</param>
     /// <exception cref="IOException">The endpoint is not an HTTP URL.</exception>
@@ -23,6 +23,7 @@ internal sealed record AwsEnvironment(Func<string, string?> Variable, Func<AWSCr
         where T : ClientConfig
     {
         config.Timeout = RequestTimeout;
+        config.HttpClientFactory = new AwsHttpClients(Variable("AWS_CA_BUNDLE") is { Length: > 0 } bundle ? bundle : null);
         string name = Variable($"AWS_ENDPOINT_URL_{service}") is null ? "AWS_ENDPOINT_URL" : $"AWS_ENDPOINT_URL_{service}";
         if (Variable(name) is not { } endpoint)
         {

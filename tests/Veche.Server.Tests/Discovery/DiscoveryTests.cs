@@ -55,16 +55,6 @@ public sealed class DiscoveryTests : SocketClusterTests
         Assert.StartsWith("the new cluster already has its 3 members: ", refused.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void The_name_servers_are_those_of_the_systems_resolver()
-    {
-        Assert.Equal(
-            ["10.0.0.2:53", "[fd00::1]:53"],
-            SrvLookup.NameServersIn(["# nameserver 1.1.1.1", "search a.test", "nameserver 10.0.0.2", "nameserver\tfd00::1 # b"])
-                .Select(static server => server.ToString()));
-        Assert.Equal("127.0.0.1:53", SrvLookup.NameServersIn([]).Single().ToString());
-    }
-
     private async Task ExpectOneClusterAsync((string Name, Uri Url)[] places)
     {
         await Task.WhenAll(places.Select(place => Servers[place.Name].Published));

@@ -23,7 +23,8 @@ public sealed class RevocationListTests
         string pem = before + PemEncoding.WriteString("X509 CRL", der).ReplaceLineEndings(after[..^1].EndsWith('\r') ? "\r\n" : "\n") + after;
         var saved = Encoding.GetEncoding(encoding);
         var read = RevocationList.Parse([.. saved.Preamble, .. saved.GetBytes(pem)]);
-        Assert.True(read.Contains(serial));
-        Assert.False(read.Contains([1, 2, 4]));
+        using X509Certificate2 revoked = Certificates.Issue("CN=a", authority, serial: serial), other = Certificates.Issue("CN=a", authority, serial: [1, 2, 4]);
+        Assert.True(read.Revokes(revoked));
+        Assert.False(read.Revokes(other));
     }
 }

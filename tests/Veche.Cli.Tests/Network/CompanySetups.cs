@@ -1,0 +1,126 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using static Veche.Cli.Tests.Network.Company;
+
+namespace Veche.Cli.Tests.Network;
+
+/// <summary>The table of certificates and names.</summary>
+internal static class CompanySetups
+{
+    public static readonly Dictionary<string, Action<Company>> Working = new()
+    {
+        ["signed by the root"] = static it => Show(it, it.Issue(it.Root)),
+        ["an intermediate is sent"] = static it => it.Sent = [it.Issuing],
+        ["self-signed"] = static it =>
+        {
+            Show(it, it.Issue(issuer: null));
+            it.Trusted = [it.Leaf];
+        },
+        ["only the intermediate is trusted"] = static it =>
+        {
+            it.Sent = [];
+            it.Trusted = [it.Issuing];
+        },
+        ["a long chain out of order, trusted in its middle"] = static it =>
+        {
+            X509Certificate2 team = it.Ca("team", it.Issuing);
+            Show(it, it.Issue(team), it.Root, it.Issuing, team);
+            it.Trusted = [it.Issuing];
+        },
+        ["a bundle with the root's expired issue and its namesake"] = static it =>
+            it.Trusted = [it.Ca("other", null), it.Ca("root", null, KeyOf(it.Root), days: -1), it.Ca("root", null), it.Root],
+        ["the root is cross-signed by an expired one"] = static it =>
+            it.Sent = [it.Issuing, it.Ca("root", it.Ca("old", null, days: -1), KeyOf(it.Root), days: -1)],
+        ["another issue of the trusted intermediate is sent"] = static it => it.Trusted = [it.Ca("issuing", it.Root, KeyOf(it.Issuing))],
+        ["RSA in PKCS #1, signed with PSS"] = static it =>
+        {
+            X509Certificate2 ca = it.Ca("rsa", it.Root, RSA.Create(2048));
+            Show(it, it.Issue(ca, RSA.Create(2048)), ca);
+            it.EncodeKey = static key => ((RSA)key).ExportRSAPrivateKeyPem();
+        },
+        ["P-384 in SEC 1, after its parameters"] = static it =>
+        {
+            it.Leaf = it.Issue(it.Issuing, ECDsa.Create(ECCurve.NamedCurves.nistP384));
+            it.EncodeKey = static key => $"{PemEncoding.WriteString("EC PARAMETERS", [6, 5, 43, 129, 4, 0, 34])}\n{((ECDsa)key).ExportECPrivateKeyPem()}";
+        },
+        ["P-521 under another label"] = static it =>
+        {
+            it.Leaf = it.Issue(it.Issuing, ECDsa.Create(ECCurve.NamedCurves.nistP521));
+            it.EncodeKey = static key => PemEncoding.WriteString("ECDSA PRIVATE KEY", key.ExportPkcs8PrivateKey());
+        },
+        ["one file for key and chain, exported on Windows"] = static it =>
+        {
+            it.HasKeyInCertificateFile = true;
+            it.EditFile = static text => "\uFEFF" + text.Replace("-----BEGIN", "Bag Attributes\n-----BEGIN", StringComparison.Ordinal).ReplaceLineEndings("\r\n");
+        },
+        ["another CA has revoked the same serial number"] = static it => it.RevocationFile = Pem(Crl(it.Root, it.Leaf), Crl(it.Issuing)),
+        ["a wildcard in upper case"] = static it => it.Leaf = it.Issue(it.Issuing, host: $"*.{it.Domain.ToUpperInvariant()}"),
+        ["a name that ends in a dot"] = static it => it.Host += ".",
+        ["a name with an underscore"] = static it =>
+        {
+            it.Host = $"etcd_1.{it.Domain}";
+            it.Leaf = it.Issue(it.Issuing);
+        },
+        ["a silent and a closed address come first"] = static it =>
+        {
+            it.Silent = [IPAddress.Parse("127.0.0.2")];
+            it.Closed = [IPAddress.Parse("127.0.0.3")];
+        },
+    };
+
+    public static readonly Dictionary<string, Action<Company>> Untrusted = new()
+    {
+        ["another CA"] = static it => Show(it, it.Issue(it.Ca("other", null))),
+        ["an intermediate that only its URL leads to"] = static it => Show(it, it.Issue(it.Ca("team", it.Root))),
+        ["a namesake of the root"] = static it => Show(it, it.Issue(it.Ca("root", null))),
+        ["a namesake of the trusted intermediate"] = static it =>
+        {
+            Show(it, it.Issue(it.Ca("issuing", null)), it.Issuing);
+            it.Trusted = [it.Issuing];
+        },
+        ["a sibling of the trusted intermediate"] = static it =>
+        {
+            X509Certificate2 sibling = it.Ca("sibling", it.Root);
+            Show(it, it.Issue(sibling), sibling, it.Root);
+            it.Trusted = [it.Issuing];
+        },
+        ["signed by a leaf"] = static it => Show(it, it.Issue(it.Leaf, subject: "O=below"), it.Leaf, it.Issuing),
+        ["signed by a trusted leaf"] = static it =>
+        {
+            it.Trusted = [it.Leaf];
+            Show(it, it.Issue(it.Leaf, subject: "O=below"));
+        },
+        ["expired"] = static it =>
+        {
+            it.Leaf = it.Issue(it.Issuing, days: -1);
+            it.Trusted = [it.Issuing];
+        },
+        ["the trusted intermediate has expired"] = static it =>
+        {
+            it.Trusted = [it.Issuing, it.Ca("team", it.Root, days: -1)];
+            Show(it, it.Issue(it.Trusted[1]));
+        },
+        ["only for signing code"] = static it =>
+        {
+            it.Leaf = it.Issue(it.Issuing, with: new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.3")], false));
+            it.Trusted = [it.Issuing];
+        },
+    };
+
+    public static readonly Dictionary<string, Func<Company, byte[]>> Revoking = new()
+    {
+        ["the first list"] = static it => Pem(Crl(it.Issuing, it.Leaf), Crl(it.Root)),
+        ["the last list"] = static it => Pem(Crl(it.Root), Crl(it.Issuing), Crl(it.Issuing, it.Leaf)),
+        ["joined without a line break"] = static it => [.. Pem(Crl(it.Root))[..^1], .. Pem(Crl(it.Issuing, it.Leaf))],
+        ["joined DER"] = static it => [.. Crl(it.Root), .. Crl(it.Issuing, it.Leaf)],
+        ["its CA is revoked"] = static it => Pem(Crl(it.Issuing), Crl(it.Root, it.Issuing)),
+        ["only another CA has a list"] = static it => Crl(it.Root, it.Leaf),
+    };
+
+    private static void Show(Company company, X509Certificate2 leaf, params X509Certificate2[] sent)
+    {
+        company.Leaf = leaf;
+        company.Sent = sent;
+    }
+}

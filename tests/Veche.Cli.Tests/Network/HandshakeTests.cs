@@ -1,0 +1,145 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+using Veche.Cli.Client;
+using Veche.Hosting.Network;
+using Veche.Server;
+using Veche.Server.Options;
+using Veche.Server.Tls;
+
+namespace Veche.Cli.Tests.Network;
+
+/// <summary>The table, for each kind of TLS options that listens or dials.</summary>
+public sealed class HandshakeTests : IAsyncDisposable
+{
+    private readonly Company _company = new();
+
+    public static TheoryData<string> Working => [.. CompanySetups.Working.Keys];
+
+    public static TheoryData<string> Untrusted => [.. CompanySetups.Untrusted.Keys];
+
+    public static TheoryData<string> Revoking => [.. CompanySetups.Revoking.Keys];
+
+    public ValueTask DisposeAsync() => _company.DisposeAsync();
+
+    [Theory]
+    [MemberData(nameof(Working))]
+    public async Task Every_side_accepts(string setup)
+    {
+        CompanySetups.Working[setup](_company);
+        TlsFiles files = _company.Write();
+        Assert.All(await ShakeAllAsync(files, files), static result => Assert.Equal((null, null), result));
+    }
+
+    [Theory]
+    [MemberData(nameof(Untrusted))]
+    public async Task Every_side_refuses(string setup)
+    {
+        TlsFiles good = _company.Write("good");
+        CompanySetups.Untrusted[setup](_company);
+        TlsFiles bad = _company.Write("bad");
+        good = good with { TrustedCaFile = bad.TrustedCaFile };
+        Assert.All(await ShakeAllAsync(good, bad), static result => Assert.IsType<AuthenticationException>(result.Server, exactMatch: false));
+        Assert.All(await ShakeAllAsync(bad, good), static result => Assert.IsType<AuthenticationException>(result.Client, exactMatch: false));
+    }
+
+    [Fact]
+    public async Task A_trusted_intermediate_does_not_excuse_another_name()
+    {
+        _company.Trusted = [_company.Issuing];
+        _company.Leaf = _company.Issue(_company.Issuing, host: "other.test");
+        TlsFiles files = _company.Write();
+        Assert.All(await ShakeAllAsync(files, files), static result => Assert.IsType<AuthenticationException>(result.Client));
+    }
+
+    [Theory]
+    [MemberData(nameof(Revoking))]
+    public async Task Every_list_in_the_file_counts(string setup)
+    {
+        Hosting.PeerTls plain = TlsSetup.ForPeers(_company.Write());
+        _company.RevocationFile = CompanySetups.Revoking[setup](_company);
+        Hosting.PeerTls checking = TlsSetup.ForPeers(_company.Write("checking"));
+        Assert.IsType<AuthenticationException>((await ShakeAsync(checking.Server(), plain.Client(_company.Host))).Server);
+        Assert.IsType<AuthenticationException>((await ShakeAsync(plain.Server(), checking.Client(_company.Host))).Client);
+    }
+
+    [Fact]
+    public void A_file_with_a_list_that_cannot_be_read_is_refused()
+    {
+        byte[] der = Company.Crl(_company.Root), pem = Company.Pem(der);
+        byte[][] files = [[], [.. pem, .. pem[..^40]], [.. pem[40..], .. pem], [.. der, .. der[..^1]], [.. pem, .. der], Company.Pem(_company.Root.RawData)];
+        Assert.All(files, file =>
+        {
+            _company.RevocationFile = file;
+            Assert.StartsWith("--peer-crl-file", Assert.Throws<ServerStartException>(() => TlsSetup.ForPeers(_company.Write())).Message);
+        });
+    }
+
+    [Fact]
+    public async Task A_caller_that_trusts_the_system_fetches_nothing()
+    {
+        TlsFiles files = _company.Write();
+        SslClientAuthenticationOptions[] callers =
+        [
+            TlsSetup.ForPeers(files with { TrustedCaFile = null }).Client(_company.Host),
+            ClientTls.Load(null, files.CertificateFile, files.KeyFile, skipsVerification: false, static (_, cause) => cause),
+            OfflineTls.From(new SslClientAuthenticationOptions()),
+        ];
+        foreach (SslClientAuthenticationOptions caller in callers)
+        {
+            Assert.IsType<AuthenticationException>((await ShakeAsync(TlsSetup.ForPeers(files).Server(), caller)).Client);
+        }
+    }
+
+    [Fact]
+    public void An_applications_options_are_not_changed_and_its_context_keeps_its_own_trust()
+    {
+        var given = new SslClientAuthenticationOptions { CertificateChainPolicy = new X509ChainPolicy() };
+        Assert.Equal(X509RevocationMode.Online, OfflineTls.From(given).CertificateChainPolicy!.RevocationMode);
+        Assert.False(given.CertificateChainPolicy.DisableCertificateDownloads);
+
+        var context = SslStreamCertificateContext.Create(_company.Leaf, [], offline: true, SslCertificateTrust.CreateForX509Collection([_company.Root]));
+        Assert.Null(OfflineTls.From(new SslServerAuthenticationOptions { ServerCertificateContext = context }).CertificateChainPolicy);
+    }
+
+    private async Task<(Exception? Server, Exception? Client)[]> ShakeAllAsync(TlsFiles listener, TlsFiles caller)
+    {
+        SslServerAuthenticationOptions embedded = Company.InCode(listener).Server();
+        embedded.ClientCertificateRequired = true;
+        SslServerAuthenticationOptions forClients = await TlsSetup.ForClients(listener).OnConnection(new());
+        var command = new ConnectionSettings
+        {
+            Endpoints = [], AuthorityFile = caller.TrustedCaFile, CertificateFile = caller.CertificateFile, KeyFile = caller.KeyFile,
+        };
+        return
+        [
+            await ShakeAsync(TlsSetup.ForPeers(listener).Server(), TlsSetup.ForPeers(caller).Client(_company.Host)),
+            await ShakeAsync(OfflineTls.From(embedded), OfflineTls.From(Company.InCode(caller).Client(_company.Host))),
+            await ShakeAsync(forClients, Channels.Tls(command)),
+            await ShakeAsync(forClients, ClientTls.Load(caller.TrustedCaFile, caller.CertificateFile, caller.KeyFile, false, static (_, cause) => cause)),
+        ];
+    }
+
+    private async Task<(Exception? Server, Exception? Client)> ShakeAsync(SslServerAuthenticationOptions server, SslClientAuthenticationOptions client)
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using Socket calling = await TcpDialer.ConnectAsync(listener.LocalEndpoint, CancellationToken.None);
+        using Socket called = await listener.AcceptSocketAsync();
+        client.TargetHost = _company.Host;
+        Exception?[] results = await Task.WhenAll(
+            RunAsync(called, stream => stream.AuthenticateAsServerAsync(server)), RunAsync(calling, stream => stream.AuthenticateAsClientAsync(client)));
+        Assert.Equal(0, _company.Fetches);
+        return (results[0], results[1]);
+
+        static async Task<Exception?> RunAsync(Socket socket, Func<SslStream, Task> shake)
+        {
+            await using var stream = new SslStream(new NetworkStream(socket));
+            Exception? failure = await Record.ExceptionAsync(() => shake(stream));
+            socket.Shutdown(SocketShutdown.Send);
+            return failure;
+        }
+    }
+}

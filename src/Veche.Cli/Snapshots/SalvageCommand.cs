@@ -16,26 +16,29 @@ internal static class SalvageCommand
     {
         var file = new Argument<string>("file") { Description = "Where to save the snapshot." };
         var directories = new Argument<string[]>("data-dir") { Description = "The data directories of the stopped members.", Arity = ArgumentArity.OneOrMore };
+        var logs = new Option<string[]>("--wal-dir") { Description = "The log of a member that ran with --wal-dir. Repeat it for each." };
         var command = new Command(
             "salvage",
             "Save every key that one of several damaged members can still read, and list the others. Exits with status 1 if anything is missing or uncertain.")
         {
-            file, directories,
+            file, directories, logs,
         };
         command.SetAction(parsed =>
         {
             bool isWhole = false;
             int code = SnapshotCommand.Try(
-                parsed, () => isWhole = Run(parsed.InvocationConfiguration, parsed.GetRequiredValue(file), parsed.GetRequiredValue(directories)));
+                parsed,
+                () => isWhole = Run(
+                    parsed.InvocationConfiguration, parsed.GetRequiredValue(file), parsed.GetRequiredValue(directories), parsed.GetValue(logs) ?? []));
             return code == ExitCode.Done && !isWhole ? ExitCode.Refused : code;
         });
         return command;
     }
 
-    private static bool Run(InvocationConfiguration console, string path, string[] directories)
+    private static bool Run(InvocationConfiguration console, string path, string[] directories, string[] logs)
     {
         var sinceTold = Stopwatch.StartNew();
-        SalvageReport report = SnapshotSalvage.Run(directories, path, keys =>
+        SalvageReport report = SnapshotSalvage.Run(directories, logs, path, keys =>
         {
             if (sinceTold.Elapsed >= ProgressInterval)
             {
@@ -51,9 +54,9 @@ internal static class SalvageCommand
             .. report.Problems,
         ];
         Array.ForEach(gaps, console.Output.WriteLine);
-        string verdict = gaps.Length == 0 ? "no key of that revision is missing" : "see above for what is missing or uncertain";
+        string verdict = gaps.Length == 0 ? "nothing is missing" : "see above for what is missing or uncertain";
         console.Output.WriteLine($"saved {Texts.Number(report.Saved)} keys at revision {Texts.Number(report.Revision)} to {path}; "
-            + $"{verdict}. Later writes that only the logs hold are not in it");
+            + $"{Texts.Number(report.Replayed)} log entries replayed; {verdict}");
         return gaps.Length == 0;
     }
 }

@@ -11,7 +11,7 @@ namespace Veche.Server.Snapshots;
 internal static class SnapshotSalvage
 {
     /// <exception cref="IOException">A directory is not a member's, they are of different clusters, or the file exists or cannot be written.</exception>
-    public static SalvageReport Run(IReadOnlyList<string> directories, string path, Action<long> progress)
+    public static SalvageReport Run(IReadOnlyList<string> directories, IReadOnlyList<string> walDirectories, string path, Action<long> progress)
     {
         if (directories.FirstOrDefault(static directory => !File.Exists(DataDirectory.IdentityIn(directory))) is { } other)
         {
@@ -23,7 +23,8 @@ internal static class SnapshotSalvage
             throw new IOException("these directories are of different clusters");
         }
 
-        if (directories.FirstOrDefault(IsInUse) is { } running)
+        if ((directories.FirstOrDefault(static directory => IsInUse(DataDirectory.LogIn(directory))) ?? walDirectories.FirstOrDefault(IsInUse))
+            is { } running)
         {
             throw new IOException($"a member runs on {running}, and its latest writes are not in its store yet. Stop it first");
         }
@@ -38,7 +39,8 @@ internal static class SnapshotSalvage
         PrivateDirectory.Create(scratch);
         try
         {
-            SalvageReport report = StoreSalvage.Run(directories.SelectMany(StoresIn), scratch, backup => backup.WriteTo(file.Stream), progress);
+            using var opened = new SalvagedLogs(directories, walDirectories);
+            SalvageReport report = StoreSalvage.Run(directories.SelectMany(StoresIn), opened.Logs, scratch, backup => backup.WriteTo(file.Stream), progress);
             file.Stream.Position = 0;
             file.Stream.Write(SHA256.HashData(file.Stream));
             file.Commit();
@@ -54,7 +56,7 @@ internal static class SnapshotSalvage
     {
         try
         {
-            using RealDisk? log = Directory.Exists(DataDirectory.LogIn(directory)) ? new RealDisk(DataDirectory.LogIn(directory)) : null;
+            using RealDisk? log = Directory.Exists(directory) ? new RealDisk(directory) : null;
             return false;
         }
         catch (IOException exception)

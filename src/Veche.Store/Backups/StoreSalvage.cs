@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Veche.Api;
+using Veche.Raft;
 using Veche.Store.Engine;
-using Veche.Store.Engine.Rocks;
 using Veche.Store.Mvcc;
 
 namespace Veche.Store.Backups;
@@ -9,11 +9,14 @@ namespace Veche.Store.Backups;
 /// <summary>What a salvage has saved, and what not.</summary>
 public sealed class SalvageReport
 {
-    /// <summary>The revision of the newest store.</summary>
+    /// <summary>The revision of the snapshot.</summary>
     public long Revision { get; internal set; }
 
     /// <summary>How many keys are in the snapshot.</summary>
     public long Saved { get; internal set; }
+
+    /// <summary>How many log entries were applied after the state of the stores.</summary>
+    public long Replayed { get; internal set; }
 
     /// <summary>Keys that exist, and whose value no store can read.</summary>
     public IList<ByteString> Missing { get; } = [];
@@ -34,7 +37,11 @@ public static class StoreSalvage
     /// <param name="write">Is given the snapshot.</param>
     /// <param name="progress">Told how many keys are saved so far.</param>
     /// <exception cref="IOException">No store can be opened, or the scratch directory cannot be written.</exception>
-    public static SalvageReport Run(IEnumerable<string> stores, string scratch, Action<StoreBackup> write, Action<long> progress)
+    public static SalvageReport Run(IEnumerable<string> stores, string scratch, Action<StoreBackup> write, Action<long> progress) =>
+        Run(stores, logs: null, scratch, write, progress);
+
+    /// <summary>The same, and applies the later entries of the members' logs.</summary>
+    internal static SalvageReport Run(IEnumerable<string> stores, SalvageLogs? logs, string scratch, Action<StoreBackup> write, Action<long> progress)
     {
         var report = new SalvageReport();
         List<DamagedStore> opened = [];
@@ -53,23 +60,61 @@ public static class StoreSalvage
                 }
             }
 
-            DamagedStore[] newestFirst = [.. opened.Where(static store => !store.IsEmpty).OrderByDescending(static store => store.Revision)];
-            if (newestFirst.Length == 0)
+            DamagedStore[] newestFirst =
+                [.. opened.Where(static store => !store.IsEmpty).OrderByDescending(static store => (store.Revision, store.Meta?.Applied.Index))];
+            if (newestFirst.Length == 0 && logs?.Continuing(LogPosition.Zero) is null)
             {
                 throw new IOException(string.Join("; ", unopened.Prepend("there is no store with data that can be opened")));
             }
 
-            unopened.ForEach(reason => report.Problems.Add($"{reason}. It may have had later writes"));
-            using var engine = new RocksEngine(scratch);
-            Copy(newestFirst, new BulkLoader(engine), report, progress);
-            using var backup = new StoreBackup(engine.OpenView(), new BackupState(1, report.Revision, report.Revision, report.Revision), "3.5.0");
-            write(backup);
+            long? applied = Save(newestFirst, logs, new StoreHome(scratch), report, write, progress);
+            List<string> doubts = [.. logs?.ProblemsAfter(applied) ?? []];
+
+            // No store is ahead of a quorum's logs.
+            if (logs is null || doubts.Count > 0)
+            {
+                unopened.AddRange(newestFirst.Where(static store => store.Meta is null).Select(static _ => "the revision of a store cannot be read"));
+                doubts.AddRange(unopened.Distinct().Select(static reason => $"{reason}. It may have had later writes"));
+            }
+
+            doubts.ForEach(report.Problems.Add);
             return report;
         }
         finally
         {
             opened.ForEach(static store => store.Dispose());
         }
+    }
+
+    /// <returns>The log index that the snapshot reaches; null when that cannot be read.</returns>
+    private static long? Save(DamagedStore[] stores, SalvageLogs? logs, StoreHome home, SalvageReport report, Action<StoreBackup> write, Action<long> progress)
+    {
+        LogPosition? applied = stores.FirstOrDefault()?.Meta?.Applied;
+        List<(byte[] Key, byte[] Value)>? records = SalvageReplay.TryReadRecords(stores);
+        if (records is null && logs?.Continuing(LogPosition.Zero) is { } whole && logs.EndOf(whole) >= (applied?.Index ?? 0))
+        {
+            return SalvageReplay.Run(home, logs, report, write);
+        }
+
+        using (IKeyValueEngine engine = home.OpenEngine())
+        {
+            Copy(stores, new BulkLoader(engine), report, progress);
+            if (records is null || logs?.Continuing(applied!.Value) is null)
+            {
+                using var backup = new StoreBackup(engine.OpenView(), new BackupState(1, report.Revision, report.Revision, report.Revision), "3.5.0");
+                write(backup);
+                return applied?.Index;
+            }
+
+            SalvageReplay.Complete(engine, records);
+        }
+
+        if (report.Missing.Count + report.MaybeStale.Count + report.Problems.Count > 0)
+        {
+            report.Problems.Add("the logs were replayed without those keys: a later write may have set them, or had another outcome than in the cluster");
+        }
+
+        return SalvageReplay.Run(home, logs, report, write);
     }
 
     private static void Copy(DamagedStore[] stores, BulkLoader into, SalvageReport report, Action<long> progress)
@@ -86,11 +131,6 @@ public static class StoreSalvage
                 report.Revision = Math.Max(report.Revision, revision);
                 progress(++report.Saved);
             }
-        }
-
-        if (stores.Any(static store => store.Meta is null))
-        {
-            report.Problems.Add("the revision of a store cannot be read. It may have had later writes");
         }
 
         if (stores[0].Meta?.Keys - report.Saved - report.Missing.Count is > 0 and long unnamed)

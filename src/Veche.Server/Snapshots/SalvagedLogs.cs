@@ -1,0 +1,60 @@
+using Veche.Log;
+using Veche.Raft;
+using Veche.Server.Membership;
+using Veche.Server.Start;
+using Veche.Store.Backups;
+
+namespace Veche.Server.Snapshots;
+
+/// <summary>Opens the logs of stopped members for a salvage, and changes none of them.</summary>
+internal sealed class SalvagedLogs : IDisposable
+{
+    /// <param name="directories">The members' data directories.</param>
+    /// <param name="walDirectories">The logs of those that ran with <c>--wal-dir</c>, in any order.</param>
+    public SalvagedLogs(IReadOnlyList<string> directories, IReadOnlyList<string> walDirectories)
+    {
+        foreach (string directory in directories)
+        {
+            ClusterIdentity identity = MemberIdentityFile.Read(directory)!;
+            string usual = DataDirectory.LogIn(directory);
+            IReadOnlyList<string> places = Directory.Exists(usual) ? [usual] : walDirectories;
+            if (!places.Any(place => TryOpen(place, identity)) && !Directory.Exists(usual))
+            {
+                Logs.Unreadable.Add($"{directory} has no log (--wal-dir names one that is elsewhere)");
+            }
+        }
+    }
+
+    public SalvageLogs Logs { get; } = new();
+
+    public void Dispose() => Logs.Intact.ForEach(static one => one.Log.Dispose());
+
+    private bool TryOpen(string directory, ClusterIdentity identity)
+    {
+        var disk = new UnchangedDisk(directory);
+        var options = new LogOptions
+        {
+            Identity = new LogIdentity(identity.ClusterId, identity.Self),
+            InitialBase = new SnapshotPoint(LogPosition.Zero, Configuration.Empty),
+        };
+        try
+        {
+            bool hasLostEntries = LogRepair.Read(disk).Phase != RepairPhase.None;
+            LogRecovery opened = WriteAheadLog.Open(disk, options);
+            Configuration configuration =
+                opened.Start.Entries.LastOrDefault(static entry => entry.Configuration is not null).Configuration ?? opened.Start.Base.Configuration;
+            bool isWitness = configuration.IsWitness(identity.Self) || identity.Members.Any(member => member.Id == identity.Self && member.IsWitness);
+            Logs.Intact.Add(new MemberLog(identity.Self, opened.Log, configuration, isWitness, hasLostEntries));
+            return true;
+        }
+        catch (WrongIdentityException)
+        {
+            return false;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            Logs.Unreadable.Add($"{directory}: {((exception as LogDamagedException)?.Finding ?? exception.Message).TrimEnd('.')}");
+            return false;
+        }
+    }
+}

@@ -59,11 +59,16 @@ internal sealed partial class ServerLog(ILogger logger)
         Message = "migrated etcd's data at revision {Revision}; etcd's files in {Directory} are no longer used and may be deleted")]
     private static partial void TookOverEtcd(ILogger logger, long revision, string directory);
 
+    [LoggerMessage(EventId = 860, Level = LogLevel.Warning, Message = "{Warning}")]
+    private static partial void TookOverAlarm(ILogger logger, string warning);
+
     [LoggerMessage(
         EventId = 208, Level = LogLevel.Warning, Message = "--wal-dir {Asked} has no effect: this member's log was created in {Directory} and stays there")]
     private static partial void LogStaysInDataDirectory(ILogger logger, string asked, string directory);
 
     public void LogStaysInDataDirectory(string asked, string directory) => LogStaysInDataDirectory(logger, asked, directory);
+
+    public void TookOverAlarm(string warning) => TookOverAlarm(logger, warning);
 
     public void TookOverEtcd(long revision, string directory) => TookOverEtcd(logger, revision, directory);
 

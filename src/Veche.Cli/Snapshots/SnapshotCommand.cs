@@ -73,6 +73,10 @@ internal static class SnapshotCommand
             RestoredPoint? archived = point.Restore(parsed, parsed.GetValue(file), options, more, more > 0 && parsed.GetValue(bump.Bump) is null);
             long revision = archived?.Revision ?? SnapshotRestore.Run(parsed.GetValue(file)!, !parsed.GetValue(skip), options, more);
             TellRestored(parsed.InvocationConfiguration, options.DataDirectory, archived, revision, more);
+            foreach (string warning in archived?.Warnings ?? RestoredAlarms.WarningsFor(parsed.GetValue(file)!))
+            {
+                parsed.InvocationConfiguration.Error.WriteLine($"veche: warning: {warning}");
+            }
         }));
         return command;
     }
@@ -88,10 +92,6 @@ internal static class SnapshotCommand
             $"restored {restored} into {directory}; "
             + "start it with the same --name, --initial-cluster, --initial-cluster-token and --initial-advertise-peer-urls");
         (bump > 0 ? console.Output : console.Error).WriteLine(BumpOptions.Consequence(revision, bump));
-        foreach (string warning in archived?.Warnings ?? [])
-        {
-            console.Error.WriteLine($"veche: warning: {warning}");
-        }
     }
 
     private static Command CreateSave()

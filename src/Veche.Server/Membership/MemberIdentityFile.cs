@@ -37,17 +37,22 @@ internal static class MemberIdentityFile
         }
     }
 
+    /// <summary>The file, which <see cref="Read"/> has accepted, is of a version that writes a <see cref="TakeoverRecord"/>.</summary>
+    public static bool RecordsTakeovers(string directory) =>
+        JsonSerializer.Deserialize(File.ReadAllText(DataDirectory.IdentityIn(directory)), MemberIdentityJson.Default.Content)!.RecordsTakeovers;
+
     public static void Write(string directory, ClusterIdentity identity)
     {
         PrivateDirectory.Create(directory);
         var content = new Content(
             identity.ClusterId,
             identity.Self.Value,
-            [.. identity.Members.Select(static known => new Known(known.Id.Value, known.Name, [.. known.PeerUrls.Select(Urls.Plain)], known.IsWitness))]);
+            [.. identity.Members.Select(static known => new Known(known.Id.Value, known.Name, [.. known.PeerUrls.Select(Urls.Plain)], known.IsWitness))],
+            RecordsTakeovers: true);
         AtomicFile.Write(DataDirectory.IdentityIn(directory), JsonSerializer.SerializeToUtf8Bytes(content, MemberIdentityJson.Default.Content));
     }
 
-    internal sealed record Content(ulong Cluster, ulong Member, IReadOnlyList<Known> Members);
+    internal sealed record Content(ulong Cluster, ulong Member, IReadOnlyList<Known> Members, bool RecordsTakeovers = false);
 
     internal sealed record Known(ulong Id, string Name, IReadOnlyList<string> PeerUrls, bool Witness = false);
 }

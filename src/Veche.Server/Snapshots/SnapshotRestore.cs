@@ -92,7 +92,7 @@ public static class SnapshotRestore
         using (FileStream file = File.OpenRead(snapshot))
         {
             revision = KeyValueStore.Import(
-                new StoreOptions { DataDirectory = DataDirectory.StoreIn(directory) }, BackupFile.Open(file, checkHash), Restored, bumpRevision);
+                new StoreOptions { DataDirectory = DataDirectory.StoreIn(directory) }, BackupFile.Open(file, checkHash).WithoutFence(), Restored, bumpRevision);
         }
 
         BeginLog(DataDirectory.LogIn(directory), identity);

@@ -28,29 +28,78 @@ internal static class EtcdTakeover
         }
 
         string etcd = Path.Combine(directory, "member");
-        if (File.Exists(DataDirectory.IdentityIn(directory))
-            || Directory.Exists(DataDirectory.LogIn(directory))
-            || !Directory.Exists(Path.Combine(etcd, "snap")))
+        if (!HasSnapFolder(etcd))
         {
             return;
         }
 
         string database = Path.Combine(etcd, "snap", "db");
+        if (File.Exists(DataDirectory.IdentityIn(directory)) || Directory.Exists(DataDirectory.LogIn(directory)))
+        {
+            new EtcdLeftovers(options, etcd, database).Check();
+            return;
+        }
+
+        if (File.Exists(database) && TakeoverRecord.Covers(directory, database))
+        {
+            // The data that continued it is gone. A member that joins gets the cluster's.
+            if (options.JoinExisting || options.Autopilot is not null)
+            {
+                return;
+            }
+
+            throw new ServerStartException($"{etcd} was taken over before and lacks all later writes, but Veche's own data is gone from {directory}. "
+                + $"Put that back, or delete {TakeoverRecord.PathIn(directory)} to start from etcd's old state again");
+        }
+
         ClusterIdentity identity = Identify(options, etcd, database);
         DataDirectory.Prepare(directory);
         DataDirectory.Prepare(unfinished);
         long revision = SnapshotRestore.Fill(unfinished, database, checkHash: false, bumpRevision: 0, identity);
         DurablePath.Move(DataDirectory.StoreIn(unfinished), DataDirectory.StoreIn(directory));
         DurablePath.Move(DataDirectory.LogIn(unfinished), DataDirectory.LogIn(directory));
+        TakeoverRecord.Write(directory, database);
         DurablePath.Move(DataDirectory.IdentityIn(unfinished), DataDirectory.IdentityIn(directory));
         Directory.Delete(unfinished);
         log.TookOverEtcd(revision, etcd);
+        foreach (string warning in RestoredAlarms.WarningsFor(database))
+        {
+            log.TookOverAlarm(warning);
+        }
+    }
+
+    public static EtcdLog ReadLog(ServerOptions options, string etcd) =>
+        EtcdLog.Read(Directory.Exists(Path.Combine(etcd, "wal")) ? Path.Combine(etcd, "wal") : options.WalDirectory ?? etcd);
+
+    public static IReadOnlyList<ClusterIdentity.Founder> MembersOf(EtcdLog log, BackupFile backup) =>
+        log.HasRun ? [.. backup.ReadMembers().Select(FounderOf)] : log.Founders;
+
+    /// <summary>A restore as root leaves folders that the member may not look into. They must not pass for empty.</summary>
+    private static bool HasSnapFolder(string etcd)
+    {
+        try
+        {
+            if (!Directory.Exists(etcd) || Directory.GetDirectories(etcd, "snap") is not [string snap])
+            {
+                return false;
+            }
+
+            _ = Directory.GetFiles(snap);
+            return true;
+        }
+        catch (UnauthorizedAccessException exception)
+        {
+            throw new ServerStartException(
+                $"user {Environment.UserName} may not read {etcd}, which may hold a restore: chown -R {Environment.UserName} {etcd}, or move it away",
+                exception);
+        }
     }
 
     private static void DropUnfinished(string directory, string unfinished)
     {
         if (!File.Exists(DataDirectory.IdentityIn(directory)))
         {
+            DurablePath.Delete(TakeoverRecord.PathIn(directory));
             foreach (string part in new[] { DataDirectory.StoreIn(directory), DataDirectory.LogIn(directory) }.Where(Directory.Exists))
             {
                 DurablePath.Delete(part);
@@ -64,10 +113,16 @@ internal static class EtcdTakeover
     {
         try
         {
-            EtcdLog log = EtcdLog.Read(Directory.Exists(Path.Combine(etcd, "wal")) ? Path.Combine(etcd, "wal") : options.WalDirectory ?? etcd);
+            EtcdLog log = ReadLog(options, etcd);
             using FileStream file = File.OpenRead(database);
             var backup = BackupFile.Open(file, checkHash: false);
-            IReadOnlyList<ClusterIdentity.Founder> members = log.HasRun ? [.. backup.ReadMembers().Select(FounderOf)] : log.Founders;
+            IReadOnlyList<ClusterIdentity.Founder> members = MembersOf(log, backup);
+            if (log.HasRun && backup.ReadAlarms().Exists(RestoredAlarms.IsFence))
+            {
+                // Unlike a restore, this may be an accident, and its old clients would write beside the cluster that took over.
+                throw Refused(options, database, "a cutover has fenced it, and the Veche cluster that took over has the later writes", null);
+            }
+
             string? obstacle =
                 options.Witness ? "a witness holds no data"
                 : members.All(member => member.Id != log.Self) ? "it does not identify this member"

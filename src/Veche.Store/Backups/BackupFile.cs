@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using Google.Protobuf;
+using Veche.Api;
 using Veche.Log;
 using Veche.Store.Bolt;
 
@@ -27,6 +29,9 @@ public sealed class BackupFile
     public bool HasHash { get; }
 
     internal BoltFileReader Database { get; }
+
+    /// <summary>Which of its alarms an import leaves out.</summary>
+    internal Predicate<AlarmMember> SkipsAlarm { get; set; } = static _ => false;
 
     /// <summary>Opens a backup, and checks it as a whole.</summary>
     /// <param name="file">Can be read and sought.</param>
@@ -91,6 +96,21 @@ public sealed class BackupFile
         }
 
         return new BackupSummary(Checksum.Finish(crc), revision, keys, DatabaseBytes);
+    }
+
+    /// <exception cref="InvalidDataException">It is damaged.</exception>
+    internal List<AlarmMember> ReadAlarms()
+    {
+        List<AlarmMember> alarms = [];
+        try
+        {
+            Database.ForEach(EtcdBuckets.Alarm, (key, _) => alarms.Add(AlarmMember.Parser.ParseFrom(key)));
+            return alarms;
+        }
+        catch (InvalidProtocolBufferException exception)
+        {
+            throw new InvalidDataException($"the snapshot is damaged: {exception.Message}", exception);
+        }
     }
 
     private static void CheckHash(Stream file, long length)

@@ -47,7 +47,7 @@ internal sealed class BackupImport(IKeyValueEngine engine)
             file.ForEach(EtcdBuckets.MetaBucket, ReadMeta);
             file.ForEach(EtcdBuckets.Leases, ReadLease);
             file.ForEach(EtcdBuckets.Keys, ReadVersion);
-            file.ForEach(EtcdBuckets.Alarm, ReadAlarm);
+            ReadAlarms(backup);
             ReadAuth(file);
         }
         catch (InvalidProtocolBufferException exception)
@@ -105,10 +105,12 @@ internal sealed class BackupImport(IKeyValueEngine engine)
         Revision = Math.Max(Revision, revision.Main);
     }
 
-    private void ReadAlarm(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    private void ReadAlarms(BackupFile backup)
     {
-        AlarmMember alarm = AlarmMember.Parser.ParseFrom(key);
-        Put(KeyValueStore.AlarmKey(alarm.Alarm, alarm.MemberID), default);
+        foreach (AlarmMember alarm in backup.ReadAlarms().Where(alarm => !backup.SkipsAlarm(alarm)))
+        {
+            Put(KeyValueStore.AlarmKey(alarm.Alarm, alarm.MemberID), default);
+        }
     }
 
     private void ReadAuth(BoltFileReader file)

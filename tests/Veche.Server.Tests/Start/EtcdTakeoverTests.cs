@@ -85,6 +85,83 @@ public sealed class EtcdTakeoverTests : IDisposable
         Assert.Equal(["member"], Directory.EnumerateFileSystemEntries(_directory).Select(Path.GetFileName));
     }
 
+    [Theory]
+    [InlineData(null, "member")]
+    [InlineData("restored-3.5", "member")]
+    [InlineData("restored-3.5", "member/snap")]
+    [InlineData("stopped-3.5", "member/snap/db")]
+    public async Task A_restore_that_replaces_etcds_files_waits_for_the_operators_choice(string? first, string replaced)
+    {
+        if (first is not null)
+        {
+            Extract(first);
+        }
+
+        await PutAndStopAsync("ruined");
+        Extract("restored-3.5", PathOf("restored"));
+        Veche.Log.DurablePath.Delete(PathOf(replaced));
+        Directory.Move(PathOf($"restored/{replaced}"), PathOf(replaced));
+        File.SetLastWriteTimeUtc(PathOf("member/snap/db"), DateTime.UnixEpoch);
+        string refusal = (await Assert.ThrowsAsync<ServerStartException>(StartAsync)).Message;
+        Assert.Matches($"two states: .*revision {(first is null ? 2 : 10)} or later.*members default, revision 9, written 1970", refusal);
+
+        Directory.Move(PathOf("member"), PathOf("member-unused"));
+        Assert.Equal("ruined", await ReadAndStopAsync());
+        if (replaced == "member" && !OperatingSystem.IsWindows())
+        {
+            Directory.Move(PathOf("member-unused"), PathOf("member"));
+            using var advice = System.Diagnostics.Process.Start("sh", ["-c", refusal[refusal.IndexOf("mkdir", StringComparison.Ordinal)..]]);
+            await advice.WaitForExitAsync();
+            Assert.Equal("v5", await ReadAndStopAsync());
+            Assert.Equal("v5", await ReadAndStopAsync());
+        }
+    }
+
+    [Fact]
+    public async Task A_takeover_by_a_version_without_records_is_told_from_a_later_restore()
+    {
+        Extract("restored-3.5");
+        await PutAndStopAsync("later");
+        File.Delete(TakeoverRecord.PathIn(_directory));
+        string identity = await File.ReadAllTextAsync(PathOf("identity.json"));
+        await File.WriteAllTextAsync(PathOf("identity.json"), identity.Replace(",\"RecordsTakeovers\":true", string.Empty, StringComparison.Ordinal));
+
+        File.SetLastWriteTimeUtc(PathOf("member/snap/db"), DateTime.UtcNow.AddDays(1));
+        await Assert.ThrowsAsync<ServerStartException>(StartAsync);
+        File.SetLastWriteTimeUtc(PathOf("member/snap/db"), DateTime.UnixEpoch);
+        Assert.Equal("later", await ReadAndStopAsync());
+
+        // Now there is a record, and a copy of the directory may have any times.
+        File.SetLastWriteTimeUtc(PathOf("member/snap/db"), DateTime.UtcNow.AddDays(1));
+        Assert.Equal("later", await ReadAndStopAsync());
+    }
+
+    [Fact]
+    public async Task Etcds_old_state_does_not_come_back_when_the_later_one_is_gone()
+    {
+        Extract("restored-3.5");
+        await PutAndStopAsync("later");
+        Array.ForEach(DataDirectory.MemberNames, name => Veche.Log.DurablePath.Delete(PathOf(name)));
+        Assert.Contains("was taken over before", (await Assert.ThrowsAsync<ServerStartException>(StartAsync)).Message, StringComparison.Ordinal);
+        File.Delete(TakeoverRecord.PathIn(_directory));
+        Assert.Equal("v5", await ReadAndStopAsync());
+    }
+
+    private string PathOf(string name) => Path.Combine(_directory, name);
+
+    private async Task PutAndStopAsync(string value)
+    {
+        await using VecheServer server = await StartAsync();
+        using GrpcChannel channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
+        await new KV.KVClient(channel).PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8("a"), Value = ByteString.CopyFromUtf8(value) });
+    }
+
+    private async Task<string> ReadAndStopAsync()
+    {
+        await using VecheServer server = await StartAsync();
+        return Assert.Single((await RangeAsync(server)).Response.Kvs).Value.ToStringUtf8();
+    }
+
     private void Extract(string name, string? directory = null)
     {
         using Stream resource = typeof(EtcdTakeoverTests).Assembly.GetManifestResourceStream("etcd-directories.zip")!;

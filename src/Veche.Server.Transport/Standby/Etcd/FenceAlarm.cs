@@ -9,7 +9,7 @@ namespace Veche.Server.Standby.Etcd;
 internal static class FenceAlarm
 {
     public const string Warning = "a cutover to Veche has fenced this etcd: use the Veche cluster. "
-        + "Run `etcdctl alarm disarm` only if that has not taken over, or both would accept writes";
+        + "Run `etcdctl alarm disarm` only if that has not taken over, or both would accept writes. It also frees a cluster that was restored with the fence";
 
     private const ulong Prefix = 7777;
     private const ulong Clusters = 100_000_000;

@@ -51,7 +51,7 @@ internal sealed partial class ServerLog(ILogger logger)
     [LoggerMessage(EventId = 206, Level = LogLevel.Warning, Message = "wrong user or password: {User}")]
     private static partial void LogInFailed(ILogger logger, string user);
 
-    public void LogInFailed(string user) => LogInFailed(logger, user);
+    public void LogInFailed(string user) => LogInFailed(logger, SafeText.Name(user));
 
     [LoggerMessage(
         EventId = 207,

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
+using Veche.Server;
 using Veche.Server.Audit;
 
 namespace Veche.Cli.Audit;
@@ -124,7 +125,7 @@ internal static class AuditCommand
 
         using JsonDocument document = JsonDocument.Parse(line.Content);
         JsonElement entry = document.RootElement;
-        string who = entry.TryGetProperty("user", out JsonElement user) ? user.GetString()!
+        string who = entry.TryGetProperty("user", out JsonElement user) ? SafeText.Name(user.GetString())
             : entry.TryGetProperty("by_cluster", out _) ? "(cluster)"
             : string.Empty;
         string[] known = ["index", "term", "kind", "user", "by_cluster", "asked_at"];
@@ -134,7 +135,7 @@ internal static class AuditCommand
             about.Append(about.Length > 0 ? ", " : string.Empty)
                 .Append(property.Name)
                 .Append(' ')
-                .Append(property.Value.ValueKind == JsonValueKind.String ? property.Value.GetString() : property.Value.GetRawText());
+                .Append(property.Value.ValueKind == JsonValueKind.String ? SafeText.Name(property.Value.GetString()) : property.Value.GetRawText());
         }
 
         if (line.Refused is { } refused)

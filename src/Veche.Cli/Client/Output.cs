@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Google.Protobuf;
 using Spectre.Console;
+using Veche.Server;
 
 namespace Veche.Cli.Client;
 
@@ -48,7 +49,7 @@ internal sealed class Output(TextWriter writer, OutputFormat format)
     /// <param name="rows">Plain text.</param>
     /// <param name="expendable">Columns that may be left out in a narrow terminal, the first one first; others wrap.</param>
     public void WriteTable(IEnumerable<string> columns, IEnumerable<IEnumerable<string>> rows, params IReadOnlyList<string> expendable) =>
-        Write(FittingTable.Of([.. columns], rows.Select(static row => (string[])[.. row.Select(Markup.Escape)]), expendable, Width));
+        Write(FittingTable.Of([.. columns], rows.Select(static row => (string[])[.. row.Select(Cell)]), expendable, Width));
 
     public void Write(FittingTable table)
     {
@@ -58,6 +59,8 @@ internal sealed class Output(TextWriter writer, OutputFormat format)
             writer.WriteLine($"too narrow for: {string.Join(", ", table.LeftOut)} (-o json has all)");
         }
     }
+
+    private static string Cell(string text) => Markup.Escape(string.Join('\n', text.Split('\n').Select(SafeText.Escape)));
 
     private IAnsiConsole Console()
     {

@@ -15,7 +15,7 @@ internal sealed record Reapplication(RollbackRecord Record, long? ExpectedModRev
     public string Shown => Record.Key ?? (Record.KeyBase64 is { } bytes ? "base64:" + Convert.ToBase64String(bytes) : $"index {Record.Index}");
 
     /// <summary>What a file means: for each key its last state, in the order of the log; and what cannot be written again, with the reason.</summary>
-    public static IReadOnlyList<Reapplication> Plan(IReadOnlyList<RollbackRecord> records, bool all)
+    public static IReadOnlyList<Reapplication> Plan(IReadOnlyList<RollbackRecord> records, bool all, WriterPermissions? permissions = null)
     {
         List<Reapplication> plan = [];
         Dictionary<string, int> byKey = new(StringComparer.Ordinal);
@@ -30,6 +30,7 @@ internal sealed record Reapplication(RollbackRecord Record, long? ExpectedModRev
                 RollbackRecord.CompactedKind => $"cannot be written: {record.Value}",
                 _ => "left alone: only puts and deletes of single keys can be written again",
             };
+            whyNot ??= permissions?.WhyNot(record);
             string key = Convert.ToBase64String(record.KeyBytes);
             if (whyNot is null && byKey.TryGetValue(key, out int at))
             {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Google.Protobuf;
 using Veche.Api;
 using Veche.Cli.Client;
+using Veche.Server;
 using Veche.Server.Semantics;
 using Veche.Server.Start;
 
@@ -69,10 +70,10 @@ internal static class RollbackCommand
             }
 
             output.WriteTable(
-                ["index", "term", "concern", "acknowledged", "lost", "what", "key", "value"],
+                ["index", "term", "concern", "acknowledged", "lost", "what", "key", "value", "user"],
                 records.Select(static record => (string[])[
                     Texts.Number(record.Index), Texts.Number(record.Term), record.Concern, record.Acknowledged, record.Lost, record.Kind,
-                    record.Key ?? Base64(record.KeyBase64), record.Value ?? Base64(record.ValueBase64)]));
+                    record.Key ?? Base64(record.KeyBase64), record.Value ?? Base64(record.ValueBase64), SafeText.Name(record.User)]));
         }));
         return command;
     }
@@ -105,8 +106,19 @@ internal static class RollbackCommand
                         .WriteLineAsync("veche: a dry run does not ask the cluster. The real run skips each key that has changed since.").ConfigureAwait(false);
                 }
 
+                WriterPermissions? permissions = null;
+                if (!context.Parsed.GetValue(dryRun))
+                {
+                    permissions = new WriterPermissions(context.Connection);
+                    await permissions.AskAsync(records, cancellationToken).ConfigureAwait(false);
+                }
+                else if (records.Any(static record => record.User is not null))
+                {
+                    await context.Error.WriteLineAsync("veche: the real run skips each key that its user may not write.").ConfigureAwait(false);
+                }
+
                 int skipped = 0;
-                foreach (Reapplication step in Reapplication.Plan(records, context.Parsed.GetValue(all)))
+                foreach (Reapplication step in Reapplication.Plan(records, context.Parsed.GetValue(all), permissions))
                 {
                     string outcome = step.WhyNot
                         ?? (context.Parsed.GetValue(dryRun)

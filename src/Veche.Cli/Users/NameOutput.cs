@@ -1,4 +1,5 @@
 using Veche.Cli.Client;
+using Veche.Server;
 
 namespace Veche.Cli.Users;
 
@@ -13,7 +14,7 @@ internal static class NameOutput
         }
         else
         {
-            output.WriteLine(line);
+            output.WriteLine(SafeText.Escape(line));
         }
     }
 
@@ -27,7 +28,7 @@ internal static class NameOutput
 
         foreach (string name in names)
         {
-            output.WriteLine(name);
+            output.WriteLine(SafeText.Name(name));
         }
     }
 }

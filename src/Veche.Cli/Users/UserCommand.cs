@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Veche.Api;
 using Veche.Cli.Client;
+using Veche.Server;
 
 namespace Veche.Cli.Users;
 
@@ -86,8 +87,8 @@ internal static class UserCommand
                 return;
             }
 
-            context.Output.WriteLine($"User: {user}");
-            context.Output.WriteLine($"Roles: {string.Join(' ', response.Roles)}");
+            context.Output.WriteLine($"User: {SafeText.Name(user)}");
+            context.Output.WriteLine($"Roles: {string.Join(' ', response.Roles.Select(SafeText.Name))}");
         });
     }
 

@@ -67,6 +67,7 @@ internal sealed class RollbackFiles(string? directory, KeyValueStore store, Writ
             Term = entry.Term,
             Time = now,
             Origin = origin.ToString(),
+            User = command.Caller is { User.Length: > 0 } caller ? caller.User : null,
             Concern = concern,
             Acknowledged = AcknowledgementOf(WriteConcern.Parse(concern), rollback, entry.Position) switch
             {

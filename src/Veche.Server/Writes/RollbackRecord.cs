@@ -35,6 +35,9 @@ public sealed record RollbackRecord
     /// <summary>The member whose client wrote it, or the superseded cluster, in hexadecimal.</summary>
     public required string Origin { get; init; }
 
+    /// <summary>The user who asked for it. Null without authentication, and for a superseded primary, whose writes had been allowed.</summary>
+    public string? User { get; init; }
+
     /// <summary>How it was to be acknowledged.</summary>
     public required string Concern { get; init; }
 

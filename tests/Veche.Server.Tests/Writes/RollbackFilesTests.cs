@@ -39,12 +39,13 @@ public sealed class RollbackFilesTests : IDisposable
                     string.Empty,
                     new Command { DeleteRange = new DeleteRangeRequest { Key = ByteString.CopyFromUtf8("a/"), RangeEnd = ByteString.CopyFromUtf8("a0") } }),
                 Write(13, "all", new Command { Txn = new TxnRequest() }),
-                Write(14, "1", new Command { Put = new PutRequest { Key = ByteString.CopyFromUtf8("b") } }),
+                Write(14, "1", new Command { Caller = new Caller { User = "alice" }, Put = new PutRequest { Key = ByteString.CopyFromUtf8("b") } }),
             ]);
         string path = Assert.Single(Directory.EnumerateFiles(_directory, "*.jsonl"));
         Assert.Equal("20261127T010203000Z-term3-index10.jsonl", Path.GetFileName(path));
         IReadOnlyList<RollbackRecord> records = RollbackRecord.ReadFile(path);
         Assert.Equal(["yes", "yes", "no", "no", "unknown"], records.Select(static record => record.Acknowledged));
+        Assert.Equal([null, null, null, null, "alice"], records.Select(static record => record.User));
         Assert.Equal(["put", "put", "delete_range", "txn", "put"], records.Select(static record => record.Kind));
         Assert.Equal(
             ("a/1", "one", "leader", "yes", "conflict", 0L),

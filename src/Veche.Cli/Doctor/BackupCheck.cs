@@ -1,4 +1,5 @@
 using System.Globalization;
+using Veche.Api.Members;
 
 namespace Veche.Cli.Doctor;
 
@@ -15,7 +16,7 @@ internal static class BackupCheck
     private const double RecentGapSeconds = 7 * 24 * 3600;
 
     public static Finding Of(Patient patient) =>
-        patient.Max("veche_archive_timestamp_seconds") is { } archivedAt ? Failure(patient) ?? Progress(patient, archivedAt)
+        patient.Max("veche_archive_timestamp_seconds") is { } archivedAt ? Failure(patient) ?? WithPlace(patient, Progress(patient, archivedAt))
         : Checkup.Total(patient, "etcd_disk_backend_snapshot_duration_seconds_count") > 0
             ? new Finding(Subject, Verdict.Fine, "a snapshot was saved since the members were started")
         : Checkup.Measured(patient, "etcd_server_has_leader", Subject, string.Empty) is { Verdict: Verdict.Unknown } unknown ? unknown
@@ -34,6 +35,19 @@ internal static class BackupCheck
         : NamesWith(patient, "veche_archive_failing") is { Length: > 0 } failing
             ? new Finding(Subject, Verdict.Wrong, $"the archive cannot be written at {failing}", SeeLog)
         : null;
+
+    private static Finding WithPlace(Patient patient, Finding progress)
+    {
+        DescribeReply[] writers = [.. patient.Answering.Select(static member => member.Status.More!).Where(static more => more is { Archive.Length: > 0 })];
+        if (progress.Verdict != Verdict.Fine || writers.Length == 0)
+        {
+            return progress;
+        }
+
+        return Array.Find(writers, static more => more.ArchiveIsInDataDirectory) is { } inside
+            ? new Finding(Subject, Verdict.Look, $"the archive {inside.Archive} would be lost with its data directory", "set --veche-archive to other storage")
+            : progress with { Why = $"{progress.Why}, in {string.Join(" and ", writers.Select(static more => more.Archive).Distinct())}" };
+    }
 
     private static Finding Progress(Patient patient, double archivedAt)
     {

@@ -13,6 +13,15 @@ internal sealed record MemberExam(EndpointStatus Status, Metrics? Metrics, TimeS
 
     /// <summary>Its client and peer URLs, as far as they are known.</summary>
     public IEnumerable<string> Urls => Status.Member is { } known ? known.ClientURLs.Concat(known.PeerURLs) : [Status.Endpoint];
+
+    /// <summary>False for etcd, for earlier versions, and for a member that does not answer.</summary>
+    public bool ReportsListeners => Status.More is { ClientListeners.Count: > 0 };
+
+    /// <summary>Those that it listens on, and those that it advertises: a proxy may lead from the one to the other.</summary>
+    public IEnumerable<string> ClientUrls => [.. Status.More?.ClientListeners ?? [], .. Status.Member?.ClientURLs ?? [Status.Endpoint]];
+
+    /// <inheritdoc cref="ClientUrls"/>
+    public IEnumerable<string> PeerUrls => [.. Status.More?.PeerListeners ?? [], .. Status.Member?.PeerURLs ?? []];
 }
 
 /// <summary>A cluster, as it shows itself from outside.</summary>
@@ -30,10 +39,6 @@ internal sealed record Patient(IReadOnlyList<MemberExam> Members, bool? HasUsers
     public CertificateView? OwnCertificate { get; init; }
 
     public bool MembersAreUnknown => Members.Any(static member => member.Status.MembersAreUnknown);
-
-    /// <summary>Only this machine reaches it.</summary>
-    public bool IsLocal { get; } = Members.SelectMany(static member => member.Urls).All(static url =>
-        !Uri.TryCreate(url, UriKind.Absolute, out Uri? address) || address.IsLoopback || address.Scheme.StartsWith("unix", StringComparison.Ordinal));
 
     /// <summary>The highest value of a metric among the members; null when none has it.</summary>
     public double? Max(string metric) => Answering.Max(member => member.Metrics?.Sum(metric));

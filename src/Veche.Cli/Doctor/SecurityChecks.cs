@@ -41,34 +41,58 @@ internal static class SecurityChecks
             : new Finding("certificates", Verdict.Fine, $"all are valid until at least {Time(all.Min(static one => one.View.NotAfterMs))}");
     }
 
-    public static Finding ClientEncryption(Patient patient) =>
-        Encryption(
-            patient,
-            "encryption for clients",
-            [.. patient.Members.SelectMany(static member => member.Status.Member?.ClientURLs ?? [member.Status.Endpoint])],
-            "--cert-file and --key-file, and https in --listen-client-urls");
+    public static Finding ClientEncryption(Patient patient) => Encryption(
+        patient,
+        "encryption for clients",
+        [.. patient.Members.SelectMany(static member => member.ClientUrls)],
+        "--cert-file and --key-file, and only https in --listen-client-urls and --listen-client-http-urls");
 
-    public static Finding PeerEncryption(Patient patient) =>
-        Encryption(
-            patient,
-            "encryption between members",
-            [.. patient.Members.SelectMany(static member => member.Status.Member?.PeerURLs ?? [])],
-            "--peer-cert-file, --peer-key-file and --peer-trusted-ca-file, and https in the peer URLs");
+    public static Finding PeerEncryption(Patient patient)
+    {
+        const string Subject = "encryption between members";
+        const string Advice = "--peer-cert-file, --peer-key-file and --peer-trusted-ca-file, and https in the peer URLs";
+        Finding encryption = Encryption(patient, Subject, [.. patient.Members.SelectMany(static member => member.PeerUrls)], Advice);
+        string open = string.Join(", ", patient.Members
+            .Where(static member => member is { ReportsListeners: true, Status.More.VerifiesPeers: false } && !member.PeerUrls.All(IsLocal))
+            .Select(static member => member.Name));
+        return encryption.Verdict == Verdict.Wrong || open.Length == 0 ? encryption : new Finding(
+            Subject, Verdict.Wrong, $"on, but the peer port of {open} asks for no certificate: anyone who reaches it can read and change everything", Advice);
+    }
 
     private static Finding Encryption(Patient patient, string subject, List<string> urls, string advice)
     {
-        string? plain = urls.Find(static url => url.StartsWith("http:", StringComparison.Ordinal));
-        return plain is null && (patient.MembersAreUnknown || urls.Count == 0) ? new Finding(subject, Verdict.Unknown, "the members' URLs are not known")
-            : plain is null ? new Finding(subject, Verdict.Fine, "on")
-            : patient.IsLocal ? new Finding(subject, Verdict.Fine, "off, and only this machine reaches the members")
-            : new Finding(subject, Verdict.Wrong, $"off: anyone on the network path to {plain} can read and change everything", advice);
+        List<string> plain = urls.FindAll(static url => url.StartsWith("http:", StringComparison.Ordinal));
+        if (plain.Find(static url => !IsLocal(url)) is { } exposed)
+        {
+            return new Finding(subject, Verdict.Wrong, $"off: anyone on the network path to {exposed} can read and change everything", advice);
+        }
+
+        if (plain.Count == 0)
+        {
+            return patient.MembersAreUnknown || urls.Count == 0
+                ? new Finding(subject, Verdict.Unknown, "the members' URLs are not known")
+                : Fine(patient, subject, "on");
+        }
+
+        return Fine(patient, subject, urls.TrueForAll(IsLocal) ? "off, and only this machine reaches the members" : $"on, except on loopback at {plain[0]}");
     }
+
+    /// <summary>Says so when that rests on advertised URLs alone.</summary>
+    private static Finding Fine(Patient patient, string subject, string why)
+    {
+        string unseen = string.Join(", ", patient.Members.Where(static member => !member.ReportsListeners).Select(static member => member.Name));
+        return new Finding(subject, Verdict.Fine, unseen.Length == 0 ? why : $"by the advertised URLs: {why}. The listeners of {unseen} were not seen");
+    }
+
+    private static bool IsLocal(string url) =>
+        url.StartsWith("unix", StringComparison.Ordinal) || (Uri.TryCreate(url, UriKind.Absolute, out Uri? address) && address.IsLoopback);
 
     public static Finding Users(Patient patient) => patient switch
     {
         { HasUsers: true } => new Finding("users", Verdict.Fine, "authentication is on"),
         { HasUsers: null } => new Finding("users", Verdict.Unknown, "no member says whether authentication is on"),
-        { IsLocal: true } => new Finding("users", Verdict.Fine, "authentication is off, and only this machine reaches the members"),
+        _ when patient.Members.All(static member => member.ClientUrls.Concat(member.PeerUrls).All(IsLocal)) =>
+            Fine(patient, "users", "authentication is off, and only this machine reaches the members"),
         _ =>
             new Finding(
                 "users",

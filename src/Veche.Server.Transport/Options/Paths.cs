@@ -26,6 +26,12 @@ internal static partial class Paths
         return problem is not null ? throw new OptionException($"{shown} is '{path}': {problem}") : isInHome ? home + path[1..] : path;
     }
 
+    /// <summary>Whether it begins like a URL, even a mistyped one. A single letter is a drive.</summary>
+    public static bool IsUrl(string path) => Scheme().IsMatch(path);
+
+    [GeneratedRegex(@"^\s*([A-Za-z][A-Za-z0-9+.-]+:[/\\]|[sS]3(:|//)|arn:)")]
+    private static partial Regex Scheme();
+
     [GeneratedRegex(@"^~[A-Za-z_][\w.-]*/")]
     private static partial Regex OtherHome();
 

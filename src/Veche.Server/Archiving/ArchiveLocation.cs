@@ -15,8 +15,23 @@ public static class ArchiveLocation
     public static IArchiveStorage Open(string location) => new BoundedStorage(OpenUnbounded(location), BoundedStorage.DefaultTimeout, TimeProvider.System);
 
     /// <summary>The same, for a caller that puts its own <see cref="BoundedStorage"/> around it.</summary>
-    internal static IArchiveStorage OpenUnbounded(string location) =>
-        location.StartsWith(S3Storage.Scheme, StringComparison.Ordinal) ? new S3Storage(location, AwsEnvironment.OfProcess) : new DirectoryStorage(location);
+    internal static IArchiveStorage OpenUnbounded(string location)
+    {
+        if (ProblemOf(location) is { } problem)
+        {
+            throw new IOException($"the archive {problem}");
+        }
+
+        return IsS3(location) ? new S3Storage(location, AwsEnvironment.OfProcess) : new DirectoryStorage(location);
+    }
+
+    internal static bool IsS3(string location) => location.StartsWith(S3Storage.Scheme, StringComparison.Ordinal);
+
+    /// <summary>Why a location cannot mean what it says; null when it can. It is not quoted: a URL may hold a password.</summary>
+    internal static string? ProblemOf(string location) => IsS3(location) || !Options.Paths.IsUrl(location)
+        ? null
+        : "must be a directory or s3://BUCKET/FOLDER, and no other URL. For another store with S3's API, also set AWS_ENDPOINT_URL. "
+            + "For a local folder of that name, which an earlier version may have filled, begin with ./";
 
     /// <summary>Reads a key: 32 bytes in Base64, as <c>openssl rand -base64 32</c> writes them.</summary>
     /// <exception cref="InvalidDataException">There is no key in it.</exception>

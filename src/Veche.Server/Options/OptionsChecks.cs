@@ -12,6 +12,9 @@ internal static class OptionsChecks
         CheckTimes(options);
         CheckAudit(options);
         CheckArchive(options);
+        CheckLocal("--data-dir", options.DataDirectory);
+        CheckLocal("--wal-dir", options.WalDirectory);
+        CheckLocal("--veche-audit-dir", options.AuditDirectory);
         options.Source.Check();
         if (options.Zone.Length > 64 || !options.Zone.All(static character => char.IsAsciiLetterOrDigit(character) || character is '.' or '-' or '_'))
         {
@@ -125,9 +128,23 @@ internal static class OptionsChecks
             throw new OptionException("--veche-archive should name a directory, or s3://BUCKET/FOLDER");
         }
 
+        if (options.Archive is { } archive && Archiving.ArchiveLocation.ProblemOf(archive) is { } problem)
+        {
+            throw new OptionException($"--veche-archive {problem}");
+        }
+
         if (options.ArchiveKeyFile is not null && options.Archive is null)
         {
             throw new OptionException("--veche-archive-key-file needs --veche-archive: the key encrypts the archive");
+        }
+    }
+
+    /// <summary>A folder that exists under such a name may hold the member's data, and stays in use.</summary>
+    private static void CheckLocal(string flag, string? directory)
+    {
+        if (directory is not null && Paths.IsUrl(directory) && !Directory.Exists(directory))
+        {
+            throw new OptionException($"{flag} must be the path of a directory, not a URL");
         }
     }
 

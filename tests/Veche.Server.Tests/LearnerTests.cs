@@ -24,6 +24,12 @@ public sealed class LearnerTests : SocketClusterTests
         await RefusedAsync(new Cluster.ClusterClient(ChannelTo("m1")).MemberListAsync(new MemberListRequest()).ResponseAsync);
         using AsyncDuplexStreamingCall<WatchRequest, WatchResponse> watch = new Watch.WatchClient(ChannelTo("m1")).Watch();
         await RefusedAsync(watch.ResponseStream.MoveNext(default));
+        foreach ((string version, bool isNewer) in new[] { ("3.4", false), ("3.5", false), ("3.6", true), ("3.10", true), ("unknown", false) })
+        {
+            Assert.Equal(
+                (isNewer ? StatusCode.FailedPrecondition : StatusCode.Unavailable, "etcdserver: rpc not supported for learner"),
+                await Auth.AuthServer.RefusedAsync(learner.PutAsync(new PutRequest { Key = B("a") }, new Metadata { { "client-api-version", version } })));
+        }
     }
 
     private static async Task RefusedAsync(Task call)

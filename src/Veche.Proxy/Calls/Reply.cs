@@ -73,8 +73,10 @@ internal static class Reply
 
     /// <summary>The member will not do it, but another one may.</summary>
     public static bool SaysUnavailable(HttpResponseMessage response) =>
-        response.Headers.NonValidated.TryGetValues(StatusHeader, out HeaderStringValues status)
-            && status.ToString() == ((int)StatusCode.Unavailable).ToString(CultureInfo.InvariantCulture);
+        (response.Headers.NonValidated.TryGetValues(StatusHeader, out HeaderStringValues status)
+            && status.ToString() == ((int)StatusCode.Unavailable).ToString(CultureInfo.InvariantCulture))
+        || (response.Headers.NonValidated.TryGetValues(MessageHeader, out HeaderStringValues message)
+            && message.ToString() == "etcdserver: rpc not supported for learner");
 
     /// <summary>In JSON the status is that of any exhausted resource.</summary>
     public static bool SaysNoSpace(HttpResponseMessage response) => response.StatusCode == System.Net.HttpStatusCode.TooManyRequests

@@ -21,7 +21,7 @@ internal sealed class LearnerLimits(MemberContext member, MemberDirectory direct
             || !IsOfEtcd(context);
         if (!open)
         {
-            Refuse();
+            Refuse(context.Asked("client-api-version"));
         }
 
         if (context.RequestHeaders.GetValue("hasleader") == "true" && member.Host.Status.Leader.IsNone)
@@ -40,7 +40,7 @@ internal sealed class LearnerLimits(MemberContext member, MemberDirectory direct
     {
         if (request is not SnapshotRequest && IsOfEtcd(context))
         {
-            Refuse();
+            Refuse(context.Asked("client-api-version"));
         }
 
         return continuation(request, responseStream, context);
@@ -52,17 +52,21 @@ internal sealed class LearnerLimits(MemberContext member, MemberDirectory direct
         ServerCallContext context,
         DuplexStreamingServerMethod<TRequest, TResponse> continuation)
     {
-        Refuse();
+        // Every Go client opens a watch or a keep-alive elsewhere after Unavailable.
+        Refuse(clientVersion: null);
         return continuation(requestStream, responseStream, context);
     }
 
     private static bool IsOfEtcd(ServerCallContext context) => !context.Method.StartsWith("/grpc.", StringComparison.Ordinal);
 
-    private void Refuse()
+    /// <summary>etcd 3.6 changed the code, and the Go client tries its next endpoint only after the code of its own version.</summary>
+    private void Refuse(string? clientVersion)
     {
         if (directory.IsLearner)
         {
-            throw new RpcException(MembershipErrors.LearnerMayNot);
+            Status refusal = MembershipErrors.LearnerMayNot;
+            bool isNewer = Version.TryParse(clientVersion, out Version? version) && version >= new Version(3, 6);
+            throw new RpcException(isNewer ? new Status(StatusCode.FailedPrecondition, refusal.Detail) : refusal);
         }
     }
 }

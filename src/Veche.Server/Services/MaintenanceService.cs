@@ -158,7 +158,10 @@ internal sealed class MaintenanceService(
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
         try
         {
-            await SnapshotStream.SendAsync(backup, response => responseStream.WriteAsync(response, ended.Token), ended.Token).ConfigureAwait(false);
+            // etcd has set the field since 3.6.
+            string version = Version.Parse(versions.Current) >= new Version(3, 6) ? versions.Current : string.Empty;
+            await SnapshotStream.SendAsync(backup, piece => responseStream.WriteAsync(new(piece) { Version = version }, ended.Token), ended.Token)
+                .ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {

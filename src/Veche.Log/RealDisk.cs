@@ -36,7 +36,7 @@ public sealed class RealDisk : IDisk, IDisposable
 
         try
         {
-            _lock = new FileStream(Path.Combine(_directory, LockName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, 1);
+            _lock = PrivateFile.Open(Path.Combine(_directory, LockName), FileMode.OpenOrCreate, FileShare.None);
         }
         catch (IOException exception) when (IsLocked(exception))
         {
@@ -75,7 +75,7 @@ public sealed class RealDisk : IDisk, IDisposable
     public IDiskFile Open(string name)
     {
         SafeFileHandle? handle = null;
-        Change(() => handle = File.OpenHandle(PathOf(name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
+        Change(() => handle = PrivateFile.OpenHandle(PathOf(name)));
         return new RealFile(_directory, handle!);
     }
 

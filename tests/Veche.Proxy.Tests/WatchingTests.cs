@@ -136,6 +136,26 @@ public sealed class WatchingTests
         Assert.True(await watch.NextAsync() is { WatchId: -1, Header.Revision: 2, Events.Count: 0 });
     }
 
+    [Theory]
+    [InlineData("root", "ann")]
+    [InlineData("ann", "root")]
+    public async Task A_shared_watch_ends_only_for_the_user_who_loses_the_permission(string owner, string joiner)
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync();
+        CallInvoker proxied = await cluster.ProxyAsync();
+        await AuthSetup.EnableAsync(cluster.Direct(), reader: "ann", stranger: "bob", key: "k");
+        using TestWatch first = new(proxied, await AuthSetup.LogInAsync(proxied, owner)), second = new(proxied, await AuthSetup.LogInAsync(proxied, joiner));
+        await first.CreateAsync("k");
+        await second.CreateAsync("k");
+        await cluster.UntilAsync(Watchers, 1);
+
+        Metadata root = await AuthSetup.LogInAsync(proxied, "root");
+        await new Auth.AuthClient(proxied).UserRevokeRoleAsync(new() { Name = "ann", Role = "readers" }, root);
+        await new KV.KVClient(proxied).PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8("k"), Value = ByteString.CopyFromUtf8("v") }, root);
+        Assert.Equal(["v"], await (owner == "root" ? first : second).ValuesAsync(1));
+        Assert.Contains("permission denied", (await (owner == "ann" ? first : second).NextAsync()).CancelReason);
+    }
+
     [Fact]
     public async Task Who_may_not_see_a_key_does_not_get_it_by_way_of_somebody_who_may()
     {

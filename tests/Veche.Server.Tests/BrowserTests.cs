@@ -37,6 +37,25 @@ public sealed class BrowserTests
         }
     }
 
+    [Theory]
+    [InlineData("https://good.test", true)]
+    [InlineData("its own", true)]
+    [InlineData("https://good.test.evil.test", false)]
+    [InlineData("http://127.0.0.1", false)]
+    [InlineData("null", false)]
+    public async Task Other_sites_can_neither_write_nor_open_a_web_socket(string origin, bool isAllowed)
+    {
+        await using AuthServer server = await StartAsync(QuickServer.Options with { Cors = ["https://good.test"] });
+        string address = server.Server.ClientAddresses[0];
+        using var http = new HttpClient { DefaultRequestHeaders = { { "Origin", origin == "its own" ? address : origin } } };
+        using var body = new StringContent("{\"key\":\"YQ==\"}");
+        Assert.Equal(isAllowed ? 200 : 403, (int)(await http.PostAsync(new Uri(address + "/v3/kv/put"), body)).StatusCode);
+        Assert.Equal(isAllowed ? 1 : 0, (await server.Keys.RangeAsync(new RangeRequest { Key = B("a") })).Count);
+
+        using var socket = new System.Net.WebSockets.ClientWebSocket();
+        Assert.Equal(isAllowed, await Record.ExceptionAsync(() => socket.ConnectAsync(new Uri($"ws{address[4..]}/v3/watch"), http, default)) is null);
+    }
+
     /// <summary>A site may let its own name point to this machine, and its pages would be let in (DNS rebinding). gRPC clients are none of a browser.</summary>
     [Fact]
     public async Task A_member_with_a_list_of_names_goes_by_no_other()

@@ -40,7 +40,7 @@ internal sealed class PeerDialer(
             Stream stream = new NetworkStream(socket, ownsSocket: false);
             if (tls is not null)
             {
-                var secured = new SslStream(stream, leaveInnerStreamOpen: false);
+                var secured = new PeerTlsStream(stream, socket);
                 SslClientAuthenticationOptions settings = OfflineTls.From(tls.Client(file?.CertificateHost ?? address.Host));
                 await secured.AuthenticateAsClientAsync(settings, timeout.Token).ConfigureAwait(false);
                 stream = secured;

@@ -211,7 +211,7 @@ internal sealed class PeerListener : IAsyncDisposable
             var stream = new ThreadStream(socket);
             await using (stream.ConfigureAwait(false))
             {
-                (Stream secured, Handshake hello)? greeted = await GreetAsync(stream, remote).ConfigureAwait(false);
+                (Stream secured, Handshake hello)? greeted = await GreetAsync(socket, stream, remote).ConfigureAwait(false);
                 if (greeted is not { } peer)
                 {
                     return;
@@ -292,12 +292,12 @@ internal sealed class PeerListener : IAsyncDisposable
         }
     }
 
-    private async Task<(Stream Stream, Handshake Hello)?> GreetAsync(Stream stream, string remote)
+    private async Task<(Stream Stream, Handshake Hello)?> GreetAsync(Socket socket, Stream stream, string remote)
     {
         using Deadline timeout = _clock.Limit(HandshakeTimeout, _stop.Token);
         if (_tls is not null)
         {
-            var secured = new SslStream(stream, leaveInnerStreamOpen: false);
+            var secured = new PeerTlsStream(stream, socket);
             SslServerAuthenticationOptions settings = _tls.Server();
             settings.ClientCertificateRequired |= !_tls.AllowsMembersWithoutCertificate;
             await secured.AuthenticateAsServerAsync(Network.OfflineTls.From(settings), timeout.Token).ConfigureAwait(false);

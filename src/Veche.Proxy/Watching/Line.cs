@@ -166,7 +166,7 @@ internal sealed class Line(WatchHub hub, MemberPool members, Caller caller, Time
 
     private Task<Status> ServeAsync(MemberLink member, Patience patience) => MemberStream.RunAsync(
         new Watch.WatchClient(member.Invoker).Watch,
-        caller.Headers,
+        [.. caller.Headers, new Metadata.Entry(Server.SharedWatches.Header, "true")],
         _requests.Reader,
         response =>
         {

@@ -29,16 +29,12 @@ internal sealed class RevocationList
     }
 
     /// <summary>Each CA numbers its certificates itself, so only the issuer's lists count. If the file has none, every list counts, as in etcd.</summary>
-    public bool Revokes(X509Certificate2 leaf)
-    {
-        string serial = Normal(leaf.SerialNumberBytes.Span);
-        return _serialsByIssuer.TryGetValue(leaf.IssuerName.Name, out HashSet<string>? serials)
-            ? serials.Contains(serial)
-            : _serialsByIssuer.Values.Any(others => others.Contains(serial));
-    }
+    public bool Revokes(CertificateSerial leaf) => _serialsByIssuer.TryGetValue(leaf.Issuer, out HashSet<string>? serials)
+        ? serials.Contains(leaf.Number)
+        : _serialsByIssuer.Values.Any(others => others.Contains(leaf.Number));
 
     /// <summary>For a CA on the way to the trusted one, only its issuer's lists count.</summary>
-    public bool RevokesCa(X509Certificate2 authority) => _serialsByIssuer.ContainsKey(authority.IssuerName.Name) && Revokes(authority);
+    public bool RevokesCa(CertificateSerial authority) => _serialsByIssuer.ContainsKey(authority.Issuer) && Revokes(authority);
 
     private static byte[] DerOf(byte[] file)
     {
@@ -84,10 +80,16 @@ internal sealed class RevocationList
             AsnReader revoked = list.ReadSequence();
             while (revoked.HasData)
             {
-                serials.Add(Normal(revoked.ReadSequence().ReadIntegerBytes().Span));
+                serials.Add(CertificateSerial.Normal(revoked.ReadSequence().ReadIntegerBytes().Span));
             }
         }
     }
+}
 
-    private static string Normal(ReadOnlySpan<byte> serial) => Convert.ToHexString(serial.TrimStart((byte)0));
+/// <summary>How a revocation list names a certificate.</summary>
+internal readonly record struct CertificateSerial(string Issuer, string Number)
+{
+    public static CertificateSerial Of(X509Certificate2 certificate) => new(certificate.IssuerName.Name, Normal(certificate.SerialNumberBytes.Span));
+
+    public static string Normal(ReadOnlySpan<byte> serial) => Convert.ToHexString(serial.TrimStart((byte)0));
 }

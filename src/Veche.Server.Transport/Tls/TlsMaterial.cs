@@ -82,14 +82,14 @@ internal sealed class TlsMaterial
         X509ChainPolicy policy = NewPolicy();
         policy.ExtraStore.AddRange(sent?.ChainPolicy.ExtraStore ?? []);
         policy.ApplicationPolicy.Add(purpose);
-        return CertificateTrust.Accepts(policy, shown, authority => _revoked?.RevokesCa(authority) == true);
+        return CertificateTrust.Accepts(policy, shown, authority => _revoked?.RevokesCa(CertificateSerial.Of(authority)) == true);
     }
 
     /// <summary>Without a policy, the framework fetches the URLs in the other side's certificate before it calls back.</summary>
     public X509ChainPolicy NewPolicy() => CertificateTrust.PolicyFor(_trusted);
 
-    /// <summary>On the revocation list.</summary>
-    public bool IsRevoked(X509Certificate2 shown) => _revoked is not null && _revoked.Revokes(shown);
+    /// <summary>A certificate, or one of the CAs after it, is on a revocation list.</summary>
+    public bool IsRevoked(params CertificateSerial[] chain) => _revoked is not null && (_revoked.Revokes(chain[0]) || chain.Skip(1).Any(_revoked.RevokesCa));
 
     private static SslStreamCertificateContext LoadCertificate(string certificateFile, string keyFile, string side) => Try(
         () =>

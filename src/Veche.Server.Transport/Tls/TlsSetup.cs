@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Veche.Hosting;
+using Veche.Hosting.Peers;
 using Veche.Server.Options;
 
 namespace Veche.Server.Tls;
@@ -22,11 +23,20 @@ internal static class TlsSetup
     {
         TlsFiles files = source.Files;
         CipherSuitesPolicy? ciphers = CipherSuites.PolicyFor(files.CipherSuites);
+        var connections = new RevocableConnections(source);
         return new TlsHandshakeCallbackOptions
         {
-            OnConnection = _ =>
+            OnConnection = context =>
             {
-                SslServerAuthenticationOptions options = ServerSide(files, source.Current, ciphers);
+                TlsMaterial material = source.Current;
+                SslServerAuthenticationOptions options = ServerSide(files, material, ciphers);
+                if (context.Connection is { ConnectionClosed: var closed } connection)
+                {
+                    options.RemoteCertificateValidationCallback = Then(
+                        options.RemoteCertificateValidationCallback!,
+                        (_, chain) => connections.Add(chain, material, () => !closed.IsCancellationRequested, connection.Abort));
+                }
+
                 options.ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
                 return ValueTask.FromResult(options);
             },
@@ -40,12 +50,49 @@ internal static class TlsSetup
     {
         TlsFiles files = source.Files;
         CipherSuitesPolicy? ciphers = CipherSuites.PolicyFor(files.CipherSuites);
-        return new PeerTls(() => ServerSide(files, source.Current, ciphers), host => ClientSide(files, source.Current, ciphers, host))
+        var connections = new RevocableConnections(source);
+        return new PeerTls(Server, Client)
         {
             // As in etcd, the flags decide.
             AllowsMembersWithoutCertificate = true,
         };
+
+        SslServerAuthenticationOptions Server()
+        {
+            TlsMaterial material = source.Current;
+            SslServerAuthenticationOptions options = ServerSide(files, material, ciphers);
+            options.RemoteCertificateValidationCallback = Tracked(options.RemoteCertificateValidationCallback!, material);
+            return options;
+        }
+
+        SslClientAuthenticationOptions Client(string host)
+        {
+            TlsMaterial material = source.Current;
+            SslClientAuthenticationOptions options = ClientSide(files, material, ciphers, host);
+            options.RemoteCertificateValidationCallback = Tracked(options.RemoteCertificateValidationCallback!, material);
+            return options;
+        }
+
+        RemoteCertificateValidationCallback Tracked(RemoteCertificateValidationCallback validate, TlsMaterial material) => Then(validate, (sender, chain) =>
+        {
+            if (sender is PeerTlsStream stream)
+            {
+                connections.Add(chain, material, () => stream.IsOpen, stream.Abort);
+            }
+        });
     }
+
+    private static RemoteCertificateValidationCallback Then(RemoteCertificateValidationCallback validate, Action<object, X509Chain?> accepted) =>
+        (sender, certificate, chain, errors) =>
+        {
+            if (!validate(sender, certificate, chain, errors))
+            {
+                return false;
+            }
+
+            accepted(sender, chain);
+            return true;
+        };
 
     private static SslServerAuthenticationOptions ServerSide(TlsFiles files, TlsMaterial material, CipherSuitesPolicy? ciphers) => new()
     {
@@ -87,8 +134,8 @@ internal static class TlsSetup
         shown is null ? "none was shown"
         : CertificateValidity.OfChain(string.Empty, [shown]).ProblemAt(DateTimeOffset.UtcNow) is { } outOfDate ? $"it {outOfDate}"
         : !isTrusted(shown) ? "no trusted CA has signed it, or a CA in its chain has expired, or its key usage does not allow this"
-        : !IsAllowed(files, shown) ? $"the name '{CertificateNames.CommonName(shown)}' is not among those that are allowed"
-        : material.IsRevoked(shown) ? "it was revoked"
+        : !IsAllowed(files, shown) ? $"the name '{SafeText.Name(CertificateNames.CommonName(shown))}' is not among those that are allowed"
+        : material.IsRevoked(CertificateSerial.Of(shown)) ? "it was revoked"
         : null;
 
     /// <summary>

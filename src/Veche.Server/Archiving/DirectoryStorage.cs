@@ -56,7 +56,7 @@ internal sealed class DirectoryStorage(string directory) : IArchiveStorage, IRep
             string part = Path.Combine(folder, Unfinished + Path.GetFileName(path));
             try
             {
-                using (var file = new FileStream(part, FileMode.Create, FileAccess.Write, FileShare.None))
+                using (FileStream file = PrivateFile.Open(part, FileMode.Create, FileShare.None))
                 {
                     file.Write(content.Span);
                     DiskSync.SyncFile(file);

@@ -103,6 +103,18 @@ internal static class AccessRules
         "/veche.v1.Standby/Status",
     };
 
+    /// <summary>
+    /// The store lets root do these by its name, at whatever revision of the users it was identified. So a member that is behind must catch up before
+    /// it accepts a token for them.
+    /// </summary>
+    public static bool TrustsRootsName(string method) => method
+        is "/etcdserverpb.KV/Compact"
+        or "/etcdserverpb.Maintenance/Alarm"
+        or "/etcdserverpb.Lease/LeaseRevoke"
+        or "/etcdserverpb.Lease/LeaseTimeToLive"
+        or "/etcdserverpb.Lease/LeaseLeases"
+        || (method.StartsWith("/etcdserverpb.Auth/", StringComparison.Ordinal) && Of(method) != Access.Open);
+
     /// <summary>Whether a method may be called with one of the <see cref="LocalTokens"/>.</summary>
     public static bool AcceptsLocalToken(string method) => LocalReads.Contains(method);
 

@@ -122,6 +122,11 @@ internal sealed class AuthGate(MemberContext member, Authenticator authenticator
             await confirmation.ConfirmAsync(context.CancellationToken).ConfigureAwait(false);
         }
 
+        if (AccessRules.TrustsRootsName(context.Method) && Authenticator.TokenOf(context) is not null)
+        {
+            await confirmation.ConfirmAsync(context.CancellationToken).ConfigureAwait(false);
+        }
+
         if (!member.Store.Auth.IsEnabled
             || access is Access.Open or Access.EachMessage
             || await RefusalAsync(context, access).ConfigureAwait(false) is not { } refusal)

@@ -5,17 +5,19 @@ using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Server.Options;
 using Veche.Store;
+using Veche.Store.Auth;
 
 namespace Veche.Server.Auth;
 
 /// <summary>
-/// Tokens that say themselves whose they are, signed. No member has to remember them, so they outlive restarts; they end with their time, and
-/// for keys with the next change of users, roles or permissions, because the revision is in them.
+/// Tokens that say themselves whose they are, signed. No member has to remember them, so they outlive restarts; they end with their time or
+/// their user's password, and for keys with the next change of users, roles or permissions, because the revision is in them.
 /// </summary>
 internal sealed class JwtTokens : ITokens
 {
     private const string UserClaim = "username";
     private const string RevisionClaim = "revision";
+    private const string CredentialClaim = "credential";
     private static readonly StoreError OnlyChecks = new(StoreErrorCode.Unknown, "auth: token signing attempted with verify-only key");
 
     private readonly MemberContext _member;
@@ -61,18 +63,47 @@ internal sealed class JwtTokens : ITokens
             && user is not null
             && jwt.TryGetPayloadValue(RevisionClaim, out ulong revision)
             && revision > 0
-            ? new Caller { User = user, Revision = revision }
+            ? UnlessRevoked(jwt, new Caller { User = user, Revision = revision })
             : null;
     }
 
-    public ValueTask<AuthenticateResponse?> IssueAsync(string user, ulong checkedRevision, CancellationToken cancellationToken) =>
-        _sign is null ? throw new StoreException(OnlyChecks)
-        : _member.Store.Auth.Revision != checkedRevision ? ValueTask.FromResult<AuthenticateResponse?>(null)
-        : ValueTask.FromResult<AuthenticateResponse?>(new AuthenticateResponse { Header = _member.NewHeader(), Token = Make(user, checkedRevision) });
-
-    private string Make(string user, ulong revision) => _handler.CreateToken(new SecurityTokenDescriptor
+    public ValueTask<AuthenticateResponse?> IssueAsync(string user, ulong checkedRevision, CancellationToken cancellationToken)
     {
-        Claims = new Dictionary<string, object> { [UserClaim] = user, [RevisionClaim] = (long)revision },
+        if (_sign is null)
+        {
+            throw new StoreException(OnlyChecks);
+        }
+
+        AuthView auth = _member.Store.Auth;
+        if (auth.Revision != checkedRevision)
+        {
+            return ValueTask.FromResult<AuthenticateResponse?>(null);
+        }
+
+        string token = Make(user, checkedRevision, CredentialOf(auth.Users[user]));
+        return ValueTask.FromResult<AuthenticateResponse?>(new AuthenticateResponse { Header = _member.NewHeader(), Token = token });
+    }
+
+    /// <summary>Changes with the password. It cannot be used to guess that, because it hides bcrypt's salt too.</summary>
+    private static string CredentialOf(User user) => Convert.ToHexStringLower(SHA256.HashData(user.Password.Span), 0, 16);
+
+    /// <summary>
+    /// The revision alone would end an administrator's token with the first change that it makes. It decides only for tokens of etcd and of earlier
+    /// versions, which do not say which password they were issued for.
+    /// </summary>
+    /// <exception cref="StoreException">It is revoked.</exception>
+    private Caller UnlessRevoked(JsonWebToken jwt, Caller caller)
+    {
+        AuthView auth = _member.Store.Auth;
+        bool isValid = jwt.TryGetPayloadValue(CredentialClaim, out string? credential)
+            ? auth.Users.TryGetValue(caller.User, out User? user) && CredentialOf(user) == credential
+            : caller.Revision >= auth.Revision;
+        return isValid ? caller : throw new StoreException(AuthErrors.OldRevision);
+    }
+
+    private string Make(string user, ulong revision, string credential) => _handler.CreateToken(new SecurityTokenDescriptor
+    {
+        Claims = new Dictionary<string, object> { [UserClaim] = user, [RevisionClaim] = (long)revision, [CredentialClaim] = credential },
         Expires = (_time.GetUtcNow() + _timeToLive).UtcDateTime,
         SigningCredentials = _sign,
     });
@@ -88,7 +119,7 @@ internal sealed class JwtTokens : ITokens
     {
         try
         {
-            if (_sign is not null && !_handler.ValidateTokenAsync(Make("root", 1), _rules).GetAwaiter().GetResult().IsValid)
+            if (_sign is not null && !_handler.ValidateTokenAsync(Make("root", 1, string.Empty), _rules).GetAwaiter().GetResult().IsValid)
             {
                 throw new OptionException($"--auth-token=jwt: what {settings.PrivateKeyFile} signs with {settings.Method} cannot be checked");
             }

@@ -1,16 +1,22 @@
 using System.Globalization;
 using System.Security.Cryptography;
+using System.Text;
 using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Commands;
+using Veche.Server.Membership;
 using Veche.Server.Reads;
 using Veche.Server.Writes;
 using Veche.Store.Auth;
 
 namespace Veche.Server.Auth;
 
-/// <summary>Tokens that mean nothing by themselves: sixteen random letters, a dot, and the index of the entry that issued them, as etcd's.</summary>
-internal sealed class SimpleTokens(MemberContext member, SimpleTokenTable table, Proposals proposals, ReadConfirmation confirmation) : ITokens
+/// <summary>
+/// Tokens that mean nothing by themselves: sixteen random letters, a dot, and the index of the entry that issued them, as etcd's. The entry holds only
+/// a hash of the letters, unless a member would not understand that.
+/// </summary>
+internal sealed class SimpleTokens(
+    MemberContext member, SimpleTokenTable table, Proposals proposals, ReadConfirmation confirmation, ClusterVersion? versions = null) : ITokens
 {
     private const int RandomLetters = 16;
     private const string Letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
@@ -43,11 +49,14 @@ internal sealed class SimpleTokens(MemberContext member, SimpleTokenTable table,
 
     public async ValueTask<AuthenticateResponse?> IssueAsync(string user, ulong checkedRevision, CancellationToken cancellationToken)
     {
-        var issue = new IssueToken { User = user, RandomPart = RandomNumberGenerator.GetString(Letters, RandomLetters), CheckedRevision = checkedRevision };
+        string secret = RandomNumberGenerator.GetString(Letters, RandomLetters);
+        bool isPlain = versions is not null && await versions.IsAnyKnownToLackAsync(SharedFeature.HashedTokens, cancellationToken).ConfigureAwait(false);
+        var issue = new IssueToken { User = user, RandomPart = isPlain ? secret : HashOf(secret), CheckedRevision = checkedRevision };
         try
         {
-            return await proposals.ProposeAsync<AuthenticateResponse>(
+            AuthenticateResponse issued = await proposals.ProposeAsync<AuthenticateResponse>(
                 new Command { Auth = new AuthCommand { IssueToken = issue } }, cancellationToken).ConfigureAwait(false);
+            return new AuthenticateResponse(issued) { Token = secret + issued.Token[issue.RandomPart.Length..] };
         }
         catch (RpcException exception) when (exception.Status.Detail == AuthErrors.OldRevision.Message)
         {
@@ -59,8 +68,17 @@ internal sealed class SimpleTokens(MemberContext member, SimpleTokenTable table,
     {
         // The revision first: if the password changes in between, the request carries the old revision and is refused.
         ulong revision = member.Store.Auth.Revision;
-        return table.Use(token) is { } user ? new Caller { User = user, Revision = revision } : null;
+        return UserOf(token) is { } user ? new Caller { User = user, Revision = revision } : null;
     }
+
+    private string? UserOf(string token)
+    {
+        int dot = token.IndexOf('.', StringComparison.Ordinal);
+        return table.Use(string.Concat(HashOf(token[..dot]), token.AsSpan(dot))) ?? table.Use(token);
+    }
+
+    /// <summary>With a dot of its own, so that no version's <see cref="IndexOf"/> takes what is in the log for a token.</summary>
+    private static string HashOf(string secret) => "sha256." + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(secret)));
 
     private static long? IndexOf(string token)
     {

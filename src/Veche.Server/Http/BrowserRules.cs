@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 namespace Veche.Server.Http;
 
 /// <summary>
-/// What pages in browsers may ask, as etcd has it: which sites may read answers (<c>--cors</c>), and by which names this member is called
+/// What pages in browsers may ask: which sites may call it (<c>--cors</c>), and by which names this member is called
 /// (<c>--host-whitelist</c>), so that no site can have its own name point here. gRPC is none of a browser's affair, and passes.
 /// </summary>
 internal static class BrowserRules
@@ -28,7 +28,8 @@ internal static class BrowserRules
             // A certificate names its host, so with TLS no site can pretend. The request's scheme proves nothing: over HTTP/2 the client chooses it.
             if (!anyHost && context.Features.Get<ITlsHandshakeFeature>() is null && HostOf(context.Request.Host) is var host && !allowedHosts.Contains(host))
             {
-                return RefuseAsync(context, host);
+                string text = $"this member does not go by the name '{host}'. Use TLS, or start it with --host-whitelist={host} as well.\n";
+                return RefuseAsync(context, StatusCodes.Status421MisdirectedRequest, text);
             }
 
             string origin = context.Request.Headers.Origin.ToString();
@@ -37,6 +38,10 @@ internal static class BrowserRules
                 context.Response.Headers.AccessControlAllowMethods = "POST, GET, OPTIONS, PUT, DELETE";
                 context.Response.Headers.AccessControlAllowOrigin = anyOrigin ? Any : origin;
                 context.Response.Headers.AccessControlAllowHeaders = "accept, content-type, authorization";
+            }
+            else if (origin.Length > 0 && !IsOwnPage(context.Request, origin) && !IsHarmless(context.Request))
+            {
+                return RefuseAsync(context, StatusCodes.Status403Forbidden, "pages of this origin may not call this member. Add it to --cors.\n");
             }
 
             // What a browser asks before it asks: the answer is in the headers.
@@ -47,12 +52,19 @@ internal static class BrowserRules
     /// <summary>Without the port, and then without the brackets of an address too.</summary>
     private static string HostOf(HostString host) => host.Port is null ? host.Value ?? string.Empty : host.Host.Trim('[', ']');
 
-    private static Task RefuseAsync(HttpContext context, string host)
+    /// <summary>The dashboard. Behind a proxy that rewrites the host, only the browser's own header tells; no page can set that.</summary>
+    private static bool IsOwnPage(HttpRequest request, string origin) =>
+        request.Headers["Sec-Fetch-Site"] == "same-origin" || origin.EndsWith($"://{request.Host.Value}", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>It changes nothing, and the browser hides the answer. A plain POST is sent without a preflight, and a WebSocket is not subject to CORS.</summary>
+    private static bool IsHarmless(HttpRequest request) =>
+        HttpMethods.IsOptions(request.Method) || (HttpMethods.IsGet(request.Method) && request.Headers.Upgrade.Count == 0);
+
+    private static Task RefuseAsync(HttpContext context, int status, string text)
     {
-        context.Response.StatusCode = StatusCodes.Status421MisdirectedRequest;
+        context.Response.StatusCode = status;
         context.Response.ContentType = "text/plain; charset=utf-8";
         context.Response.Headers.XContentTypeOptions = "nosniff";
-        string text = $"this member does not go by the name '{host}'. Use TLS, or start it with --host-whitelist={host} as well.\n";
         return context.Response.WriteAsync(text, context.RequestAborted);
     }
 }

@@ -61,6 +61,14 @@ internal sealed class ClusterVersion(MemberContext member, MemberDirectory direc
     public bool AllKnew(SharedFeature feature) =>
         VersionGate.Obstacles(Others().Select(other => (other, _heard.GetValueOrDefault(other))), feature.IsKnownTo).Count == 0;
 
+    /// <summary>Whether another member has said that it does not know something. One that does not answer does not count.</summary>
+    public async ValueTask<bool> IsAnyKnownToLackAsync(SharedFeature feature, CancellationToken cancellationToken)
+    {
+        Task asking = FindAsync(cancellationToken).AsTask();
+        await asking.WaitAsync(Patience, TimeProvider.System, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return Others().Any(other => _heard.GetValueOrDefault(other)?.FeatureLevel < feature.Level);
+    }
+
     private IEnumerable<MemberId> Others() => member.Host.Status.Configuration.AllMembers.Where(other => other != member.Identity.Self);
 
     private async Task<bool[]> TryAskAsync(List<MemberId> others, CancellationToken cancellationToken)

@@ -16,7 +16,7 @@ internal sealed record MemberVersion(string Etcd, string? Veche, int FeatureLeve
     public static MemberVersion Own { get; } = new(
         EtcdVersion.Server,
         typeof(MemberVersion).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0],
-        FeatureLevel: 4);
+        FeatureLevel: 5);
 
     /// <summary>
     /// The three as words. Level 0 ignores the answer, and level 1 takes what is not one version for its own. Later releases may add words.

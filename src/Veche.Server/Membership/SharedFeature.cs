@@ -20,6 +20,9 @@ internal sealed record SharedFeature(string What, int Level)
     /// <summary>An older leader ignores a gateway's veto, and an older member does not store that leases are open to any keep-alive.</summary>
     public static SharedFeature Cutover { get; } = new("a cutover from etcd", 4);
 
+    /// <summary>An older member refuses such a token. Its state stays equal, so a member that does not answer is no obstacle.</summary>
+    public static SharedFeature HashedTokens { get; } = new("logging only the hash of a simple token", 5);
+
     public bool IsKnownTo(MemberVersion version) => version.FeatureLevel >= Level;
 
     /// <summary>Null when all others have said that they know it; otherwise who is behind, and what to do.</summary>

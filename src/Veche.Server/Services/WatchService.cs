@@ -42,8 +42,9 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         using var leader = new LeaderWatch(member, context, ended);
         CallMemory? call = CallMemory.Of(context);
         using Deadline lastWrite = member.Clock.Limit(Timeout.InfiniteTimeSpan, context.CancellationToken);
-        Task sending = SendAsync(stream, signal.Reader, responseStream, call, lastWrite.Token, ended.Token);
-        Task receiving = ReceiveAsync(stream, requestStream, call, context, ended.Token);
+        var access = new WatchAccess(member.Store, stream, isShared: context.RequestHeaders.Get(SharedWatches.Header) is not null);
+        Task sending = SendAsync(access, signal.Reader, responseStream, call, lastWrite.Token, ended.Token);
+        Task receiving = ReceiveAsync(access, requestStream, call, context, ended.Token);
 
         // Neither ends before the call does, unless it fails; the other must not go on without it then.
         await Task.WhenAny(sending, receiving, hidden).ConfigureAwait(false);
@@ -92,15 +93,16 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
     /// watches by giving up the call.
     /// </summary>
     private async Task ReceiveAsync(
-        WatchStream stream, IAsyncStreamReader<WatchRequest> requests, CallMemory? call, ServerCallContext context, CancellationToken cancellationToken)
+        WatchAccess access, IAsyncStreamReader<WatchRequest> requests, CallMemory? call, ServerCallContext context, CancellationToken cancellationToken)
     {
+        WatchStream stream = access.Stream;
         while (await requests.MoveNext(cancellationToken).ConfigureAwait(false))
         {
             WatchRequest request = requests.Current;
             switch (request.RequestUnionCase)
             {
                 case WatchRequest.RequestUnionOneofCase.CreateRequest:
-                    await CreateAsync(stream, request.CreateRequest, context, cancellationToken).ConfigureAwait(false);
+                    await CreateAsync(access, request.CreateRequest, context, cancellationToken).ConfigureAwait(false);
                     break;
                 case WatchRequest.RequestUnionOneofCase.CancelRequest:
                     stream.Cancel(request.CancelRequest.WatchId);
@@ -120,10 +122,9 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
     }
 
     /// <summary>
-    /// Who it is is asked for each watch: the token may have ended since the stream began. And by everything that was acknowledged before: a watch goes on
-    /// for as long as it likes, so it must not begin by permissions that this member only has not heard the end of.
+    /// Who it is is asked for each watch: the token may have ended since the stream began. And by everything that was acknowledged before.
     /// </summary>
-    private async ValueTask CreateAsync(WatchStream stream, WatchCreateRequest request, ServerCallContext context, CancellationToken cancellationToken)
+    private async ValueTask CreateAsync(WatchAccess access, WatchCreateRequest request, ServerCallContext context, CancellationToken cancellationToken)
     {
         await ConfirmAsync(cancellationToken).ConfigureAwait(false);
         Caller? caller;
@@ -133,36 +134,45 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         }
         catch (StoreException exception)
         {
-            stream.Create(request, unrecognised: exception.Error);
+            access.Stream.Create(request, unrecognised: exception.Error);
             return;
         }
 
-        stream.Create(request, caller);
+        access.Create(request, caller);
     }
 
-    /// <summary>A watch waits for a leader, as one that is there already does: there is nothing to see without one.</summary>
+    /// <summary>
+    /// With users, a watch waits for a leader. Without, it begins from this member's state when no leader answers, as a serializable read does.
+    /// </summary>
     private async ValueTask ConfirmAsync(CancellationToken cancellationToken)
     {
-        while (true)
+        if (!member.Store.Auth.IsEnabled && member.Host.Status.Leader.IsNone)
         {
+            return;
+        }
+
+        do
+        {
+            TimeSpan limit = member.Store.Auth.IsEnabled ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(member.Options.ElectionTimeoutMs);
             try
             {
-                await member.Host.ReadBarrierAsync(cancellationToken).ConfigureAwait(false);
+                await member.Host.ReadBarrierAsync(cancellationToken).AsTask().WaitAsync(limit, member.Clock.Time, cancellationToken).ConfigureAwait(false);
                 return;
             }
-            catch (RefusedException exception) when (exception.Reason != RefusalReason.Stopping)
+            catch (Exception exception) when (exception is TimeoutException or RefusedException { Reason: not RefusalReason.Stopping })
             {
-                // The host has waited for a leader until its deadline already.
+                // No leader has answered in time.
             }
             catch (RefusedException exception)
             {
                 throw new OperationCanceledException(exception.Message, exception);
             }
         }
+        while (member.Store.Auth.IsEnabled);
     }
 
     private async Task SendAsync(
-        WatchStream stream,
+        WatchAccess access,
         ChannelReader<byte> signal,
         IServerStreamWriter<WatchResponse> responses,
         CallMemory? call,
@@ -181,7 +191,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
                     await call.ReserveResponseAsync(ReservedBytes, cancellationToken).ConfigureAwait(false);
                 }
 
-                more = stream.Pump(batch);
+                more = access.Pump(batch);
 
                 // Nothing that was taken after the end may leave: the state may have been found wrong.
                 cancellationToken.ThrowIfCancellationRequested();

@@ -137,6 +137,15 @@ public sealed partial class WatchStream : IDisposable
         }
     }
 
+    /// <summary>The ranges that are watched now.</summary>
+    internal List<(ByteString Key, ByteString RangeEnd)> Ranges()
+    {
+        lock (_hub.Lock)
+        {
+            return [.. _watchers.Values.Select(static watcher => (watcher.Key, watcher.RangeEnd))];
+        }
+    }
+
     /// <summary>Ends a watch; the answer comes with the next pump. An unknown id is not answered, as in etcd.</summary>
     public void Cancel(long id)
     {

@@ -92,6 +92,59 @@ public sealed class CompanyNetworkTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_revocation_closes_the_open_connections_of_that_certificate_and_no_others()
+    {
+        TlsFiles guest = _company.Write("guest");
+        byte[] revokingGuest = Company.Crl(_company.Issuing, _company.Leaf);
+        _company.Leaf = _company.Issue(_company.Issuing);
+        _company.RevocationFile = Company.Crl(_company.Issuing);
+        TlsFiles files = _company.Write();
+        await using TestCluster cluster = await StartAsync(files, members: 2);
+        Task ofGuest = await WatchAsync(guest), ofMember = await WatchAsync(files);
+
+        _company.RevocationFile = revokingGuest;
+        _company.Write();
+        await Assert.ThrowsAsync<RpcException>(() => ofGuest);
+        Assert.False(ofMember.IsCompleted);
+
+        _company.RevocationFile = Company.Crl(_company.Root, _company.Issuing);
+        _company.Write();
+        await Assert.ThrowsAsync<RpcException>(() => ofMember);
+        await UntilAsync(() => !cluster.Members[0].Server.Host.IsConnected(cluster.Members[1].Server.MemberId));
+
+        async Task<Task> WatchAsync(TlsFiles caller)
+        {
+            VecheClientOptions options = Clusters.ClientOptions(Named(cluster.Endpoints[0])) with { Tls = Company.InCode(caller).Client(_company.Host) };
+            var channel = Grpc.Net.Client.GrpcChannel.ForAddress(
+                options.Endpoints[0], new() { HttpHandler = Veche.Client.Transport.Endpoint.NewHandler(options) });
+            AsyncDuplexStreamingCall<Api.WatchRequest, Api.WatchResponse> watch = new Api.Watch.WatchClient(channel).Watch();
+            await watch.RequestStream.WriteAsync(new() { CreateRequest = new() });
+            await watch.ResponseStream.MoveNext();
+            return watch.ResponseStream.MoveNext();
+        }
+    }
+
+    [Fact]
+    public async Task The_client_for_S3_trusts_the_bundle_of_the_environment()
+    {
+        TlsFiles files = _company.Write();
+        await using TestCluster server = await StartAsync(files with { RequireClientCertificate = false }, members: 1);
+        await GetAsync(files.TrustedCaFile);
+        await Assert.ThrowsAsync<HttpRequestException>(() => GetAsync(null));
+        Assert.StartsWith("AWS_CA_BUNDLE", (await Assert.ThrowsAsync<IOException>(() => GetAsync(files.KeyFile))).Message);
+        Assert.Equal(0, _company.Fetches);
+
+        async Task GetAsync(string? bundle)
+        {
+            Dictionary<string, string?> variables = new() { ["AWS_CA_BUNDLE"] = bundle, ["AWS_ENDPOINT_URL"] = Named(server.Endpoints[0]) };
+            var environment = new Server.Archiving.AwsEnvironment(variables.GetValueOrDefault, static () => new Amazon.Runtime.AnonymousAWSCredentials());
+            Amazon.S3.AmazonS3Config config = environment.Configure(new Amazon.S3.AmazonS3Config(), "S3");
+            using HttpClient http = config.HttpClientFactory.CreateHttpClient(config);
+            await http.GetStringAsync(new Uri(config.ServiceURL + "version"));
+        }
+    }
+
+    [Fact]
     public async Task A_host_that_is_silent_is_unavailable_and_got_no_call()
     {
         using var silent = new SilentListener(new IPEndPoint(IPAddress.Loopback, 0));

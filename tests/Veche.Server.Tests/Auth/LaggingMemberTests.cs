@@ -70,6 +70,19 @@ public sealed class LaggingMemberTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("Auth/UserChangePassword")]
+    [InlineData("KV/Compact")]
+    [InlineData("Lease/LeaseRevoke")]
+    public async Task Roots_token_is_refused_once_its_password_has_changed_elsewhere(string method)
+    {
+        Metadata root = LogIn("root");
+        _member.Acknowledge(new AuthCommand { UserChangePassword = new() { Name = "root", HashedPassword = "bmV3" } });
+        RpcException refused = await Assert.ThrowsAsync<RpcException>(
+            () => _member.CallAsync<PutRequest, PutResponse>($"/etcdserverpb.{method}", new(), static (_, _) => Task.FromResult(new PutResponse()), root));
+        Assert.Equal(StatusCode.Unauthenticated, refused.StatusCode);
+    }
+
     [Fact]
     public async Task A_watch_is_not_begun_by_a_role_that_was_taken_away()
     {

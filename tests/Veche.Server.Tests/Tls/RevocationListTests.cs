@@ -24,7 +24,7 @@ public sealed class RevocationListTests
         var saved = Encoding.GetEncoding(encoding);
         var read = RevocationList.Parse([.. saved.Preamble, .. saved.GetBytes(pem)]);
         using X509Certificate2 revoked = Certificates.Issue("CN=a", authority, serial: serial), other = Certificates.Issue("CN=a", authority, serial: [1, 2, 4]);
-        Assert.True(read.Revokes(revoked));
-        Assert.False(read.Revokes(other));
+        Assert.True(read.Revokes(CertificateSerial.Of(revoked)));
+        Assert.False(read.Revokes(CertificateSerial.Of(other)));
     }
 }

@@ -3,7 +3,8 @@ using Veche.Simulation.Tracing;
 namespace Veche.Simulation;
 
 /// <summary>A world of <c>veche sim</c>: it runs by a plan, and has a result.</summary>
-internal abstract class Scenario(SimulationPlan plan, ulong salt, int places, TraceRecorder? trace) : SimulatedWorld(plan.Seed ^ salt, plan.Network, places, trace)
+internal abstract class Scenario(SimulationPlan plan, ulong salt, int places, TraceRecorder? trace)
+    : SimulatedWorld(plan.Seed ^ salt, plan.Network, places, trace)
 {
     public SimulationPlan Plan => plan;
 

@@ -120,4 +120,13 @@ public sealed class SimulatorTests : IDisposable
         Assert.Equal(Inconclusive, failed.Failure);
         Assert.Contains(reason, failed.Message, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void A_command_may_be_larger_than_a_segment_of_the_simulated_log()
+    {
+        SimulationSummary summary = Simulator.For(static () => new Account())
+            .Commands(static client => client.Random.Next(1, 100), static amount => [.. Account.Encode(amount), .. new byte[amount * 1000]])
+            .Run(seeds: 3, cancellationToken: TestContext.Current.CancellationToken);
+        Assert.True(summary is { Commands: > 100, Crashes: > 0 }, summary.ToString());
+    }
 }

@@ -5,18 +5,6 @@ namespace Veche.Simulation.Clients;
 /// <summary>What a trace shows of the store's clients.</summary>
 internal static class ClientTrace
 {
-    public static void Lease(this TraceRecorder trace, int from, int to, long sentNs, long? arrivalNs, string text) =>
-        trace.Add(new TraceEvent
-        {
-            TimeNs = sentNs,
-            Kind = TraceKind.Message,
-            Member = from,
-            Other = to,
-            EndNs = arrivalNs ?? -1,
-            Message = TraceMessage.Lease,
-            Text = text
-        });
-
     public static void Client(this TraceRecorder trace, bool isReply, Operation operation, int member, long sentNs, long? arrivalNs) => trace.Add(new TraceEvent
     {
         TimeNs = sentNs,

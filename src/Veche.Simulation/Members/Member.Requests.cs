@@ -4,6 +4,7 @@ using Veche.Api.Commands;
 using Veche.Api.V1;
 using Veche.Replica;
 using Veche.Simulation.Clients;
+using Veche.Simulation.Tracing;
 using Veche.Simulation.Verdicts;
 using Veche.Store;
 
@@ -64,7 +65,7 @@ internal sealed partial class Member
         void Answer(long? ttl, string? denied)
         {
             long? arrivalNs = _world.Network.Arrival(Number, caller.Number, _world.NowNs);
-            _world.Trace?.Lease(Number, caller.Number, _world.NowNs, arrivalNs, ttl is null ? "does not lead" : $"the lease has {ttl} s");
+            _world.Trace?.Message(Number, caller.Number, _world.NowNs, arrivalNs, (TraceMessage.Lease, ttl is null ? "does not lead" : $"the lease has {ttl} s"));
             if (arrivalNs is { } arrival)
             {
                 caller.Host.After(arrival - _world.NowNs, () => caller.OnCallReply(operation, ttl, denied), EventKind.CallReply);
@@ -160,7 +161,7 @@ internal sealed partial class Member
         else if (_world.Find(Core.Leader) is { } leader && leader != this)
         {
             long? arrivalNs = _world.Delivery.Arrival(Host, leader.Host);
-            _world.Trace?.Lease(Number, leader.Number, _world.NowNs, arrivalNs, $"asks to keep lease {operation.Lease} alive");
+            _world.Trace?.Message(Number, leader.Number, _world.NowNs, arrivalNs, (TraceMessage.Lease, $"asks to keep lease {operation.Lease} alive"));
             if (arrivalNs is { } arrival)
             {
                 _world.Queue.Add(arrival, EventKind.Call, leader.Number, -1, 0, () => leader.OnCall(this, operation));

@@ -28,8 +28,6 @@ internal sealed class VirtualDisk : IDisk
     /// <summary>Less is free than the log keeps in reserve.</summary>
     public bool IsFull => FreeBytes < 16 << 20;
 
-    public long Syncs { get; private set; }
-
     /// <inheritdoc/>
     public IReadOnlyList<string> List() => [.. _names.Keys];
 
@@ -90,9 +88,7 @@ internal sealed class VirtualDisk : IDisk
     /// <summary>The machine loses power: of what was not synced, that remains which the plan and chance leave.</summary>
     public void Crash(CrashPlan plan, SimulationRandom random)
     {
-        OperationsUntilCrash = -1;
-        OperationsFromNamingUntilCrash = -1;
-        NextSyncFails = false;
+        ProcessEnded();
         if (_hasUnsyncedNames && !random.Chance(0.5))
         {
             // Names are metadata: the disk's journal kept all of their changes, or none.
@@ -201,7 +197,6 @@ internal sealed class VirtualDisk : IDisk
                 throw new IOException("Input/output error");
             }
 
-            disk.Syncs++;
             content.Sync();
         }
 

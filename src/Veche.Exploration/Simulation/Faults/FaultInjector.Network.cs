@@ -93,19 +93,7 @@ internal sealed partial class FaultInjector
 
     private void Cut(List<int> side, List<int> others, bool oneWay)
     {
-        List<Link> blocked = [];
-        foreach (int one in side)
-        {
-            foreach (int other in others)
-            {
-                blocked.Add(_world.Network.Between(one, other));
-                if (!oneWay)
-                {
-                    blocked.Add(_world.Network.Between(other, one));
-                }
-            }
-        }
-
+        List<Link> blocked = oneWay ? Links(side, others) : [.. Links(side, others), .. Links(others, side)];
         _world.Count(oneWay ? "one-way partitions" : "partitions");
         int span = _world.NoteFault(
             oneWay ? FaultKind.OneWay : FaultKind.Partition, -1, $"{Names(side)} {(oneWay ? "cannot send to" : "cut off from")} {Names(others)}", side, others);
@@ -117,23 +105,13 @@ internal sealed partial class FaultInjector
         });
     }
 
+    private List<Link> Links(List<int> from, List<int> to) => [.. from.SelectMany(one => to.Select(other => _world.Network.Between(one, other)))];
+
     private static string Names(List<int> members) => string.Join(' ', members.Select(static number => $"m{number + 1}"));
 
-    private static void Block(List<Link> links)
-    {
-        foreach (Link link in links)
-        {
-            link.Blocks++;
-        }
-    }
+    private static void Block(List<Link> links) => links.ForEach(static link => link.Blocks++);
 
-    private static void Unblock(List<Link> links)
-    {
-        foreach (Link link in links)
-        {
-            link.Blocks--;
-        }
-    }
+    private static void Unblock(List<Link> links) => links.ForEach(static link => link.Blocks--);
 
     private void Swizzle()
     {
@@ -141,16 +119,11 @@ internal sealed partial class FaultInjector
         _random.Shuffle(numbers);
         int count = _random.Between(1, numbers.Count);
         _world.Count("swizzles");
-        long lastNs = 0;
-        List<(int Number, List<Link> Links)> cut = [];
         foreach (int number in numbers.Take(count))
         {
-            List<Link> links = [.. _cluster.Hosts
-                .Where(member => member.Number != number)
-                .SelectMany(member => new[] { _world.Network.Between(number, member.Number), _world.Network.Between(member.Number, number) })];
-            cut.Add((number, links));
+            List<int> others = numbers.FindAll(other => other != number);
+            List<Link> links = [.. Links([number], others), .. Links(others, [number])];
             long atNs = _random.Below(2_000_000_000L);
-            lastNs = Math.Max(lastNs, atNs);
             bool over = false;
             int span = 0;
             _world.Later(atNs, () =>

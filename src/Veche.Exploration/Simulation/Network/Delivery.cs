@@ -51,7 +51,7 @@ internal sealed class Delivery(SimulatedWorld world)
 
         long bytesNs = content.Length * 10L;
         long? arrivalNs = Arrival(from, to);
-        world.Trace?.Snapshot(from.Number, to.Number, world.NowNs, arrivalNs + bytesNs, point.Position.Index);
+        world.Trace?.Message(from.Number, to.Number, world.NowNs, arrivalNs + bytesNs, point);
         if (arrivalNs is { } arrival)
         {
             world.Queue.Add(arrival + bytesNs, EventKind.SnapshotArrives, to.Number, ProcessOf(to), 0, (Action)Arrive);

@@ -23,20 +23,14 @@ internal sealed class VirtualNetwork
     /// <summary>How it behaves now; replaced when the faults end.</summary>
     public NetworkPlan Plan { get; set; }
 
-    public long Sent { get; private set; }
-
-    public long Lost { get; private set; }
-
     public Link Between(int from, int to) => _links[(from * _places) + to] ??= new Link();
 
     /// <summary>When a message sent now arrives; null when it never does.</summary>
     public long? Arrival(int from, int to, long nowNs)
     {
-        Sent++;
         Link link = Between(from, to);
         if (link.Blocks > 0 || link.InFlight >= Plan.PathCapacity || _random.Chance(Plan.Loss))
         {
-            Lost++;
             return null;
         }
 

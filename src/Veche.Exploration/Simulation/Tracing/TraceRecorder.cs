@@ -90,19 +90,6 @@ public sealed class TraceRecorder(int maxDetails = 0)
         };
     });
 
-    internal void Snapshot(int from, int to, long sentNs, long? arrivalNs, long index) =>
-        Add(new TraceEvent
-        {
-            TimeNs = sentNs,
-            Kind = TraceKind.Message,
-            Member = from,
-            Other = to,
-            EndNs = arrivalNs ?? -1,
-            Message = TraceMessage.Snapshot,
-            Index = index,
-            Text = $"snapshot at {index}"
-        });
-
     internal void Violated(Violation violation) => Note(violation.TimeNs, TraceKind.Violation, -1, $"{violation.Property}: {violation.Detail}");
 
     private static TraceEvent Describe(object body) => body switch
@@ -131,6 +118,8 @@ public sealed class TraceRecorder(int maxDetails = 0)
         Veche.Replica.AcknowledgedCommands acknowledged =>
             Described(TraceMessage.Forward, acknowledged.Term, $"acknowledges {acknowledged.Commands.Count} commands"),
         Veche.Replica.AppliedThrough applied => Described(TraceMessage.Forward, applied.Term, $"has applied through {applied.Index}", applied.Index),
+        SnapshotPoint { Position.Index: var index } => Described(TraceMessage.Snapshot, 0, $"snapshot at {index}", index),
+        (TraceMessage kind, string text) => Described(kind, 0, text),
         _ => Described(TraceMessage.Forward, 0, "refuses commands"),
     };
 

@@ -78,29 +78,37 @@ internal readonly record struct Record(
     /// <summary>The salt of what stands here, if it is a record.</summary>
     public static uint SaltOf(ReadOnlySpan<byte> source) => BinaryPrimitives.ReadUInt32LittleEndian(source[12..]);
 
-    /// <summary>Reads a record whose salt and checksum are right. Says nothing about whether it belongs there: that is what the running hash is for.</summary>
-    public static bool TryRead(ReadOnlySpan<byte> source, uint salt, out Record record)
+    /// <summary>The length of the payload, if this can be the head of a record that takes no more than so many bytes.</summary>
+    public static bool TryReadLength(ReadOnlySpan<byte> source, long maxSize, uint salt, out int length)
     {
-        record = default;
+        length = 0;
         if (source.Length < HeaderLength)
         {
             return false;
         }
 
-        int length = BinaryPrimitives.ReadInt32LittleEndian(source);
-        byte type = source[8];
-        if (length < 0 || length > source.Length - HeaderLength || type is 0 or > (byte)RecordType.Compacted
-            || source[9] > (byte)EntryKind.Configuration
-            || BinaryPrimitives.ReadUInt16LittleEndian(source[10..]) > EndsWriteFlag
-            || SaltOf(source) != salt
-            || SizeOf(length) > source.Length
+        length = BinaryPrimitives.ReadInt32LittleEndian(source);
+        return length >= 0
+            && length <= maxSize - HeaderLength
+            && source[8] is > 0 and <= (byte)RecordType.Compacted
+            && source[9] <= (byte)EntryKind.Configuration
+            && BinaryPrimitives.ReadUInt16LittleEndian(source[10..]) <= EndsWriteFlag
+            && SaltOf(source) == salt
+            && SizeOf(length) <= maxSize;
+    }
+
+    /// <summary>Reads a record whose salt and checksum are right. Says nothing about whether it belongs there: that is what the running hash is for.</summary>
+    public static bool TryRead(ReadOnlySpan<byte> source, uint salt, out Record record)
+    {
+        record = default;
+        if (!TryReadLength(source, source.Length, salt, out int length)
             || Checksum.Crc32C(source[8..(HeaderLength + length)]) != BinaryPrimitives.ReadUInt32LittleEndian(source[4..]))
         {
             return false;
         }
 
         record = new Record(
-            (RecordType)type,
+            (RecordType)source[8],
             (EntryKind)source[9],
             (BinaryPrimitives.ReadUInt16LittleEndian(source[10..]) & EndsWriteFlag) != 0,
             length,

@@ -44,24 +44,10 @@ public sealed partial class WriteAheadLog
     /// <summary>One attempt to open a log.</summary>
     private sealed class Opening(IDisk disk, LogOptions options, List<Segment> segments)
     {
-        /// <summary>Zeros that are read behind what was written: most records that end in zeros end in fewer.</summary>
-        private const int ZerosBehind = 4 << 10;
-
         /// <summary>Where each record of the segment being read ends, and the running hash there.</summary>
         private readonly List<(ulong Chain, int End)> _ends = [];
 
-        /// <summary>The segment being read: one for all, since a segment is tens of megabytes.</summary>
-        private byte[] _bytes = [];
-
-        /// <summary>Which that is.</summary>
-        private Segment? _read;
-
-        /// <summary>Room for a head, and to look for the end of what was written.</summary>
-        private readonly byte[] _chunk = new byte[SegmentHeader.MaxLength];
-
-        /// <summary>Where the zeros begin that nobody has written over.</summary>
-        private int _bytesUsed;
-
+        private readonly SegmentWindow _window = new(WhatToDo);
         private LogReplay? _replay;
         private int _provenEnd;
 
@@ -110,9 +96,8 @@ public sealed partial class WriteAheadLog
                 return;
             }
 
-            byte[] bytes = Read(newest, whole: true);
-            int used = bytes.AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
-            HashSet<ulong> durableBefore = DurableChains(bytes, segments.Count > 1 ? HeaderOf(segments[^2])?.Salt ?? 0 : 0);
+            int used = _window.UsedBytes(newest);
+            HashSet<ulong> durableBefore = DurableChains(newest, used, segments.Count > 1 ? HeaderOf(segments[^2])?.Salt ?? 0 : 0);
             if (durableBefore.Count > 0
                 && !(segments.Count > 1 && durableBefore.Count == 1 && ChainAtEnd(segments[^2]) is { } end && durableBefore.Contains(end)))
             {
@@ -135,16 +120,17 @@ public sealed partial class WriteAheadLog
         /// What was durable when the records of a file without a head were written. A head and the first records behind it are one write: if
         /// they all say that nothing was durable but what stands in the file before, that write was torn, and nobody was told of it.
         /// </summary>
-        /// <param name="bytes">The file.</param>
+        /// <param name="segment">The file.</param>
+        /// <param name="used">Where its zeros begin.</param>
         /// <param name="salt">That of the file before; 0 when there is none, and whatever a record carries must do.</param>
         /// <returns>None, one, or two when there are more: that is damage already.</returns>
-        private static HashSet<ulong> DurableChains(byte[] bytes, uint salt)
+        private HashSet<ulong> DurableChains(Segment segment, int used, uint salt)
         {
             HashSet<ulong> chains = [];
-            for (int offset = 0; chains.Count < 2 && offset + Record.HeaderLength <= bytes.Length; offset += 8)
+            for (int offset = 0; chains.Count < 2 && offset < used && offset + Record.HeaderLength <= segment.Length; offset += 8)
             {
-                ReadOnlySpan<byte> rest = bytes.AsSpan(offset);
-                if (Record.TryRead(rest, salt == 0 ? Record.SaltOf(rest) : salt, out Record record))
+                uint expected = salt == 0 ? Record.SaltOf(_window.Read(segment, offset, Record.HeaderLength).Span) : salt;
+                if (_window.TryReadRecord(segment, offset, expected, out Record record, out _))
                 {
                     chains.Add(record.DurableChain);
                 }
@@ -154,19 +140,14 @@ public sealed partial class WriteAheadLog
         }
 
         /// <summary>Running hash after the last record of a file that follows those before it; null when its head is damaged.</summary>
-        private ulong? ChainAtEnd(Segment segment)
-        {
-            if (HeaderOf(segment) is not { } header)
-            {
-                return null;
-            }
+        private ulong? ChainAtEnd(Segment segment) =>
+            HeaderOf(segment) is { } header ? ChainAtEnd(segment, header.Salt, header.Encode().Length, header.Chain) : null;
 
-            byte[] bytes = Read(segment, whole: true);
-            ulong chain = header.Chain;
-            for (int offset = header.Encode().Length;
-                Record.TryRead(bytes.AsSpan(offset), header.Salt, out Record record) && record.Follows(chain, bytes.AsSpan(offset));
-                offset += record.Size)
+        private ulong ChainAtEnd(Segment segment, uint salt, int offset, ulong chain)
+        {
+            while (_window.TryReadRecord(segment, offset, salt, out Record record, out ReadOnlyMemory<byte> bytes) && record.Follows(chain, bytes.Span))
             {
+                offset += record.Size;
                 chain = record.Chain;
             }
 
@@ -211,15 +192,14 @@ public sealed partial class WriteAheadLog
             // was durable proves nothing of the head.
             _ends.Add((header.Chain, 0));
             (_provenChain, _provenEnd) = (header.Chain, 0);
-            while (TryTake(segment, Read(segment), ref offset) || (IsCutOff(segment, offset) && TryTake(segment, Read(segment, whole: true), ref offset)))
+            while (TryTake(segment, ref offset))
             {
             }
 
-            byte[] bytes = Read(segment);
             if (number == segments.Count - 1)
             {
-                End(segment, bytes);
-                MakeDurable(segment, bytes);
+                End(segment);
+                MakeDurable(segment);
             }
             else if (_replay.HasUnfinishedWrite)
             {
@@ -227,27 +207,19 @@ public sealed partial class WriteAheadLog
             }
         }
 
-        /// <summary>Something stands here that may go on in the zeros that were not read.</summary>
-        private bool IsCutOff(Segment segment, int offset) => offset < _bytesUsed && _bytes.Length < segment.Length;
+        private SegmentHeader? HeaderOf(Segment segment) => SegmentHeader.TryDecode(_window.Read(segment, 0, SegmentHeader.MaxLength), segment.Name);
 
-        private SegmentHeader? HeaderOf(Segment segment)
+        private bool TryTake(Segment segment, ref int offset)
         {
-            int length = (int)Math.Min(segment.Length, SegmentHeader.MaxLength);
-            ReadExactly(segment, 0, _chunk.AsSpan(0, length));
-            return SegmentHeader.TryDecode(_chunk.AsMemory(0, length), segment.Name);
-        }
-
-        private bool TryTake(Segment segment, byte[] bytes, ref int offset)
-        {
-            ReadOnlySpan<byte> rest = bytes.AsSpan(offset);
-            if (!Record.TryRead(rest, segment.Salt, out Record record) || !record.Follows(_replay!.WrittenChain, rest))
+            if (!_window.TryReadRecord(segment, offset, segment.Salt, out Record record, out ReadOnlyMemory<byte> bytes)
+                || !record.Follows(_replay!.WrittenChain, bytes.Span))
             {
                 _badAt = offset;
                 return false;
             }
 
             var location = new RecordLocation(segment, offset, record.Size, record.Term);
-            if (!_replay.Take(record, location, bytes.AsMemory(offset + Record.HeaderLength, record.PayloadLength)))
+            if (!_replay.Take(record, location, bytes.Slice(Record.HeaderLength, record.PayloadLength)))
             {
                 throw new LogDamagedException($"the record at byte {offset} of {segment.Name} is whole but makes no sense there.", WhatToDo);
             }
@@ -283,22 +255,22 @@ public sealed partial class WriteAheadLog
         }
 
         /// <summary>Judges what follows the last good record of the newest segment.</summary>
-        private void End(Segment segment, byte[] bytes)
+        private void End(Segment segment)
         {
             int from = _badAt;
-            ReadOnlySpan<byte> rest = bytes.AsSpan(from);
-            Finding finding = rest.IsEmpty || rest[..Math.Min(Record.HeaderLength, rest.Length)].IndexOfAnyExcept((byte)0) < 0 ? Finding.Blank : Finding.Bad;
-            switch (RecoveryTable.Judge(finding, LookBehind(bytes, from, segment.Salt)))
+            Finding finding = _window.Read(segment, from, Record.HeaderLength).Span.ContainsAnyExcept((byte)0) ? Finding.Bad : Finding.Blank;
+            int used = _window.UsedBytes(segment);
+            switch (RecoveryTable.Judge(finding, LookBehind(segment, from, used)))
             {
                 case Verdict.Damaged:
                     throw new LogDamagedException(
                         $"{segment.Name} is damaged at byte {from}, and later records show that what was there had been durable.", WhatToDo);
                 case Verdict.CutTornTail:
-                    Cut(bytes);
+                    Cut(used);
                     break;
                 case Verdict.End:
                     // Nothing whole follows, but pieces of a write whose beginning was lost may.
-                    Cut(bytes);
+                    Cut(used);
                     break;
             }
         }
@@ -311,20 +283,39 @@ public sealed partial class WriteAheadLog
         /// <remarks>
         /// What was cut off is part of it: zeros, and durable ones, before anything new is written, for half of an old write must never follow a new one.
         /// </remarks>
-        private void MakeDurable(Segment segment, byte[] bytes)
+        private void MakeDurable(Segment segment)
         {
-            segment.File.Write(_provenEnd, bytes.AsSpan(_provenEnd, Math.Max((int)_end, _cutEnd) - _provenEnd));
+            int end = Math.Max((int)_end, _cutEnd);
+            for (int at = _provenEnd; at < end; at += SegmentWindow.PieceBytes)
+            {
+                Span<byte> piece = _window.Read(segment, at, Math.Min(SegmentWindow.PieceBytes, end - at)).Span;
+                piece[Math.Clamp((int)_end - at, 0, piece.Length)..].Clear();
+                segment.File.Write(at, piece);
+            }
+
             segment.File.Sync();
             disk.SyncDirectory();
+            VerifyRewritten(segment);
         }
 
-        private Behind LookBehind(byte[] bytes, int from, uint salt)
+        /// <summary>The records were read twice. In between, the system may have dropped pages that it had failed to write.</summary>
+        private void VerifyRewritten(Segment segment)
+        {
+            ulong? chain = _provenEnd == 0
+                ? ChainAtEnd(segment)
+                : ChainAtEnd(segment, segment.Salt, _provenEnd, _ends.FindLast(end => end.End == _provenEnd).Chain);
+            if (chain != _replay!.Chain)
+            {
+                throw new IOException($"{segment.Name} changed while it was read. Check the disk, and start the member again.");
+            }
+        }
+
+        private Behind LookBehind(Segment segment, int from, int used)
         {
             Behind behind = Behind.Nothing;
-            int used = bytes.AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
-            for (int offset = from; offset < used && offset + Record.HeaderLength <= bytes.Length; offset += 8)
+            for (int offset = from; offset < used; offset += 8)
             {
-                if (Record.TryRead(bytes.AsSpan(offset), salt, out Record record))
+                if (_window.TryReadRecord(segment, offset, segment.Salt, out Record record, out _))
                 {
                     if (!_replay!.Knows(record.DurableChain))
                     {
@@ -338,60 +329,14 @@ public sealed partial class WriteAheadLog
             return behind;
         }
 
-        private void Cut(byte[] bytes)
+        private void Cut(int used)
         {
             _replay!.DropUnfinished();
-            int used = bytes.AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
             int end = (int)_end;
             if (used > end)
             {
-                bytes.AsSpan(end, used - end).Clear();
                 _cutEnd = used;
                 _cutBytes += used - end;
-            }
-        }
-
-        /// <summary>
-        /// What was ever written to a segment, and some zeros after it so that its end is seen; most of a young segment is zeros that need no memory.
-        /// </summary>
-        /// <param name="segment">Which.</param>
-        /// <param name="whole">All of the zeros too: the last record may end in them.</param>
-        private byte[] Read(Segment segment, bool whole = false)
-        {
-            if (ReferenceEquals(segment, _read) && (!whole || _bytes.Length == segment.Length))
-            {
-                return _bytes;
-            }
-
-            long end = segment.Length;
-            int used = 0;
-            while (end > 0 && used == 0)
-            {
-                long start = Math.Max(0, end - _chunk.Length);
-                Span<byte> part = _chunk.AsSpan(0, (int)(end - start));
-                ReadExactly(segment, start, part);
-                used = part.LastIndexOfAnyExcept((byte)0) + 1;
-                end = used == 0 ? start : start + used;
-            }
-
-            int length = checked((int)(whole ? segment.Length : Math.Min(segment.Length, end + ZerosBehind)));
-            if (_bytes.Length != length)
-            {
-                (_bytes, _bytesUsed) = (new byte[length], 0);
-            }
-
-            ReadExactly(segment, 0, _bytes.AsSpan(0, (int)end));
-            _bytes.AsSpan((int)end, Math.Max(0, _bytesUsed - (int)end)).Clear();
-            _bytesUsed = (int)end;
-            _read = segment;
-            return _bytes;
-        }
-
-        private static void ReadExactly(Segment segment, long offset, Span<byte> bytes)
-        {
-            if (segment.File.Read(offset, bytes) != bytes.Length)
-            {
-                throw new LogDamagedException($"{segment.Name} is shorter than its length says.", WhatToDo);
             }
         }
     }

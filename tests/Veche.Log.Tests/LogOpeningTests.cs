@@ -383,4 +383,36 @@ public sealed class LogOpeningTests
 
         return value;
     }
+
+    [Theory]
+    [InlineData(100_000, false)]
+    [InlineData(1_500_000, false)]
+    [InlineData(100_000, true)]
+    [InlineData(1_500_000, true)]
+    public void Opening_holds_a_record_in_memory_and_not_a_segment(int size, bool isLastLengthDamaged)
+    {
+        var disk = new MemoryDisk();
+        LogOptions options = Options with { SegmentBytes = 16 << 20 };
+        int count = 21_000_000 / size;
+        WriteAheadLog log = WriteAheadLog.Open(disk, options).Log;
+        for (int i = 1; i <= count; i++)
+        {
+            log.Write(Entries(i, i, 2, size));
+            log.Sync();
+        }
+
+        if (isLastLengthDamaged)
+        {
+            byte[] bytes = disk.ReadAll(NewestSegment(disk));
+            bytes[bytes.AsSpan().LastIndexOf(BitConverter.GetBytes(size)) + 2] |= 0x80;
+            disk.Replace(NewestSegment(disk), bytes);
+            count--;
+        }
+
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        using WriteAheadLog opened = WriteAheadLog.Open(disk, options).Log;
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 5 << 20);
+        Assert.Equal(count, opened.Last.Index);
+        Assert.All(ReadAll(opened), entry => Assert.True(entry.Data.Span.SequenceEqual(Payload(entry.Index, 2, size))));
+    }
 }

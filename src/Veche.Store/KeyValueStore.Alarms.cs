@@ -58,7 +58,7 @@ public sealed partial class KeyValueStore
     /// The state may have changed until it is applied, and then it is refused although it was answered.
     /// </summary>
     public StoreError? WouldRefuse(Command command) =>
-        RequestPermissions.Check(Auth, command, static _ => []) ?? StandbyWriter.RefusedByRole(Standby, command) ?? RefusedByAlarm(command);
+        RequestPermissions.Check(Auth, command, static (_, _) => []) ?? StandbyWriter.RefusedByRole(Standby, command) ?? RefusedByAlarm(command);
 
     /// <summary>
     /// What an operator needs to free space: compactions, deletions, revocations and disarming, and a login and a session for them. Also changes of the

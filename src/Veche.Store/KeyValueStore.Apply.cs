@@ -15,6 +15,9 @@ namespace Veche.Store;
 /// <summary>Committed commands into the state. A batch goes to the engine as one, together with the position it ends at.</summary>
 public sealed partial class KeyValueStore : IReportsWaits
 {
+    /// <summary>The answers of one batch may take so many times <see cref="StoreOptions.MaxAnswerBytes"/>.</summary>
+    private const int AnswersPerBatch = 3;
+
     private readonly byte[] _metaBytes = new byte[StoreMeta.Length];
     private MvccWriter? _writer;
 
@@ -22,6 +25,9 @@ public sealed partial class KeyValueStore : IReportsWaits
     private bool _isHalfDone;
 
     Action<StallCause?>? IReportsWaits.WaitsFor { get; set; }
+
+    /// <summary>See <see cref="MvccWriter.MaxHeldBytes"/>. Default 12 MiB.</summary>
+    internal long MaxHeldBytes { get; set; } = 12 << 20;
 
     /// <inheritdoc/>
     public void Apply(ApplyBatch batch)
@@ -54,19 +60,28 @@ public sealed partial class KeyValueStore : IReportsWaits
 
     private void ApplyEntries(ApplyBatch batch)
     {
-        MvccWriter writer = _writer ??= new MvccWriter(_engine, _leases, _recent);
+        MvccWriter writer = _writer ??= new MvccWriter(_engine, _leases, _recent, _caches.Keys);
         BeginBatch(writer);
+        long answerBytes = long.CreateSaturating(AnswersPerBatch * (Int128)_options.MaxAnswerBytes);
         for (int i = 0; i < batch.Count; i++)
         {
+            if (writer.IsFull)
+            {
+                CutBatch(writer, batch.Entries[i - 1].Position);
+                FlushBetweenEntries();
+            }
+
             Committed entry = batch.Entries[i];
             if (entry.Kind == EntryKind.Command)
             {
+                writer.Budget.Reset(entry.WantsResult ? answerBytes : 0);
                 object result = ApplyEntry(writer, entry, i > 0 ? batch.Entries[i - 1].Position : null);
                 Counters.CountResult(result);
                 EntryApplied?.Invoke(entry.Position.Index, writer.Revision, result as StoreError);
                 if (entry.WantsResult)
                 {
-                    batch.SetResult(i, result);
+                    answerBytes -= writer.Budget.IsExceeded ? 0 : writer.Budget.UsedBytes;
+                    batch.SetResult(i, result is DroppedAnswer dropped ? StoreErrors.AnswerDropped(dropped.Revision) : result);
                 }
 
                 if (_standbyWriter.Effects != StandbyEffects.None)
@@ -81,6 +96,21 @@ public sealed partial class KeyValueStore : IReportsWaits
         }
 
         CommitBatch(writer, batch.Last);
+    }
+
+    /// <summary>A few entries can change millions of keys, so the limit of memory holds within a batch too.</summary>
+    private void FlushBetweenEntries()
+    {
+        Action<StallCause?>? waitsFor = ((IReportsWaits)this).WaitsFor;
+        try
+        {
+            _engine.FlushIfFull(waitsFor);
+        }
+        catch (StateFullException)
+        {
+            // Half of a batch cannot be retried. The rest is applied in memory, and the next batch waits for space.
+            waitsFor?.Invoke(null);
+        }
     }
 
     private object ApplyEntry(MvccWriter writer, in Committed entry, LogPosition? before)
@@ -137,9 +167,9 @@ public sealed partial class KeyValueStore : IReportsWaits
         switch (command.BodyCase)
         {
             case Command.BodyOneofCase.Put:
-                return writer.Put(command.Put);
+                return Answered(writer, writer.Put(command.Put));
             case Command.BodyOneofCase.DeleteRange:
-                return writer.DeleteRange(command.DeleteRange);
+                return Answered(writer, writer.DeleteRange(command.DeleteRange));
             case Command.BodyOneofCase.Txn:
                 if (before is { } position && AsksForThePast(command.Txn))
                 {
@@ -147,7 +177,7 @@ public sealed partial class KeyValueStore : IReportsWaits
                     CutBatch(writer, position);
                 }
 
-                return writer.Transact(command.Txn);
+                return Answered(writer, writer.Transact(command.Txn));
             case Command.BodyOneofCase.Compact:
                 return writer.Compact(command.Compact);
             case Command.BodyOneofCase.LeaseGrant:
@@ -179,6 +209,8 @@ public sealed partial class KeyValueStore : IReportsWaits
         }
     }
 
+    private static object Answered(MvccWriter writer, object answer) => writer.Budget.IsExceeded ? new DroppedAnswer(writer.Revision, answer is TxnResponse) : answer;
+
     private static bool AsksForThePast(TxnRequest request) => AskForThePast(request.Success) || AskForThePast(request.Failure);
 
     private static bool AskForThePast(RepeatedField<RequestOp> operations)
@@ -198,6 +230,8 @@ public sealed partial class KeyValueStore : IReportsWaits
     {
         writer.Begin(_meta);
         writer.MinReferencedBytes = MinReferencedBytes;
+        writer.MaxHeldBytes = MaxHeldBytes;
+        writer.Events.KeepsAll = EventSink is not (null or WatchHub);
         _engine.Batch.Hash = _appliedHash;
     }
 
@@ -244,12 +278,12 @@ public sealed partial class KeyValueStore : IReportsWaits
 
         Advanced?.Invoke();
 
-        foreach ((long revision, List<StoredEvent> events) in writer.Published)
+        foreach ((long revision, List<StoredEvent>? events, KeyRange keys) in writer.Events.Revisions)
         {
-            Publish(revision, events);
-            Counters.Count(events);
+            Publish(revision, events, keys);
         }
 
+        Counters.CountChanges(writer.Events.Puts, writer.Events.Deletions);
         TellOfLeases(writer, standbyBefore, applied.Term);
         if (writer.ChangedMembers)
         {
@@ -265,9 +299,13 @@ public sealed partial class KeyValueStore : IReportsWaits
         writer.End();
     }
 
-    private void Publish(long revision, List<StoredEvent> events)
+    private void Publish(long revision, List<StoredEvent>? events, KeyRange keys)
     {
-        if (EventSink is WatchHub hub)
+        if (events is null)
+        {
+            (EventSink as WatchHub)?.PublishWithoutEvents(revision, keys);
+        }
+        else if (EventSink is WatchHub hub)
         {
             hub.Publish(revision, events, _engine);
         }

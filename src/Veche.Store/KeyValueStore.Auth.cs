@@ -20,7 +20,14 @@ public sealed partial class KeyValueStore
     public StoreError? CheckKeep(Caller? caller, long lease)
     {
         using OpenState state = OpenReading();
-        return state.Auth.CheckKnown(caller) ?? RequestPermissions.CheckAttached(state.Auth, caller, lease, id => LeaseKeys.Read(state.View, id));
+        return state.Auth.CheckKnown(caller) ?? RequestPermissions.CheckAttached(state.Auth, caller, lease, (id, range) => LeaseKeys.Read(state.View, id, range));
+    }
+
+    /// <summary>Whether the caller may read every key of a lease; null when so.</summary>
+    internal StoreError? CheckLeaseVisible(Caller? caller, long lease)
+    {
+        using OpenState state = OpenReading();
+        return RequestPermissions.CheckVisible(state.Auth, caller, lease, (id, range) => LeaseKeys.Read(state.View, id, range));
     }
 
     internal static AuthView ReadAuth(IKeyValueEngine engine)

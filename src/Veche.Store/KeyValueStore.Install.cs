@@ -33,6 +33,7 @@ public sealed partial class KeyValueStore : IStagingStateMachine
             _writer?.Dispose();
             _writer = null;
             _recent = new RecentKeyValues();
+            _caches = new ReadCaches(meta.Revision);
             _isHalfDone = false;
             _auth = auth;
             _authWriter = null;

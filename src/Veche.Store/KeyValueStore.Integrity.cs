@@ -106,6 +106,7 @@ public sealed partial class KeyValueStore
 
     private void Watch(IKeyValueEngine engine)
     {
+        engine.SetCacheBytes(_options.CacheBytes);
         engine.FlushIsDue = () => FlushIsDue?.Invoke();
         engine.Damaged = reason =>
         {

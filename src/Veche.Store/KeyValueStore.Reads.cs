@@ -17,7 +17,6 @@ public sealed partial class KeyValueStore
     private const int LongBeginningBytes = 16 << 20;
 
     private readonly LeaseTable _leases = new();
-    private readonly PageCounts _pages = new();
     private bool _isLongBeginningTaken;
 
     /// <summary>Answers a range request; of the header only the revision is set.</summary>
@@ -49,8 +48,11 @@ public sealed partial class KeyValueStore
 
         using OpenState state = OpenData();
         Refuse(CheckRecent(state.Auth, caller) ?? RequestPermissions.Check(state.Auth, caller, request));
-        var source = new CommittedKeyValues(state.View, state.Revision, state.CompactRevision);
-        return RangeQuery.Check(request, source) is { } error ? throw new StoreException(error) : RangeQuery.RunWithin(maxBytes, request, source, _pages);
+        CommittedKeyValues source = state.KeyValues();
+        Refuse(RangeQuery.Check(request, source));
+        long bound = RangeQuery.IsInOrder(request) ? maxBytes : long.MaxValue;
+        var budget = new AnswerBudget(_options.MaxAnswerBytes) { MaxPayloadBytes = bound };
+        return Within(budget, RangeQuery.Run(request, source, budget, state.Caches.Pages));
     }
 
     /// <summary>Begins the answer to a range that <see cref="RangeWithin"/> found too large, in bytes, however large it is.</summary>
@@ -63,10 +65,9 @@ public sealed partial class KeyValueStore
         try
         {
             Refuse(CheckRecent(state.Auth, caller) ?? RequestPermissions.Check(state.Auth, caller, request));
-            IEngineView view = state.View.ForLongWalk();
-            var source = new CommittedKeyValues(view, state.Revision, state.CompactRevision);
+            CommittedKeyValues source = state.KeyValues();
             Refuse(RangeQuery.Check(request, source));
-            var message = new RangeMessage(request, source, view, _pages);
+            var message = new RangeMessage(request, source, state.View, state.Caches.Pages);
             if (!Interlocked.Exchange(ref _isLongBeginningTaken, true))
             {
                 message.MaxBeginningBytes = LongBeginningBytes;
@@ -94,10 +95,9 @@ public sealed partial class KeyValueStore
         try
         {
             Refuse(CheckRecent(state.Auth, caller) ?? RequestPermissions.Check(state.Auth, caller, request));
-            IEngineView view = state.View.ForLongWalk();
-            var source = new CommittedKeyValues(view, state.Revision, state.CompactRevision);
+            CommittedKeyValues source = state.KeyValues();
             Refuse(RangeQuery.Check(request, source));
-            return new RangeScan(request, source, view);
+            return new RangeScan(request, source.ForLongWalk(), state.View);
         }
         catch
         {
@@ -131,10 +131,12 @@ public sealed partial class KeyValueStore
         }
 
         using OpenState state = OpenData();
-        Refuse(CheckRecent(state.Auth, caller) ?? RequestPermissions.Check(state.Auth, caller, request, static _ => []));
-        var source = new CommittedKeyValues(state.View, state.Revision, state.CompactRevision);
+        Refuse(CheckRecent(state.Auth, caller) ?? RequestPermissions.Check(state.Auth, caller, request, static (_, _) => []));
+        CommittedKeyValues source = state.KeyValues();
         Transaction transaction = Transaction.Choose(request, source);
-        return transaction.Check(source) is { } error ? throw new StoreException(error) : transaction.ReadWithin(ref maxBytes, source);
+        Refuse(transaction.Check(source));
+        var budget = new AnswerBudget(_options.MaxAnswerBytes) { MaxPayloadBytes = maxBytes };
+        return Within(budget, transaction.ReadWithin(budget, source));
     }
 
     /// <summary>Begins the answer to a transaction that <see cref="ReadTransactionWithin"/> found too large, in bytes, however large it is.</summary>
@@ -146,18 +148,50 @@ public sealed partial class KeyValueStore
         OpenState state = OpenData();
         try
         {
-            Refuse(CheckRecent(state.Auth, caller) ?? RequestPermissions.Check(state.Auth, caller, request, static _ => []));
-            IEngineView view = state.View.ForLongWalk();
-            var source = new CommittedKeyValues(view, state.Revision, state.CompactRevision);
+            Refuse(CheckRecent(state.Auth, caller) ?? RequestPermissions.Check(state.Auth, caller, request, static (_, _) => []));
+            CommittedKeyValues source = state.KeyValues();
             Transaction transaction = Transaction.Choose(request, source);
             Refuse(transaction.Check(source));
-            return new TransactionMessage(transaction, source, view, _pages);
+            return new TransactionMessage(transaction, source, state.View, state.Caches.Pages, _options.MaxAnswerBytes);
         }
         catch
         {
             state.Dispose();
             throw;
         }
+    }
+
+    /// <summary>
+    /// The bytes of memory that the answer to a transaction or a deletion would take if it were applied now; 0 for one that the caller may not make.
+    /// </summary>
+    /// <exception cref="StoreException">They are more than <see cref="StoreOptions.MaxAnswerBytes"/>.</exception>
+    internal long EstimateAnswerBytes(Command command)
+    {
+        using OpenState state = OpenReading();
+        if ((CheckRecent(state.Auth, command.Caller) ?? RequestPermissions.Check(state.Auth, command, static (_, _) => [])) is not null)
+        {
+            return 0;
+        }
+
+        // A retry gets the outcome of its first attempt.
+        if (command.SessionId != 0 && state.View.Get(KeyLayout.OutcomeKey(command.SessionId, command.SessionSequence)) is not null)
+        {
+            return 0;
+        }
+
+        CommittedKeyValues source = state.KeyValues();
+        var budget = new AnswerBudget(_options.MaxAnswerBytes) { OnlyMeasures = true };
+        var estimate = new AnswerEstimate(source, budget);
+        if (command.Txn is { } transaction)
+        {
+            estimate.Add(Transaction.Choose(transaction, source));
+        }
+        else if (command.DeleteRange is { } deletion)
+        {
+            estimate.Add(deletion);
+        }
+
+        return budget.IsExceeded ? throw new StoreException(StoreErrors.AnswerTooLarge(_options.MaxAnswerBytes)) : budget.UsedBytes;
     }
 
     /// <summary>A lease, or null.</summary>
@@ -170,55 +204,25 @@ public sealed partial class KeyValueStore
     public int LeaseCount => _leases.Count;
 
     /// <summary>The keys attached to a lease, in order.</summary>
+    /// <exception cref="StoreException">They take more than <see cref="StoreOptions.MaxAnswerBytes"/>.</exception>
     public IReadOnlyList<ByteString> KeysOf(long leaseId)
     {
         using OpenState state = OpenReading();
-        return LeaseKeys.Read(state.View, leaseId);
+        var budget = new AnswerBudget(_options.MaxAnswerBytes);
+        List<ByteString> keys = [.. LeaseKeys.Read(state.View, leaseId, KeyRange.All).TakeWhile(key => budget.TryTake(key.Length))];
+        return Within(budget, keys)!;
     }
 
-    /// <inheritdoc/>
-    public long ReadEvents(ByteString key, ByteString rangeEnd, long fromRevision, long throughRevision, int maxEvents, long maxBytes, List<Event> into)
+    /// <summary>The answer if it fits; else null when the caller has set a bound, and so can take it piece by piece.</summary>
+    private T? Within<T>(AnswerBudget budget, T? answer)
+        where T : class
     {
-        using OpenState state = OpenReading();
-        if (fromRevision < state.CompactRevision)
+        if (!budget.IsExceeded)
         {
-            throw new StoreException(StoreErrors.Compacted);
+            return answer;
         }
 
-        var range = new KeyRange(key, rangeEnd);
-        long last = Math.Min(throughRevision, state.Revision);
-        long complete = last;
-        int before = into.Count;
-        long reached = 0;
-        long read = 0;
-        MvccReader.ForEachChange(state.View, fromRevision, last, (revision, tombstone, bytes) =>
-        {
-            if (revision.Main != reached && (into.Count - before >= maxEvents || read >= maxBytes))
-            {
-                complete = revision.Main - 1;
-                return false;
-            }
-
-            reached = revision.Main;
-            KeyValue kv = KeyValue.Parser.ParseFrom(bytes);
-            if (range.Contains(kv.Key.Span))
-            {
-                read += bytes.Length;
-                into.Add(tombstone
-                    ? new Event { Type = Event.Types.EventType.Delete, Kv = new KeyValue { Key = kv.Key, ModRevision = revision.Main } }
-                    : new Event { Type = Event.Types.EventType.Put, Kv = kv });
-            }
-
-            return true;
-        });
-        return complete;
-    }
-
-    /// <inheritdoc/>
-    public KeyValue? Previous(ByteString key, long beforeRevision)
-    {
-        using OpenState state = OpenReading();
-        return beforeRevision - 1 < state.CompactRevision ? null : MvccReader.At(state.View, key.Span, beforeRevision - 1, withValue: true);
+        return budget.MaxPayloadBytes < long.MaxValue ? null : throw new StoreException(StoreErrors.AnswerTooLarge(_options.MaxAnswerBytes));
     }
 
     /// <summary>A state whose keys may be shown: not half of a copy, nor what a superseded primary has left.</summary>

@@ -30,7 +30,8 @@ public sealed partial class KeyValueStore
         }
 
         using OpenState state = OpenReading();
-        return LeaseKeys.Read(state.View, lease).Max(key => MvccReader.Current(state.View, key.Span, withValue: false)?.CreateRevision) <= cutover.ForkRevision;
+        return LeaseKeys.Read(state.View, lease, KeyRange.All)
+            .Max(key => MvccReader.Current(state.View, key.Span, withValue: false)?.CreateRevision) <= cutover.ForkRevision;
     }
 
     /// <summary>Ends the batch at a command that changed the role, so that watchers and the lessor hear of it before anything later. Returns the writer.</summary>
@@ -45,7 +46,7 @@ public sealed partial class KeyValueStore
 
             DropData(at);
             _isHalfDone = true;
-            writer = _writer = new MvccWriter(_engine, _leases, _recent);
+            writer = _writer = new MvccWriter(_engine, _leases, _recent, _caches.Keys);
         }
         else
         {

@@ -20,6 +20,7 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
     public const long FirstRevision = 1;
 
     private readonly IStoreHome _home;
+    private readonly StoreOptions _options;
     private readonly System.Threading.Lock _stateLock = new();
     private IKeyValueEngine _engine;
     private StoreMeta _meta;
@@ -27,10 +28,12 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
 
     /// <summary>Of the state as it is now; read and changed under the lock, and read by the thread that applies without it.</summary>
     private RecentKeyValues _recent = new();
+    private ReadCaches _caches;
     private long _durableIndex;
 
-    private KeyValueStore(IStoreHome home)
+    private KeyValueStore(IStoreHome home, StoreOptions options)
     {
+        _options = options;
         _home = home;
         _installer = new Installer(home, () => MinReferencedBytes, reason => RemovalFailed?.Invoke(reason));
         _engine = home.OpenEngine();
@@ -39,6 +42,7 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
         try
         {
             (_meta, _state, _auth) = Load();
+            _caches = new ReadCaches(_meta.Revision);
         }
         catch (Exception exception) when (exception is InvalidProtocolBufferException or ArgumentOutOfRangeException or IndexOutOfRangeException)
         {
@@ -117,12 +121,14 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
 
     internal IKeyValueEngine Engine => Volatile.Read(ref _state).Engine;
 
+    internal ReadCaches Caches => _caches;
+
     /// <summary>Opens a store, or begins one.</summary>
     /// <exception cref="IOException">The directory cannot be used; the message says why and what to do.</exception>
-    public static KeyValueStore Open(StoreOptions options) => new(new StoreHome(options.DataDirectory));
+    public static KeyValueStore Open(StoreOptions options) => new(new StoreHome(options.DataDirectory), options);
 
     /// <summary>The same over engines of any kind.</summary>
-    internal static KeyValueStore Open(IStoreHome home) => new(home);
+    internal static KeyValueStore Open(IStoreHome home, StoreOptions? options = null) => new(home, options ?? new StoreOptions());
 
     /// <inheritdoc/>
     public void Flush()
@@ -244,7 +250,7 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
     {
         lock (_stateLock)
         {
-            return new OpenState(_engine.OpenView(), _state.Revision, _state.CompactRevision, _auth);
+            return new OpenState(_engine.OpenView(), _state.Revision, _state.CompactRevision, _auth, _caches);
         }
     }
 

@@ -17,18 +17,20 @@ public sealed class RangeMessage : IAnswerMessage
     private const uint KeyValuesTag = (2 << 3) | 2;
     private const uint MoreTag = 3 << 3;
     private const uint CountTag = 4 << 3;
+    private const int MaxCachedBytes = 2 << 20;
 
     private readonly RangeRequest _request;
     private readonly CommittedKeyValues _source;
     private readonly IEngineView _view;
     private readonly PageCounts _pages;
-    private readonly long? _pastRevision;
     private readonly Window _window = new();
     private readonly PendingValues _values;
     private ByteString _from;
     private long _keys;
+    private long _keysFiltered;
     private long _keysWritten;
     private long _bytesWritten;
+    private long _cachedBytes;
     private long _count;
     private bool _more;
     private long? _length;
@@ -41,9 +43,8 @@ public sealed class RangeMessage : IAnswerMessage
         _source = source;
         _view = view;
         _pages = pages;
-        _values = new PendingValues(view);
+        _values = new PendingValues(view.ForLongWalk());
         _from = request.Key;
-        _pastRevision = request.Revision <= 0 || request.Revision == source.Revision ? null : request.Revision;
         Header = new ResponseHeader { Revision = source.Revision };
     }
 
@@ -59,9 +60,8 @@ public sealed class RangeMessage : IAnswerMessage
     /// <inheritdoc/>
     public long Measure()
     {
-        long limit = _request.Limit > 0 ? _request.Limit : long.MaxValue;
+        long limit = RangeQuery.LimitOf(_request);
         ByteString? last = null;
-        ByteString? next = null;
         ByteString? behindBeginning = null;
         WriteField(_window, HeaderTag, Header.ToByteArray());
         long bytes = _window.Length;
@@ -69,7 +69,7 @@ public sealed class RangeMessage : IAnswerMessage
         {
             if (_keys == limit)
             {
-                next = KeyOf(record);
+                _more = true;
                 return false;
             }
 
@@ -94,8 +94,7 @@ public sealed class RangeMessage : IAnswerMessage
         _values.Resolve();
         _window.Complete();
         _from = behindBeginning ?? _from;
-        _more = next is not null;
-        _count = next is null ? _keys : RangeQuery.CountWithRest(_request, _source, next, last!, _keys, _pages);
+        _count = _more ? RangeQuery.CountWithRest(_request, _source, last!, _keys, _pages) : _keys + _keysFiltered;
         bytes += _more ? 2 : 0;
         bytes += _count == 0 ? 0 : 1 + CodedOutputStream.ComputeInt64Size(_count);
         _length = bytes;
@@ -180,40 +179,39 @@ public sealed class RangeMessage : IAnswerMessage
         _bytesWritten += length;
     }
 
+    /// <summary>The first keys come through the block cache, since pages and short lists are read again and again. The rest of a long list bypasses it.</summary>
     private void Visit(MvccReader.RecordVisitor visit)
     {
         var rest = new KeyRange(_from, _request.RangeEnd);
-        MvccReader.RecordVisitor given = _request.KeysOnly
-            ? record => visit(ValueReference.Is(record)
-                ? ValueReference.Inline(record)
-                : RangeQuery.WithoutValue(KeyValue.Parser.ParseFrom(record)).ToByteArray())
-            : visit;
-        if (_pastRevision is { } revision)
+        long revision = RangeQuery.RevisionOf(_request, _source);
+        ByteString? uncached = null;
+        bool Give(ReadOnlySpan<byte> record)
         {
-            MvccReader.ForEachRecordAt(_view, rest, revision, given);
+            if (!RangeQuery.Passes(_request, record))
+            {
+                _keysFiltered++;
+                return true;
+            }
+
+            return visit(_request.KeysOnly ? WithoutValue(record) : record);
         }
-        else
+
+        _source.ForEach(rest, revision, record =>
         {
-            MvccReader.ForEachRecord(_view, rest, given);
+            _cachedBytes += record.Length;
+            uncached = _cachedBytes > MaxCachedBytes ? KeyOf(record) : null;
+            return uncached is null && Give(record);
+        });
+        if (uncached is not null)
+        {
+            _source.ForLongWalk().ForEach(rest.From(uncached), revision, Give);
         }
     }
 
-    /// <summary>The key is the first field of a key-value, and always there.</summary>
-    private static ByteString KeyOf(ReadOnlySpan<byte> record)
-    {
-        ReadOnlySpan<byte> keyValue = ValueReference.Inline(record);
-        int length = 0;
-        int position = 1;
-        for (int shift = 0; ; shift += 7)
-        {
-            byte part = keyValue[position++];
-            length |= (part & 0x7f) << shift;
-            if (part < 0x80)
-            {
-                return ByteString.CopyFrom(keyValue.Slice(position, length));
-            }
-        }
-    }
+    private static ReadOnlySpan<byte> WithoutValue(ReadOnlySpan<byte> record) =>
+        ValueReference.Is(record) ? ValueReference.Inline(record) : new KeyValueFields(record).WithoutValue().ToByteArray();
+
+    private static ByteString KeyOf(ReadOnlySpan<byte> record) => ByteString.CopyFrom(new KeyValueFields(record).Key);
 
     private static long FieldLength(int bytes) => 1 + CodedOutputStream.ComputeUInt32Size((uint)bytes) + bytes;
 
@@ -243,6 +241,8 @@ public sealed class RangeMessage : IAnswerMessage
     /// <summary>The part of the message that is read and not yet sent, in pooled buffers.</summary>
     private sealed class Window : IBufferWriter<byte>, IDisposable
     {
+        /// <summary>For the header: a transaction may have thousands of ranges that keep nothing else.</summary>
+        private const int FirstBufferBytes = 128;
         private const int SmallBufferBytes = 64 << 10;
 
         /// <summary>For a long message: the pool keeps only a few dozen buffers of each size.</summary>
@@ -257,6 +257,13 @@ public sealed class RangeMessage : IAnswerMessage
 
         public long Length { get; private set; }
 
+        private int NextBufferBytes => Length switch
+        {
+            0 => FirstBufferBytes,
+            < LargeBufferBytes => SmallBufferBytes,
+            _ => LargeBufferBytes,
+        };
+
         public void Advance(int count)
         {
             _used += count;
@@ -268,7 +275,7 @@ public sealed class RangeMessage : IAnswerMessage
             if (_buffer.Length - _used < Math.Max(1, sizeHint))
             {
                 Complete();
-                _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(Length < LargeBufferBytes ? SmallBufferBytes : LargeBufferBytes, sizeHint));
+                _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(NextBufferBytes, sizeHint));
             }
 
             return _buffer.AsMemory(_used);

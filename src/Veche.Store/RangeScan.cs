@@ -14,7 +14,7 @@ public sealed class RangeScan : IDisposable
     private readonly RangeRequest _request;
     private readonly CommittedKeyValues _source;
     private readonly IEngineView _view;
-    private readonly bool _isCurrent;
+    private readonly long _revision;
     private ByteString _from;
     private long _taken;
 
@@ -24,7 +24,7 @@ public sealed class RangeScan : IDisposable
         _source = source;
         _view = view;
         _from = request.Key;
-        _isCurrent = request.Revision <= 0 || request.Revision == source.Revision;
+        _revision = RangeQuery.RevisionOf(request, source);
     }
 
     /// <summary>True when the last piece has been read.</summary>
@@ -46,7 +46,7 @@ public sealed class RangeScan : IDisposable
         if (_request.CountOnly || _request.RangeEnd.IsEmpty)
         {
             IsComplete = true;
-            return RangeQuery.Run(_request, _source);
+            return RangeQuery.Run(_request, _source, new AnswerBudget(long.MaxValue));
         }
 
         var piece = new RangeResponse();
@@ -55,24 +55,24 @@ public sealed class RangeScan : IDisposable
         bool isLimited = false;
 
         // A walk of its own for each piece: one that waits for a slow client would keep the engine from letting go of what it has written.
-        Visit(kv =>
+        _source.ForEach(new KeyRange(_from, _request.RangeEnd), _revision, record =>
         {
             if (bytes >= maxBytes)
             {
                 isFull = true;
-                _from = kv.Key;
+                _from = ByteString.CopyFrom(new KeyValueFields(record).Key);
                 return false;
             }
 
             if (_request.Limit > 0 && _taken == _request.Limit)
             {
                 isLimited = true;
-                _from = kv.Key;
+                _from = ByteString.CopyFrom(new KeyValueFields(record).Key);
                 return false;
             }
 
             _taken++;
-            KeyValue given = _request.KeysOnly ? RangeQuery.WithoutValue(kv) : kv;
+            KeyValue given = _request.KeysOnly ? new KeyValueFields(record).WithoutValue() : UsualMessages.ParseKeyValue(_source.Resolve(record));
             bytes += given.Key.Length + given.Value.Length;
             piece.Kvs.Add(given);
             return true;
@@ -82,7 +82,7 @@ public sealed class RangeScan : IDisposable
             IsComplete = true;
             piece.Header = new ResponseHeader { Revision = _source.Revision };
             piece.More = isLimited;
-            piece.Count = _taken + (isLimited ? CountFromHere() : 0);
+            piece.Count = _taken + (isLimited ? _source.Count(new KeyRange(_from, _request.RangeEnd), _revision) : 0);
         }
 
         return piece;
@@ -90,20 +90,4 @@ public sealed class RangeScan : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _view.Dispose();
-
-    private void Visit(Func<KeyValue, bool> visit)
-    {
-        var rest = new KeyRange(_from, _request.RangeEnd);
-        if (_isCurrent)
-        {
-            _source.ForEachCurrent(rest, withValues: !_request.KeysOnly, visit);
-        }
-        else
-        {
-            _source.ForEachAt(rest, _request.Revision, withValues: !_request.KeysOnly, visit);
-        }
-    }
-
-    private long CountFromHere() =>
-        RangeQuery.Run(new RangeRequest { Key = _from, RangeEnd = _request.RangeEnd, Revision = _request.Revision, CountOnly = true }, _source).Count;
 }

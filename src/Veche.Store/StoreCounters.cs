@@ -1,5 +1,5 @@
 using Veche.Api;
-using Veche.Store.Watching;
+using Veche.Store.Mvcc;
 
 namespace Veche.Store;
 
@@ -38,7 +38,7 @@ public sealed class StoreCounters
     {
         switch (result)
         {
-            case TxnResponse:
+            case TxnResponse or DroppedAnswer { IsTransaction: true }:
                 CountTransaction();
                 break;
             case LeaseGrantResponse:
@@ -52,15 +52,9 @@ public sealed class StoreCounters
 
     internal void CountRange() => Interlocked.Increment(ref _ranges);
 
-    internal void Count(List<StoredEvent> events)
+    internal void CountChanges(long puts, long deletions)
     {
-        int puts = 0;
-        foreach (StoredEvent change in events)
-        {
-            puts += change.Type == Event.Types.EventType.Put ? 1 : 0;
-        }
-
         Interlocked.Add(ref _puts, puts);
-        Interlocked.Add(ref _deletions, events.Count - puts);
+        Interlocked.Add(ref _deletions, deletions);
     }
 }

@@ -124,4 +124,16 @@ public static class StoreErrors
     /// <summary>A command of a later version.</summary>
     public static readonly StoreError UnknownCommand = new(
         StoreErrorCode.Unimplemented, "veche: the command is of a later version; update every member, then try again");
+
+    /// <summary>An answer that would take more memory than <see cref="StoreOptions.MaxAnswerBytes"/>.</summary>
+    internal static StoreError AnswerTooLarge(long maxBytes) => new(
+        StoreErrorCode.ResourceExhausted,
+        FormattableString.Invariant($"veche: a response that is made whole may have {maxBytes} bytes, and this one has more: ")
+        + "ask for less, set a limit, or raise --veche-client-memory-bytes");
+
+    /// <summary>The same, found only when the write was applied.</summary>
+    internal static StoreError AnswerDropped(long revision) => new(
+        StoreErrorCode.FailedPrecondition,
+        FormattableString.Invariant($"veche: the request happened, at revision {revision} but the member had no memory for its answer; ")
+        + "read the keys at that revision in pages");
 }

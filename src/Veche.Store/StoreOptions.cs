@@ -5,6 +5,16 @@ public sealed record StoreOptions
 {
     /// <summary>Directory of the data; created when missing. Null keeps it in memory.</summary>
     public string? DataDirectory { get; init; }
+
+    /// <summary>Bytes of memory for blocks that were read from files. They are taken only as blocks are read. Default 8 MiB.</summary>
+    public long CacheBytes { get; init; } = Engine.Rocks.RocksSizes.BlockCacheBytes;
+
+    /// <summary>
+    /// Bytes of memory for an answer that is made whole; each key-value counts 160 bytes more than its encoding. A larger read is refused, and a watch is
+    /// cancelled at a larger revision that it cannot get in pieces. The answers of writes that are applied together may take three times as much;
+    /// beyond that, a write happens and is answered with an error that says so. The state never depends on it. Default: no limit.
+    /// </summary>
+    public long MaxAnswerBytes { get; init; } = long.MaxValue;
 }
 
 /// <summary>Bounds on requests.</summary>

@@ -19,14 +19,20 @@ public sealed class TransactionMessage : IAnswerMessage
     /// <summary>What each range may keep of its beginning: a transaction may have many, and small ones need no second walk.</summary>
     private const int MaxBeginningBytes = 16 << 10;
 
+    /// <summary>Later ranges keep nothing.</summary>
+    private const int MaxBeginnings = 64;
+
     private readonly Transaction _transaction;
     private readonly CommittedKeyValues _source;
     private readonly IEngineView _view;
     private readonly PageCounts _pages;
     private readonly Queue<Piece> _pieces = new();
+    private readonly long _maxAnswerBytes;
+    private int _ranges;
 
-    internal TransactionMessage(Transaction transaction, CommittedKeyValues source, IEngineView view, PageCounts pages)
+    internal TransactionMessage(Transaction transaction, CommittedKeyValues source, IEngineView view, PageCounts pages, long maxAnswerBytes)
     {
+        _maxAnswerBytes = maxAnswerBytes;
         _transaction = transaction;
         _source = source;
         _view = view;
@@ -61,7 +67,7 @@ public sealed class TransactionMessage : IAnswerMessage
             }
             else
             {
-                byte[] bytes = piece.Bytes ?? RangeQuery.Run(piece.Request!, _source).ToByteArray();
+                byte[] bytes = piece.Bytes ?? RunWhole(piece.Request!).ToByteArray();
                 into.Write(bytes);
                 written += bytes.Length;
             }
@@ -121,11 +127,19 @@ public sealed class TransactionMessage : IAnswerMessage
     {
         if (!RangeQuery.IsInOrder(request))
         {
-            return ([new Piece(null, request)], RangeQuery.Run(request, _source).CalculateSize());
+            return ([new Piece(null, request)], RunWhole(request).CalculateSize());
         }
 
-        var range = new RangeMessage(request, _source, _view, _pages, ownsView: false) { MaxBeginningBytes = MaxBeginningBytes };
+        var range = new RangeMessage(request, _source, _view, _pages, ownsView: false) { MaxBeginningBytes = _ranges++ < MaxBeginnings ? MaxBeginningBytes : 0 };
         return ([new Piece(null, Range: range)], range.Measure());
+    }
+
+    /// <exception cref="StoreException">The answer is too large.</exception>
+    private RangeResponse RunWhole(RangeRequest request)
+    {
+        var budget = new AnswerBudget(_maxAnswerBytes);
+        RangeResponse response = RangeQuery.Run(request, _source, budget);
+        return budget.IsExceeded ? throw new StoreException(StoreErrors.AnswerTooLarge(_maxAnswerBytes)) : response;
     }
 
     /// <summary>The beginning of a field that holds a message: its tag and its length.</summary>

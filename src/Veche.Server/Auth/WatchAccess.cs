@@ -37,17 +37,18 @@ internal sealed class WatchAccess(KeyValueStore store, WatchStream stream, bool 
         }
     }
 
-    /// <summary><see cref="WatchStream.Pump"/>, with a check by a state that is not older than the events.</summary>
+    /// <summary>Pumps the stream, with a check by a state that is not older than the events.</summary>
     /// <exception cref="UnauthorizedAccessException">Nothing more may be sent.</exception>
-    public bool Pump(List<WatchResponse> into)
+    public bool Pump(List<WatchResponse> into, bool takesMessage, out RevisionMessage? large)
     {
         // Before as well: a watch may end during the pump that takes its last events.
         bool wasRevoked = IsRevoked();
-        bool more = stream.Pump(into);
+        bool more = stream.Pump(into, takesMessage, out large);
 
         // Answers to requests still pass: the refusal of a new watch tells a client to log in again.
-        if ((wasRevoked || IsRevoked()) && into.Exists(static response => response.Events.Count > 0))
+        if ((wasRevoked || IsRevoked()) && (large is not null || into.Exists(static response => response.Events.Count > 0)))
         {
+            large?.Dispose();
             throw new UnauthorizedAccessException("users or permissions have changed, or authentication was turned on");
         }
 

@@ -5,12 +5,12 @@ using Veche.Server.Http2;
 namespace Veche.Server.Direct;
 
 /// <summary>Sends an answer as it is made, no faster than the client takes it.</summary>
-internal sealed class DirectBody(ClientStreams streams, ClientStream stream) : PipeWriter
+internal sealed class DirectBody(ClientStreams streams, ClientStream stream, bool hasBegun = false) : PipeWriter
 {
     private readonly ArrayBufferWriter<byte> _made = new();
 
     /// <summary>The headers before the message have been sent.</summary>
-    public bool HasBegun { get; private set; }
+    public bool HasBegun { get; private set; } = hasBegun;
 
     public override void Advance(int bytes) => _made.Advance(bytes);
 

@@ -24,6 +24,9 @@ internal sealed class DirectResponses(ServerCallContext call, ClientStreams stre
             ? new DirectResponses(call, fallback.Client, stream)
             : null;
 
+    /// <summary>For a message that is made piece by piece, after the first. Null while the stream's data still comes from Kestrel.</summary>
+    public DirectBody? OpenBody() => stream.IsRelayed ? null : new DirectBody(streams, stream, hasBegun: true);
+
     public Task WriteAsync(object message) => WriteAsync(message, call.CancellationToken);
 
     public Task WriteAsync(object message, CancellationToken cancellationToken)

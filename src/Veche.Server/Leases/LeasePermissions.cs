@@ -9,9 +9,23 @@ namespace Veche.Server.Leases;
 internal static class LeasePermissions
 {
     /// <summary>The names of keys are only told to those who may read the keys.</summary>
-    /// <exception cref="Grpc.Core.RpcException">They may not.</exception>
-    public static void RefuseUnlessMayRead(AuthView auth, Caller? caller, IEnumerable<ByteString> keys) =>
+    /// <exception cref="Grpc.Core.RpcException">They may not, or the keys are too many for a response.</exception>
+    public static IReadOnlyList<ByteString> ReadKeys(KeyValueStore store, Caller? caller, long lease)
+    {
+        IReadOnlyList<ByteString> keys;
+        try
+        {
+            keys = store.KeysOf(lease);
+        }
+        catch (StoreException exception)
+        {
+            throw Errors.Of(store.CheckLeaseVisible(caller, lease) ?? exception.Error);
+        }
+
+        AuthView auth = store.Auth;
         Refuse(auth.CheckAdministrator(caller) is null ? null : First(keys, key => auth.CheckRead(caller, key, ByteString.Empty)));
+        return keys;
+    }
 
     /// <summary>That a lease is there is only told to those who may read its keys.</summary>
     /// <exception cref="Grpc.Core.RpcException">They may not.</exception>
@@ -20,7 +34,7 @@ internal static class LeasePermissions
         AuthView auth = store.Auth;
         if (auth.CheckAdministrator(caller) is not null)
         {
-            RefuseUnlessMayRead(auth, caller, store.KeysOf(lease));
+            Refuse(store.CheckLeaseVisible(caller, lease));
         }
     }
 

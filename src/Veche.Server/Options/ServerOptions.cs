@@ -203,6 +203,12 @@ public sealed record ServerOptions
     /// </summary>
     public long? ClientMemoryBytes { get; init; }
 
+    /// <summary>
+    /// Most bytes of the store's block cache (<c>--veche-cache-bytes</c>). At least 8 MiB. Default null: an eighth of what the process may use beyond 128 MiB,
+    /// and 256 MiB at most.
+    /// </summary>
+    public long? CacheBytes { get; init; }
+
     /// <summary>Serve HTTP/2 through Kestrel alone, without Veche's own front (<c>--veche-kestrel-only</c>). Default false.</summary>
     public bool KestrelOnly { get; init; }
 

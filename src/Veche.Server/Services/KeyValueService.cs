@@ -25,6 +25,8 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
     /// <summary>Answers with more than so many bytes of keys and values are sent as they are read.</summary>
     private const int LargeAnswerBytes = 256 << 10;
 
+    private readonly WriteAnswers _answers = new(member, confirmation);
+
     public override Task<RangeResponse> Range(RangeRequest request, ServerCallContext context) =>
         AnswerAsync(request, context is GatewayCallContext ? long.MaxValue : LargeAnswerBytes, CallMemory.Of(context), context);
 
@@ -153,7 +155,9 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
     public override async Task<DeleteRangeResponse> DeleteRange(DeleteRangeRequest request, ServerCallContext context)
     {
         Refuse(RequestValidator.Check(request, member.Limits));
-        DeleteRangeResponse response = await proposals.ProposeAsync<DeleteRangeResponse>(new Command { DeleteRange = request }, context).ConfigureAwait(false);
+        var command = new Command { DeleteRange = request };
+        await _answers.AdmitAsync(command, context).ConfigureAwait(false);
+        DeleteRangeResponse response = await proposals.ProposeAsync<DeleteRangeResponse>(command, context).ConfigureAwait(false);
         member.Complete(response.Header);
         reads.SayWritten(response.Header, context);
         return response;
@@ -167,7 +171,9 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
             return await ReadAsync(request, context).ConfigureAwait(false);
         }
 
-        TxnResponse response = await proposals.ProposeAsync<TxnResponse>(new Command { Txn = request }, context).ConfigureAwait(false);
+        var command = new Command { Txn = request };
+        await _answers.AdmitAsync(command, context).ConfigureAwait(false);
+        TxnResponse response = await proposals.ProposeAsync<TxnResponse>(command, context).ConfigureAwait(false);
         member.Complete(response.Header);
         reads.SayWritten(response.Header, context);
         return response;

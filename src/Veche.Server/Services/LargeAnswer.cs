@@ -46,12 +46,24 @@ internal static class LargeAnswer
             await WriteAsync(
                 message, length, context, write => StallTimeout.WaitAsync(write, member.Options.ResponseStallTimeout, member.Clock.Time, ended, call), ended.Token)
                 .ConfigureAwait(false);
+            EndBody(context, length);
         }
         catch (OperationCanceledException)
         {
             member.ThrowIfStopping();
             throw;
         }
+    }
+
+    /// <summary>Sends one message of a streaming call, between those that were written and flushed.</summary>
+    /// <exception cref="RpcException">The client does not read it.</exception>
+    /// <exception cref="OperationCanceledException">The client is gone.</exception>
+    public static async Task SendInStreamAsync(MemberContext member, IAnswerMessage message, ServerCallContext context, CancellationToken cancellationToken)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task WaitAsync(Task write) => StallTimeout.WaitAsync(write, member.Options.ResponseStallTimeout, member.Clock.Time, ended, CallMemory.Of(context));
+        member.Complete(message.Header);
+        await WriteAsync(message, message.Measure(), context, WaitAsync, ended.Token).ConfigureAwait(false);
     }
 
     /// <summary>A message keeps what it reads while it is measured. When memory is short it keeps little, and reads the rest twice.</summary>
@@ -77,8 +89,7 @@ internal static class LargeAnswer
             throw new RpcException(new Status(StatusCode.ResourceExhausted, $"grpc: trying to send message larger than max ({length} vs. {int.MaxValue})"));
         }
 
-        var direct = context as DirectCall;
-        PipeWriter body = direct?.Answering ?? context.GetHttpContext().Response.BodyWriter;
+        PipeWriter body = (context as DirectCall)?.Answering ?? DirectResponses.For(context)?.OpenBody() ?? context.GetHttpContext().Response.BodyWriter;
         WritePrefix(body, (uint)length);
         bool more;
         do
@@ -92,7 +103,11 @@ internal static class LargeAnswer
             }
         }
         while (more);
-        if (direct is null)
+    }
+
+    private static void EndBody(ServerCallContext context, long length)
+    {
+        if (context is not DirectCall)
         {
             IFeatureCollection http = context.GetHttpContext().Features;
             http.Set<IHttpResponseBodyFeature>(new Said(http.GetRequiredFeature<IHttpResponseBodyFeature>()));

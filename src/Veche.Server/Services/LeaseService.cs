@@ -100,8 +100,7 @@ internal sealed class LeaseService(MemberContext member, LeaseKeeper keeper, Aut
             response.TTL = await keeper.RemainingAsync(request.ID, context.CancellationToken).ConfigureAwait(false);
             if (request.Keys)
             {
-                response.Keys.AddRange(member.Store.KeysOf(request.ID));
-                LeasePermissions.RefuseUnlessMayRead(member.Store.Auth, context.Caller(), response.Keys);
+                response.Keys.AddRange(LeasePermissions.ReadKeys(member.Store, context.Caller(), request.ID));
             }
         }
 

@@ -5,6 +5,7 @@ using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Hosting;
 using Veche.Server.Auth;
+using Veche.Server.Gateway;
 using Veche.Server.Limits;
 using Veche.Server.Reads;
 using Veche.Store;
@@ -21,6 +22,10 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
 
     /// <summary>Reserved for a batch, whose size is known only when it has been taken.</summary>
     private const int ReservedBytes = 1 << 20;
+
+    /// <summary>The objects of a large revision's events take several times their encoding, so those beyond the first are charged.</summary>
+    private const int EventOverheadBytes = 160;
+    private const int FreeEvents = 1000;
 
     /// <summary>Cancelling a write resets the stream, and the client would get Cancelled instead of the reason. So a write under way may finish.</summary>
     private static readonly TimeSpan LastWriteLimit = TimeSpan.FromSeconds(2);
@@ -43,7 +48,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         CallMemory? call = CallMemory.Of(context);
         using Deadline lastWrite = member.Clock.Limit(Timeout.InfiniteTimeSpan, context.CancellationToken);
         var access = new WatchAccess(member.Store, stream, isShared: context.RequestHeaders.Get(SharedWatches.Header) is not null);
-        Task sending = SendAsync(access, signal.Reader, responseStream, call, lastWrite.Token, ended.Token);
+        Task sending = SendAsync(access, signal.Reader, responseStream, call, context, lastWrite.Token, ended.Token);
         Task receiving = ReceiveAsync(access, requestStream, call, context, ended.Token);
 
         // Neither ends before the call does, unless it fails; the other must not go on without it then.
@@ -176,6 +181,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         ChannelReader<byte> signal,
         IServerStreamWriter<WatchResponse> responses,
         CallMemory? call,
+        ServerCallContext context,
         CancellationToken writeCancellation,
         CancellationToken cancellationToken)
     {
@@ -191,11 +197,25 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
                     await call.ReserveResponseAsync(ReservedBytes, cancellationToken).ConfigureAwait(false);
                 }
 
-                more = access.Pump(batch);
+                more = access.Pump(batch, takesMessage: call is not null && context is not GatewayCallContext, out RevisionMessage? large);
+                using (large)
+                {
+                    // Nothing that was taken after the end may leave: the state may have been found wrong.
+                    cancellationToken.ThrowIfCancellationRequested();
+                    await WriteAsync(batch, responses, call, writeCancellation).ConfigureAwait(false);
+                    if (large is not null)
+                    {
+                        member.Meters.EventsSent.Inc(large.Events);
+                        await LargeAnswer.SendInStreamAsync(member, large, context, writeCancellation).ConfigureAwait(false);
+                    }
+                }
 
-                // Nothing that was taken after the end may leave: the state may have been found wrong.
-                cancellationToken.ThrowIfCancellationRequested();
-                await WriteAsync(batch, responses, call, writeCancellation).ConfigureAwait(false);
+                if (more && ThreadPool.PendingWorkItemCount > 0)
+                {
+                    // A stream that catches up takes turns with other clients' calls.
+                    await Task.Yield();
+                }
+
                 batch.Clear();
             }
             while (more);
@@ -218,7 +238,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
             if (!write.IsCompleted && !isCharged)
             {
                 isCharged = true;
-                call?.SetResponseBytes(batch.Sum(static response => (long)response.CalculateSize()));
+                call?.SetResponseBytes(batch.Sum(BytesOf));
             }
 
             await write.ConfigureAwait(false);
@@ -226,6 +246,9 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
 
         call?.SetResponseBytes(0);
     }
+
+    private static long BytesOf(WatchResponse response) =>
+        response.CalculateSize() + (Math.Max(0L, response.Events.Count - FreeEvents) * EventOverheadBytes);
 
     private void Complete(WatchResponse response) => member.Complete(response.Header);
 }

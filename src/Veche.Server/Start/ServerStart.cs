@@ -94,7 +94,10 @@ internal static class ServerStart
     /// <summary>A witness keeps who the members are, which is little: in memory, from the log and snapshots of it.</summary>
     private static KeyValueStore OpenStore(ServerOptions options, ClusterIdentity identity, ServerLog log)
     {
-        var store = new StoreOptions { DataDirectory = options.Memory || identity.IsWitness ? null : DataDirectory.StoreIn(options.DataDirectory) };
+        StoreOptions store = Limits.StoreMemory.OptionsOf(options) with
+        {
+            DataDirectory = options.Memory || identity.IsWitness ? null : DataDirectory.StoreIn(options.DataDirectory),
+        };
         try
         {
             return KeyValueStore.Open(store);

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using Google.Protobuf;
 using Veche.Api;
 using Veche.Api.Commands;
+using Veche.Store.Mvcc;
 
 namespace Veche.Store.Auth;
 
@@ -93,6 +94,18 @@ public sealed class AuthView
 
         (KeyPermissions read, KeyPermissions writes) = _merged.GetOrAdd(caller.User, Merge, user);
         return (write ? writes : read).Cover(key, rangeEnd) ? null : AuthErrors.PermissionDenied;
+    }
+
+    /// <summary>The ranges of keys that a caller who is no administrator is refused, in order.</summary>
+    internal IReadOnlyList<KeyRange> Forbidden(Caller? caller, bool write)
+    {
+        if (caller is not { Revision: > 0 } || caller.Revision < Revision || !Users.TryGetValue(caller.User, out User? user))
+        {
+            return [KeyRange.All];
+        }
+
+        (KeyPermissions read, KeyPermissions writes) = _merged.GetOrAdd(caller.User, Merge, user);
+        return (write ? writes : read).Gaps;
     }
 
     private (KeyPermissions Read, KeyPermissions Write) Merge(string name, User user)

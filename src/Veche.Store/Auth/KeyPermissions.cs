@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Veche.Api;
+using Veche.Store.Mvcc;
 
 namespace Veche.Store.Auth;
 
@@ -22,6 +23,9 @@ internal sealed class KeyPermissions
             }
         }
     }
+
+    /// <summary>The ranges of all other keys, in order.</summary>
+    public IReadOnlyList<KeyRange> Gaps => field ??= FindGaps();
 
     /// <summary>True when every key of a range is among them. A range without keys counts as its first key.</summary>
     public bool Cover(ByteString key, ByteString rangeEnd)
@@ -49,6 +53,29 @@ internal sealed class KeyPermissions
         }
 
         return low > 0 && _intervals[low - 1].Holds(asked);
+    }
+
+    private List<KeyRange> FindGaps()
+    {
+        List<KeyRange> gaps = [];
+        ByteString start = KeyRange.All.Key;
+        foreach (Interval interval in _intervals)
+        {
+            if (start.Span.SequenceCompareTo(interval.Start.Span) < 0)
+            {
+                gaps.Add(KeyRange.Between(start, interval.Start));
+            }
+
+            if (interval.End is null)
+            {
+                return gaps;
+            }
+
+            start = interval.End;
+        }
+
+        gaps.Add(KeyRange.Between(start, end: null));
+        return gaps;
     }
 
     /// <summary>From a key up to but not including another, or without end. Compares by where it begins.</summary>

@@ -1,14 +1,18 @@
 using Google.Protobuf;
 using Veche.Api;
 using Veche.Api.Commands;
+using Veche.Store.Mvcc;
 
 namespace Veche.Store.Auth;
 
 /// <summary>What permissions a request needs, all of it, nested transactions and branches that are not taken included. Each answers null when the caller has them.</summary>
 internal static class RequestPermissions
 {
-    /// <summary>Keys that hang on a lease.</summary>
-    public delegate IEnumerable<ByteString> AttachedKeys(long lease);
+    /// <summary>With more forbidden ranges than this, a lease is searched from key to key, and not range by range.</summary>
+    private const int MaxRangesSearched = 4;
+
+    /// <summary>The keys of a range that hang on a lease, in order.</summary>
+    public delegate IEnumerable<ByteString> AttachedKeys(long lease, KeyRange range);
 
     public static StoreError? Check(AuthView auth, Command command, AttachedKeys attached) => !auth.IsEnabled ? null : command.BodyCase switch
     {
@@ -73,11 +77,39 @@ internal static class RequestPermissions
             return null;
         }
 
-        foreach (ByteString key in attached(lease))
+        return FirstAttached(auth.Forbidden(caller, write: true), lease, attached) is { } key ? auth.CheckWrite(caller, key, ByteString.Empty) : null;
+    }
+
+    /// <summary>That a lease is there is only told to those who may read its keys.</summary>
+    public static StoreError? CheckVisible(AuthView auth, Caller? caller, long lease, AttachedKeys attached)
+    {
+        if (auth.CheckAdministrator(caller) is null)
         {
-            if (auth.CheckWrite(caller, key, ByteString.Empty) is { } denied)
+            return null;
+        }
+
+        return FirstAttached(auth.Forbidden(caller, write: false), lease, attached) is { } key ? auth.CheckRead(caller, key, ByteString.Empty) : null;
+    }
+
+    /// <summary>The first key of a lease in one of some ranges. It takes one seek for each range at most, however many keys the lease has.</summary>
+    private static ByteString? FirstAttached(IReadOnlyList<KeyRange> ranges, long lease, AttachedKeys attached)
+    {
+        if (ranges.Count <= MaxRangesSearched)
+        {
+            return ranges.SelectMany(range => attached(lease, range)).FirstOrDefault();
+        }
+
+        ByteString? next = ByteString.Empty;
+        foreach (KeyRange range in ranges)
+        {
+            if (next.Span.SequenceCompareTo(range.Key.Span) < 0)
             {
-                return denied;
+                next = attached(lease, KeyRange.All.From(range.Key)).FirstOrDefault();
+            }
+
+            if (next is null || range.IsBeforeEnd(next.Span))
+            {
+                return next;
             }
         }
 

@@ -34,6 +34,12 @@ internal interface IKeyValueEngine : IDisposable
         }
     }
 
+    /// <summary>Sets how much memory may hold what was read from files.</summary>
+    void SetCacheBytes(long bytes)
+    {
+        // Without files there is no cache.
+    }
+
     /// <summary>Does everything in the batch at once, and empties it. Never waits for the disk, so it may be called under a lock that readers take.</summary>
     void Commit();
 
@@ -143,6 +149,12 @@ internal interface IEngineView : IDisposable
     IEngineIterator OpenIterator();
 
     /// <summary>
+    /// An iterator that does not step over deleted keys outside two bounds, of which the end is exclusive. The caller seeks only between them, and still checks
+    /// each key: an engine that keeps no deleted keys ignores the bounds.
+    /// </summary>
+    IEngineIterator OpenIterator(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => OpenIterator();
+
+    /// <summary>
     /// The same state for a walk over much of it: what its iterators read pushes nothing out of the memory that others read from.
     /// One of the two is to be disposed.
     /// </summary>
@@ -165,6 +177,9 @@ internal interface IEngineIterator : IDisposable
 
     /// <summary>Valid until the next move.</summary>
     ReadOnlySpan<byte> Value { get; }
+
+    /// <summary>Grows by the deleted keys that a move steps over. Only the difference across moves on one thread has a meaning.</summary>
+    long SkippedDeletions => 0;
 
     /// <summary>To the first key that is not before this one.</summary>
     void Seek(ReadOnlySpan<byte> key);

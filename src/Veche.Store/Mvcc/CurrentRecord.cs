@@ -11,6 +11,8 @@ internal readonly record struct CurrentRecord(KeyValue? Kv, byte[]? Reference = 
     /// <summary>Length of the key-value with its value.</summary>
     public int FullLength => Reference is null ? Kv!.CalculateSize() : ValueReference.FullLength(Reference);
 
+    public int ValueLength => Reference is null ? Kv!.Value.Length : ValueReference.ValueLength(Reference);
+
     public static CurrentRecord Read(ReadOnlySpan<byte> stored) =>
         new(UsualMessages.ParseKeyValue(ValueReference.Inline(stored)), ValueReference.Is(stored) ? stored.ToArray() : null);
 

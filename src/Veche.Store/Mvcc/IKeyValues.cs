@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Veche.Api;
-using Veche.Store.Engine;
 
 namespace Veche.Store.Mvcc;
 
@@ -17,48 +16,16 @@ internal interface IKeyValues
 
     KeyValue? Current(ByteString key, bool withValue);
 
-    /// <summary>Calls for each key-value of a range now, in order of keys, until it answers false.</summary>
-    void ForEachCurrent(KeyRange range, bool withValues, Func<KeyValue, bool> visit);
+    /// <summary>Calls for each record of a range, in order of keys, until it answers false. The revision is neither compacted nor in the future.</summary>
+    void ForEach(KeyRange range, long revision, MvccReader.RecordVisitor visit);
 
-    long CountCurrent(KeyRange range);
+    long Count(KeyRange range, long revision);
 
-    /// <summary>The same as of a revision that is neither compacted nor in the future.</summary>
-    void ForEachAt(KeyRange range, long revision, bool withValues, Func<KeyValue, bool> visit);
+    /// <summary>A part at the end of a range that has so many keys or more, or all of it.</summary>
+    KeyRange Tail(KeyRange range, long revision, long keys);
 
-    /// <summary>Number of keys as of a revision that is neither compacted nor in the future.</summary>
-    long CountAt(KeyRange range, long revision);
+    /// <summary>The key-value that a record stands for, with its value. Valid until the next call.</summary>
+    ReadOnlySpan<byte> Resolve(ReadOnlySpan<byte> record);
 
     bool HasLease(long id);
-}
-
-/// <summary>A committed state.</summary>
-internal sealed class CommittedKeyValues(IEngineView view, long revision, long compactRevision) : IKeyValues
-{
-    public long Revision => revision;
-
-    public long CompactRevision => compactRevision;
-
-    public KeyValue? Current(ByteString key, bool withValue) => MvccReader.Current(view, key.Span, withValue);
-
-    public void ForEachCurrent(KeyRange range, bool withValues, Func<KeyValue, bool> visit) =>
-        MvccReader.ForEachCurrent(view, range, withValues, visit);
-
-    public long CountCurrent(KeyRange range) => MvccReader.CountCurrent(view, range);
-
-    public void ForEachAt(KeyRange range, long at, bool withValues, Func<KeyValue, bool> visit)
-    {
-        if (!range.IsSingle)
-        {
-            MvccReader.ForEachAt(view, range, at, withValues, visit);
-        }
-        else if (MvccReader.At(view, range.Key.Span, at, withValues) is { } found)
-        {
-            visit(found);
-        }
-    }
-
-    public long CountAt(KeyRange range, long at) =>
-        range.IsSingle ? (MvccReader.VersionAt(view, range.Key.Span, at) is null ? 0 : 1) : MvccReader.CountAt(view, range, at);
-
-    public bool HasLease(long id) => throw new NotSupportedException("A transaction that only reads attaches nothing to leases.");
 }

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Veche.Store.Engine;
 
 namespace Veche.Store.Mvcc;
@@ -6,15 +7,16 @@ namespace Veche.Store.Mvcc;
 internal static class IndexWalk
 {
     /// <summary>Versions of one key that are stepped over before the engine is asked to jump: a jump costs about as much as so many steps.</summary>
-    private const int MaxSteps = 8;
+    public const int MaxSteps = 8;
 
     /// <summary>Gets a key, whose bytes are only valid during the call, and its version. Answers whether it wants the next.</summary>
     public delegate bool Visitor(ReadOnlySpan<byte> key, Revision version);
 
     /// <summary>Calls for each key of a range that was there at a revision, in order of keys, with where in the history it is, until it answers false.</summary>
-    public static void ForEachAt(IEngineView view, KeyRange range, long revision, Visitor visit)
+    /// <returns>False when the visitor has ended the walk.</returns>
+    public static bool ForEachAt(IEngineView view, KeyRange range, long revision, Visitor visit)
     {
-        using IEngineIterator iterator = view.OpenIterator();
+        using IEngineIterator iterator = Open(view, range);
         byte[] group = new byte[KeyLayout.MaxIndexLength(range.Key.Length)];
         byte[] key = new byte[group.Length];
         int prefix = KeyLayout.WriteIndexPrefix(group, range.Key.Span);
@@ -36,14 +38,31 @@ internal static class IndexWalk
             bool isBefore = userKey.SequenceCompareTo(range.Key.Span) < 0;
             if (!isBefore && !range.IsBeforeEnd(userKey))
             {
-                return;
+                break;
             }
 
             if (NewestOfGroup(iterator, group.AsSpan(0, first.Length), prefix, revision) is { } newest && !isBefore && !visit(userKey, newest))
             {
-                return;
+                return false;
             }
         }
+
+        return true;
+    }
+
+    /// <summary>An iterator for the versions of a range that is not empty.</summary>
+    public static IEngineIterator Open(IEngineView view, KeyRange range) => view.OpenIterator(Bound(range.Key), Bound(range.End));
+
+    /// <summary>What lies between the versions of all smaller keys and those of this one; for null, the end of the index.</summary>
+    public static byte[] Bound(ByteString? key)
+    {
+        if (key is null)
+        {
+            return [KeyLayout.Index + 1];
+        }
+
+        byte[] prefix = new byte[KeyLayout.MaxIndexLength(key.Length)];
+        return prefix[..(KeyLayout.WriteIndexPrefix(prefix, key.Span) - 2)];
     }
 
     /// <summary>What History takes for the version at which a walk over the index stands. Only in stores of the first days is History read for it.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Google.Protobuf;
 using Veche.Api;
 using Veche.Store.Engine;
 
@@ -8,7 +9,10 @@ namespace Veche.Store.Mvcc;
 internal static class MvccReader
 {
     /// <summary>The current key-value, or null. Unless the value is asked for, it may be missing.</summary>
-    public static KeyValue? Current(IEngineView view, ReadOnlySpan<byte> key, bool withValue)
+    public static KeyValue? Current(IEngineView view, ReadOnlySpan<byte> key, bool withValue) =>
+        CurrentRecord(view, key) is { } record ? Parse(view, record, withValue) : null;
+
+    private static byte[]? CurrentRecord(IEngineView view, ReadOnlySpan<byte> key)
     {
         byte[]? rented = null;
         Span<byte> room = KeyLayout.CurrentLength(key.Length) <= 256 ? stackalloc byte[256] : rented = ArrayPool<byte>.Shared.Rent(KeyLayout.CurrentLength(key.Length));
@@ -18,44 +22,34 @@ internal static class MvccReader
             ArrayPool<byte>.Shared.Return(rented);
         }
 
-        return record is null ? null : Parse(view, record, withValue);
+        return record;
     }
 
     /// <summary>The key-value as it was at a revision, or null. Unless the value is asked for, it may be missing.</summary>
-    public static KeyValue? At(IEngineView view, ReadOnlySpan<byte> key, long revision, bool withValue)
-    {
-        if (VersionAt(view, key, revision) is not { } version)
-        {
-            return null;
-        }
+    public static KeyValue? At(IEngineView view, ReadOnlySpan<byte> key, long revision, bool withValue) =>
+        RecordAt(view, key, revision) is { } record ? Parse(view, record, withValue) : null;
 
-        if (!withValue && Current(view, key, withValue: false) is { } current && current.ModRevision <= revision)
+    /// <summary>The same as it is kept. A version that is still current comes as its Current record.</summary>
+    public static byte[]? RecordAt(IEngineView view, ReadOnlySpan<byte> key, long revision)
+    {
+        if (CurrentRecord(view, key) is { } current && ValueReference.ModRevisionOf(current) <= revision)
         {
             return current;
         }
 
-        byte[]? value = view.Get(KeyLayout.WriteHistory(stackalloc byte[KeyLayout.MaxHistoryLength], version, tombstone: false));
-        return value is null ? null : KeyValue.Parser.ParseFrom(value);
+        return VersionAt(view, key, revision) is { } version
+            ? view.Get(KeyLayout.WriteHistory(stackalloc byte[KeyLayout.MaxHistoryLength], version, tombstone: false))
+            : null;
     }
-
-    /// <summary>Calls for each current key-value of a range, in order, until it answers false. Unless values are asked for, they may be missing.</summary>
-    public static void ForEachCurrent(IEngineView view, KeyRange range, bool withValues, Func<KeyValue, bool> visit) =>
-        ForEachRecord(view, range, record => visit(Parse(view, record, withValues)));
 
     /// <summary>
     /// Gets a key-value in etcd's encoding or a <see cref="ValueReference"/>, only valid during the call, and answers whether it wants the next.
     /// </summary>
     public delegate bool RecordVisitor(ReadOnlySpan<byte> record);
 
-    /// <summary>The same with each as it is kept.</summary>
-    public static void ForEachRecord(IEngineView view, KeyRange range, RecordVisitor visit)
-    {
-        using IEngineIterator iterator = view.OpenIterator();
-        for (SeekCurrent(iterator, range); IsAtCurrent(iterator, range) && visit(iterator.Value); iterator.Next())
-        {
-            // The visitor has done what there is to do.
-        }
-    }
+    /// <summary>An iterator for the current records of a range that is not empty.</summary>
+    public static IEngineIterator OpenCurrent(IEngineView view, KeyRange range) =>
+        view.OpenIterator([KeyLayout.Current, .. range.Key.Span], range.End is { } end ? [KeyLayout.Current, .. end.Span] : [KeyLayout.Current + 1]);
 
     /// <summary>Moves a walk over the current records forward to a user's key; false when that has none.</summary>
     public static bool AdvanceTo(IEngineIterator current, ReadOnlySpan<byte> key)
@@ -91,19 +85,6 @@ internal static class MvccReader
         return key[0] == KeyLayout.Current && range.IsBeforeEnd(key[1..]);
     }
 
-    /// <summary>Number of current keys in a range.</summary>
-    public static long CountCurrent(IEngineView view, KeyRange range)
-    {
-        using IEngineIterator iterator = view.OpenIterator();
-        long count = 0;
-        for (SeekCurrent(iterator, range); IsAtCurrent(iterator, range); iterator.Next())
-        {
-            count++;
-        }
-
-        return count;
-    }
-
     /// <summary>
     /// Calls for each key-value of a range as of a revision, in order of keys, until it answers false. Unless values are asked for, they may be missing.
     /// </summary>
@@ -111,12 +92,13 @@ internal static class MvccReader
         ForEachRecordAt(view, range, revision, record => visit(Parse(view, record, withValues)));
 
     /// <summary>The same with each as it is kept. A version that is still current comes as its Current record.</summary>
-    public static void ForEachRecordAt(IEngineView view, KeyRange range, long revision, RecordVisitor visit)
+    /// <returns>False when the visitor has ended the walk.</returns>
+    public static bool ForEachRecordAt(IEngineView view, KeyRange range, long revision, RecordVisitor visit)
     {
         byte[] history = new byte[KeyLayout.MaxHistoryLength];
-        using IEngineIterator current = view.OpenIterator();
+        using IEngineIterator current = OpenCurrent(view, range);
         SeekCurrent(current, range);
-        IndexWalk.ForEachAt(view, range, revision, (key, at) =>
+        return IndexWalk.ForEachAt(view, range, revision, (key, at) =>
         {
             if (AdvanceTo(current, key) && ValueReference.ModRevisionOf(current.Value) == at.Main)
             {
@@ -167,7 +149,13 @@ internal static class MvccReader
     /// <summary>The version that a key had at a revision, from the index alone; null when it did not exist.</summary>
     public static Revision? VersionAt(IEngineView view, ReadOnlySpan<byte> key, long revision)
     {
-        using IEngineIterator iterator = view.OpenIterator();
+        using IEngineIterator iterator = IndexWalk.Open(view, new KeyRange(ByteString.CopyFrom(key), ByteString.Empty));
+        return VersionAt(iterator, key, revision);
+    }
+
+    /// <summary>The same with an iterator over the index that is open already.</summary>
+    public static Revision? VersionAt(IEngineIterator iterator, ReadOnlySpan<byte> key, long revision)
+    {
         byte[] rented = ArrayPool<byte>.Shared.Rent(KeyLayout.MaxIndexLength(key.Length));
         try
         {

@@ -34,7 +34,16 @@ internal sealed partial class MvccWriter
             return StoreErrors.LeaseNotFound;
         }
 
-        AttachedTo(lease.Id).ForEach(Delete);
+        foreach (CurrentRecord attached in KeysOf(lease.Id, KeyRange.All).Select(Find).Where(found => found.Kv?.Lease == lease.Id))
+        {
+            Delete(attached, isHidden: IsLarge);
+        }
+
+        if (IsLarge)
+        {
+            _changed.Hide(lease.Id);
+        }
+
         engine.Batch.Delete(KeyLayout.WriteLease(KeyRoom(KeyLayout.LeaseLength), lease.Id));
         DataBytes -= KeyLayout.LeaseLength;
         leases.Remove(lease.Id);
@@ -43,20 +52,28 @@ internal sealed partial class MvccWriter
         return new LeaseRevokeResponse { Header = Header() };
     }
 
-    public List<ByteString> KeysOf(long lease) => AttachedTo(lease).ConvertAll(static found => found.Kv!.Key);
-
-    /// <summary>The keys attached to a lease, in order, so that sub revisions, and with them the hash of the store, are the same everywhere.</summary>
-    private List<CurrentRecord> AttachedTo(long lease)
+    /// <summary>The keys of a range that are attached to a lease, in order, so that sub revisions, and with them the hash of the store, are the same everywhere.</summary>
+    public IEnumerable<ByteString> KeysOf(long lease, KeyRange range)
     {
-        List<ByteString> keys = LeaseKeys.Read(View, lease);
-        if (_changed.Count > 0)
+        // What the batch has attached is not in the view yet, and what it has detached still is.
+        Queue<ByteString> put = _changed.PutKeys(range, lease);
+        foreach (ByteString key in LeaseKeys.Read(View, lease, range))
         {
-            // What the batch has attached is not in the view yet, and what it has detached still is.
-            keys = [.. keys.Union(_changed.Where(changed => changed.Value.Now?.Lease == lease).Select(static changed => changed.Key), KeyComparer.Instance)];
-            keys.Sort(static (left, right) => left.Span.SequenceCompareTo(right.Span));
+            while (put.TryPeek(out ByteString? earlier) && earlier.Span.SequenceCompareTo(key.Span) <= 0)
+            {
+                yield return put.Dequeue();
+            }
+
+            if (!_changed.Has(key.Span) && !_changed.Hides(key.Span, lease))
+            {
+                yield return key;
+            }
         }
 
-        return [.. keys.Select(Find).Where(found => found.Kv?.Lease == lease)];
+        while (put.Count > 0)
+        {
+            yield return put.Dequeue();
+        }
     }
 
     /// <summary>
@@ -138,18 +155,20 @@ internal static class LeaseKeys
     /// <summary>Length of what is kept of a lease.</summary>
     public const int ValueLength = 16;
 
-    /// <summary>The keys attached to a lease, in order.</summary>
-    public static List<ByteString> Read(IEngineView view, long leaseId)
+    /// <summary>The keys of a range that are attached to a lease, in order.</summary>
+    public static IEnumerable<ByteString> Read(IEngineView view, long leaseId, KeyRange range)
     {
-        List<ByteString> keys = [];
         byte[] prefix = KeyLayout.AttachmentPrefix(leaseId);
-        using IEngineIterator iterator = view.OpenIterator();
-        for (iterator.Seek(prefix); iterator.IsValid && iterator.Key.StartsWith(prefix); iterator.Next())
-        {
-            keys.Add(ByteString.CopyFrom(iterator.Key[prefix.Length..]));
-        }
+        byte[] start = [.. prefix, .. range.Key.Span];
 
-        return keys;
+        // Ids are ordered as unsigned numbers.
+        byte[] nextLease = leaseId == -1 ? [KeyLayout.Attachment + 1] : KeyLayout.AttachmentPrefix(unchecked(leaseId + 1));
+        byte[] end = range.End is { } last ? [.. prefix, .. last.Span] : nextLease;
+        using IEngineIterator iterator = view.OpenIterator(start, end);
+        for (iterator.Seek(start); iterator.IsValid && iterator.Key.SequenceCompareTo(end) < 0; iterator.Next())
+        {
+            yield return ByteString.CopyFrom(iterator.Key[prefix.Length..]);
+        }
     }
 
     public static void Encode(LeaseRecord lease, Span<byte> destination)

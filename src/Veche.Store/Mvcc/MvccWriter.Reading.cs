@@ -9,29 +9,70 @@ internal sealed partial class MvccWriter
 {
     /// <summary>The committed key-value that this batch read last: a transaction compares a key, and then puts it.</summary>
     private (ByteString? Key, CurrentRecord Found) _lastRead;
+    private CommittedKeyValues? _stored;
 
     private IEngineView View => _view ??= engine.OpenWriterView();
 
+    private CommittedKeyValues Stored => _stored ??= new CommittedKeyValues(View, _committedRevision, CompactRevision, counts);
+
     public KeyValue? Current(ByteString key, bool withValue) => Read(Find(key), withValue);
 
-    public void ForEachCurrent(KeyRange range, bool withValues, Func<KeyValue, bool> visit) => ForEachRecord(range, found => visit(Read(found, withValues)!));
-
-    public long CountCurrent(KeyRange range)
+    /// <remarks>The visitor may delete the key that it is given. The past is all committed: a batch is cut before a transaction that asks for it.</remarks>
+    public void ForEach(KeyRange range, long revision, MvccReader.RecordVisitor visit)
     {
-        if (_changed.Count == 0)
+        if (revision != Revision)
         {
-            return MvccReader.CountCurrent(View, range);
+            Stored.ForEach(range, revision, visit);
+            return;
         }
 
-        return Merge(range).Count;
+        Queue<ByteString> put = _changed.PutKeys(range);
+        bool mayBeHidden = _changed.MayHide(range);
+        bool wantsMore = true;
+        void VisitPut() => wantsMore = visit(Find(put.Dequeue()).Kv!.ToByteArray());
+        Stored.ForEach(range, _committedRevision, record =>
+        {
+            var fields = new KeyValueFields(record);
+            while (wantsMore && put.TryPeek(out ByteString? key) && key.Span.SequenceCompareTo(fields.Key) <= 0)
+            {
+                VisitPut();
+            }
+
+            bool isOutdated = _changed.Has(fields.Key) || (mayBeHidden && _changed.Hides(fields.Key, fields.Lease));
+            wantsMore = wantsMore && (isOutdated || visit(record));
+            return wantsMore;
+        });
+        while (wantsMore && put.Count > 0)
+        {
+            VisitPut();
+        }
     }
 
-    /// <summary>The past is all committed: a batch is cut before a transaction that asks for it.</summary>
-    public void ForEachAt(KeyRange range, long revision, bool withValues, Func<KeyValue, bool> visit) =>
-        new CommittedKeyValues(View, _mainRevision, CompactRevision).ForEachAt(range, revision, withValues, visit);
+    public long Count(KeyRange range, long revision)
+    {
+        if (revision != Revision)
+        {
+            return Stored.Count(range, revision);
+        }
 
-    public long CountAt(KeyRange range, long revision) =>
-        new CommittedKeyValues(View, _mainRevision, CompactRevision).CountAt(range, revision);
+        if (!_changed.MayHide(range))
+        {
+            return Stored.Count(range, _committedRevision) + _changed.AddedKeys(range);
+        }
+
+        long count = 0;
+        ForEach(range, revision, _ =>
+        {
+            count++;
+            return true;
+        });
+        return count;
+    }
+
+    /// <remarks>The counts have the batch's changes already.</remarks>
+    public KeyRange Tail(KeyRange range, long revision, long keys) => counts.Tail(range, revision, keys);
+
+    public ReadOnlySpan<byte> Resolve(ReadOnlySpan<byte> record) => Stored.Resolve(record);
 
     public bool HasLease(long id) => leases.Find(id) is not null;
 
@@ -39,11 +80,17 @@ internal sealed partial class MvccWriter
 
     private CurrentRecord Find(ByteString key)
     {
-        if (_changed.TryGetValue(key, out (KeyValue? Now, byte[]? Reference) changed))
+        if (!_changed.TryGet(key, out BatchChanges.Change change))
         {
-            return new CurrentRecord(changed.Now);
+            CurrentRecord committed = FindCommitted(key);
+            return committed.Kv is { } kv && _changed.Hides(key.Span, kv.Lease) ? default : committed;
         }
 
+        return new CurrentRecord(change.KeepsValue ? new KeyValue(change.Now) { Value = Read(FindCommitted(key), withValue: true)!.Value } : change.Now);
+    }
+
+    private CurrentRecord FindCommitted(ByteString key)
+    {
         if (ReferenceEquals(key, _lastRead.Key))
         {
             return _lastRead.Found;
@@ -55,60 +102,5 @@ internal sealed partial class MvccWriter
             : known;
         _lastRead = (key, found);
         return found;
-    }
-
-    private void ForEachRecord(KeyRange range, Func<CurrentRecord, bool> visit)
-    {
-        if (range.IsSingle)
-        {
-            if (Find(range.Key) is { Kv: not null } single)
-            {
-                visit(single);
-            }
-
-            return;
-        }
-
-        if (_changed.Count > 0)
-        {
-            foreach (CurrentRecord found in Merge(range))
-            {
-                if (!visit(found))
-                {
-                    return;
-                }
-            }
-
-            return;
-        }
-
-        MvccReader.ForEachRecord(View, range, record => visit(CurrentRecord.Read(record)));
-    }
-
-    /// <summary>What the engine has and the batch has left alone, and what the batch has put.</summary>
-    private List<CurrentRecord> Merge(KeyRange range)
-    {
-        List<CurrentRecord> merged = [];
-        using (IEngineIterator iterator = View.OpenIterator())
-        {
-            for (MvccReader.SeekCurrent(iterator, range); MvccReader.IsAtCurrent(iterator, range); iterator.Next())
-            {
-                if (!_changed.GetAlternateLookup<ReadOnlySpan<byte>>().ContainsKey(iterator.Key[1..]))
-                {
-                    merged.Add(CurrentRecord.Read(iterator.Value));
-                }
-            }
-        }
-
-        foreach ((ByteString key, (KeyValue? now, _)) in _changed)
-        {
-            if (now is not null && range.Contains(key.Span))
-            {
-                merged.Add(new CurrentRecord(now));
-            }
-        }
-
-        merged.Sort(static (left, right) => left.Kv!.Key.Span.SequenceCompareTo(right.Kv!.Key.Span));
-        return merged;
     }
 }

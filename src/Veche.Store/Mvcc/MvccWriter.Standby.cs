@@ -82,7 +82,7 @@ internal sealed partial class MvccWriter
     /// <summary>Removes a lease without keys. One with keys stays: only the source's revisions delete keys.</summary>
     public void DropLease(long id)
     {
-        if (HasLease(id) && KeysOf(id).Count == 0)
+        if (HasLease(id) && !KeysOf(id, KeyRange.All).Any())
         {
             Revoke(new LeaseRevokeRequest { ID = id });
         }

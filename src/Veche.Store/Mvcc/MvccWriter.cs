@@ -1,38 +1,43 @@
 using Google.Protobuf;
+using Google.Protobuf.Collections;
 using Veche.Api;
 using Veche.Store.Engine;
 using Veche.Store.Leases;
-using Veche.Store.Watching;
+using Veche.Store.Sessions;
 
 namespace Veche.Store.Mvcc;
 
 /// <summary>Changes the state, batch by batch. Later commands of a batch see what earlier ones did; nobody else does before it is committed.</summary>
-internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leases, RecentKeyValues recent) : IKeyValues, IDisposable
+internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leases, RecentKeyValues recent, KeyCounts counts) : IKeyValues, IDisposable
 {
-    /// <summary>Lists of events that are kept to be used again, and the length of the longest of them.</summary>
-    private const int MaxSpareLists = 64;
-
-    /// <summary>After a batch that changed more keys, the memory for them is given back.</summary>
-    private const int MostKeysKept = 4096;
+    /// <summary>What the objects of a changed key and its event take.</summary>
+    private const int ChangeOverheadBytes = 400;
 
     private readonly byte[] _indexValue = new byte[KeyLayout.IndexValueLength];
-
-    /// <summary>What the keys that the batch has changed are now, with the reference that is stored for a large value; null when it has deleted them.</summary>
-    private Dictionary<ByteString, (KeyValue? Now, byte[]? Reference)> _changed = new(KeyComparer.Instance);
+    private readonly BatchChanges _changed = new();
     private readonly List<(LeaseRecord Lease, LeaseChange Change, long Term)> _leaseChanges = [];
-    private readonly Stack<List<StoredEvent>> _spareEvents = new();
     private byte[] _keyRoom = new byte[256];
     private byte[] _valueRoom = new byte[1024];
     private IEngineView? _view;
-    private List<StoredEvent>? _events;
 
-    /// <summary>What keys were before the transaction; made when it changes one again.</summary>
-    private Dictionary<ByteString, CurrentRecord>? _before;
+    /// <summary>What the batch's changes and events would take in memory, without the values that are slices of its entries.</summary>
+    private long _heldBytes;
+    private long _committedRevision;
     private long _mainRevision;
     private long _subRevision;
 
-    /// <summary>The changes of each revision of the batch. The lists are used again after <see cref="End"/>.</summary>
-    public List<(long Revision, List<StoredEvent> Events)> Published { get; } = [];
+    public BatchEvents Events { get; } = new();
+
+    /// <summary>For the answer of one command. One that exceeds it is too large for a session too, so every member keeps the same outcome.</summary>
+    public AnswerBudget Budget { get; } = new(long.MaxValue) { MinEncodedBytes = 2 * SessionLimits.MaxAnswerBytes };
+
+    /// <summary>Beyond so many bytes a batch is large: it keeps no events, no keys of deleted ranges, and no values that it has read.</summary>
+    public long MaxHeldBytes { get; set; }
+
+    /// <summary>The batch should end before the next command, so that an ordinary one does not make it large.</summary>
+    public bool IsFull => _heldBytes > MaxHeldBytes / 2;
+
+    private bool IsLarge => _heldBytes > MaxHeldBytes;
 
     public long CompactRevision { get; private set; }
 
@@ -47,9 +52,9 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
 
     /// <summary>
     /// Somebody waits for what the next command comes to. When false, what only goes into its answer is not read, and instead of an answer there is one of its
-    /// kind that says nothing; a refusal is a refusal all the same. Default true.
+    /// kind that says nothing; a refusal is a refusal all the same. Default true; false once the <see cref="Budget"/> is exceeded.
     /// </summary>
-    public bool AnswersAreWanted { get; set; } = true;
+    public bool AnswersAreWanted { get => field && !Budget.IsExceeded; set; } = true;
 
     /// <summary>Values of so many bytes are stored once (<see cref="ValueReference"/>). Default: none are.</summary>
     public int MinReferencedBytes { get; set; } = int.MaxValue;
@@ -60,22 +65,26 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
     /// <summary>Inside a transaction that has changed something, the revision it will get.</summary>
     public long Revision => _mainRevision + (_subRevision > 0 ? 1 : 0);
 
-    public void Begin(in StoreMeta meta) =>
-        (_mainRevision, CompactRevision, DataBytes, HistoryBytes, Keys) = (meta.Revision, meta.CompactRevision, meta.DataBytes, meta.HistoryBytes, meta.Keys);
+    public void Begin(in StoreMeta meta)
+    {
+        _committedRevision = meta.Revision;
+        _mainRevision = meta.Revision;
+        CompactRevision = meta.CompactRevision;
+        DataBytes = meta.DataBytes;
+        HistoryBytes = meta.HistoryBytes;
+        Keys = meta.Keys;
+    }
 
     /// <summary>The engine has the batch: what it changed can be read. Only while nobody else reads <see cref="RecentKeyValues"/>.</summary>
     public void Committed()
     {
-        foreach ((ByteString key, (KeyValue? now, byte[]? reference)) in _changed)
+        if (IsLarge)
         {
-            if (reference is null)
-            {
-                recent.Set(key.Span, now);
-            }
-            else
-            {
-                recent.SetReference(key.Span, reference);
-            }
+            recent.Clear();
+        }
+        else
+        {
+            _changed.CopyTo(recent);
         }
     }
 
@@ -85,19 +94,10 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
         _lastRead = default;
         HasReferences = false;
         _changed.Clear();
-        if (_changed.EnsureCapacity(0) > MostKeysKept)
-        {
-            _changed = new Dictionary<ByteString, (KeyValue?, byte[]?)>(KeyComparer.Instance);
-        }
-
+        _heldBytes = 0;
         _leaseChanges.Clear();
         _members.Clear();
-        foreach ((_, List<StoredEvent> events) in Published)
-        {
-            Reuse(events);
-        }
-
-        Published.Clear();
+        Events.Clear();
         Dispose();
     }
 
@@ -106,6 +106,7 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
     {
         _view?.Dispose();
         _view = null;
+        _stored = null;
     }
 
     public object Put(PutRequest request)
@@ -160,7 +161,8 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
     public PutResponse DoPut(PutRequest request)
     {
         CurrentRecord before = Find(request.Key);
-        if (request.IgnoreValue || (request.PrevKv && AnswersAreWanted))
+        bool answersPrevious = request.PrevKv && TryAnswerWith(before);
+        if (request.IgnoreValue || answersPrevious)
         {
             before = new CurrentRecord(Read(before, withValue: true));
         }
@@ -176,13 +178,13 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
             Version = (old?.Version ?? 0) + 1,
             Lease = request.IgnoreLease ? old!.Lease : request.Lease,
         };
-        Write(kv, before, revision);
         Tell(Event.Types.EventType.Put, kv, before);
+        Write(kv, before, revision, request.IgnoreValue);
         return AnswersAreWanted ? new PutResponse { Header = Header(), PrevKv = request.PrevKv ? old : null } : UnwantedAnswers.Put;
     }
 
     /// <summary>Stores a version of a key, and makes it the current one.</summary>
-    private void Write(KeyValue kv, CurrentRecord before, Revision revision)
+    private void Write(KeyValue kv, CurrentRecord before, Revision revision, bool keepsValue = false)
     {
         KeyValue? old = before.Kv;
         ReadOnlySpan<byte> bytes = Encode(kv);
@@ -194,7 +196,11 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
         DataBytes += KeyLayout.CurrentLength(kv.Key.Length) + length + 1 + Mvcc.Revision.Length + length
             - (old is null ? 0 : KeyLayout.CurrentLength(old.Key.Length) + before.FullLength);
         HistoryBytes += 1 + Mvcc.Revision.Length + length;
-        Keys += old is null ? 1 : 0;
+        if (old is null)
+        {
+            CountKey(kv.Key, 1, revision);
+        }
+
         long oldLease = old?.Lease ?? 0;
         if (oldLease != kv.Lease)
         {
@@ -206,46 +212,70 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
             }
         }
 
-        _changed[kv.Key] = (kv, reference);
+        bool dropsValue = keepsValue && IsLarge && (!_changed.TryGet(kv.Key, out BatchChanges.Change earlier) || earlier.KeepsValue);
+        _changed.Set(kv.Key, new BatchChanges.Change(dropsValue ? new KeyValueFields(kv).WithoutValue() : kv, Existed: old is not null, reference, dropsValue));
     }
 
     /// <summary>A deletion, as part of a transaction.</summary>
     public DeleteRangeResponse DoDelete(DeleteRangeRequest request)
     {
         var range = new KeyRange(request.Key, request.RangeEnd);
-        if (range.IsSingle && !AnswersAreWanted)
+        DeleteRangeResponse? response = AnswersAreWanted ? new() : null;
+        RepeatedField<KeyValue>? previous = request.PrevKv ? response?.PrevKvs : null;
+        long first = _subRevision;
+        if (!range.IsSingle)
         {
-            if (Find(request.Key) is { Kv: not null } single)
-            {
-                Delete(single);
-            }
+            DeleteAll(range, previous);
+        }
+        else if (Find(request.Key) is { Kv: not null } single)
+        {
+            Delete(AddTo(previous, single));
+        }
 
+        if (response is null)
+        {
             return UnwantedAnswers.DeleteRange;
         }
 
-        List<CurrentRecord> found = [];
-        ForEachRecord(range, record =>
+        response.Header = Header();
+        response.Deleted = _subRevision - first;
+        return response;
+    }
+
+    private void DeleteAll(KeyRange range, RepeatedField<KeyValue>? previous)
+    {
+        long first = _subRevision;
+        ForEach(range, Revision, record =>
         {
-            found.Add(request.PrevKv && AnswersAreWanted ? new CurrentRecord(Read(record, withValue: true)) : record);
+            Delete(AddTo(previous, CurrentRecord.Read(record)), isHidden: IsLarge);
             return true;
         });
-        foreach (CurrentRecord record in found)
+        if (IsLarge && _subRevision > first)
         {
-            Delete(record);
+            _changed.Hide(range);
+        }
+    }
+
+    /// <summary>Adds a record to an answer, if one is wanted and it fits. Returns the record, with its value if that was read.</summary>
+    private CurrentRecord AddTo(RepeatedField<KeyValue>? answer, CurrentRecord record)
+    {
+        if (answer is null || !TryAnswerWith(record))
+        {
+            return record;
         }
 
-        if (!AnswersAreWanted)
-        {
-            return UnwantedAnswers.DeleteRange;
-        }
+        answer.Add(Read(record, withValue: true)!);
+        return new CurrentRecord(answer[^1]);
+    }
 
-        var response = new DeleteRangeResponse { Header = Header(), Deleted = found.Count };
-        if (request.PrevKv)
-        {
-            response.PrevKvs.AddRange(found.Select(static record => record.Kv!));
-        }
+    private bool TryAnswerWith(CurrentRecord record) => AnswersAreWanted && record.Kv is not null && Budget.TryTake(record.FullLength);
 
-        return response;
+    private void CountKey(ByteString key, int difference, Revision revision)
+    {
+        Keys += difference;
+
+        // A standby loads versions of any revision, but readers have seen none of them yet.
+        counts.Change(key.Span, difference, Math.Max(revision.Main, _committedRevision + 1));
     }
 
     /// <returns>The reference that was stored; null when the value was.</returns>
@@ -258,18 +288,20 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
         return reference;
     }
 
-    private void Delete(CurrentRecord before)
+    /// <param name="before">The key to delete.</param>
+    /// <param name="isHidden">The caller hides the key's whole range or lease (<see cref="BatchChanges"/>).</param>
+    private void Delete(CurrentRecord before, bool isHidden = false)
     {
         KeyValue old = before.Kv!;
         var revision = new Revision(_mainRevision + 1, _subRevision++);
-        Erase(old.Key, before, revision);
+        Erase(old.Key, before, revision, isHidden);
 
         // A stored deletion has its revision in the key. The event that watchers get needs it in the value.
         Tell(Event.Types.EventType.Delete, new KeyValue { Key = old.Key, ModRevision = revision.Main }, before);
     }
 
     /// <summary>Stores a deletion. Only in a snapshot's history can the version before it be missing.</summary>
-    private void Erase(ByteString key, CurrentRecord before, Revision revision)
+    private void Erase(ByteString key, CurrentRecord before, Revision revision, bool isHidden = false)
     {
         KeyValue? old = before.Kv;
         EngineBatch batch = engine.Batch;
@@ -277,7 +309,7 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
         {
             batch.Delete(KeyLayout.WriteCurrent(KeyRoom(KeyLayout.CurrentLength(key.Length)), key.Span));
             DataBytes -= KeyLayout.CurrentLength(key.Length) + before.FullLength;
-            Keys--;
+            CountKey(key, -1, revision);
         }
 
         ReadOnlySpan<byte> bytes = Encode(new KeyValue { Key = key });
@@ -287,7 +319,10 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
         DataBytes += KeyLayout.MaxHistoryLength + length;
         HistoryBytes += KeyLayout.MaxHistoryLength + length;
         Detach(old?.Lease ?? 0, key);
-        _changed[key] = default;
+        if (!isHidden || _changed.Has(key.Span))
+        {
+            _changed.Set(key, new BatchChanges.Change(Now: null, Existed: old is not null));
+        }
     }
 
     private void Detach(long lease, ByteString key)
@@ -308,30 +343,8 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
 
     private void Tell(Event.Types.EventType type, KeyValue kv, CurrentRecord previous)
     {
-        _events ??= _spareEvents.TryPop(out List<StoredEvent>? spare) ? spare : new List<StoredEvent>(1);
-        _events.Add(new StoredEvent(type, kv, previous.Kv?.ModRevision > _mainRevision ? Before(kv.Key) : previous));
-        _before?.TryAdd(kv.Key, previous);
-    }
-
-    /// <summary>What a key was that the transaction has changed already: whoever watches is told what was there before the revision.</summary>
-    private CurrentRecord Before(ByteString key)
-    {
-        if (_before is null)
-        {
-            _before = new Dictionary<ByteString, CurrentRecord>(KeyComparer.Instance);
-            _events!.ForEach(told => _before.TryAdd(told.Kv.Key, told.Before));
-        }
-
-        return _before.GetValueOrDefault(key);
-    }
-
-    private void Reuse(List<StoredEvent> events)
-    {
-        if (_spareEvents.Count < MaxSpareLists && events.Capacity <= MaxSpareLists)
-        {
-            events.Clear();
-            _spareEvents.Push(events);
-        }
+        _heldBytes += ChangeOverheadBytes + (2L * kv.Key.Length) + (previous.Kv?.Value.Length ?? 0);
+        Events.Add(type, kv, previous, IsLarge);
     }
 
     private void EndTransaction()
@@ -340,12 +353,7 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
         {
             _mainRevision++;
             _subRevision = 0;
-            _before = null;
-            if (_events is not null)
-            {
-                Published.Add((_mainRevision, _events));
-                _events = null;
-            }
+            Events.EndRevision(_mainRevision);
         }
     }
 

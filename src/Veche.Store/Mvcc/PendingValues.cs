@@ -56,7 +56,7 @@ internal sealed class PendingValues(IEngineView view)
             ReadOnlySpan<byte> key = KeyLayout.WriteHistory(room, version, tombstone: false);
             int reach = Math.Clamp(BytesPerLookUp / (target.Length + 1), 1, VersionsPerLookUp);
             int maxSteps = MinValuesPerSeek * reach;
-            bool isDense = i + MinValuesPerSeek < pending.Length && Distance(version, pending[i + MinValuesPerSeek].Version) <= maxSteps;
+            bool isDense = i + MinValuesPerSeek < pending.Length && Distance(pending.Slice(i, MinValuesPerSeek + 1)) <= maxSteps;
             isIterating = isIterating && Distance(pending[i - 1].Version, version) <= (isDense ? maxSteps : reach) && StepTo(history!, key, maxSteps);
             if (!isIterating && isDense)
             {
@@ -79,6 +79,18 @@ internal sealed class PendingValues(IEngineView view)
 
     /// <summary>How many versions were written from one to the other, at least.</summary>
     private static long Distance(Revision from, Revision to) => from.Main == to.Main ? to.Sub - from.Sub : to.Main - from.Main + to.Sub;
+
+    /// <summary>The same from the first to the last. Step by step, so that the other versions of each transaction on the way count too.</summary>
+    private static long Distance(ReadOnlySpan<Pending> values)
+    {
+        long distance = 0;
+        for (int i = 1; i < values.Length; i++)
+        {
+            distance += Distance(values[i - 1].Version, values[i].Version);
+        }
+
+        return distance;
+    }
 
     private static bool StepTo(IEngineIterator history, ReadOnlySpan<byte> key, int maxSteps)
     {

@@ -11,36 +11,35 @@ internal static class RangeQuery
         : request.Revision > 0 && request.Revision < source.CompactRevision ? StoreErrors.Compacted
         : null;
 
-    /// <summary>Runs a request that was checked. The header has only the revision.</summary>
+    /// <summary>Runs a request that was checked. The header has only the revision. It stops reading when the budget is exceeded.</summary>
     /// <param name="request">What is asked.</param>
     /// <param name="source">What of.</param>
+    /// <param name="budget">Is charged the key-values.</param>
     /// <param name="pages">What is known of pages of committed states. Default nothing.</param>
-    public static RangeResponse Run(RangeRequest request, IKeyValues source, PageCounts? pages = null) => RunWithin(long.MaxValue, request, source, pages)!;
-
-    /// <summary>
-    /// The same; null when there would be more than so many bytes of keys and values, and the answer would be in the order of
-    /// keys (<see cref="RangeMessage"/>).
-    /// </summary>
-    public static RangeResponse? RunWithin(long maxBytes, RangeRequest request, IKeyValues source, PageCounts? pages)
+    public static RangeResponse Run(RangeRequest request, IKeyValues source, AnswerBudget budget, PageCounts? pages = null)
     {
         var response = new RangeResponse { Header = new ResponseHeader { Revision = source.Revision } };
         var range = new KeyRange(request.Key, request.RangeEnd);
-        bool isCurrent = request.Revision <= 0 || request.Revision == source.Revision;
-        if (range.IsSingle && isCurrent)
+        long revision = RevisionOf(request, source);
+        if (range.IsSingle && revision == source.Revision && !budget.OnlyMeasures)
         {
             RunSingle(request, response, source.Current(request.Key, withValue: !request.KeysOnly && !request.CountOnly));
+            if (response.Kvs is [var found])
+            {
+                budget.TryTake(new CurrentRecord(found));
+            }
         }
         else if (request.CountOnly)
         {
-            response.Count = isCurrent ? source.CountCurrent(range) : source.CountAt(range, request.Revision);
+            response.Count = budget.OnlyMeasures ? 0 : source.Count(range, revision);
         }
-        else if (IsFiltered(request) || SortOf(request) != RangeRequest.Types.SortOrder.None)
+        else if (IsSorted(request))
         {
-            RunSorted(request, response, source, range, isCurrent);
+            RunSorted(request, response, source, budget);
         }
         else
         {
-            return RunInOrder(maxBytes, request, response, source, range, isCurrent, pages) ? response : null;
+            RunInOrder(request, response, source, budget, pages);
         }
 
         return response;
@@ -62,151 +61,135 @@ internal static class RangeQuery
         }
 
         response.Count = 1;
-        if (!request.CountOnly && Passes(request, found))
+        if (!request.CountOnly && Passes(request, new KeyValueFields(found)))
         {
-            response.Kvs.Add(request.KeysOnly ? WithoutValue(found) : found);
+            response.Kvs.Add(request.KeysOnly ? new KeyValueFields(found).WithoutValue() : found);
         }
     }
 
-    private static bool RunInOrder(
-        long maxBytes, RangeRequest request, RangeResponse response, IKeyValues source, KeyRange range, bool isCurrent, PageCounts? pages)
+    private static void RunInOrder(RangeRequest request, RangeResponse response, IKeyValues source, AnswerBudget budget, PageCounts? pages)
     {
-        long limit = request.Limit > 0 ? request.Limit : long.MaxValue;
-        ByteString? next = null;
-        long bytes = 0;
-
-        bool Take(KeyValue found)
+        long limit = LimitOf(request);
+        List<CurrentRecord> results = [];
+        long taken = 0;
+        long visited = 0;
+        source.ForEach(new KeyRange(request.Key, request.RangeEnd), RevisionOf(request, source), record =>
         {
-            if (response.Kvs.Count == limit)
+            if (!Passes(request, record))
             {
-                next = found.Key;
+                visited++;
+                return true;
+            }
+
+            if (taken == limit)
+            {
+                response.More = true;
                 return false;
             }
 
-            bytes += found.Key.Length + (request.KeysOnly ? 0 : found.Value.Length);
-            if (bytes > maxBytes)
+            visited++;
+            taken++;
+            CurrentRecord result = ResultOf(request, record);
+            if (!budget.OnlyMeasures)
             {
-                return false;
+                results.Add(result);
             }
 
-            response.Kvs.Add(request.KeysOnly ? WithoutValue(found) : found);
-            return true;
+            return budget.TryTake(result);
+        });
+        if (budget.IsExceeded || budget.OnlyMeasures)
+        {
+            return;
         }
 
-        if (isCurrent)
-        {
-            source.ForEachCurrent(range, NeedsValues(request), Take);
-        }
-        else
-        {
-            source.ForEachAt(range, request.Revision, NeedsValues(request), Take);
-        }
-
-        response.More = next is not null;
-        response.Count = next is null ? response.Kvs.Count : CountWithRest(request, source, next, response.Kvs[^1].Key, response.Kvs.Count, pages);
-        return bytes <= maxBytes;
+        AddResults(response, source, results);
+        response.Count = response.More ? CountWithRest(request, source, response.Kvs[^1].Key, visited, pages) : visited;
     }
 
-    /// <summary>
-    /// How many keys there are when some were taken and the next lies behind the limit. What lies there is only counted, which needs no values.
-    /// </summary>
-    public static long CountWithRest(RangeRequest request, IKeyValues source, ByteString next, ByteString last, long taken, PageCounts? pages)
+    /// <summary>How many keys there are when some were visited and the next lies behind the limit. What lies there is only counted.</summary>
+    public static long CountWithRest(RangeRequest request, IKeyValues source, ByteString last, long visited, PageCounts? pages)
     {
-        bool isCurrent = request.Revision <= 0 || request.Revision == source.Revision;
-        long revision = isCurrent ? source.Revision : request.Revision;
-        var rest = new KeyRange(next, request.RangeEnd);
-        long count = pages?.Find(request.Key, request.RangeEnd, revision) ?? taken + (isCurrent ? source.CountCurrent(rest) : source.CountAt(rest, revision));
-        pages?.Remember(last, request.RangeEnd, revision, count - taken);
+        long revision = RevisionOf(request, source);
+        long count = pages?.Find(request.Key, request.RangeEnd, revision) ?? source.Count(new KeyRange(request.Key, request.RangeEnd), revision);
+
+        // With a filter, keys after the last result may have been visited too.
+        if (!IsFiltered(request))
+        {
+            pages?.Remember(last, request.RangeEnd, revision, count - visited);
+        }
+
         return count;
     }
 
-    private static void RunSorted(RangeRequest request, RangeResponse response, IKeyValues source, KeyRange range, bool isCurrent)
+    private static void RunSorted(RangeRequest request, RangeResponse response, IKeyValues source, AnswerBudget budget)
     {
-        List<KeyValue> kept = [];
-        long count = 0;
-
-        bool Take(KeyValue found)
+        var range = new KeyRange(request.Key, request.RangeEnd);
+        long revision = RevisionOf(request, source);
+        long? total = null;
+        if (request.SortTarget == RangeRequest.Types.SortTarget.Key && request.Limit > 0 && !IsFiltered(request))
         {
-            count++;
-            if (Passes(request, found))
-            {
-                kept.Add(found);
-            }
-
-            return true;
+            // The last keys need no walk over those before them.
+            total = source.Count(range, revision);
+            range = source.Tail(range, revision, request.Limit);
         }
 
-        if (isCurrent)
+        var sorted = new SortedRange(request, source, budget);
+        long visited = 0;
+        source.ForEach(range, revision, record =>
         {
-            source.ForEachCurrent(range, NeedsValues(request), Take);
-        }
-        else
+            visited++;
+            var fields = new KeyValueFields(record);
+            return !Passes(request, fields) || sorted.Add(record, fields);
+        });
+        if (sorted.IsTooLarge)
         {
-            source.ForEachAt(range, request.Revision, NeedsValues(request), Take);
+            budget.Exceed();
+            return;
         }
 
-        IEnumerable<KeyValue> sorted = Sort(request, kept);
-        response.Count = count;
-        response.More = request.Limit > 0 && kept.Count > request.Limit;
-        foreach (KeyValue found in request.Limit > 0 ? sorted.Take((int)Math.Min(request.Limit, int.MaxValue)) : sorted)
+        CurrentRecord[] results = sorted.Take();
+        if (results.All(budget.TryTake) && !budget.OnlyMeasures)
         {
-            response.Kvs.Add(request.KeysOnly ? WithoutValue(found) : found);
+            AddResults(response, source, results);
+        }
+
+        response.Count = total ?? visited;
+        response.More = (total ?? sorted.Added) > results.Length;
+    }
+
+    /// <summary>Large values are read last, when it is known that the answer has them and fits.</summary>
+    private static void AddResults(RangeResponse response, IKeyValues source, IEnumerable<CurrentRecord> results)
+    {
+        foreach (CurrentRecord result in results)
+        {
+            response.Kvs.Add(result.Reference is null ? result.Kv : UsualMessages.ParseKeyValue(source.Resolve(result.Reference)));
         }
     }
 
-    private static IEnumerable<KeyValue> Sort(RangeRequest request, List<KeyValue> found)
-    {
-        RangeRequest.Types.SortOrder order = SortOf(request);
-        if (order == RangeRequest.Types.SortOrder.None)
-        {
-            return found;
-        }
+    /// <summary>What an answer keeps of a record.</summary>
+    public static CurrentRecord ResultOf(RangeRequest request, ReadOnlySpan<byte> record) =>
+        request.KeysOnly ? new CurrentRecord(new KeyValueFields(record).WithoutValue()) : CurrentRecord.Read(record);
 
-        bool descending = order == RangeRequest.Types.SortOrder.Descend;
-        return request.SortTarget switch
-        {
-            RangeRequest.Types.SortTarget.Version => By(found, static kv => kv.Version, descending),
-            RangeRequest.Types.SortTarget.Create => By(found, static kv => kv.CreateRevision, descending),
-            RangeRequest.Types.SortTarget.Mod => By(found, static kv => kv.ModRevision, descending),
-            RangeRequest.Types.SortTarget.Value => ByBytes(found, static kv => kv.Value, descending),
-            _ => descending ? Enumerable.Reverse(found) : found,
-        };
-    }
+    public static long RevisionOf(RangeRequest request, IKeyValues source) => request.Revision > 0 ? request.Revision : source.Revision;
 
-    private static IEnumerable<KeyValue> By(List<KeyValue> found, Func<KeyValue, long> of, bool descending) =>
-        descending ? found.OrderByDescending(of) : found.OrderBy(of);
+    public static long LimitOf(RangeRequest request) => request.Limit > 0 ? request.Limit : long.MaxValue;
 
-    private static IEnumerable<KeyValue> ByBytes(List<KeyValue> found, Func<KeyValue, ByteString> of, bool descending) =>
-        descending ? found.OrderByDescending(of, KeyComparer.Instance) : found.OrderBy(of, KeyComparer.Instance);
+    /// <summary>True for a range of several keys that is answered in the order of keys.</summary>
+    public static bool IsInOrder(RangeRequest request) => !request.RangeEnd.IsEmpty && !request.CountOnly && !IsSorted(request);
+
+    /// <summary>Whether a record passes the request's filters by revision.</summary>
+    public static bool Passes(RangeRequest request, ReadOnlySpan<byte> record) => !IsFiltered(request) || Passes(request, new KeyValueFields(record));
 
     // etcd: a target other than the key sorts ascending even when no order is asked for.
-    private static RangeRequest.Types.SortOrder SortOf(RangeRequest request) =>
-        request.SortOrder == RangeRequest.Types.SortOrder.None && request.SortTarget != RangeRequest.Types.SortTarget.Key
-            ? RangeRequest.Types.SortOrder.Ascend
-            : request.SortOrder;
-
-    /// <summary>True for a range of several keys that is answered in the order of keys, as they are.</summary>
-    public static bool IsInOrder(RangeRequest request) =>
-        !new KeyRange(request.Key, request.RangeEnd).IsSingle && !request.CountOnly && !IsFiltered(request)
-        && SortOf(request) == RangeRequest.Types.SortOrder.None;
-
-    private static bool NeedsValues(RangeRequest request) => !request.KeysOnly || request.SortTarget == RangeRequest.Types.SortTarget.Value;
+    private static bool IsSorted(RangeRequest request) =>
+        request.SortTarget != RangeRequest.Types.SortTarget.Key || request.SortOrder == RangeRequest.Types.SortOrder.Descend;
 
     private static bool IsFiltered(RangeRequest request) =>
         request.MinModRevision != 0 || request.MaxModRevision != 0 || request.MinCreateRevision != 0 || request.MaxCreateRevision != 0;
 
-    private static bool Passes(RangeRequest request, KeyValue found) =>
+    private static bool Passes(RangeRequest request, in KeyValueFields found) =>
         (request.MinModRevision == 0 || found.ModRevision >= request.MinModRevision)
         && (request.MaxModRevision == 0 || found.ModRevision <= request.MaxModRevision)
         && (request.MinCreateRevision == 0 || found.CreateRevision >= request.MinCreateRevision)
         && (request.MaxCreateRevision == 0 || found.CreateRevision <= request.MaxCreateRevision);
-
-    public static KeyValue WithoutValue(KeyValue found) => new()
-    {
-        Key = found.Key,
-        CreateRevision = found.CreateRevision,
-        ModRevision = found.ModRevision,
-        Version = found.Version,
-        Lease = found.Lease,
-    };
 }

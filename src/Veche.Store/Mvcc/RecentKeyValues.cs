@@ -71,6 +71,14 @@ internal sealed class RecentKeyValues
         }
     }
 
+    /// <summary>Forgets every key.</summary>
+    public void Clear()
+    {
+        _bytes = [];
+        _buckets = [];
+        _end = 0;
+    }
+
     /// <summary>Makes space for a key's record, or for none with <see cref="Deleted"/>. False when it is too large: the key is unknown then.</summary>
     private bool TryReserve(ReadOnlySpan<byte> key, int valueLength, out Span<byte> record)
     {

@@ -78,10 +78,8 @@ internal sealed class Transaction
     private static StoreError? CheckLease(PutRequest request, IKeyValues source) =>
         request.Lease != 0 && !source.HasLease(request.Lease) ? StoreErrors.LeaseNotFound : null;
 
-    /// <summary>Runs the chosen branches of a transaction that only reads; null when there would be more than so many bytes of keys and values.</summary>
-    /// <param name="maxBytes">The bound; what was read is taken off.</param>
-    /// <param name="source">What of.</param>
-    public TxnResponse? ReadWithin(ref long maxBytes, IKeyValues source)
+    /// <summary>Runs the chosen branches of a transaction that only reads; null when the budget is exceeded.</summary>
+    public TxnResponse? ReadWithin(AnswerBudget budget, IKeyValues source)
     {
         var response = new TxnResponse { Header = new ResponseHeader { Revision = source.Revision }, Succeeded = _succeeded };
         for (int i = 0; i < _operations.Count; i++)
@@ -89,7 +87,7 @@ internal sealed class Transaction
             RequestOp operation = _operations[i];
             if (operation.RequestCase == RequestOp.RequestOneofCase.RequestTxn)
             {
-                if (_nested![i].ReadWithin(ref maxBytes, source) is not { } nested)
+                if (_nested![i].ReadWithin(budget, source) is not { } nested)
                 {
                     return null;
                 }
@@ -98,7 +96,7 @@ internal sealed class Transaction
                 nested.Header.Revision = 0;
                 response.Responses.Add(new ResponseOp { ResponseTxn = nested });
             }
-            else if (RangeQuery.RunWithin(maxBytes, operation.RequestRange, source, pages: null) is { } found && (maxBytes -= BytesOf(found)) >= 0)
+            else if (RangeQuery.Run(operation.RequestRange, source, budget) is var found && !budget.IsExceeded)
             {
                 response.Responses.Add(new ResponseOp { ResponseRange = found });
             }
@@ -126,8 +124,8 @@ internal sealed class Transaction
             RequestOp operation = _operations[i];
             switch (operation.RequestCase)
             {
-                case RequestOp.RequestOneofCase.RequestRange:
-                    response.Responses.Add(new ResponseOp { ResponseRange = RangeQuery.Run(operation.RequestRange, source) });
+                case RequestOp.RequestOneofCase.RequestRange when writer.AnswersAreWanted:
+                    response.Responses.Add(new ResponseOp { ResponseRange = RangeQuery.Run(operation.RequestRange, source, writer.Budget) });
                     break;
                 case RequestOp.RequestOneofCase.RequestPut:
                     response.Responses.Add(new ResponseOp { ResponsePut = writer.DoPut(operation.RequestPut) });
@@ -138,7 +136,7 @@ internal sealed class Transaction
                 case RequestOp.RequestOneofCase.RequestTxn:
                     TxnResponse nested = _nested![i].Run(source, writer);
                     // etcd: only the outermost answer knows the revision.
-                    nested.Header.Revision = 0;
+                    nested.Header?.Revision = 0;
                     response.Responses.Add(new ResponseOp { ResponseTxn = nested });
                     break;
             }
@@ -169,17 +167,6 @@ internal sealed class Transaction
         }
     }
 
-    private static long BytesOf(RangeResponse response)
-    {
-        long bytes = 0;
-        for (int i = 0; i < response.Kvs.Count; i++)
-        {
-            bytes += response.Kvs[i].Key.Length + response.Kvs[i].Value.Length;
-        }
-
-        return bytes;
-    }
-
     private static bool AllHold(RepeatedField<Compare> compares, IKeyValues source)
     {
         for (int i = 0; i < compares.Count; i++)
@@ -203,10 +190,10 @@ internal sealed class Transaction
     {
         bool any = false;
         bool all = true;
-        source.ForEachCurrent(range, IsOfValue(compare), found =>
+        source.ForEach(range, source.Revision, record =>
         {
             any = true;
-            all = HoldsFor(compare, found);
+            all = HoldsFor(compare, new KeyValueFields(IsOfValue(compare) ? source.Resolve(record) : record));
             return all;
         });
         return any ? all : HoldsFor(compare, null);
@@ -222,10 +209,14 @@ internal sealed class Transaction
             return false;
         }
 
-        KeyValue actual = found ?? Missing;
+        return HoldsFor(compare, new KeyValueFields(found ?? Missing));
+    }
+
+    private static bool HoldsFor(Compare compare, in KeyValueFields actual)
+    {
         int order = compare.Target switch
         {
-            Compare.Types.CompareTarget.Value => actual.Value.Span.SequenceCompareTo(compare.Value.Span),
+            Compare.Types.CompareTarget.Value => actual.Value.SequenceCompareTo(compare.Value.Span),
             Compare.Types.CompareTarget.Create => actual.CreateRevision.CompareTo(compare.CreateRevision),
             Compare.Types.CompareTarget.Mod => actual.ModRevision.CompareTo(compare.ModRevision),
             Compare.Types.CompareTarget.Version => actual.Version.CompareTo(compare.Version),

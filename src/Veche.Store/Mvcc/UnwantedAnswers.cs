@@ -9,3 +9,8 @@ internal static class UnwantedAnswers
     public static readonly DeleteRangeResponse DeleteRange = new();
     public static readonly TxnResponse Txn = new();
 }
+
+/// <summary>Stands for the answer of a write that happened and exceeded its <see cref="AnswerBudget"/>.</summary>
+/// <param name="Revision">The revision after the write.</param>
+/// <param name="IsTransaction">Whether the write was a transaction.</param>
+internal sealed record DroppedAnswer(long Revision, bool IsTransaction);

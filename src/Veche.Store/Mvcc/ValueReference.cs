@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Google.Protobuf;
 using Veche.Api;
 using Veche.Replica;
 using Veche.Store.Engine;
@@ -54,6 +55,13 @@ internal static class ValueReference
 
     /// <summary>Length of the key-value that a Current record of either kind stands for.</summary>
     public static int FullLength(ReadOnlySpan<byte> record) => Is(record) ? BinaryPrimitives.ReadInt32LittleEndian(Checked(record)[17..]) : record.Length;
+
+    /// <summary>Length of the value that a reference leaves out: what is missing, less a tag and an encoded length.</summary>
+    public static int ValueLength(ReadOnlySpan<byte> reference)
+    {
+        int withLength = FullLength(reference) - Inline(reference).Length - 1;
+        return withLength - CodedOutputStream.ComputeLengthSize(withLength - CodedOutputStream.ComputeLengthSize(withLength));
+    }
 
     /// <summary>The key-value that a Current record of either kind holds by itself: that of a reference has no value.</summary>
     public static ReadOnlySpan<byte> Inline(ReadOnlySpan<byte> record) => Is(record) ? Checked(record)[HeaderLength..] : record;

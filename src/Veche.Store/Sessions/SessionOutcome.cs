@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Google.Protobuf;
 using Veche.Api;
+using Veche.Store.Mvcc;
 
 namespace Veche.Store.Sessions;
 
@@ -54,6 +55,11 @@ internal sealed record SessionOutcome(SessionOutcome.AnswerKind Kind, long Index
             return new SessionOutcome(AnswerKind.Error, index, digest, text);
         }
 
+        if (answer is DroppedAnswer dropped)
+        {
+            return TooLarge(dropped.Revision, index, digest);
+        }
+
         AnswerKind kind = answer switch
         {
             PutResponse => AnswerKind.Put,
@@ -70,9 +76,14 @@ internal sealed record SessionOutcome(SessionOutcome.AnswerKind Kind, long Index
             return new SessionOutcome(kind, index, digest, message.ToByteArray());
         }
 
-        byte[] revision = new byte[8];
-        BinaryPrimitives.WriteInt64LittleEndian(revision, HeaderOf(answer).Revision);
-        return new SessionOutcome(AnswerKind.TooLarge, index, digest, revision);
+        return TooLarge(HeaderOf(answer).Revision, index, digest);
+    }
+
+    private static SessionOutcome TooLarge(long revision, long index, ByteString digest)
+    {
+        byte[] bytes = new byte[8];
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, revision);
+        return new SessionOutcome(AnswerKind.TooLarge, index, digest, bytes);
     }
 
     /// <summary>The answer, as it was given the first time.</summary>

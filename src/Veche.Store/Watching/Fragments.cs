@@ -10,7 +10,7 @@ internal static class Fragments
         for (int i = responses.Count - 1; i >= 0; i--)
         {
             WatchResponse whole = responses[i];
-            if (whole.Events.Count > 1 && mayCut(whole.WatchId) && whole.CalculateSize() > maxBytes)
+            if (whole.Events.Count > 1 && whole.CalculateSize() > maxBytes && mayCut(whole.WatchId))
             {
                 responses.RemoveAt(i);
                 responses.InsertRange(i, Cut(whole, maxBytes));
@@ -38,6 +38,7 @@ internal static class Fragments
             bytes += size;
         }
 
+        part.Fragment = whole.Fragment;
         parts.Add(part);
         return parts;
     }

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Veche.Api;
 using Veche.Store.Auth;
+using Veche.Store.Mvcc;
 
 namespace Veche.Store.Watching;
 
@@ -30,6 +31,34 @@ public interface IEventHistory
 
     /// <summary>The key-value right before a revision; null when there was none, or it was compacted.</summary>
     KeyValue? Previous(ByteString key, long beforeRevision);
+
+    /// <summary>The memory that one revision's events may take in a response.</summary>
+    internal long MaxRevisionBytes => long.MaxValue;
+
+    /// <summary>A watcher's events of one revision as a message that is made piece by piece; null when there can be none.</summary>
+    /// <exception cref="StoreException">The history was compacted.</exception>
+    internal RevisionMessage? OpenRevision(Watcher watcher, long revision) => null;
+
+    /// <summary>Gives a page a watcher's next events, with a bounded effort. Returns where the next page begins.</summary>
+    /// <exception cref="StoreException">The history was compacted.</exception>
+    internal Revision Fill(EventPage page, Watcher watcher, Revision from, long throughRevision)
+    {
+        // Another implementation than the store has only whole revisions, so the place of an event is its number in the list.
+        List<Event> events = [];
+        long complete = ReadEvents(watcher.Key, watcher.RangeEnd, from.Main, throughRevision, maxEvents: 1, maxBytes: 1, events);
+        for (int i = (int)from.Sub; i < events.Count && page.Next is null; i++)
+        {
+            Event found = events[i];
+            if (watcher.Wants(found.Type))
+            {
+                bool hasPrevious = watcher.WantsPrevious && found.Kv.CreateRevision != found.Kv.ModRevision;
+                found.PrevKv = hasPrevious ? Previous(found.Kv.Key, found.Kv.ModRevision) : null;
+                page.TryAdd(new Revision(found.Kv.ModRevision, i), found);
+            }
+        }
+
+        return page.Next ?? new Revision(complete + 1, 0);
+    }
 }
 
 /// <summary>Is told what happens. Called on the thread that applies, so it must be quick.</summary>

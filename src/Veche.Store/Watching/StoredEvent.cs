@@ -33,6 +33,9 @@ public sealed class StoredEvent(Event.Types.EventType type, KeyValue kv, KeyValu
 
     internal CurrentRecord Before { get; private set; } = new(previous);
 
+    /// <summary>The previous value has not been read.</summary>
+    internal bool LacksPrevious => Before.Reference is not null;
+
     /// <summary>Bytes of what it led to and, on demand, of what was there before, roughly.</summary>
     public long Bytes(bool withPrevious) => BytesOf(kv) + (withPrevious ? BytesOf(Before.Kv) : 0);
 

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Veche.Store.Engine;
+using Veche.Store.Mvcc;
 
 namespace Veche.Store.Watching;
 
@@ -10,6 +11,9 @@ namespace Veche.Store.Watching;
 /// </summary>
 public sealed class WatchHub(IEventHistory history) : IEventSink
 {
+    /// <summary>The previous values that are read for one revision. A stream that wants more reads them from the history.</summary>
+    private const long MaxPreviousBytes = 8 << 20;
+
     private readonly System.Threading.Lock _lock = new();
 
     /// <summary>Synced watchers by what they watch: any number of them may share a group.</summary>
@@ -17,6 +21,7 @@ public sealed class WatchHub(IEventHistory history) : IEventSink
     private readonly RangeGroups _ranges = new();
     private readonly HashSet<WatchStream> _streams = [];
     private readonly List<WatchStream> _overfull = [];
+    private readonly List<StoredEvent> _needingPrevious = [];
     private long _published = history.CurrentRevision;
 
     /// <summary>Synced watchers that want previous values. Changed under the lock.</summary>
@@ -111,14 +116,7 @@ public sealed class WatchHub(IEventHistory history) : IEventSink
                 _ranges.ForEach(stored.Kv.Key.Span, (revision, stored), static (group, given) => Give(group, given.revision, given.stored));
             }
 
-            // Only here, between revisions, may a queue be dropped.
-            GivenThrough = revision;
-            foreach (WatchStream stream in _overfull)
-            {
-                stream.FallBehind();
-            }
-
-            _overfull.Clear();
+            EndRevision(revision);
         }
     }
 
@@ -135,12 +133,13 @@ public sealed class WatchHub(IEventHistory history) : IEventSink
         }
     }
 
-    /// <summary>Publishes events whose previous values may be in the engine alone, and reads those only while a watcher wants them.</summary>
+    /// <summary>Publishes events whose previous values may be in the engine alone, and reads those that a watcher wants.</summary>
     internal void Publish(long revision, IReadOnlyList<StoredEvent> events, IKeyValueEngine engine)
     {
         lock (_lock)
         {
-            if (_wantingPrevious == 0)
+            FindNeedingPrevious(events);
+            if (_needingPrevious.Count == 0)
             {
                 Publish(revision, events);
                 return;
@@ -148,8 +147,27 @@ public sealed class WatchHub(IEventHistory history) : IEventSink
         }
 
         // Outside the lock, so that no stream waits for the disk.
-        StoredEvent.ReadPrevious(events, engine);
+        try
+        {
+            StoredEvent.ReadPrevious(_needingPrevious, engine);
+        }
+        finally
+        {
+            _needingPrevious.Clear();
+        }
+
         Publish(revision, events);
+    }
+
+    /// <summary>Publishes a revision that was too large to keep its events. Streams that watch any of its keys read it from the history.</summary>
+    internal void PublishWithoutEvents(long revision, KeyRange keys)
+    {
+        lock (_lock)
+        {
+            _published = revision;
+            _overfull.AddRange(_streams.Where(stream => stream.Watches(keys)));
+            EndRevision(revision);
+        }
     }
 
     /// <summary>Its queue is to be dropped when the revision that is being given out is complete. Under the lock.</summary>
@@ -205,6 +223,40 @@ public sealed class WatchHub(IEventHistory history) : IEventSink
             _streams.Remove(stream);
             stream.DropAll();
         }
+    }
+
+    /// <summary>Only here, between revisions, may a queue be dropped. An overfull one has not taken all of this revision.</summary>
+    private void EndRevision(long revision)
+    {
+        GivenThrough = revision - 1;
+        foreach (WatchStream stream in _overfull)
+        {
+            stream.FallBehind();
+        }
+
+        _overfull.Clear();
+        GivenThrough = revision;
+    }
+
+    private void FindNeedingPrevious(IReadOnlyList<StoredEvent> events)
+    {
+        long bytes = 0;
+        for (int i = 0; i < events.Count && _wantingPrevious > 0 && bytes < MaxPreviousBytes; i++)
+        {
+            if (events[i].LacksPrevious && IsPreviousWanted(events[i]))
+            {
+                _needingPrevious.Add(events[i]);
+                bytes += events[i].Before.FullLength;
+            }
+        }
+    }
+
+    private bool IsPreviousWanted(StoredEvent stored)
+    {
+        Predicate<Watcher> wantsIt = watcher => watcher.WantsPrevious && watcher.Wants(stored.Type);
+        bool isWanted = _singles.TryGetValue(stored.Kv.Key, out List<Watcher>? watchers) && watchers.Exists(wantsIt);
+        _ranges.ForEach(stored.Kv.Key.Span, wantsIt, (group, wants) => isWanted = isWanted || group.Exists(wants));
+        return isWanted;
     }
 
     private static void Give(List<Watcher> watchers, long revision, StoredEvent stored)

@@ -2,12 +2,13 @@ using System.Runtime.InteropServices;
 using Google.Protobuf;
 using Veche.Api;
 using Veche.Api.Commands;
+using Veche.Store.Mvcc;
 
 namespace Veche.Store.Watching;
 
 /// <summary>
 /// The watches of one client connection and what is to be sent to it. <see cref="Create"/>, <see cref="Cancel"/> and <see cref="RequestProgress"/> may be
-/// called beside <see cref="Pump"/>; each of them from one thread at a time.
+/// called beside <see cref="Pump(List{WatchResponse})"/>; each of them from one thread at a time.
 /// </summary>
 public sealed partial class WatchStream : IDisposable
 {
@@ -18,7 +19,7 @@ public sealed partial class WatchStream : IDisposable
     /// Revisions that come together make a response of no more than so many bytes: many clients take no message over 4 MiB. One revision is never
     /// cut, except for who asks for it.
     /// </summary>
-    private const long MaxMergedBytes = 1 << 20;
+    internal const long MaxMergedBytes = 1 << 20;
 
     /// <summary>About what a watch takes without its keys, or a response that confirms a request.</summary>
     private const int EntryBytes = 256;
@@ -161,8 +162,21 @@ public sealed partial class WatchStream : IDisposable
     }
 
     /// <summary>Takes what is to be sent now. True when there is more already.</summary>
-    public bool Pump(List<WatchResponse> into)
+    public bool Pump(List<WatchResponse> into) => Pump(into, takesMessage: false, out _);
+
+    /// <summary>The same for a caller that can send a response as it is made, so that a revision of any size costs no memory.</summary>
+    /// <param name="into">Gets the responses.</param>
+    /// <param name="takesMessage">Whether the caller can. Only over the history of a store.</param>
+    /// <param name="large">One more <see cref="WatchResponse"/>, to be sent after them and disposed; usually null.</param>
+    internal bool Pump(List<WatchResponse> into, bool takesMessage, out RevisionMessage? large)
     {
+        large = null;
+        if (_unfinished is (Watcher fragmented, Revision next))
+        {
+            ReadUp(fragmented, next, next.Main, into, takesMessage: false);
+            return true;
+        }
+
         List<(Watcher Watcher, long Revision, StoredEvent Event)> queue;
         Watcher? reader;
         long through;
@@ -186,12 +200,12 @@ public sealed partial class WatchStream : IDisposable
         _spare = queue;
         if (reader is not null)
         {
-            ReadUp(reader, through, into);
+            large = ReadUp(reader, new Revision(reader.NextRevision, 0), through, into, takesMessage);
         }
 
         lock (_hub.Lock)
         {
-            bool more = _behind.Count > 0 || _queue.Count > 0 || _control.Count > 0;
+            bool more = large is not null || _behind.Count > 0 || _queue.Count > 0 || _control.Count > 0;
             if (_progressRequested && !more)
             {
                 _progressRequested = false;
@@ -213,6 +227,11 @@ public sealed partial class WatchStream : IDisposable
     internal void Enqueue(Watcher watcher, long revision, StoredEvent stored)
     {
         watcher.WasTold = true;
+        if (_isOverfull)
+        {
+            return;
+        }
+
         if (_queue.Count == 0 || !ReferenceEquals(_queue[^1].Event, stored))
         {
             // All watchers share an event, and get it one after the other.
@@ -220,7 +239,7 @@ public sealed partial class WatchStream : IDisposable
         }
 
         _queue.Add((watcher, revision, stored));
-        if (!_isOverfull && (_queue.Count > MaxQueuedEvents || _queuedBytes > MaxQueuedBytes))
+        if (_queue.Count > MaxQueuedEvents || _queuedBytes > MaxQueuedBytes || (watcher.WantsPrevious && stored.LacksPrevious))
         {
             _isOverfull = true;
             _hub.AddOverfull(this);
@@ -228,6 +247,9 @@ public sealed partial class WatchStream : IDisposable
 
         Wake();
     }
+
+    /// <summary>Whether one of its synced watchers may want a key of a range.</summary>
+    internal bool Watches(KeyRange keys) => _watchers.Values.Any(watcher => watcher.IsSynced && keys.Overlaps(new KeyRange(watcher.Key, watcher.RangeEnd)));
 
     /// <summary>Drops the queue; every watcher reads from the history what it has not been given.</summary>
     internal void FallBehind()
@@ -329,93 +351,6 @@ public sealed partial class WatchStream : IDisposable
         }
 
         _open.Clear();
-    }
-
-    private void ReadUp(Watcher watcher, long through, List<WatchResponse> into)
-    {
-        long from = watcher.NextRevision;
-        List<Event> events = [];
-        long complete = through;
-        bool compacted = false;
-        if (from <= through)
-        {
-            try
-            {
-                complete = _hub.History.ReadEvents(watcher.Key, watcher.RangeEnd, from, through, HistoryEventsPerPump, MaxMergedBytes, events);
-            }
-            catch (StoreException exception) when (exception.Error == StoreErrors.Compacted)
-            {
-                compacted = true;
-            }
-        }
-
-        WatchResponse? response = compacted ? null : ToResponse(watcher, ref complete, events);
-        lock (_hub.Lock)
-        {
-            if (watcher.IsCanceled)
-            {
-                return;
-            }
-
-            if (compacted)
-            {
-                Remove(watcher);
-                into.Add(new WatchResponse { Header = Header(0), WatchId = watcher.Id, Canceled = true, CompactRevision = _hub.History.CompactRevision });
-                return;
-            }
-
-            if (response is not null)
-            {
-                watcher.WasTold = true;
-                into.Add(response);
-            }
-
-            watcher.NextRevision = Math.Max(from, complete + 1);
-            _behind.Remove(watcher);
-            if (watcher.NextRevision > _hub.Published)
-            {
-                _hub.AddSynced(watcher);
-            }
-            else
-            {
-                // To the end of the line: one that is far behind must not keep the others waiting.
-                _behind.AddLast(watcher);
-            }
-        }
-
-        if (response is not null && watcher.WantsFragments)
-        {
-            Fragments.Split(into, _maxResponseBytes, id => id == watcher.Id);
-        }
-    }
-
-    /// <summary>
-    /// What a watcher is told of events through a revision; null for nothing. An earlier revision when what was there before makes it
-    /// too large: the rest is read anew.
-    /// </summary>
-    private WatchResponse? ToResponse(Watcher watcher, ref long through, List<Event> events)
-    {
-        var response = new WatchResponse { WatchId = watcher.Id };
-        long bytes = 0;
-        foreach (Event found in events.Where(found => watcher.Wants(found.Type)))
-        {
-            if (watcher.WantsPrevious && found.Kv.CreateRevision != found.Kv.ModRevision)
-            {
-                found.PrevKv = _hub.History.Previous(found.Kv.Key, found.Kv.ModRevision);
-            }
-
-            bytes += StoredEvent.BytesOf(found);
-            if (bytes > MaxMergedBytes && response.Events.Count > 0 && response.Events[^1].Kv.ModRevision != found.Kv.ModRevision)
-            {
-                through = found.Kv.ModRevision - 1;
-                break;
-            }
-
-            response.Events.Add(found);
-        }
-
-        response.Header = Header(through);
-        return response.Events.Count > 0 ? response : null;
     }
 
     /// <summary>What a watcher is being told, and how many bytes of events it has so far.</summary>

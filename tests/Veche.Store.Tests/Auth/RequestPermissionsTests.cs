@@ -78,7 +78,7 @@ public sealed class RequestPermissionsTests
         var command = new Command();
         Google.Protobuf.Reflection.FieldDescriptor field = Command.Descriptor.FindFieldByNumber((int)body);
         field.Accessor.SetValue(command, field.MessageType.Parser.ParseFrom([]));
-        bool refused = RequestPermissions.Check(store.Store.Auth, command, static _ => []) is not null;
+        bool refused = RequestPermissions.Check(store.Store.Auth, command, static (_, _) => []) is not null;
         Assert.Equal(!OfMembers.Contains(body), refused);
         Assert.Equal(refused, store.Do(command) is StoreError error && error == AuthErrors.UserEmpty);
     }

@@ -35,7 +35,7 @@ internal sealed class ObservedHome(MemoryEngine memory) : IStoreHome, IKeyValueE
         {
             int count = 0;
             using IEngineView view = memory.OpenView();
-            MvccReader.ForEachRecord(view, new KeyRange(B("\0"), B("\0")), record =>
+            new CommittedKeyValues(view, 0, 0, new KeyCounts(0)).ForEach(KeyRange.All, 0, record =>
             {
                 count += ValueReference.Is(record) ? 1 : 0;
                 return true;

@@ -95,6 +95,7 @@ internal sealed class OptionsBinder(IReadOnlyDictionary<string, GivenValue> give
         ClientMemoryBytes = _values.Has("veche-client-memory-bytes")
             ? _values.Number("veche-client-memory-bytes", 0, ClientLimits.MinMemberBytes, long.MaxValue >> 2)
             : null,
+        CacheBytes = _values.Has("veche-cache-bytes") ? _values.Number("veche-cache-bytes", 0, StoreMemory.MinCacheBytes, long.MaxValue >> 2) : null,
         KestrelOnly = _values.Switch("veche-kestrel-only"),
         WriteDelayBoundMs = _values.Milliseconds("veche-write-delay-bound-ms", Defaults.WriteDelayBoundMs, 0, 60_000),
         BootstrapDefragThresholdMegabytes = _values.Number("bootstrap-defrag-threshold-megabytes", 0, 0, long.MaxValue >> 20),

@@ -25,6 +25,10 @@ internal static class StorageSettings
         {
             See = "design/http2.md",
         },
+        new("veche-cache-bytes", Number, Storage, null, "maximum bytes of the store's block cache (default: 8 to 256 MiB, by the available memory)")
+        {
+            See = "sizing.md",
+        },
         new("veche-kestrel-only", Switch, Storage, null, "serve HTTP/2 through Kestrel alone, which is slower (default: false)") { See = "design/http2.md" },
         new("veche-write-delay-bound-ms", Number, Storage, null,
             "maximum expected wait of a write, in ms; more are refused at once with 'etcdserver: too many requests'; 0 disables it (default: 1000)"),

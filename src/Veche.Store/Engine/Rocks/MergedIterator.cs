@@ -1,16 +1,19 @@
 namespace Veche.Store.Engine.Rocks;
 
 /// <summary>A walk over what is in files and what is not yet, which is newer.</summary>
-internal sealed class MergedIterator(WritesCursor recent, RocksIterator older) : IEngineIterator
+internal sealed class MergedIterator(WritesCursor recent, RocksIterator older, IteratorBounds? bounds) : IEngineIterator
 {
     /// <summary>The walk stands at a recent write.</summary>
     private bool _isRecent;
+    private long _skipped;
 
     public bool IsValid => _isRecent || older.IsValid;
 
     public ReadOnlySpan<byte> Key => _isRecent ? recent.Key : older.Key;
 
     public ReadOnlySpan<byte> Value => _isRecent ? recent.Value : older.Value;
+
+    public long SkippedDeletions => _skipped + older.SkippedDeletions;
 
     public void Seek(ReadOnlySpan<byte> key)
     {
@@ -26,7 +29,7 @@ internal sealed class MergedIterator(WritesCursor recent, RocksIterator older) :
         {
             recent.SeekForPrevious(key, isIncluded);
             older.SeekForPrevious(key, isIncluded);
-            _isRecent = recent.IsValid && (!older.IsValid || recent.Key.SequenceCompareTo(older.Key) >= 0);
+            _isRecent = recent.IsValid && bounds?.IsBeforeStart(recent.Key) != true && (!older.IsValid || recent.Key.SequenceCompareTo(older.Key) >= 0);
             if (!IsValid)
             {
                 return;
@@ -66,7 +69,7 @@ internal sealed class MergedIterator(WritesCursor recent, RocksIterator older) :
         while (recent.IsValid)
         {
             int order = older.IsValid ? recent.Key.SequenceCompareTo(older.Key) : -1;
-            if (order > 0)
+            if (order > 0 || bounds?.IsPastEnd(recent.Key) == true)
             {
                 break;
             }
@@ -82,6 +85,7 @@ internal sealed class MergedIterator(WritesCursor recent, RocksIterator older) :
                 return;
             }
 
+            _skipped++;
             recent.Next();
         }
 

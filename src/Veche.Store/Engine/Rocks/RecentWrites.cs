@@ -99,7 +99,7 @@ internal sealed class RecentWrites(SpareRooms rooms)
             bytes += _runs[--first].Bytes;
         }
 
-        if (first == _runs.Count - 1)
+        if (first == _runs.Count - 1 || run.Bytes > 4 * RocksSizes.GatheredBytes)
         {
             return;
         }

@@ -20,12 +20,12 @@ internal sealed unsafe class RocksDatabase
     /// <exception cref="IOException">It cannot be opened for another reason.</exception>
     public RocksDatabase(string directory, bool isOnlyRead)
     {
-        using var options = new RocksOptions();
-        _errors.ListenTo(options);
+        _errors.ListenTo(Options);
         byte* error = null;
-        Handle = isOnlyRead ? RocksNative.OpenToRead(options.Handle, directory, 0, &error) : RocksNative.Open(options.Handle, directory, &error);
+        Handle = isOnlyRead ? RocksNative.OpenToRead(Options.Handle, directory, 0, &error) : RocksNative.Open(Options.Handle, directory, &error);
         if (RocksError.Take(error) is { } message)
         {
+            Options.Dispose();
             string text = $"the store in {directory} cannot be opened: {message}";
             throw OutOfSpace.IsNamedIn(message) ? new StateFullException(text)
                 : RocksHealth.IsDamage(message) ? new StateDamagedException(text)
@@ -34,6 +34,8 @@ internal sealed unsafe class RocksDatabase
     }
 
     public nint Handle { get; }
+
+    public RocksOptions Options { get; } = new();
 
     public PageCacheWarmer Warmer { get; } = new();
 
@@ -181,6 +183,7 @@ internal sealed unsafe class RocksDatabase
         {
             // rocksdb_close drops its status. Nothing depends on it: there is no memtable or WAL to write, and each ingestion was synced when it returned.
             RocksNative.Close(Handle);
+            Options.Dispose();
             Closed?.Invoke();
         }
     }

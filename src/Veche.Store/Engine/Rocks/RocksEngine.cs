@@ -43,7 +43,7 @@ internal sealed class RocksEngine : IKeyValueEngine
     public RocksEngine(string directory, bool isOnlyRead = false)
     {
         var rooms = new SpareRooms();
-        _batch = new RocksBatch(rooms);
+        _batch = new RocksBatch(rooms, directory);
         _recent = new RecentWrites(rooms);
         Location = directory;
         IsDurable = !isOnlyRead;
@@ -101,6 +101,8 @@ internal sealed class RocksEngine : IKeyValueEngine
     }
 
     public Action? FlushIsDue { get; set; }
+
+    public void SetCacheBytes(long bytes) => _shared.Options.SetCacheBytes(bytes);
 
     public void Commit()
     {

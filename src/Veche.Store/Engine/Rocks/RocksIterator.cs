@@ -1,9 +1,10 @@
 namespace Veche.Store.Engine.Rocks;
 
 /// <summary>A walk over the keys of a view.</summary>
-internal sealed unsafe class RocksIterator(nint handle, RocksHealth health) : IEngineIterator
+internal sealed unsafe class RocksIterator(nint handle, RocksHealth health, IteratorBounds? bounds) : IEngineIterator
 {
     private bool _closed;
+    private RocksCounters? _counters;
 
     /// <summary>Where the walk stands; null when it has ended. A merge of walks asks for it several times at each step.</summary>
     private byte* _key;
@@ -34,6 +35,8 @@ internal sealed unsafe class RocksIterator(nint handle, RocksHealth health) : IE
             return new ReadOnlySpan<byte>(start, checked((int)bytes));
         }
     }
+
+    public long SkippedDeletions => (_counters ??= new RocksCounters()).SkippedDeletions;
 
     public void Seek(ReadOnlySpan<byte> key)
     {
@@ -75,6 +78,8 @@ internal sealed unsafe class RocksIterator(nint handle, RocksHealth health) : IE
         {
             _closed = true;
             RocksNative.DestroyIterator(handle);
+            bounds?.Dispose();
+            _counters?.Dispose();
         }
     }
 

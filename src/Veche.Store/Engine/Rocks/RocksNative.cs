@@ -280,6 +280,28 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_readahead_size")]
     public static partial void SetReadAhead(nint options, nuint bytes);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_iterate_lower_bound")]
+    public static partial void SetLowerBound(nint options, byte* key, nuint keyBytes);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_iterate_upper_bound")]
+    public static partial void SetUpperBound(nint options, byte* key, nuint keyBytes);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_set_perf_level")]
+    public static partial void SetPerfLevel(int level);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_perfcontext_create")]
+    public static partial nint CreatePerfContext();
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_perfcontext_destroy")]
+    public static partial void DestroyPerfContext(nint context);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_perfcontext_metric")]
+    [SuppressGCTransition]
+    public static partial ulong PerfMetric(nint context, int metric);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_cache_set_capacity")]
+    public static partial void SetCacheBytes(nint cache, nuint bytes);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_fill_cache")]
     public static partial void SetFillCache(nint options, byte value);
 

@@ -68,6 +68,9 @@ internal sealed class RocksOptions : IDisposable
 
     public nint Handle { get; } = RocksNative.CreateOptions();
 
+    /// <summary>Also changes the cache of a database that was opened with these options.</summary>
+    public void SetCacheBytes(long bytes) => RocksNative.SetCacheBytes(_cache, (nuint)bytes);
+
     public void Dispose()
     {
         RocksNative.DestroyOptions(Handle);

@@ -5,7 +5,7 @@ namespace Veche.Store.Engine.Rocks;
 /// </summary>
 internal static class RocksSizes
 {
-    /// <summary>Blocks of the files, uncompressed, with their indexes and filters. What is not here is still in the system's page cache, compressed.</summary>
+    /// <summary>Blocks of the files, uncompressed, with their indexes and filters, unless <see cref="StoreOptions.CacheBytes"/> allows more.</summary>
     public const uint BlockCacheBytes = 8 << 20;
 
     /// <summary>A block of a file. With the default of 4 KiB, a list spends most of its time on going from block to block.</summary>
@@ -19,6 +19,12 @@ internal static class RocksSizes
 
     /// <summary>With so much, the one who writes has to do it: so much memory is taken at most, and nobody writes faster than the disk takes it.</summary>
     public const long MostUnflushedBytes = 24 << 20;
+
+    /// <summary>A batch keeps so much in memory, and the rest in temporary files (<see cref="SpillFile"/>).</summary>
+    public const long MaxBatchBytes = 16 << 20;
+
+    /// <summary>A flush begins another file after so many bytes of keys and values: a file's index and filter are built in memory.</summary>
+    public const long MaxFlushedFileBytes = 128 << 20;
 
     /// <summary>So many bytes of committed writes are put into the order of their keys together, unless a reader comes before: a few thousand puts.</summary>
     public const int GatheredBytes = 1 << 20;

@@ -29,10 +29,8 @@ internal sealed class RocksView : IEngineView
         _shared.Share();
         _database = database.Handle;
         _snapshot = RocksNative.CreateSnapshot(_database);
-        RocksNative.SetSnapshot(_options, _snapshot);
-        RocksNative.SetSnapshot(_passingOptions, _snapshot);
-        RocksNative.SetFillCache(_passingOptions, 0);
-        RocksNative.SetReadAhead(_passingOptions, RocksSizes.ReadAheadBytes);
+        Configure(_options, isLongWalk: false);
+        Configure(_passingOptions, isLongWalk: true);
     }
 
     public void Share() => Interlocked.Increment(ref _users);
@@ -50,6 +48,8 @@ internal sealed class RocksView : IEngineView
     }
 
     public IEngineIterator OpenIterator() => OpenIterator(_options);
+
+    public IEngineIterator OpenIterator(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => OpenIterator(start, end, isLongWalk: false);
 
     public IEngineView ForLongWalk() => new PassingView(this);
 
@@ -72,10 +72,27 @@ internal sealed class RocksView : IEngineView
         }
     }
 
-    private IEngineIterator OpenIterator(nint options)
+    private void Configure(nint options, bool isLongWalk)
     {
-        var older = new RocksIterator(RocksNative.CreateIterator(_database, options), _health);
-        return _recent.Length == 0 ? older : new MergedIterator(new WritesCursor(_recent), older);
+        RocksNative.SetSnapshot(options, _snapshot);
+        if (isLongWalk)
+        {
+            RocksNative.SetFillCache(options, 0);
+            RocksNative.SetReadAhead(options, RocksSizes.ReadAheadBytes);
+        }
+    }
+
+    private IEngineIterator OpenIterator(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, bool isLongWalk)
+    {
+        var bounds = new IteratorBounds(start, end);
+        Configure(bounds.Options, isLongWalk);
+        return OpenIterator(bounds.Options, bounds);
+    }
+
+    private IEngineIterator OpenIterator(nint options, IteratorBounds? bounds = null)
+    {
+        var older = new RocksIterator(RocksNative.CreateIterator(_database, options), _health, bounds);
+        return _recent.Length == 0 ? older : new MergedIterator(new WritesCursor(_recent), older, bounds);
     }
 
     /// <summary>The same state; what its iterators read does not stay in the cache of blocks. It goes when this one goes.</summary>
@@ -87,6 +104,8 @@ internal sealed class RocksView : IEngineView
         public ReadOnlySpan<byte> Get(scoped ReadOnlySpan<byte> key, scoped ref byte[] buffer) => view.Get(key, ref buffer);
 
         public IEngineIterator OpenIterator() => view.OpenIterator(view._passingOptions);
+
+        public IEngineIterator OpenIterator(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end) => view.OpenIterator(start, end, isLongWalk: true);
 
         public IEngineView ForLongWalk() => this;
 

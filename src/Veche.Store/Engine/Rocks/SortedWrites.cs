@@ -6,15 +6,27 @@ namespace Veche.Store.Engine.Rocks;
 /// <summary>Writes that do not change any more, in the order of their keys, one to each key. Counted: the room they take is used again when the last user is gone.</summary>
 internal sealed class SortedWrites(byte[] bytes, Write[] writes, int count, int length, SpareRooms rooms)
 {
+    private readonly SpillFile? _file;
     private int _users = 1;
 
     /// <summary>Bits for the keys, one each: most that are not here are told by that alone. Made when somebody asks.</summary>
     private ulong[]? _mayHave;
 
+    /// <summary>Writes that are in a file, which is closed when the last user is gone.</summary>
+    public SortedWrites(SpillFile file, SpareRooms rooms)
+        : this([], [], file.Writes.Length, file.Bytes.Length, rooms) => _file = file;
+
     public int Count => count;
 
     /// <summary>Bytes that they take.</summary>
     public int Bytes => length;
+
+    private ReadOnlySpan<byte> Data => _file is null ? bytes : _file.Bytes;
+
+    private ReadOnlySpan<Write> Writes => _file is null ? writes : _file.Writes;
+
+    /// <inheritdoc cref="SpillFile.Verify"/>
+    public void Verify() => _file?.Verify();
 
     public void Share() => Interlocked.Increment(ref _users);
 
@@ -24,22 +36,23 @@ internal sealed class SortedWrites(byte[] bytes, Write[] writes, int count, int 
         if (Interlocked.Decrement(ref _users) == 0)
         {
             rooms.Give(bytes, writes);
+            _file?.Dispose();
         }
     }
 
     public ReadOnlySpan<byte> Key(int place)
     {
-        Write write = writes[place];
-        return bytes.AsSpan(write.Start, write.KeyLength);
+        Write write = Writes[place];
+        return Data.Slice(write.Start, write.KeyLength);
     }
 
     public ReadOnlySpan<byte> Value(int place)
     {
-        Write write = writes[place];
-        return write.ValueLength == Write.Deleted ? default : bytes.AsSpan(write.ValueStart, write.ValueLength);
+        Write write = Writes[place];
+        return write.ValueLength == Write.Deleted ? default : Data.Slice(write.ValueStart, write.ValueLength);
     }
 
-    public bool IsDeleted(int place) => writes[place].ValueLength == Write.Deleted;
+    public bool IsDeleted(int place) => Writes[place].ValueLength == Write.Deleted;
 
     /// <summary>Place of the first key that is not before this one.</summary>
     public int Find(ReadOnlySpan<byte> key)
@@ -64,9 +77,7 @@ internal sealed class SortedWrites(byte[] bytes, Write[] writes, int count, int 
     /// <summary>Place of a key, or -1.</summary>
     public int IndexOf(ReadOnlySpan<byte> key)
     {
-        ulong[] mayHave = _mayHave ??= MarkKeys();
-        ulong hash = XxHash3.HashToUInt64(key);
-        if ((mayHave[WordOf(hash, mayHave)] & (1UL << (int)(hash & 63))) == 0)
+        if (_file is null && !MayHave(key))
         {
             return -1;
         }
@@ -88,6 +99,13 @@ internal sealed class SortedWrites(byte[] bytes, Write[] writes, int count, int 
     }
 
     private static int WordOf(ulong hash, ulong[] words) => (int)((hash >> 6) & (ulong)(words.Length - 1));
+
+    private bool MayHave(ReadOnlySpan<byte> key)
+    {
+        ulong[] mayHave = _mayHave ??= MarkKeys();
+        ulong hash = XxHash3.HashToUInt64(key);
+        return (mayHave[WordOf(hash, mayHave)] & (1UL << (int)(hash & 63))) != 0;
+    }
 
     private ulong[] MarkKeys()
     {

@@ -25,6 +25,7 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
     public void Write(SortedWrites[] runs)
     {
         database.WaitWhileStalled(health);
+        Array.ForEach(runs, static run => run.Verify());
         var writes = new WritesCursor(runs);
         writes.Seek([0]);
         bool isApart = HistoryBytes(runs) >= LeastHistoryBytes;
@@ -113,12 +114,15 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
             RocksNative.OpenTable(writer, path, &error);
             health.ThrowIfAny("writing the store", error);
             bool isHistory = IsNewHistory(writes);
+            long bytes = 0;
             do
             {
-                WriteOne(writer, writes);
+                bytes += WriteOne(writer, writes);
                 writes.Next();
             }
-            while (writes.IsValid && (!isApart || (isHistory ? writes.Key[0] == KeyLayout.History : !IsNewHistory(writes))));
+            while (writes.IsValid
+                && bytes < RocksSizes.MaxFlushedFileBytes
+                && (!isApart || (isHistory ? writes.Key[0] == KeyLayout.History : !IsNewHistory(writes))));
             RocksNative.FinishTable(writer, &error);
             health.ThrowIfAny("writing the store", error);
         }
@@ -128,7 +132,8 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
         }
     }
 
-    private void WriteOne(nint writer, WritesCursor writes)
+    /// <returns>The bytes of its key and value.</returns>
+    private int WriteOne(nint writer, WritesCursor writes)
     {
         byte* error = null;
         ReadOnlySpan<byte> key = writes.Key;
@@ -146,6 +151,7 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
         }
 
         health.ThrowIfAny("writing the store", error);
+        return key.Length + value.Length;
     }
 
     private void Adopt(List<string> files)

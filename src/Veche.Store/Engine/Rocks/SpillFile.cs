@@ -1,0 +1,100 @@
+using System.IO.Hashing;
+using System.IO.MemoryMappedFiles;
+using System.Runtime.InteropServices;
+using Veche.Log;
+
+// It writes files of the engine.
+#pragma warning disable RS0030
+
+namespace Veche.Store.Engine.Rocks;
+
+/// <summary>
+/// Sorted writes of a batch that is too large for memory, such as the deletion of millions of keys. The file is mapped, so the system can take its pages back.
+/// It does not outlive the process: after a crash the log has the command.
+/// </summary>
+internal sealed unsafe class SpillFile : IDisposable
+{
+    private const int BufferBytes = 64 << 10;
+
+    private readonly MemoryMappedViewAccessor _view;
+    private readonly byte* _start;
+    private readonly int _bytes;
+    private readonly int _count;
+    private readonly ulong _hash;
+
+    private SpillFile(FileStream file, int bytes, int count, ulong hash)
+    {
+        // The view keeps the file.
+        using var map = MemoryMappedFile.CreateFromFile(file, mapName: null, capacity: 0, MemoryMappedFileAccess.Read, HandleInheritability.None, leaveOpen: true);
+        _view = map.CreateViewAccessor(0, 0, MemoryMappedFileAccess.Read);
+        _start = (byte*)_view.SafeMemoryMappedViewHandle.DangerousGetHandle();
+        _bytes = bytes;
+        _count = count;
+        _hash = hash;
+    }
+
+    public ReadOnlySpan<byte> Bytes => new(_start, _bytes);
+
+    public ReadOnlySpan<Write> Writes => new(_start + _bytes, _count);
+
+    /// <summary>Merges runs, the oldest first, into a file. Null when the volume has less than so many bytes free, or the file cannot be written.</summary>
+    public static SpillFile? TryWrite(string directory, long number, SortedWrites[] runs, long minFreeBytes)
+    {
+        try
+        {
+            return Volume.FreeBytes(directory) < minFreeBytes ? null : WriteFile(Path.Combine(directory, $"spilled-{number}"), runs);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            // Half of a command cannot be retried. The writes stay in memory, and their flush reports what is wrong with the disk.
+            return null;
+        }
+    }
+
+    /// <exception cref="IOException">The disk does not return what was written.</exception>
+    public void Verify()
+    {
+        if (XxHash3.HashToUInt64(new ReadOnlySpan<byte>(_start, _bytes + (_count * sizeof(Write)))) != _hash)
+        {
+            throw new IOException("writing the store failed: a temporary file has a wrong checksum. Check the disk, and start the member again.");
+        }
+    }
+
+    public void Dispose() => _view.Dispose();
+
+    private static SpillFile WriteFile(string path, SortedWrites[] runs)
+    {
+        using var file = new FileStream(path, FileMode.Create, FileAccess.ReadWrite, FileShare.Delete, BufferBytes, FileOptions.DeleteOnClose);
+        if (!OperatingSystem.IsWindows())
+        {
+            // Only Windows deletes on close when the process is killed.
+            File.Delete(path);
+        }
+
+        var hash = new XxHash3();
+        int bytes = 0;
+        void Append(ReadOnlySpan<byte> data)
+        {
+            file.Write(data);
+            hash.Append(data);
+            bytes += data.Length;
+        }
+
+        var writes = new List<Write>(runs.Sum(static run => run.Count));
+        var cursor = new WritesCursor(runs);
+        for (cursor.Seek([]); cursor.IsValid; cursor.Next())
+        {
+            writes.Add(new Write(bytes, cursor.Key.Length, bytes + cursor.Key.Length, cursor.IsDeleted ? Write.Deleted : cursor.Value.Length));
+            Append(cursor.Key);
+            Append(cursor.Value);
+        }
+
+        Append(new byte[sizeof(int) - (bytes % sizeof(int))]);
+        int aligned = bytes;
+        Append(MemoryMarshal.AsBytes(CollectionsMarshal.AsSpan(writes)));
+
+        // The system cannot take dirty pages back, and would report a failed write to no one.
+        DiskSync.SyncFile(file);
+        return new SpillFile(file, aligned, writes.Count, hash.GetCurrentHashAsUInt64());
+    }
+}

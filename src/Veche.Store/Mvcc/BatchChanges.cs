@@ -1,0 +1,106 @@
+using System.Runtime.InteropServices;
+using Google.Protobuf;
+using Veche.Api;
+
+namespace Veche.Store.Mvcc;
+
+/// <summary>
+/// What a batch has changed, for its later operations to read. A large batch remembers the ranges and leases that it has emptied in place of their keys, so its
+/// memory follows its commands, and not the store.
+/// </summary>
+internal sealed class BatchChanges
+{
+    /// <summary>After a batch that changed more keys, the memory for them is given back.</summary>
+    private const int MaxKeysKept = 4096;
+
+    private readonly List<KeyRange> _deletedRanges = [];
+    private readonly HashSet<long> _revokedLeases = [];
+    private Dictionary<ByteString, Change> _keys = new(KeyComparer.Instance);
+
+    public bool TryGet(ByteString key, out Change change) => _keys.TryGetValue(key, out change);
+
+    public bool Has(ReadOnlySpan<byte> key) => _keys.GetAlternateLookup<ReadOnlySpan<byte>>().ContainsKey(key);
+
+    /// <summary>Remembers what a key is now. <see cref="Change.Existed"/> stays that of its first change.</summary>
+    public void Set(ByteString key, Change change)
+    {
+        ref Change known = ref CollectionsMarshal.GetValueRefOrAddDefault(_keys, key, out bool isKnown);
+        known = isKnown ? change with { Existed = known.Existed } : change;
+    }
+
+    /// <summary>All committed keys of a range are deleted.</summary>
+    public void Hide(KeyRange range) => _deletedRanges.Add(range);
+
+    /// <summary>All committed keys of a lease are deleted.</summary>
+    public void Hide(long lease) => _revokedLeases.Add(lease);
+
+    /// <summary>Whether a committed key that is not remembered by itself has been deleted.</summary>
+    public bool Hides(ReadOnlySpan<byte> key, long lease)
+    {
+        foreach (KeyRange range in _deletedRanges)
+        {
+            if (range.Contains(key))
+            {
+                return true;
+            }
+        }
+
+        return _revokedLeases.Contains(lease);
+    }
+
+    /// <summary>Whether <see cref="Hides"/> can be true for a key of a range.</summary>
+    public bool MayHide(KeyRange range) => _revokedLeases.Count > 0 || (_deletedRanges.Count > 0 && _deletedRanges.Exists(range.Overlaps));
+
+    /// <summary>The keys of a range that the batch has put, in order; with a lease, only those attached to it.</summary>
+    public Queue<ByteString> PutKeys(KeyRange range, long? lease = null)
+    {
+        List<ByteString> keys = [];
+        foreach ((ByteString key, Change change) in _keys)
+        {
+            if (change.Now is { } now && (lease is null || now.Lease == lease) && range.Contains(key.Span))
+            {
+                keys.Add(key);
+            }
+        }
+
+        keys.Sort(KeyComparer.Instance);
+        return new Queue<ByteString>(keys);
+    }
+
+    /// <summary>How many more keys a range has than are committed. Only when none of them can be hidden.</summary>
+    public long AddedKeys(KeyRange range) =>
+        _keys.Where(changed => range.Contains(changed.Key.Span)).Sum(static changed => (changed.Value.Now is null ? 0 : 1) - (changed.Value.Existed ? 1 : 0));
+
+    /// <summary>Brings the cache of key-values up to date with a committed batch that has remembered every key and value.</summary>
+    public void CopyTo(RecentKeyValues recent)
+    {
+        foreach ((ByteString key, Change change) in _keys)
+        {
+            if (change.Reference is null)
+            {
+                recent.Set(key.Span, change.Now);
+            }
+            else
+            {
+                recent.SetReference(key.Span, change.Reference);
+            }
+        }
+    }
+
+    public void Clear()
+    {
+        _deletedRanges.Clear();
+        _revokedLeases.Clear();
+        _keys.Clear();
+        if (_keys.EnsureCapacity(0) > MaxKeysKept)
+        {
+            _keys = new Dictionary<ByteString, Change>(KeyComparer.Instance);
+        }
+    }
+
+    /// <param name="Now">Null for a key that is deleted.</param>
+    /// <param name="Existed">Whether the key was there before the change.</param>
+    /// <param name="Reference">What is stored for a large value.</param>
+    /// <param name="KeepsValue">The key still has its committed value, which <paramref name="Now"/> lacks.</param>
+    internal readonly record struct Change(KeyValue? Now, bool Existed, byte[]? Reference = null, bool KeepsValue = false);
+}

@@ -1,0 +1,144 @@
+using Google.Protobuf;
+using Veche.Api;
+using Veche.Store.Engine;
+
+namespace Veche.Store.Mvcc;
+
+/// <summary>A committed state. It uses what <see cref="KeyCounts"/> knows, and adds to it. Not for several threads at once.</summary>
+internal sealed class CommittedKeyValues(IEngineView view, long currentRevision, long compactRevision, KeyCounts counts) : IKeyValues
+{
+    private byte[] _buffer = [];
+
+    public long Revision => currentRevision;
+
+    public long CompactRevision => compactRevision;
+
+    /// <inheritdoc cref="IEngineView.ForLongWalk"/>
+    public CommittedKeyValues ForLongWalk() => new(view.ForLongWalk(), currentRevision, compactRevision, counts);
+
+    public KeyValue? Current(ByteString key, bool withValue) => MvccReader.Current(view, key.Span, withValue);
+
+    public void ForEach(KeyRange range, long revision, MvccReader.RecordVisitor visit)
+    {
+        if (range.IsSingle)
+        {
+            if (MvccReader.RecordAt(view, range.Key.Span, revision) is { } record)
+            {
+                visit(record);
+            }
+
+            return;
+        }
+
+        while (!range.IsEmpty && counts.NextToWalk(range, revision) is { } part)
+        {
+            bool wantsMore = revision == currentRevision ? WalkCurrent(part, visit) : MvccReader.ForEachRecordAt(view, part, revision, visit);
+            if (!wantsMore || part.End is not { } next)
+            {
+                return;
+            }
+
+            range = range.From(next);
+        }
+    }
+
+    public long Count(KeyRange range, long revision)
+    {
+        if (range.IsSingle)
+        {
+            return MvccReader.VersionAt(view, range.Key.Span, revision) is null ? 0 : 1;
+        }
+
+        long count = 0;
+        while (!range.IsEmpty && counts.NextToCount(range, revision, ref count, out bool isUnchanged) is { } part)
+        {
+            count += isUnchanged || revision == currentRevision ? CountCurrent(part) : CountPast(part, revision);
+            if (part.End is not { } next)
+            {
+                break;
+            }
+
+            range = range.From(next);
+        }
+
+        return count;
+    }
+
+    public KeyRange Tail(KeyRange range, long revision, long keys) => counts.Tail(range, revision, keys);
+
+    public ReadOnlySpan<byte> Resolve(ReadOnlySpan<byte> record) => ValueReference.Resolve(view, record, ref _buffer);
+
+    public bool HasLease(long id) => throw new NotSupportedException("A transaction that only reads attaches nothing to leases.");
+
+    /// <returns>False when the visitor has ended the walk.</returns>
+    private bool WalkCurrent(KeyRange range, MvccReader.RecordVisitor visit)
+    {
+        using IEngineIterator iterator = MvccReader.OpenCurrent(view, range);
+
+        // The last key that was visited; none at first.
+        byte[] last = [];
+        int lastLength = -1;
+        KeyRange GapUntil(ByteString? end) => KeyRange.Between(lastLength < 0 ? range.Key : KeyRange.After(last.AsSpan(0, lastLength)), end);
+
+        long skipped = iterator.SkippedDeletions;
+        for (MvccReader.SeekCurrent(iterator, range); MvccReader.IsAtCurrent(iterator, range); iterator.Next())
+        {
+            ReadOnlySpan<byte> key = iterator.Key[1..];
+            if (iterator.SkippedDeletions - skipped >= counts.MinDeletedKeys && !key.IsEmpty)
+            {
+                counts.Learn(GapUntil(ByteString.CopyFrom(key)), currentRevision, count: 0, maySplit: true);
+            }
+
+            if (!visit(iterator.Value))
+            {
+                return false;
+            }
+
+            last = last.Length < key.Length ? new byte[2 * key.Length] : last;
+            key.CopyTo(last);
+            lastLength = key.Length;
+            skipped = iterator.SkippedDeletions;
+        }
+
+        counts.Learn(GapUntil(range.End), currentRevision, count: 0, maySplit: iterator.SkippedDeletions - skipped >= counts.MinDeletedKeys);
+        return true;
+    }
+
+    private long CountPast(KeyRange range, long revision)
+    {
+        long count = MvccReader.CountAt(view, range, revision);
+        if (count > 2 * counts.KeysPerSpan)
+        {
+            // It divides the span, so that the next change leaves the counts of most of it valid.
+            CountCurrent(range);
+        }
+
+        return count;
+    }
+
+    private long CountCurrent(KeyRange range)
+    {
+        using IEngineIterator iterator = MvccReader.OpenCurrent(view, range);
+        ByteString start = range.Key;
+        long before = 0;
+        long count = 0;
+        long skipped = iterator.SkippedDeletions;
+        for (MvccReader.SeekCurrent(iterator, range); MvccReader.IsAtCurrent(iterator, range); iterator.Next())
+        {
+            if (count + iterator.SkippedDeletions - skipped >= counts.KeysPerSpan)
+            {
+                ByteString end = ByteString.CopyFrom(iterator.Key[1..]);
+                counts.Learn(KeyRange.Between(start, end), currentRevision, count, maySplit: true);
+                start = end;
+                before += count;
+                count = 0;
+                skipped = iterator.SkippedDeletions;
+            }
+
+            count++;
+        }
+
+        counts.Learn(range.From(start), currentRevision, count, maySplit: before > 0 || iterator.SkippedDeletions - skipped >= counts.MinDeletedKeys);
+        return before + count;
+    }
+}

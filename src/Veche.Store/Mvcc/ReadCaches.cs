@@ -1,0 +1,13 @@
+using Veche.Store.Watching;
+
+namespace Veche.Store.Mvcc;
+
+/// <summary>What readers have found out about one engine's state. It is replaced with the engine, whose successor may use a revision for another write.</summary>
+internal sealed class ReadCaches(long revision)
+{
+    public KeyCounts Keys { get; } = new(revision);
+
+    public PageCounts Pages { get; } = new();
+
+    public KnownChanges Changes { get; } = new();
+}

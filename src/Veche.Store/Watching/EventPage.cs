@@ -1,0 +1,108 @@
+using Veche.Api;
+using Veche.Store.Engine;
+using Veche.Store.Mvcc;
+
+namespace Veche.Store.Watching;
+
+/// <summary>One response to a watcher that reads the history. It has whole revisions, or a part of a large one.</summary>
+/// <param name="watcher">Gets the response.</param>
+/// <param name="maxEvents">No further revision is begun with so many events.</param>
+/// <param name="maxRevisionBytes">The memory that the events of one revision may take.</param>
+internal sealed class EventPage(Watcher watcher, int maxEvents, long maxRevisionBytes)
+{
+    private long _bytes;
+    private long _revision;
+    private long _revisionBytes;
+    private int _revisionStart;
+
+    public List<Event> Events { get; } = [];
+
+    /// <summary>Where the next page begins, when this one is full.</summary>
+    public Revision? Next { get; private set; }
+
+    /// <summary>The page ends within its only revision.</summary>
+    public bool IsPartial { get; private set; }
+
+    /// <summary>Adds the next event; false when the page is full.</summary>
+    public bool TryAdd(Revision at, Event found)
+    {
+        long bytes = StoredEvent.BytesOf(found);
+        if (at.Main != _revision)
+        {
+            if (Events.Count > 0 && (Events.Count >= maxEvents || _bytes + bytes > WatchStream.MaxMergedBytes))
+            {
+                Next = at with { Sub = 0 };
+                return false;
+            }
+
+            _revision = at.Main;
+            _revisionBytes = 0;
+            _revisionStart = Events.Count;
+        }
+
+        _bytes += bytes;
+        _revisionBytes += bytes + ((found.PrevKv is null ? 1 : 2) * AnswerBudget.OverheadBytes);
+        if (Events.Count == _revisionStart || _revisionBytes <= maxRevisionBytes)
+        {
+            Events.Add(found);
+            return true;
+        }
+
+        if (_revisionStart > 0)
+        {
+            // The large revision begins a page of its own.
+            Events.RemoveRange(_revisionStart, Events.Count - _revisionStart);
+            Next = at with { Sub = 0 };
+            return false;
+        }
+
+        IsPartial = true;
+        Next = at;
+        return false;
+    }
+
+    /// <summary>Adds the next events of a state, with a bounded effort. Returns where the next page begins.</summary>
+    public Revision Fill(OpenState state, Revision from, long throughRevision)
+    {
+        var range = new KeyRange(watcher.Key, watcher.RangeEnd);
+        var until = new Revision(Math.Min(throughRevision, state.Revision) + 1, 0);
+        using IEngineIterator? index = watcher.WantsPrevious ? IndexWalk.Open(state.View, range) : null;
+        byte[] buffer = [];
+        long begun = from.Main;
+        bool Take(Revision at, bool isDeletion, ReadOnlySpan<byte> keyValue)
+        {
+            if (!watcher.Wants(isDeletion ? Event.Types.EventType.Delete : Event.Types.EventType.Put))
+            {
+                return true;
+            }
+
+            Event found = ToEvent(at, isDeletion, keyValue);
+            bool hasPrevious = found.Kv.CreateRevision != at.Main && at.Main > state.CompactRevision;
+            if (index is not null && hasPrevious && MvccReader.VersionAt(index, found.Kv.Key.Span, at.Main - 1) is { } version)
+            {
+                ReadOnlySpan<byte> previous = state.View.Get(KeyLayout.WriteHistory(stackalloc byte[KeyLayout.MaxHistoryLength], version, tombstone: false), ref buffer);
+                found.PrevKv = previous.IsEmpty ? null : UsualMessages.ParseKeyValue(previous);
+            }
+
+            begun = at.Main;
+            return TryAdd(at, found);
+        }
+
+        // A scan may end anywhere. The revision that the page has begun is completed.
+        Revision next = ChangeScan.Run(state, range, from, until, Take);
+        while (Next is null && next.Main == begun && next.Main < until.Main)
+        {
+            next = ChangeScan.Run(state, range, next, new Revision(begun + 1, 0), Take);
+        }
+
+        return Next ?? next with { Sub = 0 };
+    }
+
+    public static Event ToEvent(Revision at, bool isDeletion, ReadOnlySpan<byte> keyValue)
+    {
+        KeyValue kv = UsualMessages.ParseKeyValue(keyValue);
+        return isDeletion
+            ? new Event { Type = Event.Types.EventType.Delete, Kv = new KeyValue { Key = kv.Key, ModRevision = at.Main } }
+            : new Event { Type = Event.Types.EventType.Put, Kv = kv };
+    }
+}

@@ -1,0 +1,126 @@
+using System.Net;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Veche.Api;
+using Veche.Server.Limits;
+using Veche.Server.Options;
+
+namespace Veche.Server.Tests.Limits;
+
+/// <summary>Requests for more than fits in a response that is made whole, against a member with the smallest limits.</summary>
+public sealed class LargeRequestTests
+{
+    private const int Keys = 12;
+
+    private static readonly ServerOptions Smallest = QuickServer.Options with { ClientMemoryBytes = ClientLimits.MinMemberBytes };
+
+    [Theory]
+    [InlineData(null, 96, 8)]
+    [InlineData(null, 768, 80)]
+    [InlineData(null, 24_000, 256)]
+    [InlineData(1L << 30, 768, 1024)]
+    public void The_cache_follows_the_available_memory_or_the_setting(long? setting, long availableMib, long cacheMib) =>
+        Assert.Equal(cacheMib << 20, StoreMemory.OptionsOf(new ServerOptions { CacheBytes = setting }, availableMib << 20).CacheBytes);
+
+    [Fact]
+    public async Task A_write_with_too_large_an_answer_is_refused_and_changes_nothing()
+    {
+        await using VecheServer server = await QuickServer.StartAsync(Smallest);
+        using GrpcChannel channel = await FillAsync(server);
+        var keys = new KV.KVClient(channel);
+        var put = new RequestOp { RequestPut = new PutRequest { Key = B("other") } };
+        var deletion = new DeleteRangeRequest { Key = B("k"), RangeEnd = B("l"), PrevKv = true };
+        IEnumerable<RequestOp>[] reads =
+        [
+            [new RequestOp { RequestRange = All() }],
+            [new RequestOp { RequestTxn = new TxnRequest { Success = { new RequestOp { RequestDeleteRange = deletion } } } }],
+            Enumerable.Repeat(new RequestOp { RequestRange = new RangeRequest { Key = B("k1") } }, 127),
+            Enumerable.Range(0, Keys).Select(static i => new RequestOp { RequestPut = new PutRequest { Key = B($"k{i}"), PrevKv = true } }),
+        ];
+        foreach (IEnumerable<RequestOp> read in reads)
+        {
+            await AssertRefusedAsync(keys.TxnAsync(new TxnRequest { Success = { put, read } }).ResponseAsync);
+        }
+
+        await AssertRefusedAsync(keys.DeleteRangeAsync(deletion).ResponseAsync);
+
+        // Only the branch that is taken counts.
+        Assert.Equal(Keys + 2, (await keys.TxnAsync(new TxnRequest { Success = { put }, Failure = { reads[0] } })).Header.Revision);
+    }
+
+    [Fact]
+    public async Task A_limit_helps_every_order_and_JSON_is_refused_without_one()
+    {
+        await using VecheServer server = await QuickServer.StartAsync(Smallest);
+        using GrpcChannel channel = await FillAsync(server);
+        var keys = new KV.KVClient(channel);
+        foreach (RangeRequest.Types.SortTarget target in Enum.GetValues<RangeRequest.Types.SortTarget>())
+        {
+            var sorted = new RangeRequest(All()) { SortTarget = target, SortOrder = RangeRequest.Types.SortOrder.Descend };
+            await AssertRefusedAsync(keys.TxnAsync(new TxnRequest { Success = { new RequestOp { RequestRange = sorted } } }).ResponseAsync);
+            Assert.Single((await keys.RangeAsync(new RangeRequest(sorted) { Limit = 1 })).Kvs);
+        }
+
+        Assert.Equal(Keys - 1, (await keys.RangeAsync(new RangeRequest(All()) { MinModRevision = 3 })).Kvs.Count);
+
+        using var http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
+        using var body = new StringContent("""{"key":"aw==","range_end":"bA=="}""");
+        using HttpResponseMessage refusal = await http.PostAsync(new Uri(new Uri(server.ClientAddresses[0]), "/v3/kv/range"), body);
+        Assert.Equal(HttpStatusCode.TooManyRequests, refusal.StatusCode);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_watch_gets_a_large_deletion_in_one_response_and_goes_on(bool kestrelOnly)
+    {
+        await using VecheServer server = await QuickServer.StartAsync(Smallest with { KestrelOnly = kestrelOnly });
+        using GrpcChannel channel = await FillAsync(server);
+        var keys = new KV.KVClient(channel);
+        using var watch = new Api.Watch.WatchClient(channel).Watch();
+        await watch.RequestStream.WriteAsync(new WatchRequest { CreateRequest = new() { Key = B("k"), RangeEnd = B("l"), PrevKv = true, WatchId = 5 } });
+        Assert.True(await watch.ResponseStream.MoveNext());
+        DeleteRangeResponse deleted = await keys.DeleteRangeAsync(new DeleteRangeRequest { Key = B("k"), RangeEnd = B("l") });
+        await keys.PutAsync(new PutRequest { Key = B("k") });
+
+        Assert.True(await watch.ResponseStream.MoveNext());
+        WatchResponse large = watch.ResponseStream.Current;
+        Assert.Equal((deleted.Header, 5, Keys), (large.Header, large.WatchId, large.Events.Count(static told => told.PrevKv.Value.Length == 1_000_000)));
+        Assert.True(await watch.ResponseStream.MoveNext());
+        Assert.Equal(B("k"), Assert.Single(watch.ResponseStream.Current.Events).Kv.Key);
+    }
+
+    [Fact]
+    public async Task A_watch_that_is_no_longer_allowed_gets_no_large_deletion()
+    {
+        await using VecheServer server = await QuickServer.StartAsync(Smallest);
+        using GrpcChannel channel = await FillAsync(server);
+        using var watch = new Api.Watch.WatchClient(channel).Watch();
+        await watch.RequestStream.WriteAsync(new WatchRequest { CreateRequest = new() { Key = B("k"), RangeEnd = B("l"), PrevKv = true } });
+        Assert.True(await watch.ResponseStream.MoveNext());
+        var auth = new Api.Auth.AuthClient(channel);
+        await auth.UserAddAsync(new AuthUserAddRequest { Name = "root", Password = "secret" });
+        await auth.UserGrantRoleAsync(new AuthUserGrantRoleRequest { User = "root", Role = "root" });
+        await auth.AuthEnableAsync(new AuthEnableRequest());
+        AuthenticateResponse login = await auth.AuthenticateAsync(new AuthenticateRequest { Name = "root", Password = "secret" });
+        await new KV.KVClient(channel).DeleteRangeAsync(new DeleteRangeRequest { Key = B("k"), RangeEnd = B("l") }, new Metadata { { "token", login.Token } });
+        await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext());
+    }
+
+    private static RangeRequest All() => new() { Key = B("k"), RangeEnd = B("l") };
+
+    private static async Task AssertRefusedAsync(Task call) =>
+        Assert.Equal(StatusCode.ResourceExhausted, (await Assert.ThrowsAsync<RpcException>(() => call)).StatusCode);
+
+    private static async Task<GrpcChannel> FillAsync(VecheServer server)
+    {
+        var channel = GrpcChannel.ForAddress(server.ClientAddresses[0], new GrpcChannelOptions { MaxReceiveMessageSize = null });
+        for (int i = 0; i < Keys; i++)
+        {
+            await new KV.KVClient(channel).PutAsync(new PutRequest { Key = B($"k{i}"), Value = ByteString.CopyFrom(new byte[1_000_000]) });
+        }
+
+        return channel;
+    }
+}

@@ -1,0 +1,185 @@
+using Veche.Api;
+using Veche.Api.Commands;
+using Veche.Store.Tests.Auth;
+using static Veche.Api.RangeRequest.Types;
+using static Veche.Store.Tests.Cost.GrownStore;
+using static Veche.Store.Tests.StoreHarness;
+
+namespace Veche.Store.Tests.Cost;
+
+/// <summary>
+/// What each call and option may cost (docs/design/store.md): the same limits hold in a <see cref="GrownStore"/> and in one with ten times as much of
+/// everything else.
+/// </summary>
+public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests.Stores>
+{
+    private const int Small = 1000;
+    private const int Large = 10 * Small;
+
+    /// <summary>A count walks over the span of 512 keys at each end of its range.</summary>
+    private const int Edges = 1100;
+
+    private static readonly string LargeValue = new('v', ValueBytes);
+
+    private static readonly Dictionary<string, Row> Table = new()
+    {
+        ["get"] = new(s => s.Get("many/000007"), Records: 2),
+        ["get, missing"] = new(s => s.Get("queue/000007"), Records: 1),
+        ["get, keys only"] = new(s => s.Get("many/000007", r => r.KeysOnly = true), Records: 1),
+        ["get, past"] = new(s => s.Get("hot", r => r.Revision = s.Late - 500), Records: 3),
+        ["get, past, missing"] = new(s => s.Get("queue/y", r => r.Revision = s.Early), Records: 3),
+        ["list"] = new(s => s.Get("few/"), Records: 45, Values: 20),
+        ["list, keys only"] = new(s => s.Get("few/", r => r.KeysOnly = true), Records: 25),
+        ["list, past"] = new(s => s.Get("few/", r => r.Revision = s.Early), Records: 90, Values: 40),
+        ["list, past, many versions"] = new(s => s.Get("h/", r => r.MergeFrom(new RangeRequest { RangeEnd = B("i"), Revision = s.Late - 500 })), Records: 20),
+        ["list, beside deleted keys"] = new(s => s.Get("queue-", r => r.RangeEnd = B("queue.")), Records: 3),
+        ["list, refused as too large"] = new(s => Assert.Throws<StoreException>(() => s.Get("many/")), Records: 110, Values: 20),
+        ["list, stream"] = new(s => ReadPiece(s, Prefix("many/")), Records: 25, Values: 11),
+        ["page"] = new(s => s.Get("many/", r => r.Limit = 10), Records: Edges, Values: 10),
+        ["page, past"] = new(s => s.Get("many/", r => r.MergeFrom(new RangeRequest { Limit = 10, Revision = s.Previous })), Records: Edges, Values: 10),
+        ["page, sent in pieces"] = new(s => s.Send(s.Store.OpenRangeMessage(Prefix("many/", r => r.Limit = 100), s.User)), Records: 200 + Edges, Values: 100),
+        ["page, filtered"] = new(s => s.Get("many/", r => r.MergeFrom(new RangeRequest { Limit = 1, MinModRevision = 2 })), Records: Edges),
+        ["count"] = new(s => Assert.Equal(s.Size, s.Get("many/", r => r.CountOnly = true).Count), Records: Edges),
+        ["count, past"] = new(s => s.Get("many/", r => r.MergeFrom(new RangeRequest { CountOnly = true, Revision = s.Previous })), Records: Edges),
+        ["count, deleted keys"] = new(s => s.Get("queue/", r => r.CountOnly = true), Records: 5),
+        ["first key"] = new(s => s.Get("many/", First(SortTarget.Key, SortOrder.Ascend)), Records: Edges),
+        ["last key"] = new(s => s.Get("many/", First(SortTarget.Key, SortOrder.Descend)), Records: 2 * Edges, Values: 200),
+        ["first key, deleted keys"] = new(s => s.Get("queue/", First(SortTarget.Key, SortOrder.Ascend)), Records: 5),
+        ["last key, deleted keys"] = new(s => s.Get("queue/", First(SortTarget.Key, SortOrder.Descend)), Records: 5),
+        ["oldest key, deleted keys"] = new(s => s.Get("queue/", First(SortTarget.Create, SortOrder.Ascend)), Records: 5),
+        ["oldest key"] = new(s => s.Get("many/", First(SortTarget.Create, SortOrder.Ascend)), Records: 5, WalksKeys: true),
+        ["newest key"] = new(s => s.Get("many/", First(SortTarget.Mod, SortOrder.Descend)), Records: 5, WalksKeys: true),
+        ["highest version"] = new(s => s.Get("many/", First(SortTarget.Version, SortOrder.Descend)), Records: 5, WalksKeys: true),
+        ["smallest value"] = new(s => s.Get("few/", First(SortTarget.Value, SortOrder.Ascend)), Records: 45, Values: 20),
+        ["changed since"] = new(s => s.Get("many/", r => r.MinModRevision = s.Late), Records: 5, WalksKeys: true),
+        ["changed before"] = new(s => s.Get("many/", r => r.MaxModRevision = 2), Records: 5, WalksKeys: true),
+        ["created since"] = new(s => s.Get("many/", r => r.MinCreateRevision = s.Late), Records: 5, WalksKeys: true),
+        ["created before"] = new(s => s.Get("many/", r => r.MaxCreateRevision = 2), Records: 5, WalksKeys: true),
+        ["put"] = new(s => s.Do(PutOf("written", LargeValue)), Records: 1),
+        ["put, previous"] = new(s => s.Do(PutOf("written", LargeValue, prevKv: true)), Records: 2),
+        ["put, same value and lease"] = new(s => s.Do(new Command { Put = new() { Key = B("leased/000001"), IgnoreValue = true, IgnoreLease = true } }), Records: 2),
+        ["put, on a large lease"] = new(s => s.Do(PutOf("leased/000002", "x", LargeLease)), Records: 3),
+        ["delete"] = new(s => PutAndDelete(s, "trash/1", prevKv: false), Records: 2),
+        ["delete, prefix"] = new(s => PutAndDelete(s, "trash/", prevKv: false), Records: 4),
+        ["delete, prefix, previous"] = new(s => PutAndDelete(s, "trash/", prevKv: true), Records: 5),
+        ["delete, deleted keys"] = new(s => s.Do(new Command { DeleteRange = new() { Key = B("queue/"), RangeEnd = B("queue/y") } }), Records: 2),
+        ["txn, compare a key"] = new(s => s.Do(new Command { Txn = IfExists("many/000007") }), Records: 1),
+        ["txn, compare a prefix"] = new(s => s.Do(new Command { Txn = IfExists("many/") }), Records: 5, WalksKeys: true),
+        ["txn, read only"] = new(s => s.Store.ReadTransaction(new() { Success = { new RequestOp { RequestRange = Prefix("few/") } } }, s.User), Records: 45, Values: 20),
+        ["txn, put and page"] = new(s => s.Do(PutAndGet(Prefix("many/", r => r.Limit = 1))), Records: Edges),
+        ["txn, put and count"] = new(s => s.Do(PutAndGet(Prefix("many/", r => r.CountOnly = true))), Records: Edges),
+        ["txn, lock"] = new(s => s.Do(PutAndGet(Prefix("queue/", First(SortTarget.Create, SortOrder.Ascend)))), Records: 6),
+        ["lease, grant, attach, list and revoke"] = new(Register, Records: 15),
+        ["lease, keep alive"] = new(s => Assert.Null(s.Store.CheckKeep(s.User, LargeLease)), Records: 2),
+        ["lease, listed"] = new(s => Assert.Null(s.Store.CheckLeaseVisible(s.User, LargeLease)), Records: 2),
+        ["user, change"] = new(s => s.Do(new Command { Auth = AuthCommands.ChangePassword("user1", "other") }, "root"), Records: 0),
+        ["usage"] = new(s => s.Store.MeasureUsage(new() { Prefix = B("few/") }, default), Records: 45),
+        ["watch, from now"] = new(s => s.Watch("many/", 0), Records: 0),
+        ["watch, resume a quiet prefix"] = new(s => Assert.Equal(0, s.Watch("quiet/", s.Early)), Records: 10, IsCold: true),
+        ["watch, resume a key"] = new(s => Assert.Equal(1, s.Watch("few/000001", s.Early)), Records: 15, IsCold: true),
+        ["watch, resume a prefix"] = new(s => Assert.Equal(20, s.WatchFew()), Records: 80, Values: 20, IsCold: true),
+        ["watch, resume, previous"] = new(s => s.WatchFew(r => r.PrevKv = true), Records: 120, Values: 40, IsCold: true),
+        ["watch, resume, fragments"] = new(s => s.WatchFew(r => r.Fragment = true), Records: 80, Values: 20, IsCold: true),
+        ["watch, resume, filtered"] = new(s => s.WatchFew(r => r.Filters.Add(WatchCreateRequest.Types.FilterType.Noput)), Records: 80, IsCold: true),
+        ["watch, resume, many versions"] = new(s => Assert.Equal(1, s.Watch("hot", s.Late)), Records: 30, IsCold: true),
+        ["watch, resume a large prefix after another"] = new(s => Assert.Equal(0, s.Watch("many/", s.Middle + 1)), Records: 5),
+    };
+
+    public static TheoryData<string> Calls => [.. Table.Keys];
+
+    [Theory]
+    [MemberData(nameof(Calls))]
+    public void A_call_costs_no_more_when_everything_else_grows_tenfold(string call)
+    {
+        Row row = Table[call];
+        foreach (GrownStore store in stores.All)
+        {
+            // The first call after a start may count spans, and find deleted keys.
+            Counts first = store.Home.Measure(() => row.Run(store));
+
+            // Another revision, so that no count of a page is remembered.
+            store.Do(PutOf("tick", "x"));
+            Counts counts = store.Home.Measure(() => row.Run(store));
+            counts = row.IsCold ? first with { Bytes = counts.Bytes } : counts;
+            int keys = row.WalksKeys ? store.Size : 0;
+            var limit = new Counts(row.Records + keys, 30 + (2 * row.Values) + (keys / 100), (256 << 10) + (row.Values * ValueBytes));
+            Assert.True(
+                counts.Records <= limit.Records && counts.Blocks <= limit.Blocks && counts.Bytes <= limit.Bytes,
+                $"at size {store.Size}: {counts}, but the limit is {limit}");
+        }
+    }
+
+    [Fact]
+    public void A_list_that_fits_the_cache_reads_no_file_again()
+    {
+        using var store = new GrownStore(Large, cacheBytes: 64 << 20);
+        void List() => store.Send(store.Store.OpenRangeMessage(Prefix("many/", static r => r.Limit = 100), store.User));
+        void GetAll() => Assert.All(Enumerable.Range(0, Large), i => Assert.Single(store.Get($"many/{i:D6}").Kvs));
+        Assert.InRange(store.Home.Measure(GetAll, keepsCache: true).Blocks, Large / 10, Large / 5);
+        List();
+        Assert.Equal(0, store.Home.Measure(List, keepsCache: true).Blocks);
+    }
+
+    [Fact]
+    public void A_queue_costs_the_same_however_many_keys_it_has_had()
+    {
+        using var store = new GrownStore(Small);
+        void Take(int from, int count)
+        {
+            for (int i = from; i < from + count; i++)
+            {
+                store.Do(PutOf($"jobs/{i:D6}", "x"));
+                store.Do(new Command { DeleteRange = new() { Key = store.Get("jobs/", First(SortTarget.Key, SortOrder.Ascend)).Kvs[0].Key } });
+            }
+        }
+
+        Take(0, 2000);
+        Assert.InRange(store.Home.Measure(() => Take(2000, 200)).Records / 200, 1, 64);
+
+        // The counts do see deleted keys in files: the first walk steps over them.
+        Assert.InRange(store.Home.Measure(() => store.Get("queue/")).Records, Small, 2 * Small);
+    }
+
+    private static Action<RangeRequest> First(SortTarget target, SortOrder order) =>
+        request => request.MergeFrom(new RangeRequest { Limit = 1, SortTarget = target, SortOrder = order });
+
+    private static TxnRequest IfExists(string prefix) =>
+        new() { Compare = { new Compare { Key = B(prefix), RangeEnd = Prefix(prefix).RangeEnd, Result = Compare.Types.CompareResult.Greater, Version = 0 } } };
+
+    private static Command PutAndGet(RangeRequest range) =>
+        new() { Txn = new TxnRequest { Success = { new RequestOp { RequestPut = PutOf("written", "x").Put }, new RequestOp { RequestRange = range } } } };
+
+    private static void PutAndDelete(GrownStore store, string prefix, bool prevKv)
+    {
+        store.Do(PutOf("trash/1", LargeValue));
+        store.Do(new Command { DeleteRange = new() { Key = B(prefix), RangeEnd = Prefix(prefix).RangeEnd, PrevKv = prevKv } });
+    }
+
+    private static void ReadPiece(GrownStore store, RangeRequest request)
+    {
+        using RangeScan scan = store.Store.OpenRange(request, store.User);
+        scan.Next(10 * ValueBytes);
+    }
+
+    private static void Register(GrownStore store)
+    {
+        store.Do(new Command { LeaseGrant = new() { ID = -1, TTL = 60 } });
+        store.Do(PutOf("service", "x", lease: -1));
+        Assert.Single(store.Store.KeysOf(-1));
+        store.Do(new Command { LeaseRevoke = new() { ID = -1 } });
+    }
+
+    public sealed class Stores : IDisposable
+    {
+        internal GrownStore[] All { get; } = [new(Small), new(Large)];
+
+        public void Dispose() => Array.ForEach(All, static store => store.Dispose());
+    }
+
+    /// <param name="Run">The call.</param>
+    /// <param name="Records">The limit of <see cref="Counts.Records"/>.</param>
+    /// <param name="Values">The large values that it may read; they set the limits of blocks and bytes.</param>
+    /// <param name="WalksKeys">It may also look at each key of "many/", but neither read its value nor allocate for it.</param>
+    /// <param name="IsCold">The limits hold for the first call.</param>
+    private sealed record Row(Action<GrownStore> Run, int Records, int Values = 1, bool WalksKeys = false, bool IsCold = false);
+}

@@ -29,6 +29,8 @@ public sealed partial class KeyValueStore : IReportsWaits
     /// <summary>See <see cref="MvccWriter.MaxHeldBytes"/>. Default 12 MiB.</summary>
     internal long MaxHeldBytes { get; set; } = 12 << 20;
 
+    private long MaxBatchAnswerBytes => long.CreateSaturating(AnswersPerBatch * (Int128)_options.MaxAnswerBytes);
+
     /// <inheritdoc/>
     public void Apply(ApplyBatch batch)
     {
@@ -62,7 +64,7 @@ public sealed partial class KeyValueStore : IReportsWaits
     {
         MvccWriter writer = _writer ??= new MvccWriter(_engine, _leases, _recent, _caches.Keys);
         BeginBatch(writer);
-        long answerBytes = long.CreateSaturating(AnswersPerBatch * (Int128)_options.MaxAnswerBytes);
+        long answerBytes = MaxBatchAnswerBytes;
         for (int i = 0; i < batch.Count; i++)
         {
             if (writer.IsFull)

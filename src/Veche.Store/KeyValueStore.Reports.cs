@@ -1,4 +1,3 @@
-using Veche.Api;
 using Veche.Api.Replication;
 using Veche.Store.Auth;
 using Veche.Store.Engine;
@@ -26,8 +25,17 @@ public sealed partial class KeyValueStore
         set => Volatile.Write(ref _keepsHistoryAfter, value);
     }
 
+    /// <summary>After so many events of a revision, a standby gets its deletions as ranges. Default 1,024.</summary>
+    internal int MaxPlainEvents { get; set; } = 1024;
+
     /// <summary>Answers a standby from one state. The caller sets the cluster id and the age, and checks permissions.</summary>
-    public SourceReport Report(FetchRequest request)
+    public SourceReport Report(FetchRequest request) => Report(request, long.MaxValue);
+
+    /// <summary>The same for another cluster's request: the revisions may take three times <see cref="StoreOptions.MaxAnswerBytes"/>.</summary>
+    /// <exception cref="StoreException">The next revision alone takes more.</exception>
+    internal SourceReport ReportWithinLimit(FetchRequest request) => Report(request, MaxBatchAnswerBytes);
+
+    private SourceReport Report(FetchRequest request, long maxMemoryBytes)
     {
         OpenState opened;
         SourceReport report;
@@ -57,7 +65,8 @@ public sealed partial class KeyValueStore
             report.Fingerprint = FingerprintOf(state.View, request.After, report.State.Generation);
         }
 
-        report.Revisions.AddRange(ReadRevisions(state.View, request.After + 1, state.Revision, request.MaxBytes));
+        using var reader = new RevisionReader(state.View, request.After, request.AcceptsDeletedRanges ? MaxPlainEvents : int.MaxValue);
+        report.Revisions.AddRange(reader.Read(state.Revision, request.MaxBytes, maxMemoryBytes));
         bool isComplete = request.After + report.Revisions.Count == state.Revision;
         report.HasInventory = isComplete && request.WantsInventory;
         report.Leases.AddRange(report.HasInventory ? AllLeases(state.View) : LeasesOf(state.View, report.Revisions));
@@ -80,7 +89,12 @@ public sealed partial class KeyValueStore
     {
         if (_fingerprint is not { } known || (known.Revision, known.Generation) != (revision, generation))
         {
-            ulong value = Fingerprint.Of(ReadRevisions(view, revision, revision, maxBytes: 1).SelectMany(static change => change.Events));
+            ulong value = 0;
+            MvccReader.ForEachChange(view, revision, revision, (_, isDeletion, keyValue) =>
+            {
+                value = Fingerprint.Add(value, isDeletion, new KeyValueFields(keyValue));
+                return true;
+            });
             _fingerprint = known = new KnownFingerprint(revision, generation, value);
         }
 
@@ -89,30 +103,6 @@ public sealed partial class KeyValueStore
 
     internal static SourceUsers UsersOf(AuthView auth) =>
         new() { IsEnabled = auth.IsEnabled, Revision = auth.Revision, Users = { auth.Users.Values }, Roles = { auth.Roles.Values } };
-
-    /// <summary>Whole revisions, at least one, up to the first gap.</summary>
-    private static List<RevisionChange> ReadRevisions(IEngineView view, long first, long last, long maxBytes)
-    {
-        List<RevisionChange> revisions = [];
-        long bytes = 0;
-        MvccReader.ForEachChange(view, first, last, (at, tombstone, keyValue) =>
-        {
-            if (at.Main >= first + revisions.Count)
-            {
-                if (at.Main > first + revisions.Count || (revisions.Count > 0 && bytes >= maxBytes))
-                {
-                    return false;
-                }
-
-                revisions.Add(new RevisionChange());
-            }
-
-            bytes += keyValue.Length;
-            revisions[^1].Events.Add(new Event { Type = tombstone ? Event.Types.EventType.Delete : Event.Types.EventType.Put, Kv = KeyValue.Parser.ParseFrom(keyValue) });
-            return true;
-        });
-        return revisions;
-    }
 
     private static IEnumerable<SourceLease> AllLeases(IEngineView view)
     {

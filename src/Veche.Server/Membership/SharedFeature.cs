@@ -23,6 +23,9 @@ internal sealed record SharedFeature(string What, int Level)
     /// <summary>An older member refuses such a token. Its state stays equal, so a member that does not answer is no obstacle.</summary>
     public static SharedFeature HashedTokens { get; } = new("logging only the hash of a simple token", 5);
 
+    /// <summary>An older member of a standby would keep the keys.</summary>
+    public static SharedFeature DeletedRanges { get; } = new("following a large deletion as a range", 5);
+
     public bool IsKnownTo(MemberVersion version) => version.FeatureLevel >= Level;
 
     /// <summary>Null when all others have said that they know it; otherwise who is behind, and what to do.</summary>

@@ -69,6 +69,7 @@ internal sealed class SourceComparison(MemberContext member, ISource source)
         FetchRequest Request() => new()
         {
             After = member.Store.CurrentRevision, MaxBytes = 4 << 20, WantsInventory = true, AuthRevision = PromotionChecks.NoAuthRevision,
+            AcceptsDeletedRanges = true,
         };
 
         string[]? differences = null;

@@ -27,6 +27,8 @@ internal sealed class StandbyCommands(MemberContext member, Proposals proposals,
         },
     };
 
+    public bool AllKnowDeletedRanges() => versions.AllKnew(SharedFeature.DeletedRanges);
+
     public bool AllKnowCutover() => versions.AllKnew(SharedFeature.Cutover);
 
     /// <summary>Null when all members have the feature level of <see cref="AllKnowCutover"/>; otherwise who is behind.</summary>

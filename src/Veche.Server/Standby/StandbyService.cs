@@ -43,7 +43,7 @@ internal sealed class StandbyService(
         await commands.RequireFeatureAsync(cancellationToken).ConfigureAwait(false);
         RemoteCluster remote = await sources.IdentifyAsync(request, cancellationToken).ConfigureAwait(false);
         remote.MayReplace = request is { CopyAgain: true, ClusterId: not 0 };
-        var fetch = new FetchRequest { After = member.Store.CurrentRevision };
+        var fetch = new FetchRequest { After = member.Store.CurrentRevision, AcceptsDeletedRanges = true };
         SourceReport own = Report(fetch);
         await using ISource source = sources.Open(remote);
 
@@ -190,9 +190,16 @@ internal sealed class StandbyService(
 
     private SourceReport Report(FetchRequest request)
     {
-        SourceReport report = member.Store.Report(request);
-        report.ClusterId = member.Identity.ClusterId;
-        return report;
+        try
+        {
+            SourceReport report = member.Store.ReportWithinLimit(request);
+            report.ClusterId = member.Identity.ClusterId;
+            return report;
+        }
+        catch (Store.StoreException exception)
+        {
+            throw Errors.Of(exception.Error);
+        }
     }
 
     private async Task<StandbyStatus> ChangeAsync(StandbyCommand command, CancellationToken cancellationToken)

@@ -13,8 +13,7 @@ internal sealed class BatchChanges
     /// <summary>After a batch that changed more keys, the memory for them is given back.</summary>
     private const int MaxKeysKept = 4096;
 
-    private readonly List<KeyRange> _deletedRanges = [];
-    private readonly HashSet<long> _revokedLeases = [];
+    private readonly List<(KeyRange Range, long Lease)> _hidden = [];
     private Dictionary<ByteString, Change> _keys = new(KeyComparer.Instance);
 
     public bool TryGet(ByteString key, out Change change) => _keys.TryGetValue(key, out change);
@@ -28,28 +27,25 @@ internal sealed class BatchChanges
         known = isKnown ? change with { Existed = known.Existed } : change;
     }
 
-    /// <summary>All committed keys of a range are deleted.</summary>
-    public void Hide(KeyRange range) => _deletedRanges.Add(range);
-
-    /// <summary>All committed keys of a lease are deleted.</summary>
-    public void Hide(long lease) => _revokedLeases.Add(lease);
+    /// <summary>All committed keys of a range are deleted; with a lease, only those attached to it.</summary>
+    public void Hide(KeyRange range, long lease = 0) => _hidden.Add((range, lease));
 
     /// <summary>Whether a committed key that is not remembered by itself has been deleted.</summary>
     public bool Hides(ReadOnlySpan<byte> key, long lease)
     {
-        foreach (KeyRange range in _deletedRanges)
+        foreach ((KeyRange range, long only) in _hidden)
         {
-            if (range.Contains(key))
+            if ((only == 0 || only == lease) && range.Contains(key))
             {
                 return true;
             }
         }
 
-        return _revokedLeases.Contains(lease);
+        return false;
     }
 
     /// <summary>Whether <see cref="Hides"/> can be true for a key of a range.</summary>
-    public bool MayHide(KeyRange range) => _revokedLeases.Count > 0 || (_deletedRanges.Count > 0 && _deletedRanges.Exists(range.Overlaps));
+    public bool MayHide(KeyRange range) => _hidden.Exists(hidden => range.Overlaps(hidden.Range));
 
     /// <summary>The keys of a range that the batch has put, in order; with a lease, only those attached to it.</summary>
     public Queue<ByteString> PutKeys(KeyRange range, long? lease = null)
@@ -89,8 +85,7 @@ internal sealed class BatchChanges
 
     public void Clear()
     {
-        _deletedRanges.Clear();
-        _revokedLeases.Clear();
+        _hidden.Clear();
         _keys.Clear();
         if (_keys.EnsureCapacity(0) > MaxKeysKept)
         {

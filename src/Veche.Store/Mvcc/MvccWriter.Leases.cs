@@ -39,9 +39,9 @@ internal sealed partial class MvccWriter
             Delete(attached, isHidden: IsLarge);
         }
 
-        if (IsLarge)
+        if (IsLarge && _subRevision > 0)
         {
-            _changed.Hide(lease.Id);
+            _changed.Hide(KeyRange.All, lease.Id);
         }
 
         engine.Batch.Delete(KeyLayout.WriteLease(KeyRoom(KeyLayout.LeaseLength), lease.Id));

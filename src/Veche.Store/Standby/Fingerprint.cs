@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
 using Veche.Api;
+using Veche.Store.Mvcc;
 
 namespace Veche.Store.Standby;
 
@@ -8,21 +9,22 @@ namespace Veche.Store.Standby;
 public static class Fingerprint
 {
     /// <summary>Hashes the events of a revision, in their order; 0 when there are none.</summary>
-    public static ulong Of(IEnumerable<Event> events)
+    public static ulong Of(IEnumerable<Event> events) =>
+        events.Aggregate(0UL, static (hash, told) => Add(hash, told.Type != Event.Types.EventType.Put, new KeyValueFields(told.Kv)));
+
+    internal static ulong AddDeletion(ulong hash, ReadOnlySpan<byte> key) => XxHash3.HashToUInt64(key, (long)hash);
+
+    internal static ulong Add(ulong hash, bool isDeletion, in KeyValueFields kv)
     {
-        ulong hash = 0;
-        Span<byte> numbers = stackalloc byte[2 * sizeof(long)];
-        foreach (Event told in events)
+        hash = AddDeletion(hash, kv.Key);
+        if (isDeletion)
         {
-            hash = XxHash3.HashToUInt64(told.Kv.Key.Span, (long)hash);
-            if (told.Type == Event.Types.EventType.Put)
-            {
-                BinaryPrimitives.WriteInt64LittleEndian(numbers, told.Kv.Version);
-                BinaryPrimitives.WriteInt64LittleEndian(numbers[sizeof(long)..], told.Kv.Lease);
-                hash = XxHash3.HashToUInt64(told.Kv.Value.Span, (long)XxHash3.HashToUInt64(numbers, (long)hash));
-            }
+            return hash;
         }
 
-        return hash;
+        Span<byte> numbers = stackalloc byte[2 * sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(numbers, kv.Version);
+        BinaryPrimitives.WriteInt64LittleEndian(numbers[sizeof(long)..], kv.Lease);
+        return XxHash3.HashToUInt64(kv.Value, (long)XxHash3.HashToUInt64(numbers, (long)hash));
     }
 }

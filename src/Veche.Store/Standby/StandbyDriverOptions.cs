@@ -37,6 +37,9 @@ public sealed record StandbyDriverOptions
 
     /// <summary>Whether every member is known to have feature level 4. Default: yes.</summary>
     public Func<bool> MayInheritKeepAlives { get; init; } = static () => true;
+
+    /// <summary>Whether every member is known to have feature level 5. Default: no.</summary>
+    public Func<bool> AcceptsDeletedRanges { get; init; } = static () => false;
 }
 
 /// <summary>What a report says about the standby's lag.</summary>

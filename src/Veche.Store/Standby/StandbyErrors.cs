@@ -45,4 +45,9 @@ public static class StandbyErrors
     };
 
     private static StoreError Refusal(string text) => new(StoreErrorCode.FailedPrecondition, $"veche: {text}");
+
+    internal static StoreError RevisionTooLarge(long revision, long maxBytes) => new(
+        StoreErrorCode.ResourceExhausted,
+        FormattableString.Invariant($"veche: the events of revision {revision} take more than {maxBytes} bytes: ")
+        + "upgrade and start every member of the standby, or raise --veche-client-memory-bytes at the source");
 }

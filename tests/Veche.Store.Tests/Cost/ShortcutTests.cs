@@ -95,7 +95,7 @@ public sealed class ShortcutTests : IEventSink, IDisposable
         return TxnResponse.Parser.ParseFrom(bytes.WrittenSpan);
     }
 
-    private static Command MakeCommand(Random random, long revision) => random.Next(12) switch
+    internal static Command MakeCommand(Random random, long revision) => random.Next(12) switch
     {
         0 => new Command { LeaseRevoke = new LeaseRevokeRequest { ID = random.Next(1, 3) } },
         < 4 => new Command { LeaseGrant = new LeaseGrantRequest { ID = random.Next(1, 3), TTL = 10 } },

@@ -64,6 +64,8 @@ internal sealed class EmbeddedMember(EmbeddedScenario world, MemberHost host) : 
 
     private void Sweep()
     {
+        // Far fewer commands come here than a leader may write into its reserve.
+        Require(!(Host.Leads && Host.LogThread.WaitsForSpace && Host.Log.HasRoom), "a leader's write waits although its log has room");
         Drive(context => Checks.Tick(context, AppliedIndex, Core.CommitIndex));
         if (_process!.Activation.Tick(Host.Context) && !IsQuarantined && Host.HasRoom)
         {

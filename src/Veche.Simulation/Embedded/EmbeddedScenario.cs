@@ -112,6 +112,21 @@ internal sealed class EmbeddedScenario : Scenario
         AwaitAgreement();
         FillDisks();
         AwaitAgreement();
+        if (Random.Chance(0.25))
+        {
+            CrashInALoop(Random.Pick(Hosts));
+        }
+    }
+
+    /// <summary>Each start asks the leader for a check.</summary>
+    private void CrashInALoop(MemberHost host)
+    {
+        for (int starts = 0; starts < 30; starts++)
+        {
+            host.Kill();
+            host.Start();
+            RunUntil(NowNs + (Second * 5 / 4));
+        }
     }
 
     private void FillDisks()

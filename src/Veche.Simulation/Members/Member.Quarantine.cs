@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Veche.Api;
 using Veche.Api.Commands;
-using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Integrity;
 using Veche.Simulation.Clients;

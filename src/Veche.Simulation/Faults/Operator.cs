@@ -64,6 +64,7 @@ internal sealed partial class Operator(StoreScenario world, SimulationRandom ran
         }
     }
 
+    /// <summary>Unplanned and unchecked, as with <c>--strict-reconfig-check=false</c>: the protocol alone must keep the data safe.</summary>
     private void ChangeSomething()
     {
         if (Leader() is not { } leader)
@@ -75,7 +76,12 @@ internal sealed partial class Operator(StoreScenario world, SimulationRandom ran
         switch (random.Below(4))
         {
             case 0:
-                Add(leader, random.Chance(0.3) ? ConfigurationOperation.AddVoter : ConfigurationOperation.AddLearner);
+                ConfigurationOperation adding = random.Chance(0.3) ? ConfigurationOperation.AddVoter : ConfigurationOperation.AddLearner;
+                if (Newcomer(leader) is { } newcomer)
+                {
+                    Change(leader, adding, newcomer);
+                }
+
                 break;
             case 1 when configuration.Learners.Count > 0:
                 Change(leader, ConfigurationOperation.Promote, random.Pick(configuration.Learners));
@@ -88,8 +94,8 @@ internal sealed partial class Operator(StoreScenario world, SimulationRandom ran
                 }
 
                 break;
-            case 3:
-                Promote(leader);
+            case 3 when BestLearner(leader) is { } learner:
+                Change(leader, ConfigurationOperation.Promote, learner);
                 break;
         }
 
@@ -134,7 +140,7 @@ internal sealed partial class Operator(StoreScenario world, SimulationRandom ran
         {
             if (world.Find(id) is { State: MemberState.Ruined } && RemainsSafeWithout(configuration, id))
             {
-                Change(leader, ConfigurationOperation.Remove, id);
+                Pursue(leader, MembershipGoal.Without(id));
                 return;
             }
         }
@@ -144,29 +150,35 @@ internal sealed partial class Operator(StoreScenario world, SimulationRandom ran
             return;
         }
 
-        if (configuration.Learners.Count == 0)
+        MemberId? joining = configuration.Learners.Count == 0 ? Newcomer(leader) : BestLearner(leader);
+        if (joining is { } added)
         {
-            Add(leader, ConfigurationOperation.AddLearner);
-        }
-        else
-        {
-            Promote(leader);
+            Pursue(leader, new MembershipGoal(added, string.Empty, MemberId.None));
         }
     }
 
-    private void Promote(Member leader)
+    /// <summary>The planner's next step, under the leader's check, in every third world. In the others the operator asks directly.</summary>
+    private void Pursue(Member leader, MembershipGoal goal)
     {
-        foreach (FollowerProgress progress in leader.Core.Followers)
+        Configuration current = leader.Core.Configuration;
+        if (world.Plan.Seed % 3 != 0)
         {
-            if (leader.Core.Configuration.IsLearner(progress.Member) && progress.RecentlyActive && progress.Match + 50 >= leader.Core.LastPosition.Index)
-            {
-                Change(leader, ConfigurationOperation.Promote, progress.Member);
-                return;
-            }
+            ConfigurationOperation adding = current.IsLearner(goal.Add) ? ConfigurationOperation.Promote : ConfigurationOperation.AddLearner;
+            Change(leader, goal.Add.IsNone ? ConfigurationOperation.Remove : adding, goal.Add.IsNone ? goal.Remove : goal.Add);
+        }
+        else if (!current.IsJoint && goal.Next(current, leader.Id, mayHaveBegun: true, goal.Address).Change is { Operations: [var (operation, member)] })
+        {
+            world.Count("planned changes");
+            Change(leader, operation, member, new MembershipChecks([], []) { Addressed = current.Learners });
         }
     }
 
-    private void Add(Member leader, ConfigurationOperation operation)
+    private static MemberId? BestLearner(Member leader) => leader.Core.Followers
+        .Where(one => leader.Core.Configuration.IsLearner(one.Member) && one.RecentlyActive && one.Match + 50 >= leader.Core.LastPosition.Index)
+        .Select(static one => (MemberId?)one.Member)
+        .FirstOrDefault();
+
+    private MemberId? Newcomer(Member leader)
     {
         // Somebody who was started and never came in is asked again before another one is.
         Member? newcomer = world.Members.LastOrDefault(member =>
@@ -175,7 +187,7 @@ internal sealed partial class Operator(StoreScenario world, SimulationRandom ran
         {
             if (world.Members.Count == StoreScenario.MaxMembers)
             {
-                return;
+                return null;
             }
 
             newcomer = world.AddMember(joins: true, isWitness: world.Plan.Habits.AddsWitnesses && _witnessLuck.Chance(0.4), UrlsForNewcomer(leader));
@@ -183,13 +195,10 @@ internal sealed partial class Operator(StoreScenario world, SimulationRandom ran
             world.Count("members started");
         }
 
-        if (!leader.Core.Configuration.Contains(newcomer.Id))
-        {
-            Change(leader, operation, newcomer.Id);
-        }
+        return leader.Core.Configuration.Contains(newcomer.Id) ? null : newcomer.Id;
     }
 
-    private void Change(Member leader, ConfigurationOperation operation, MemberId member)
+    private void Change(Member leader, ConfigurationOperation operation, MemberId member, MembershipChecks? checks = null)
     {
         Member changed = world.Find(member)!;
         bool joins = operation is ConfigurationOperation.AddVoter or ConfigurationOperation.AddLearner;
@@ -213,7 +222,7 @@ internal sealed partial class Operator(StoreScenario world, SimulationRandom ran
 
         world.Count(changed.IsWitness && joins ? "witnesses asked to join" : "changes asked for");
         world.Note(leader.Number, $"is asked to {operation} {member}");
-        leader.Step(new ReplicaInput.Reconfigure(++_token, change));
+        leader.Step(new ReplicaInput.Reconfigure(++_token, change) { Checks = checks });
     }
 
     private bool RemainsSafeWithout(Configuration configuration, MemberId leaving)

@@ -1,6 +1,7 @@
 using Veche.Simulation.Clients;
 using Veche.Simulation.Faults;
 using Veche.Simulation.Members;
+using Veche.Simulation.Network;
 
 namespace Veche.Simulation.Tests;
 
@@ -16,13 +17,10 @@ public sealed class RegressionSeedTests
     [InlineData(17, null, "log repairs interrupted before their first step")]
     [InlineData(206, null, "configurations that only a damaged member has at the healing")]
     [InlineData(24, "auth", "retries refused after the write was done")]
-    [InlineData(54, "states", "leaders with a wrong state while a follower needs a snapshot")]
     [InlineData(617, "states", "damaged states hashed after their replacement")]
     [InlineData(142011878388037604, null, "states of a leader replaced before its lease times were checked")]
-    [InlineData(350850572735002278, null, "reports of a state check that is long past")]
     [InlineData(474927405148000144, null, "transfers by a deposed leader to a member that lacks its log")]
     [InlineData(550247709235006443, null, "reports of a wrong state heard under other voters")]
-    [InlineData(791808725236005641, null, "entries sent to a witness after their compaction")]
     public void A_seed_reaches_its_situation_and_violates_nothing(ulong seed, string? scenario, string situation) =>
         AssertReaches(situation, Drawn.Result(seed, scenario));
 
@@ -78,6 +76,93 @@ public sealed class RegressionSeedTests
         });
         WorldTests.AssertClean(result);
         Assert.Null(result.Unrecoverable);
+    }
+
+    [Fact]
+    public void A_report_may_come_long_after_its_state_check() => AssertSomeSeedReaches("reports of a state check that is long past", static seed => new()
+    {
+        Seed = seed,
+        Clients = 1,
+        Watchers = 0,
+        FaultsMs = 20_000,
+        Workload = new WorkloadPlan { ThinkUs = 500_000 },
+        Member = new MemberPlan { StateCheckIntervalMs = 100, RequestTimeoutMs = 30_000 },
+        Faults = FaultPlan.None.With(FaultKind.Clog, 1000) with { MeanDurationMs = 20_000 },
+    });
+
+    [Fact]
+    public void A_leader_with_a_wrong_state_is_replaced_for_a_follower_that_needs_a_snapshot() =>
+        AssertSomeSeedReaches("leaders with a wrong state while a follower needs a snapshot", static seed =>
+        {
+            SimulationPlan plan = Scenarios.Shape(SimulationPlan.Draw(seed), "states");
+            return plan with
+            {
+                Nodes = 3,
+                Witnesses = 0,
+                FaultsMs = 6000,
+                Member = plan.Member with { SnapshotEntries = 5, TrailingEntries = 0 },
+                Faults = FaultPlan.None.With(FaultKind.StateRot, 500).With(FaultKind.Kill, 2000),
+            };
+        });
+
+    [Fact]
+    public void A_log_may_be_compacted_while_it_is_read_for_a_witness() =>
+        AssertSomeSeedReaches("entries sent to a witness after their compaction", LaggingWitnesses);
+
+    [Fact]
+    public void The_voters_may_change_while_a_log_is_read_for_a_witness() =>
+        AssertSomeSeedReaches("entries sent to a witness that earlier voters have committed", static seed =>
+        {
+            SimulationPlan plan = LaggingWitnesses(seed);
+            return plan with
+            {
+                Nodes = 1,
+                FaultsMs = 800,
+                Habits = new HabitPlan { AddsWitnesses = true },
+                Member = plan.Member with { TrailingEntries = 500 },
+                Faults = plan.Faults.With(FaultKind.Membership, 10),
+            };
+        });
+
+    /// <summary>The leader reads each entry for them from its disk.</summary>
+    private static SimulationPlan LaggingWitnesses(ulong seed) => new()
+    {
+        Seed = seed,
+        Nodes = 5,
+        Witnesses = 2,
+        Watchers = 0,
+        FaultsMs = 1200,
+        Workload = new WorkloadPlan { ThinkUs = 2000 },
+        Network = new NetworkPlan { MinDelayUs = 20, MeanDelayUs = 20 },
+        Member = new MemberPlan
+        {
+            ElectionTimeoutMs = 300,
+            HeartbeatIntervalMs = 60,
+            SyncUs = 300,
+            DurableState = true,
+            EntryCacheBytes = 0,
+            SnapshotEntries = 3,
+            TrailingEntries = 0,
+            MaxEntriesPerAppend = 1,
+            MaxInflightAppends = 1,
+        },
+        Faults = FaultPlan.None.With(FaultKind.Clog, 20) with { MeanDurationMs = 100 },
+    };
+
+    /// <summary>For a plan in which the situation is frequent, so that a change of scheduling does not lose it. No seed on the way may violate anything.</summary>
+    private static void AssertSomeSeedReaches(string situation, Func<ulong, SimulationPlan> planOf)
+    {
+        for (ulong seed = 1; seed <= 300; seed++)
+        {
+            SimulationResult result = Simulation.Run(planOf(seed));
+            WorldTests.AssertClean(result);
+            if (result.Counts.GetValueOrDefault(situation) > 0)
+            {
+                return;
+            }
+        }
+
+        Assert.Fail($"no seed of this plan has {situation}");
     }
 
     private static void AssertReaches(string situation, SimulationResult result)

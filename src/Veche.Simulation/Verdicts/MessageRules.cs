@@ -101,6 +101,13 @@ internal sealed class MessageRules(StoreScenario world)
         if (IsLatestLeader(core) && append.Term == core.Term
             && !core.Configuration.HasCommitQuorum(member => core.Configuration.IsWitness(member) || world.Holds(member, append.LastIndex, term)))
         {
+            // The voters have changed while the log was read. What was committed before that cannot be lost.
+            if (append.LastIndex < core.ConfigurationIndex && append.LastIndex <= world.Judge.Canon.CommittedIndex)
+            {
+                world.Count("entries sent to a witness that earlier voters have committed");
+                return;
+            }
+
             throw new ViolationException(
                 "a witness was told of an entry that may still be lost",
                 $"{core.Id} tells {append.To} of {append.LastIndex} of term {term}, which too few members with data hold durably, with {core.Configuration}");

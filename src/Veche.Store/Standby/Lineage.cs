@@ -47,10 +47,27 @@ public readonly record struct Lineage(Relation Relation, long ForkRevision, bool
             (_, true, true) => new Lineage(Relation.Split, Math.Min(ours[common].ForkRevision, theirs[common].ForkRevision), isForced),
         };
 
+        if (lineage.IsForced && HasForgotten(own, other))
+        {
+            return lineage with { ForkRevision = KeyValueStore.FirstRevision };
+        }
+
         // After a restore, the epochs do not say which revisions the two share.
         bool mayBeAnyClustersFork = theirs.Count > common + 1 || other.State?.Source is not null;
         bool hasDiverged = own.Standbys.Any(known => (known.ClusterId == other.ClusterId || mayBeAnyClustersFork) && known.Divergence.Length > 0)
             || other.State?.Standbys.Any(known => known.ClusterId == ownClusterId && known.Divergence.Length > 0) == true;
         return hasDiverged && lineage.IsForced ? lineage with { ForkRevision = KeyValueStore.FirstRevision } : lineage;
+    }
+
+    /// <summary>
+    /// A restore drops a primary's standbys. One that knows neither the other cluster nor any of its relatives may have been restored without any of them
+    /// noticing. A cluster that followed an archive has no relatives, and was never known.
+    /// </summary>
+    private static bool HasForgotten(StandbyState own, SourceReport other)
+    {
+        ulong[] relatives = [.. other.State.Standbys.Append(other.State.Source).OfType<RemoteCluster>().Select(static known => known.ClusterId)];
+        return own.Source is null
+            && relatives.Length > 0
+            && !own.Standbys.Any(known => known.ClusterId == other.ClusterId || relatives.Contains(known.ClusterId));
     }
 }

@@ -96,6 +96,25 @@ public sealed class RestoredSourceTests : IDisposable
         Assert.Equal(1, _source.State.RollbackAfter);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_source_whose_restore_no_cluster_has_seen_saves_all_its_writes(bool isChained)
+    {
+        Site promoted = _standby;
+        if (isChained)
+        {
+            promoted = new Site(_sites);
+            Assert.Null(promoted.Follow(_standby));
+            promoted.Run();
+        }
+
+        Restore("a other last next");
+        Assert.Null(promoted.Force());
+        Assert.Null(_source.Follow(promoted));
+        Assert.Equal(1, _source.State.RollbackAfter);
+    }
+
     private void Put(string keys) => Array.ForEach(keys.Split(' '), key => _source.Harness.Put(key, "1"));
 
     private void Restore(string keys)

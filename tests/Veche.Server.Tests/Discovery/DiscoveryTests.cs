@@ -1,5 +1,4 @@
 using Veche.Api;
-using Veche.Server.Discovery;
 using Veche.Server.Options;
 
 namespace Veche.Server.Tests.Discovery;

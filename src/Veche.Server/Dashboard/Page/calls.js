@@ -18,9 +18,10 @@ export class CallError extends Error {
     this.code = code;
   }
 
-  /** No user is logged in, or the token has expired. */
+  /** No user is logged in, or the token has expired or is revoked. */
   get needsLogin() {
-    return this.code === codes.unauthenticated || this.message === "etcdserver: user name is empty";
+    return this.code === codes.unauthenticated
+      || ["etcdserver: user name is empty", "etcdserver: revision of auth store is old"].includes(this.message);
   }
 
   get isInvalid() { return this.code === codes.invalidArgument; }

@@ -65,7 +65,6 @@ public sealed class Simulation
     {
         _world.Begin();
         _world.RunUntil(_plan.FaultsMs * 1_000_000L);
-        _world.StopClients();
         Recover();
         CheckReport sessions = _world.History.CheckSessions();
         if (sessions.Verdict == Verdict.Invalid)
@@ -81,7 +80,9 @@ public sealed class Simulation
     {
         _world.Faults.End();
         _world.Operator.End();
-        List<Member> core = ChooseCore();
+        List<Member>? survivors = TestTolerance();
+        _world.StopClients();
+        List<Member> core = survivors ?? ChooseCore();
         if (_world.Unrecoverable is not null)
         {
             _world.Note(-1, $"unrecoverable: {_world.Unrecoverable}", TraceKind.Recovery);
@@ -123,7 +124,8 @@ public sealed class Simulation
 
         if (!wrote)
         {
-            throw new ViolationException("no progress after healing", $"no write succeeded in {_plan.RecoveryMs / 1000} s among {Describe(core)}");
+            throw new ViolationException(
+                survivors is null ? "no progress after healing" : ToleranceJudge.Property, $"no write succeeded in {_plan.RecoveryMs / 1000} s among {Describe(core)}");
         }
 
         core.FindAll(static member => member.IsRunning).ForEach(static member => member.LookForWhatIsWrong());
@@ -144,6 +146,20 @@ public sealed class Simulation
         CheckWatches(core);
         _world.Archive?.Check(committed);
         _world.PreferenceRules.CheckWhoLeads(core);
+    }
+
+    /// <summary>In some worlds the members that go on are chosen by what the product says, and not by what the simulator knows. Null in the others.</summary>
+    private List<Member>? TestTolerance()
+    {
+        var random = new SimulationRandom(_plan.Seed ^ 0x701E_4A7E);
+        var judge = new ToleranceJudge(_world.Cluster, random, host => _world.Members[host.Number].IsBelieved && !_world.Atlas.ExpectsRuin(host.Number));
+        List<MemberHost>? survivors = random.Below(5) switch
+        {
+            0 => judge.TestStatus(),
+            1 => judge.TestPlan(),
+            _ => null,
+        };
+        return survivors?.ConvertAll(host => _world.Members[host.Number]);
     }
 
     /// <summary>Whoever watches a healed member must come to know everything; and nothing that anybody was told on the way may be wrong.</summary>

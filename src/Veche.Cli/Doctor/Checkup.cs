@@ -71,7 +71,7 @@ internal static class Checkup
         EndpointStatus[] statuses = [.. patient.Members.Select(static member => member.Status)];
         EndpointStatus[] voters = [.. statuses.Where(static status => !status.IsLearner)];
         (int commit, int election) = ClusterSummary.QuorumsOf(voters.Length, statuses);
-        int mayFail = voters.Length - Math.Max(commit, election);
+        int mayFail = Raft.FaultTolerance.Of(voters.Length, voters.Count(static status => status.View is not { Priority: 0 }), commit, election);
         int failed = voters.Count(static status => !status.TakesPart);
         string tolerance = $"{voters.Length} members vote, {mayFail} may fail";
         string? resize = HasAutopilot(patient) ? "give autopilot a size of 3 or 5, and as many processes" : null;

@@ -10,6 +10,11 @@ internal sealed record Placement(IReadOnlyDictionary<string, int> Zones, QuorumS
     /// <summary>How many of the voters of each zone are witnesses. Default none.</summary>
     public IReadOnlyDictionary<string, int> Witnesses { get; init; } = new Dictionary<string, int>(StringComparer.Ordinal);
 
+    /// <summary>How many of the voters with data of each zone have priority 0. Default none.</summary>
+    public IReadOnlyDictionary<string, int> NeverLead { get; init; } = new Dictionary<string, int>(StringComparer.Ordinal);
+
+    public int Electable => Voters - AllWitnesses - NeverLead.Values.Sum();
+
     public int AllWitnesses => Witnesses.Values.Sum();
 
     /// <summary>When so many are away as may be, and they are those with data: how many copies of a write there are that is committed then.</summary>
@@ -22,7 +27,7 @@ internal sealed record Placement(IReadOnlyDictionary<string, int> Zones, QuorumS
     public int Commit => Sizes.CommitOf(Voters);
 
     /// <summary>So many voters may be away, whichever they are, and everything goes on: another leader is elected, and it commits.</summary>
-    public int FailuresSurvived => FaultTolerance.Of(Voters, Voters - AllWitnesses, Commit, Election);
+    public int FailuresSurvived => FaultTolerance.Of(Voters, Electable, Commit, Election);
 
     public IEnumerable<ZoneLoss> Losses =>
         Zones.Where(static zone => zone.Key.Length > 0)
@@ -40,6 +45,11 @@ internal sealed record Placement(IReadOnlyDictionary<string, int> Zones, QuorumS
             if (!Sizes.Fit(Voters, AllWitnesses, out string? reason))
             {
                 yield return reason;
+            }
+
+            if (NeverLead.Count > 0 && FailuresSurvived < Voters - Math.Max(Election, Commit))
+            {
+                yield return $"only {Electable} of the voters may lead: give more of them a priority above 0";
             }
 
             string[] fatal = [.. Fatal];
@@ -70,8 +80,8 @@ internal sealed record Placement(IReadOnlyDictionary<string, int> Zones, QuorumS
     private Outcome LossOf(string zone, int members)
     {
         int left = Voters - members;
-        bool isDataLeft = left > AllWitnesses - Witnesses.GetValueOrDefault(zone);
-        return !isDataLeft ? Outcome.Stops
+        bool isLeaderLeft = Electable > members - Witnesses.GetValueOrDefault(zone) - NeverLead.GetValueOrDefault(zone);
+        return !isLeaderLeft ? Outcome.Stops
             : left >= Election && left >= Commit ? Outcome.GoesOn
             : left >= Commit ? Outcome.NoElections
             : Outcome.Stops;

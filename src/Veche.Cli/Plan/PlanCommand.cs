@@ -96,17 +96,14 @@ internal static class PlanCommand
             (member, options) => new Api.Members.Members.MembersClient(member).DescribeAsync(new DescribeRequest(), options),
             Need.Root,
             cancellationToken).ConfigureAwait(false);
-        Dictionary<string, int> zones = cluster.Members.Where(static member => !member.IsLearner)
-            .GroupBy(static member => member.Zone, StringComparer.Ordinal)
-            .ToDictionary(static zone => zone.Key, static zone => zone.Count(), StringComparer.Ordinal);
-        Dictionary<string, int> witnesses = cluster.Members.Where(static member => member is { IsLearner: false, IsWitness: true })
-            .GroupBy(static member => member.Zone, StringComparer.Ordinal)
-            .ToDictionary(static zone => zone.Key, static zone => zone.Count(), StringComparer.Ordinal);
+        Dictionary<string, int> Voters(Func<MemberView, bool> counts) => cluster.Members.Where(member => !member.IsLearner && counts(member))
+            .CountBy(static member => member.Zone, StringComparer.Ordinal).ToDictionary(StringComparer.Ordinal);
         int majority = (cluster.Quorums.Voters / 2) + 1;
         bool isMajority = cluster.Quorums.Election == majority && cluster.Quorums.Commit == majority;
-        return new Placement(zones, isMajority ? QuorumSizes.Majority : new QuorumSizes(cluster.Quorums.Election, cluster.Quorums.Commit))
+        return new Placement(Voters(static _ => true), isMajority ? QuorumSizes.Majority : new QuorumSizes(cluster.Quorums.Election, cluster.Quorums.Commit))
         {
-            Witnesses = witnesses
+            Witnesses = Voters(static member => member.IsWitness),
+            NeverLead = Voters(static member => member is { IsWitness: false, Priority: 0 }),
         };
     }
 }

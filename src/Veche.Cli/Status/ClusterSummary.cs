@@ -33,7 +33,7 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
             : healthy < commit || voters.Any(static status => status is { IsLeader: true, More.Condition.Length: > 0 }) ? (false, WhatIsWrong(voters))
             : healthy < elect ? (true, "writes continue only while this leader lives: no other member can be elected")
             : healthy == Math.Max(commit, elect) ? (true, "not one more may fail")
-            : mayFail <= 0 ? (true, "the leader must not fail: a witness knows of writes that the other members lack")
+            : mayFail <= 0 ? (true, "the leader must not fail: the other members have priority 0, or lack writes of which a witness knows")
             : (true, $"{mayFail} more may fail");
         string quorums = elect == commit ? $"quorum {commit}" : $"quorum {commit}, {elect} to elect a leader";
         bool isOutOfService = EndpointStatus.StandbyOf(members).WhyUnhealthy() is not null;
@@ -88,7 +88,7 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
 
     private static bool IsElectable(EndpointStatus voter, EndpointStatus[] members) => !members
         .SelectMany(static status => status.More?.Members ?? [])
-        .Any(view => view.Id == voter.MemberId && (view.IsWitness || view.IsBehindWitnesses));
+        .Any(view => view.Id == voter.MemberId && (view.IsWitness || view.Priority == 0 || view.IsBehindWitnesses));
 
     private static Version NumberOf(string version) => Version.TryParse(version.Split('-')[0], out Version? number) ? number : new Version();
 

@@ -2,6 +2,7 @@ using Veche.Raft;
 using Veche.Replica;
 using Veche.Simulation.Faults;
 using Veche.Simulation.Tracing;
+using Veche.Simulation.Verdicts;
 
 namespace Veche.Simulation.Autopilot;
 
@@ -67,6 +68,12 @@ internal sealed class MistakesScenario : Scenario
         if (!Serves())
         {
             throw new ViolationException("the cluster does not reach the wanted size", _fleet.ToString());
+        }
+
+        long takenNs = NowNs;
+        if (new ToleranceJudge(_fleet.Cluster, Random, static _ => true).TestStatus() is not null && !Recovers(() => _lastAcknowledged > takenNs))
+        {
+            throw new ViolationException(ToleranceJudge.Property, _fleet.ToString());
         }
     }
 

@@ -271,7 +271,7 @@ public sealed class CheckupTests
     private static Patient Cluster(int members, string metrics = Well, string url = "https://10.0.0.1:2379", bool hasUsers = true)
     {
         var more = new DescribeReply { Certificates = { new CertificateView { Setting = "cert-file", NotAfterMs = 4_000_000_000_000 } } };
-        more.Members.Add(Enumerable.Range(0, members).Select(static i => new MemberView { Id = (ulong)i + 1, Name = "m" + i, Zone = "z" + i }));
+        more.Members.Add(Enumerable.Range(0, members).Select(static i => new MemberView { Id = (ulong)i + 1, Name = "m" + i, Zone = "z" + i, Priority = 1 }));
         return new Patient(
             [.. Enumerable.Range(0, members).Select(i => new MemberExam(
                 new EndpointStatus(

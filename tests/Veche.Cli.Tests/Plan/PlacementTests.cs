@@ -32,6 +32,17 @@ public sealed class PlacementTests
 
     /// <summary>The rule against counting: taken away zone by zone, is there still a quorum of those who are left?</summary>
     [Fact]
+    public void The_only_voter_that_may_lead_must_not_fail()
+    {
+        Placement placement = PlanCommand.Parse(null, "a:1,b:1,c:1", QuorumSizes.Majority) with
+        {
+            NeverLead = new Dictionary<string, int> { ["b"] = 1, ["c"] = 1 },
+        };
+        Assert.Equal(0, placement.FailuresSurvived);
+        Assert.Equal(["a"], placement.Fatal);
+    }
+
+    [Fact]
     public void The_verdict_on_a_zone_is_that_of_the_configuration()
     {
         for (int code = 0; code < 256; code++)

@@ -17,6 +17,8 @@ internal sealed partial class MemberHost
     /// <summary>What came while it was paused, in order. It happens when the process goes on or ends.</summary>
     private readonly Queue<ScheduledEvent> _putOff = new();
 
+    private bool _isTakenAway;
+
     public MemberHost(SimulatedCluster cluster, ulong clusterId, Configuration founders, Func<MemberHost, Application> create)
     {
         _world = cluster.World;
@@ -109,7 +111,11 @@ internal sealed partial class MemberHost
         switch (next.Kind)
         {
             case EventKind.Deliver:
-                Step((ReplicaInput.Received)next.Payload!);
+                if (!_world.Hosts[(int)next.Number]._isTakenAway)
+                {
+                    Step((ReplicaInput.Received)next.Payload!);
+                }
+
                 break;
             case EventKind.LogDone:
                 OnLogDone(next.Number);
@@ -168,6 +174,14 @@ internal sealed partial class MemberHost
         Disk.ProcessEnded();
         State = MemberState.Down;
         _world.Note(Number, "is killed", TraceKind.Stop, TraceRole.Down, FaultKind.Kill);
+    }
+
+    /// <summary>The machine is gone for good. Its messages that have not arrived were still in its queues.</summary>
+    public void TakeAway()
+    {
+        Kill();
+        IsOffline = true;
+        _isTakenAway = true;
     }
 
     /// <summary>The process is stopped in its tracks.</summary>

@@ -5,6 +5,6 @@ export function mayFail(history) {
   const { commit, election } = history.cluster.quorums;
   const voters = [...history.members.values()].filter(member => !member.view.is_learner && member.isThere);
   const behind = history.leader?.now?.behind_witnesses ?? [];
-  const electable = voters.filter(({ view }) => !view.is_witness && !behind.includes(view.id));
+  const electable = voters.filter(({ view }) => !view.is_witness && view.priority > 0 && !behind.includes(view.id));
   return Math.min(voters.length - Math.max(commit, election), electable.length - 1);
 }

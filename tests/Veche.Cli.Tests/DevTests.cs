@@ -40,6 +40,20 @@ public sealed class DevTests
         Assert.Equal(["m1: ended (veche: no)"], DevLines.Changes(ready, gone));
     }
 
+    [Theory]
+    [InlineData(1, false, "1 more may fail")]
+    [InlineData(1, true, "the leader must not fail")]
+    [InlineData(0, false, "the leader must not fail")]
+    public void Beside_a_witness_the_summary_counts_only_a_follower_that_could_be_elected(int priority, bool isBehind, string verdict)
+    {
+        var cluster = new Api.Members.DescribeReply();
+        cluster.Members.Add([new() { Id = 1, Priority = 1 }, new() { Id = 2, Priority = priority, IsBehindWitnesses = isBehind }, new() { Id = 3, IsWitness = true }]);
+        EndpointStatus[] members = [Leading(1) with { More = cluster }, Leading(1), Leading(1)];
+        members[1].Response!.Header.MemberId = 2;
+        members[2].Response!.Header.MemberId = 3;
+        Assert.Contains(verdict, ClusterSummary.Of(members).Text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void The_summary_says_what_may_still_fail()
     {

@@ -85,6 +85,8 @@ internal static class Checkup
                 resize ?? "add two more with `veche member add`"),
             _ when failed > 0 => new Finding(
                 "size", Verdict.Look, $"{voters.Length} members vote; {ClusterSummary.Of(statuses).Text}", "see the line on members"),
+            _ when mayFail < voters.Length - Math.Max(commit, election) =>
+                new Finding("size", Verdict.Look, $"{tolerance}: too few of them may lead", "give more of them a priority above 0"),
             _ when voters.Length % 2 == 0 && commit == election =>
                 new Finding("size", Verdict.Look, $"{tolerance}: one member fewer would tolerate as many failures", resize ?? "add one, or remove one"),
             > 7 =>

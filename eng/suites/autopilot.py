@@ -9,6 +9,7 @@ import itertools
 import os
 import random
 import shutil
+import signal
 import subprocess
 import threading
 import time
@@ -42,7 +43,8 @@ class Run:
         writer.start()
         self._first_start()
         self._settle("the first start, with a crash and a lost disk")
-        faults: list[Callable[[], None]] = [self._lose_disk, self._lose_machine, self._resize, self._cut_power, self._cut_off, self._pause, self._resize]
+        faults: list[Callable[[], None]] = [self._lose_disk, self._lose_machine, self._resize, self._cut_power, self._cut_off, self._pause, self._resize,
+                                            self._put_back]
         self._random.shuffle(faults)
         for fault in itertools.islice(itertools.cycle(faults), steps or len(faults)):
             fault()
@@ -50,6 +52,7 @@ class Run:
         self._is_writing = False
         writer.join()
         self._check("there was one cluster", len(self._cluster_ids) == 1, self._cluster_ids)
+        self._fork()
         self._lose_majority()
 
     def _check(self, name: str, held: object, seen: object = "") -> None:
@@ -172,6 +175,48 @@ class Run:
                     old in wait_for("the voters", self._voters).values() and "autopilot is paused" in self._veche("status", "-o", "table").stdout)
         wait_for("autopilot to resume", lambda: self._veche("autopilot", "resume").returncode == 0)
         self._await_gone(old)
+
+    def _put_back(self) -> None:
+        """a voter returns with an older copy of its directory"""
+        victim, _ = self._victim()
+        copy = f"{self._cluster.home}/older"
+        victim.kill()
+        shutil.copytree(victim.data_dir, copy)
+        self._cluster.start(victim)
+        wait_for("the voter to take a write", lambda: self._cluster.call(victim, "kv/put", {"key": encode("newer")}, user=None))
+        victim.kill()
+        shutil.rmtree(victim.data_dir)
+        shutil.move(copy, victim.data_dir)
+        self._cluster.start(victim)
+        wait_for("a voter there, or a spare in its place", lambda: victim not in (self._voters() or [victim])
+                 or self._cluster.call(victim, "kv/range", {"key": encode("newer")}, seconds=2, user=None))
+
+    def _fork(self) -> None:
+        """A member that lacks writes is forced, and the others return. The runbook then chooses their side."""
+        forced, *others = wait_for("the voters", self._voters)
+        for member in set(self._members) - set(others):
+            member.kill()
+        wait_for("a write", lambda: self._cluster.call(others[0], "kv/put", {"key": encode("only-theirs")}, user=None))
+        self._acknowledged.add("only-theirs")
+        for member in others:
+            wait_for("it to be applied", lambda: self._cluster.call(member, "kv/range", {"key": encode("only-theirs")}, user=None))
+        for member in others:
+            member.signal(signal.SIGTERM)
+        wait_for("them to stop", lambda: not any(member.is_running for member in others))
+        forced.flags.append("--force-new-cluster")
+        self._cluster.start(forced)
+        forced.flags.pop()
+        wait_for("the forced member to take a write", lambda: self._cluster.call(forced, "kv/put", {"key": encode("only-forced")}, user=None))
+        for member in others:
+            self._cluster.start(member)
+        wait_for("all to report the fork", lambda: all("two histories" in Path(member.log_file).read_text() for member in (forced, *others)))
+        self._check("`veche doctor` names the runbook for two histories", "#two-histories" in (doctor := self._veche("doctor").stdout), doctor[-300:])
+        for member in (forced, *others):
+            member.kill()
+        shutil.rmtree(forced.data_dir)
+        for member in self._members:
+            self._cluster.start(member)
+        self._settle("a forced start that was given up")
 
     def _lose_majority(self) -> None:
         survivor, *lost = wait_for("the voters", self._voters)

@@ -102,6 +102,7 @@ internal static class Checkup
         null => [],
         { SeesOtherHistory: true } forked => [new Finding("autopilot", Verdict.Wrong, forked.Detail, "see docs/runbooks.md#two-histories")],
         { Activity: "idle" } idle => [new Finding("autopilot", Verdict.Fine, idle.Detail)],
+        { Activity: "waiting" } view => [new Finding("autopilot", Verdict.Look, $"waiting: {view.Detail}", "see docs/runbooks.md#autopilot-waits")],
         { } view => [new Finding(
             "autopilot",
             Verdict.Look,

@@ -248,6 +248,22 @@ public sealed class CheckupTests
         Assert.Equal("check the disk", Of(new Patient([Cluster(3).Members[0], .. all.Members.Skip(1)], true, []), "data").Advice);
     }
 
+    [Theory]
+    [InlineData("waiting", true, null, "two-histories")]
+    [InlineData("waiting", false, null, "autopilot-waits")]
+    [InlineData("idle", false, "removed-1f", "a-copy-is-kept")]
+    public void What_autopilot_leaves_to_the_operator_names_its_runbook(string activity, bool isForked, string? copy, string runbook)
+    {
+        Patient patient = Cluster(1);
+        patient.Members[0].Status.More!.Autopilot = new AutopilotView
+        {
+            Activity = activity, SeesOtherHistory = isForked, KeptCopies = { new[] { copy }.OfType<string>() },
+        };
+        Finding finding = Of(patient, copy is null ? "autopilot" : "copies");
+        Assert.Equal(isForked ? Verdict.Wrong : Verdict.Look, finding.Verdict);
+        Assert.Contains($"docs/runbooks.md#{runbook}", finding.ToString(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Every_runbook_for_a_failure_is_tested()
     {
@@ -259,7 +275,8 @@ public sealed class CheckupTests
         string[] likeAnother = ["A disk is lost", "The root password is lost"];
         string[] notForTools = ["Deleted by mistake", "Change the CA", "Change a member's address"];
         string[] ofStandbys = ["A site is lost", "A standby does not follow", "A standby is behind", "A cluster is fenced"];
-        string[] known = [.. byMetrics, .. likeAnother, .. notForTools, .. ofStandbys];
+        string[] ofAutopilot = ["Two histories", "A copy is kept", "Autopilot waits"];
+        string[] known = [.. byMetrics, .. likeAnother, .. notForTools, .. ofStandbys, .. ofAutopilot];
         IEnumerable<string> sections = File.ReadLines(Path.Combine(Repository.Root, "docs", "runbooks.md"))
             .Where(static line => line.StartsWith("## ", StringComparison.Ordinal))
             .Select(static line => line[3..]);

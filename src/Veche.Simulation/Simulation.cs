@@ -151,6 +151,12 @@ public sealed class Simulation
     /// <summary>In some worlds the members that go on are chosen by what the product says, and not by what the simulator knows. Null in the others.</summary>
     private List<Member>? TestTolerance()
     {
+        if (_world.Members.Any(member => member.IsRunning && (_world.Atlas.ExpectsRuin(member.Number) || _world.Atlas.IsRecovering(member.Number))))
+        {
+            // These worlds are too rare to give up: the healing has to cope with a damaged log.
+            return null;
+        }
+
         var random = new SimulationRandom(_plan.Seed ^ 0x701E_4A7E);
         var judge = new ToleranceJudge(_world.Cluster, random, host => _world.Members[host.Number].IsBelieved && !_world.Atlas.ExpectsRuin(host.Number));
         List<MemberHost>? survivors = random.Below(5) switch

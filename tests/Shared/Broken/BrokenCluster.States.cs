@@ -140,6 +140,8 @@ internal sealed partial class BrokenCluster
 
     private async Task StallWritesAsync()
     {
+        // A follower cannot apply what it has not written before its disk fills, and a login there would wait for that.
+        await SettleAsync();
         await SetFreeBytesAsync(1 << 20, 1, 2);
         var put = new Command { Put = new PutRequest { Key = Google.Protobuf.ByteString.CopyFromUtf8("stuck") }, Caller = new Caller { IsMember = true } };
 

@@ -1,16 +1,17 @@
-using Prometheus;
+using System.Text;
 using Veche.Proxy.Watching;
+using Veche.Server.Monitoring;
 
 namespace Veche.Proxy.Http;
 
 /// <summary>What the proxy counts, under etcd's names.</summary>
 internal sealed class ProxyMeters
 {
-    private readonly CollectorRegistry _registry = Metrics.NewCustomRegistry();
+    private readonly MetricRegistry _registry = new();
 
     public ProxyMeters(WatchHub watches)
     {
-        MetricFactory make = Metrics.WithCustomRegistry(_registry);
+        MetricRegistry make = _registry;
         Gauge merged = make.CreateGauge("etcd_grpc_proxy_watchers_coalescing_total", "Client watches that share an upstream watch with another.");
         Counter events = make.CreateCounter(
             "etcd_grpc_proxy_events_coalescing_total", "Extra event deliveries from shared watches.");
@@ -26,5 +27,6 @@ internal sealed class ProxyMeters
         });
     }
 
-    public Task WriteAsync(Stream to, CancellationToken cancellationToken) => _registry.CollectAndExportAsTextAsync(to, cancellationToken);
+    public Task WriteAsync(Stream to, CancellationToken cancellationToken) =>
+        to.WriteAsync(Encoding.UTF8.GetBytes(_registry.Collect().ToString()), cancellationToken).AsTask();
 }

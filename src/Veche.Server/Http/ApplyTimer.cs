@@ -1,20 +1,21 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Prometheus;
 using Veche.Api.Commands;
+using Veche.Server.Monitoring;
 using Veche.Store;
 
 namespace Veche.Server.Http;
 
 /// <summary>How long each command took to be applied, by what it does, in etcd's words for that.</summary>
-internal sealed class ApplyTimer(MetricFactory make) : IApplyTimer
+internal sealed class ApplyTimer(MetricRegistry make) : IApplyTimer
 {
     private readonly Histogram _durations = make.CreateHistogram(
         "etcd_server_apply_duration_seconds",
         "How long a command took to be applied.",
-        new HistogramConfiguration { LabelNames = ["version", "op", "success"], Buckets = Histogram.ExponentialBuckets(0.0001, 2, 20) });
+        Histogram.Doubling(0.0001, 20),
+        ["version", "op", "success"]);
 
-    private readonly ConcurrentDictionary<(Command.BodyOneofCase, AuthCommand.BodyOneofCase, bool), Histogram.Child> _children = new();
+    private readonly ConcurrentDictionary<(Command.BodyOneofCase, AuthCommand.BodyOneofCase, bool), Histogram> _children = new();
     private long _begunAt;
 
     /// <inheritdoc/>

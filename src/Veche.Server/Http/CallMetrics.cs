@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Google.Protobuf;
 using Grpc.Core;
-using Prometheus;
 using Veche.Server.Dashboard;
+using Veche.Server.Monitoring;
 
 namespace Veche.Server.Http;
 
@@ -11,7 +11,7 @@ namespace Veche.Server.Http;
 /// <param name="make">Makes the metrics.</param>
 /// <param name="areTimed">Also how long calls take, by method: <c>--metrics=extensive</c>.</param>
 /// <param name="loads">Where the times of writes and reads go.</param>
-internal sealed class CallMetrics(MetricFactory make, bool areTimed, ClientLoads loads)
+internal sealed class CallMetrics(MetricRegistry make, bool areTimed, ClientLoads loads)
 {
     private const int MaxVersions = 64;
     private const int Codes = (int)StatusCode.Unauthenticated + 1;
@@ -35,15 +35,12 @@ internal sealed class CallMetrics(MetricFactory make, bool areTimed, ClientLoads
         ? make.CreateHistogram(
             "grpc_server_handling_seconds",
             "How long calls took.",
-            new HistogramConfiguration
-            {
-                LabelNames = ["grpc_type", "grpc_service", "grpc_method"],
-                Buckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
-            })
+            [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
+            ["grpc_type", "grpc_service", "grpc_method"])
         : null;
 
     private readonly ClientLoads _loads = loads;
-    private readonly ConcurrentDictionary<(bool Stream, string Version), Counter.Child> _versions = new();
+    private readonly ConcurrentDictionary<(bool Stream, string Version), Counter> _versions = new();
     private readonly ConcurrentDictionary<string, Method> _methods = new(StringComparer.Ordinal);
 
     /// <summary>Calls that were begun and have not ended.</summary>
@@ -88,11 +85,11 @@ internal sealed class CallMetrics(MetricFactory make, bool areTimed, ClientLoads
     /// <summary>The counters of one method.</summary>
     public sealed class Method
     {
-        private readonly Counter.Child?[] _ended = new Counter.Child?[Codes];
+        private readonly Counter?[] _ended = new Counter?[Codes];
         private readonly CallMetrics _metrics;
-        private readonly Counter.Child _received;
-        private readonly Counter.Child _sent;
-        private readonly Histogram.Child? _seconds;
+        private readonly Counter _received;
+        private readonly Counter _sent;
+        private readonly Histogram? _seconds;
         private readonly CallTimes? _times;
         private readonly string _service;
         private readonly string _name;
@@ -112,7 +109,7 @@ internal sealed class CallMetrics(MetricFactory make, bool areTimed, ClientLoads
             _times = metrics._loads.Of(method);
         }
 
-        internal Counter.Child Started { get; }
+        internal Counter Started { get; }
 
         internal double Open => Started.Value - _ended.Sum(static ended => ended?.Value ?? 0);
 
@@ -150,7 +147,7 @@ internal sealed class CallMetrics(MetricFactory make, bool areTimed, ClientLoads
         /// <summary>Has the counter of calls that ended well, before one has.</summary>
         internal void ShowEnds() => EndsWith(StatusCode.OK).Inc(0);
 
-        private Counter.Child EndsWith(StatusCode code) => _ended[(int)code] ??= _metrics._handled.WithLabels(NameOf(code), _name, _service, _type);
+        private Counter EndsWith(StatusCode code) => _ended[(int)code] ??= _metrics._handled.WithLabels(NameOf(code), _name, _service, _type);
 
         /// <summary>Go spells one of them otherwise.</summary>
         private static string NameOf(StatusCode code) => code == StatusCode.Cancelled ? "Canceled" : code.ToString();

@@ -1,4 +1,5 @@
-using Prometheus;
+using Veche.Server.Monitoring;
+using static Veche.Server.Monitoring.Histogram;
 
 namespace Veche.Server.Http;
 
@@ -13,7 +14,7 @@ internal sealed class Meters
 
     public Meters()
     {
-        MetricFactory make = Metrics.WithCustomRegistry(Registry);
+        MetricRegistry make = Registry;
         ReadIndexesFailed = make.CreateCounter("etcd_server_read_indexes_failed_total", "Read barriers that no leader confirmed in time.");
         SlowReadIndexes = make.CreateCounter("etcd_server_slow_read_indexes_total", "Read barriers that took longer than half a second.");
         HealthSuccess = make.CreateCounter("etcd_server_health_success", "Questions after health that were answered with yes.");
@@ -29,11 +30,13 @@ internal sealed class Meters
         RoundTrip = make.CreateHistogram(
             "etcd_network_peer_round_trip_time_seconds",
             "How long another member took to answer.",
-            new HistogramConfiguration { LabelNames = ["To"], Buckets = Histogram.ExponentialBuckets(0.0001, 2, 16) });
+            Doubling(0.0001, 16),
+            ["To"]);
         Histogram range = make.CreateHistogram(
             "etcd_server_range_duration_seconds",
             "How long a range took to be read, once it might be.",
-            new HistogramConfiguration { LabelNames = ["success"], Buckets = Histogram.ExponentialBuckets(0.0001, 2, 20) });
+            Doubling(0.0001, 20),
+            ["success"]);
         _check = make.CreateGauge("etcd_server_healthcheck", "What each check of /livez and /readyz found last. 1 is good, 0 is not.", "type", "name");
         _checks = make.CreateCounter("etcd_server_healthchecks_total", "Checks of /livez and /readyz, by what they found.", "type", "name", "status");
         Applies = new ApplyTimer(make);
@@ -54,7 +57,7 @@ internal sealed class Meters
         _checks.WithLabels(type, name, passed ? "success" : "error").Inc();
     }
 
-    public CollectorRegistry Registry { get; } = Metrics.NewCustomRegistry();
+    public MetricRegistry Registry { get; } = new();
 
     public Counter ReadIndexesFailed { get; }
 
@@ -82,9 +85,7 @@ internal sealed class Meters
 
     public Histogram RoundTrip { get; }
 
-    public Histogram.Child RangeSucceeded { get; }
+    public Histogram RangeSucceeded { get; }
 
-    public Histogram.Child RangeFailed { get; }
-
-    private static HistogramConfiguration Doubling(double first, int count) => new() { Buckets = Histogram.ExponentialBuckets(first, 2, count) };
+    public Histogram RangeFailed { get; }
 }

@@ -1,12 +1,13 @@
+using System.Diagnostics;
 using System.Globalization;
-using Prometheus;
+using Veche.Server.Monitoring;
 
 namespace Veche.Server.Http;
 
 /// <summary>
-/// Memory and open files of the process, under the names that Go's servers use. From <c>/proc</c>; where there is none, only the memory is told.
+/// What the process uses, under the names that servers in Go and .NET use. Open files are counted only where there is a <c>/proc</c>.
 /// </summary>
-internal sealed class ProcessMetrics(MetricFactory make)
+internal sealed class ProcessMetrics(MetricRegistry make)
 {
     private const string OpenFiles = "/proc/self/fd";
     private const string Limits = "/proc/self/limits";
@@ -20,11 +21,34 @@ internal sealed class ProcessMetrics(MetricFactory make)
     private readonly Gauge _most = make.CreateGauge("process_max_fds", "Most files that may be open.");
     private readonly Gauge _oldOpen = make.CreateGauge("os_fd_used", "Files that are open.");
     private readonly Gauge _oldMost = make.CreateGauge("os_fd_limit", "Most files that may be open.");
+    private readonly Gauge _startedAt = make.CreateGauge("process_start_time_seconds", "Unix time of the start.");
+    private readonly Counter _cpu = make.CreateCounter("process_cpu_seconds_total", "User and system CPU time.");
+    private readonly Gauge _virtual = make.CreateGauge("process_virtual_memory_bytes", "Bytes of virtual memory.");
+    private readonly Gauge _workingSet = make.CreateGauge("process_working_set_bytes", "Bytes of resident memory.");
+    private readonly Gauge _private = make.CreateGauge("process_private_memory_bytes", "Bytes of private memory.");
+    private readonly Gauge _handles = make.CreateGauge("process_open_handles", "Open handles.");
+    private readonly Gauge _threads = make.CreateGauge("process_num_threads", "Threads.");
+    private readonly Gauge _heap = make.CreateGauge("dotnet_total_memory_bytes", "Bytes of the managed heap.");
+    private readonly Counter _collections = make.CreateCounter("dotnet_collection_count_total", "Garbage collections.", "generation");
 
     /// <summary>Looks anew.</summary>
     public void Read()
     {
+        using var process = Process.GetCurrentProcess();
+        _startedAt.Set((process.StartTime.ToUniversalTime() - DateTime.UnixEpoch).TotalSeconds);
+        _cpu.IncTo(Environment.CpuUsage.TotalTime.TotalSeconds);
         _memory.Set(Environment.WorkingSet);
+        _workingSet.Set(_memory.Value);
+        _virtual.Set(process.VirtualMemorySize64);
+        _private.Set(process.PrivateMemorySize64);
+        _handles.Set(process.HandleCount);
+        _threads.Set(process.Threads.Count);
+        _heap.Set(GC.GetTotalMemory(forceFullCollection: false));
+        for (int generation = 0; generation <= GC.MaxGeneration; generation++)
+        {
+            _collections.WithLabels(generation.ToString(CultureInfo.InvariantCulture)).IncTo(GC.CollectionCount(generation));
+        }
+
         if (!OperatingSystem.IsLinux() || !Directory.Exists(OpenFiles))
         {
             return;

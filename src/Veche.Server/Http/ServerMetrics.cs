@@ -1,6 +1,5 @@
 using System.Text;
 using Microsoft.AspNetCore.Http;
-using Prometheus;
 using Veche.Hosting;
 using Veche.Raft;
 using Veche.Server.Admission;
@@ -9,6 +8,7 @@ using Veche.Server.Audit;
 using Veche.Server.Canaries;
 using Veche.Server.Dashboard;
 using Veche.Server.Membership;
+using Veche.Server.Monitoring;
 using Veche.Server.Standby;
 using Veche.Server.Writes;
 
@@ -17,7 +17,7 @@ namespace Veche.Server.Http;
 /// <summary>Metrics under etcd's names, read from the member whenever somebody scrapes.</summary>
 internal sealed class ServerMetrics
 {
-    private readonly CollectorRegistry _registry;
+    private readonly MetricRegistry _registry;
     private readonly MemberContext _member;
     private readonly WriteAdmission _admission;
     private readonly WriteMetrics _writes;
@@ -44,7 +44,6 @@ internal sealed class ServerMetrics
         _admission = admission;
         _writes = writes;
         _registry = member.Meters.Registry;
-        DotNetStats.Register(_registry);
         member.Certificates.Export(_registry);
         ClusterMetrics.Export(_registry, member);
         Upkeep.VolumeMetrics.Export(_registry, member.Options);
@@ -53,7 +52,7 @@ internal sealed class ServerMetrics
             StandbyMetrics.Export(_registry, member.ReadStandbyStatus);
         }
 
-        MetricFactory make = Prometheus.Metrics.WithCustomRegistry(_registry);
+        MetricRegistry make = _registry;
         Gauge hasLeader = make.CreateGauge("etcd_server_has_leader", "Whether this member knows a leader. 1 is yes, 0 is no.");
         Gauge isLeader = make.CreateGauge("etcd_server_is_leader", "Whether this member leads. 1 is yes, 0 is no.");
         Gauge isLearner = make.CreateGauge("etcd_server_is_learner", "Whether this member is a learner. 1 is yes, 0 is no.");
@@ -259,8 +258,7 @@ internal sealed class ServerMetrics
     public async Task WriteAsync(HttpContext context)
     {
         context.Response.ContentType = "text/plain; version=0.0.4; charset=utf-8";
-        await _registry.CollectAndExportAsTextAsync(context.Response.Body, context.RequestAborted).ConfigureAwait(false);
-        var text = new StringBuilder();
+        StringBuilder text = _registry.Collect();
         ReplicaMetrics metrics = _member.Metrics;
         HistogramText.Append(text, "etcd_disk_wal_fsync_duration_seconds", "How long making a batch of log writes durable took.", metrics.LogSyncSeconds);
         HistogramText.Append(text, "etcd_disk_wal_write_duration_seconds", "How long writing a batch into the log took.", metrics.LogWriteSeconds);

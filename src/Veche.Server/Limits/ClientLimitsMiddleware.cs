@@ -6,10 +6,10 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
-using Prometheus;
 using Veche.Server.Direct;
 using Veche.Server.Http;
 using Veche.Server.Http2;
+using Veche.Server.Monitoring;
 
 namespace Veche.Server.Limits;
 
@@ -19,7 +19,7 @@ internal static class ClientLimitsMiddleware
     /// <summary>The accounts of a member, with their metrics.</summary>
     public static ClientMemory CreateMemory(MemberContext member, ServerLog log)
     {
-        MetricFactory metrics = Metrics.WithCustomRegistry(member.Meters.Registry);
+        MetricRegistry metrics = member.Meters.Registry;
         var memory = new ClientMemory(ClientLimits.Of(member.Options, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes), new LimitReport(metrics, log));
         metrics.CreateGauge("veche_client_memory_limit_bytes", "Bytes that all client connections together may hold.").Set(memory.Limits.MemberBytes);
         Gauge held = metrics.CreateGauge("veche_client_memory_bytes", "Bytes that client connections hold in calls, requests and unread responses.");

@@ -1,5 +1,5 @@
 using System.Net;
-using Prometheus;
+using Veche.Server.Monitoring;
 
 namespace Veche.Server.Limits;
 
@@ -37,12 +37,12 @@ internal sealed class LimitReport
     };
 
     private readonly ServerLog _log;
-    private readonly Dictionary<Limit, Counter.Child> _reached;
+    private readonly Dictionary<Limit, Counter> _reached;
     private readonly Counter _protocolErrors;
     private readonly long[] _nextLogAt = new long[Kinds.Count];
     private long _nextErrorLogAt;
 
-    public LimitReport(MetricFactory metrics, ServerLog log)
+    public LimitReport(MetricRegistry metrics, ServerLog log)
     {
         _log = log;
         Counter reached = metrics.CreateCounter("veche_client_limit_reached_total", "Times that a client reached a limit.", "limit");

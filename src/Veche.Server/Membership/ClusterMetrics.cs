@@ -1,16 +1,15 @@
-using Prometheus;
 using Veche.Api;
 using Veche.Hosting;
 using Veche.Raft;
+using Veche.Server.Monitoring;
 
 namespace Veche.Server.Membership;
 
 /// <summary>The cluster as this member knows it. Alerts compare it with the targets that Prometheus sees, of which some may have vanished.</summary>
 internal static class ClusterMetrics
 {
-    public static void Export(CollectorRegistry registry, MemberContext member)
+    public static void Export(MetricRegistry make, MemberContext member)
     {
-        MetricFactory make = Metrics.WithCustomRegistry(registry);
         Gauge members = make.CreateGauge("veche_cluster_members", "Members of the cluster, learners included.");
         Gauge voters = make.CreateGauge("veche_cluster_voters", "Voting members of the cluster.");
         Gauge quorum = make.CreateGauge("veche_cluster_quorum", "Voters that are needed both to elect a leader and to commit a write.");
@@ -19,7 +18,7 @@ internal static class ClusterMetrics
         Gauge entries = make.CreateGauge("veche_follower_lag_entries", "At the leader: entries that a follower does not have on its disk.", "member");
         Gauge bytes = make.CreateGauge("veche_follower_lag_bytes", "At the leader: bytes of the log that a follower lacks.", "member");
         Gauge seconds = make.CreateGauge("veche_follower_lag_seconds", "At the leader: the age of the oldest entry that a follower lacks.", "member");
-        registry.AddBeforeCollectCallback(() =>
+        make.AddBeforeCollectCallback(() =>
         {
             MemberStatus status = member.Host.Status;
             SetForFollowers(entries, status, follower => status.LastIndex - follower.Match);
@@ -41,11 +40,7 @@ internal static class ClusterMetrics
     /// <summary>A former leader must not go on reporting a lag, nor a leader that of a removed member.</summary>
     private static void SetForFollowers(Gauge gauge, MemberStatus status, Func<FollowerStatus, double> value)
     {
-        foreach (string[] labels in gauge.GetAllLabelValues().Where(labels => status.Followers.All(follower => follower.Id.ToString() != labels[0])).ToList())
-        {
-            gauge.RemoveLabelled(labels);
-        }
-
+        gauge.RemoveAllSeries();
         foreach (FollowerStatus follower in status.Followers)
         {
             gauge.WithLabels(follower.Id.ToString()).Set(value(follower));

@@ -1,5 +1,4 @@
 using Grpc.Core;
-using Prometheus;
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Hosting;
@@ -89,7 +88,7 @@ internal sealed class MaintenanceService(
         await CatchUpAsync(context.CancellationToken).ConfigureAwait(false);
         try
         {
-            using Prometheus.ITimer timer = member.Meters.HashOfHistory.NewTimer();
+            using IDisposable timer = member.Meters.HashOfHistory.NewTimer();
             uint hash = member.Store.HashHistory(request.Revision, out long current, out long compacted);
             RefuseUnlessAdministrator(context);
             var response = new HashKVResponse
@@ -142,7 +141,7 @@ internal sealed class MaintenanceService(
 
     public override Task<HashResponse> Hash(HashRequest request, ServerCallContext context)
     {
-        using Prometheus.ITimer timer = member.Meters.Hash.NewTimer();
+        using IDisposable timer = member.Meters.Hash.NewTimer();
         using StoreBackup backup = OpenBackup();
         RefuseUnlessAdministrator(context);
         var response = new HashResponse { Header = member.NewHeader(), Hash = backup.Hash() };
@@ -152,7 +151,7 @@ internal sealed class MaintenanceService(
 
     public override async Task Snapshot(SnapshotRequest request, IServerStreamWriter<SnapshotResponse> responseStream, ServerCallContext context)
     {
-        using Prometheus.ITimer timer = member.Meters.Snapshot.NewTimer();
+        using IDisposable timer = member.Meters.Snapshot.NewTimer();
         using StoreBackup backup = OpenBackup();
         RefuseUnlessAdministrator(context);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
@@ -206,17 +205,19 @@ internal sealed class MaintenanceService(
 
     private void Defragment()
     {
-        using (member.Meters.Defragment.NewTimer())
-        using (member.Meters.DefragmentsInFlight.TrackInProgress())
+        member.Meters.DefragmentsInFlight.Inc();
+        try
         {
-            try
-            {
-                SpaceCheck.Defragment(member.Options, member.Store);
-            }
-            catch (IOException exception)
-            {
-                throw new RpcException(new Status(OutOfSpace.IsCauseOf(exception) ? StatusCode.ResourceExhausted : StatusCode.Internal, exception.Message));
-            }
+            using IDisposable timer = member.Meters.Defragment.NewTimer();
+            SpaceCheck.Defragment(member.Options, member.Store);
+        }
+        catch (IOException exception)
+        {
+            throw new RpcException(new Status(OutOfSpace.IsCauseOf(exception) ? StatusCode.ResourceExhausted : StatusCode.Internal, exception.Message));
+        }
+        finally
+        {
+            member.Meters.DefragmentsInFlight.Dec();
         }
     }
 

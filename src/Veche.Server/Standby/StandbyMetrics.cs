@@ -1,5 +1,5 @@
-using Prometheus;
 using Veche.Api.Replication;
+using Veche.Server.Monitoring;
 
 namespace Veche.Server.Standby;
 
@@ -8,9 +8,8 @@ internal static class StandbyMetrics
 {
     private static readonly string[] Roles = ["primary", "copying", "standby", "fenced"];
 
-    public static void Export(CollectorRegistry registry, Func<StandbyStatus> read)
+    public static void Export(MetricRegistry make, Func<StandbyStatus> read)
     {
-        MetricFactory make = Metrics.WithCustomRegistry(registry);
         Gauge roles = make.CreateGauge("veche_cluster_role", "The role of the cluster. 1 for the label of the current one.", "role");
         Gauge following = make.CreateGauge("veche_standby_following", "Whether this standby has a complete copy and hears from its source. 1 is yes, 0 is no.");
         Gauge revisions = make.CreateGauge("veche_standby_lag_revisions", "Revisions that the source had at the last contact, and this member lacks.");
@@ -21,7 +20,7 @@ internal static class StandbyMetrics
             "veche_cluster_standby_broken", "At a primary: a standby has stopped, or a second cluster accepts writes. 1 is yes, 0 is no.");
         Gauge silent = make.CreateGauge("veche_cluster_standby_unreachable", "At a primary: it cannot ask a standby. 1 is yes, 0 is no.");
         Gauge files = make.CreateGauge("veche_standby_rollback_files", "Rollback files of this member, from times when another cluster superseded this one.");
-        registry.AddBeforeCollectCallback(() =>
+        make.AddBeforeCollectCallback(() =>
         {
             StandbyStatus status = read();
             foreach (string role in Roles)
@@ -29,26 +28,14 @@ internal static class StandbyMetrics
                 roles.WithLabels(role).Set(role == status.RoleName() ? 1 : 0);
             }
 
-            Show(following, status.IsPrimary() ? null : status.WhyNotFollowing() is null ? 1 : 0);
-            Show(revisions, status.Lag?.Revisions);
-            Show(age, status.Lag is { HasAgeMs: true } ? status.Lag.AgeMs / 1000.0 : null);
-            Show(silence, status.Lag?.ContactMs / 1000.0);
+            following.Set(status.IsPrimary() ? null : status.WhyNotFollowing() is null ? 1 : 0);
+            revisions.Set(status.Lag?.Revisions);
+            age.Set(status.Lag is { HasAgeMs: true } ? status.Lag.AgeMs / 1000.0 : null);
+            silence.Set(status.Lag?.ContactMs / 1000.0);
             standbys.Set(status.State?.Standbys.Count(static other => !other.IsIndirect) ?? 0);
             broken.Set(status.IsPrimary() && status.IsBroken ? 1 : 0);
             silent.Set(status.IsPrimary() && status is { IsBroken: false, Problem.Length: > 0 } ? 1 : 0);
             files.Set(status.RollbackFiles.Count);
         });
-    }
-
-    private static void Show(Gauge gauge, double? value)
-    {
-        if (value is { } known)
-        {
-            gauge.Set(known);
-        }
-        else
-        {
-            gauge.Unpublish();
-        }
     }
 }

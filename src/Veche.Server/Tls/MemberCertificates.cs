@@ -1,5 +1,5 @@
-using Prometheus;
 using Veche.Api.Members;
+using Veche.Server.Monitoring;
 using Veche.Server.Options;
 
 namespace Veche.Server.Tls;
@@ -38,16 +38,15 @@ internal sealed class MemberCertificates(ServerOptions options, Action<string>? 
         return views;
     }
 
-    public void Export(CollectorRegistry registry)
+    public void Export(MetricRegistry make)
     {
-        MetricFactory make = Metrics.WithCustomRegistry(registry);
         Gauge notAfter = make.CreateGauge(
             "veche_certificate_not_after_timestamp_seconds", "When the first certificate in the file of this setting expires.", "setting");
         Gauge notBefore = make.CreateGauge(
             "veche_certificate_not_before_timestamp_seconds", "When the last certificate in the file of this setting becomes valid.", "setting");
         Gauge reloadHasFailed = make.CreateGauge(
             "veche_certificate_reload_failed", "Whether changed TLS files cannot be loaded, and the earlier ones are still in use. 1 is yes, 0 is no.", "side");
-        registry.AddBeforeCollectCallback(() =>
+        make.AddBeforeCollectCallback(() =>
         {
             foreach (TlsSource source in Sources)
             {

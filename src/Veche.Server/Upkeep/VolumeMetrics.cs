@@ -1,5 +1,5 @@
-using Prometheus;
 using Veche.Log;
+using Veche.Server.Monitoring;
 using Veche.Server.Options;
 
 namespace Veche.Server.Upkeep;
@@ -7,20 +7,19 @@ namespace Veche.Server.Upkeep;
 /// <summary>How full the volumes of the data and of the log are. They are asked at each scrape, since a volume can be expanded.</summary>
 internal static class VolumeMetrics
 {
-    public static void Export(CollectorRegistry registry, ServerOptions options)
+    public static void Export(MetricRegistry make, ServerOptions options)
     {
         if (options.Memory)
         {
             return;
         }
 
-        MetricFactory make = Metrics.WithCustomRegistry(registry);
         Gauge size = make.CreateGauge("veche_volume_size_bytes", "The size of the volume of the data, or of the log. NaN when unknown.", "volume");
         Gauge free = make.CreateGauge("veche_volume_free_bytes", "Bytes that are free on that volume. NaN when unknown.", "volume");
-        registry.AddBeforeCollectCallback(() => Set("data", options.DataDirectory));
+        make.AddBeforeCollectCallback(() => Set("data", options.DataDirectory));
         if (options.WalDirectory is { } log)
         {
-            registry.AddBeforeCollectCallback(() => Set("log", log));
+            make.AddBeforeCollectCallback(() => Set("log", log));
         }
 
         void Set(string volume, string directory)

@@ -1,11 +1,11 @@
 using Google.Protobuf;
 using Grpc.Core;
-using Prometheus;
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Server.Admission;
 using Veche.Server.Dashboard;
 using Veche.Server.Http;
+using Veche.Server.Monitoring;
 using Veche.Server.Tests.Auth;
 
 namespace Veche.Server.Tests.Admission;
@@ -95,7 +95,7 @@ public sealed class FloodTests : IDisposable
             share.Begin();
         }
 
-        var metrics = new CallMetrics(Metrics.WithCustomRegistry(new CollectorRegistry()), areTimed: false, new ClientLoads());
+        var metrics = new CallMetrics(new MetricRegistry(), areTimed: false, new ClientLoads());
         return !new EarlyRefusal(_member.Context, _member.Admission, metrics).Refuses(method, share);
     }
 

@@ -7,7 +7,6 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
-using Prometheus;
 using Veche.Api;
 using Veche.Server.Admission;
 using Veche.Server.Dashboard;
@@ -16,6 +15,7 @@ using Veche.Server.Gateway;
 using Veche.Server.Http;
 using Veche.Server.Http2;
 using Veche.Server.Limits;
+using Veche.Server.Monitoring;
 using Veche.Server.Services;
 using Veche.Server.Tests.Auth;
 using Veche.Server.Tests.Http;
@@ -44,7 +44,7 @@ public sealed class ConnectionBoundsTests : IDisposable
 
     public ConnectionBoundsTests()
     {
-        var metrics = new CallMetrics(Metrics.WithCustomRegistry(new CollectorRegistry()), areTimed: false, new ClientLoads());
+        var metrics = new CallMetrics(new MetricRegistry(), areTimed: false, new ClientLoads());
         var guards = new CallGuards(null!, null!, null!, null!, null!, null!);
         _calls = new DirectCalls(_member.Context, guards, _member.Keys, new EarlyRefusal(_member.Context, _member.Admission, metrics), _activities, _listener);
         _connection.Transport = new Ends(_requests.Reader, _answers.Writer);

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Prometheus;
 using Veche.Server.Limits;
+using Veche.Server.Monitoring;
 using Veche.Server.Options;
 
 namespace Veche.Server.Tests.Limits;
@@ -121,7 +121,7 @@ public sealed class ClientMemoryTests
     }
 
     internal static ClientMemory Create(long memberBytes, long connectionBytes) => new(
-        new ClientLimits(memberBytes, connectionBytes), new LimitReport(Metrics.WithCustomRegistry(new CollectorRegistry()), new ServerLog(NullLogger.Instance)));
+        new ClientLimits(memberBytes, connectionBytes), new LimitReport(new MetricRegistry(), new ServerLog(NullLogger.Instance)));
 
     private ConnectionMemory Open() => _member.Open(client: null, static () => { });
 }

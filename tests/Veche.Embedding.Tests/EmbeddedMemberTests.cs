@@ -30,6 +30,10 @@ public sealed class EmbeddedMemberTests : MemberSuite<RefusedException>
     protected override Task RestartWithOtherValueAsync(int member)
     {
         _cluster.Services = static (_, services) => services.AddSingleton(new Error(1));
+
+        // Otherwise the start is refused, and nothing is left to repair.
+        Func<ReplicaHostOptions, ReplicaHostOptions> usual = _cluster.Options;
+        _cluster.Options = options => usual(options) with { VerifiesReplay = false };
         return _cluster.RestartAsync(member);
     }
 

@@ -26,7 +26,7 @@ public class ScenarioTests
     [InlineData("figure8", 345717, 1770374)]
     [InlineData("read", 354603, 1442414)]
     [InlineData("priority", 357962, 2009573)]
-    [InlineData("witness", 174516, 645175)]
+    [InlineData("witness", 198382, 729458)]
     [InlineData("prevote", 137895, 756464)]
     public void A_large_one_is_explored_completely_and_holds(string name, int states, long transitions) =>
         Is_explored_completely_and_holds(name, states, transitions);

@@ -26,6 +26,7 @@ public static class LogRepair
     private const string FileName = "repair";
     private const string NewFileName = "repair-new";
     private const string AsidePrefix = "damaged-";
+    private const string EarlierPrefix = AsidePrefix + "before-term";
     private const string WhatToDo = "Remove this member and add it anew with an empty directory.";
     private const uint FormatVersion = 1;
     private const int Length = 40;
@@ -77,7 +78,15 @@ public static class LogRepair
         {
             foreach (string old in disk.List().Where(static name => name.StartsWith(AsidePrefix, StringComparison.Ordinal)))
             {
-                disk.Delete(old);
+                if (phase == RepairPhase.None)
+                {
+                    disk.Delete(old);
+                }
+                else if (!old.StartsWith(EarlierPrefix, StringComparison.Ordinal))
+                {
+                    // Its repair never ended, so nothing proves that the other members have its entries.
+                    disk.Rename(old, FormattableString.Invariant($"{EarlierPrefix}{lostThroughTerm}-{old[AsidePrefix.Length..]}"));
+                }
             }
 
             disk.SyncDirectory();

@@ -22,6 +22,26 @@ public sealed class LogRepairTests
         Assert.Equal((RepairPhase.None, 0L), LogRepair.Read(disk));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_damaged_log_outlives_later_damage_unless_its_repair_has_ended(bool hasEnded)
+    {
+        MemoryDisk disk = Damaged();
+        byte[] first = disk.ReadAll(NewestSegment(disk));
+        for (int damage = 0; damage < 3; damage++)
+        {
+            LogRepair.Begin(disk, Options);
+            LogRepair.StateIsEmpty(disk);
+            if (hasEnded)
+            {
+                LogRepair.End(disk);
+            }
+        }
+
+        Assert.Equal(!hasEnded, disk.List().Any(name => disk.ReadAll(name).SequenceEqual(first)));
+    }
+
     [Fact]
     public void The_new_log_holds_the_later_term_and_no_vote()
     {

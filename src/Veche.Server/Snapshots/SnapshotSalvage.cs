@@ -52,7 +52,7 @@ internal static class SnapshotSalvage
         }
     }
 
-    private static bool IsInUse(string directory)
+    public static bool IsInUse(string directory)
     {
         try
         {
@@ -67,7 +67,8 @@ internal static class SnapshotSalvage
     }
 
     /// <summary>The one in use, and those that were put aside as damaged.</summary>
-    private static IEnumerable<string> StoresIn(string directory) => new[] { DataDirectory.StoreIn(directory), DataDirectory.DamagedStoreIn(directory) }
+    private static IEnumerable<string> StoresIn(string directory) => Directory.GetDirectories(directory, DataDirectory.DamagedStoreIn(string.Empty) + "*")
+        .Append(DataDirectory.StoreIn(directory))
         .Where(Directory.Exists)
         .SelectMany(static home => Directory.GetDirectories(home, "*store-*"))
         .Order(StringComparer.Ordinal);

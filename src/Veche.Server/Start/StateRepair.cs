@@ -53,7 +53,8 @@ internal static class StateRepair
         {
             if (Directory.Exists(aside))
             {
-                Directory.Delete(aside, recursive: true);
+                // Its repair may never have ended, and a salvage may need it. The operator deletes it.
+                DurablePath.Move(aside, Enumerable.Range(2, int.MaxValue - 2).Select(number => $"{aside}-{number}").First(static path => !Path.Exists(path)));
             }
 
             DurablePath.Move(store, aside);

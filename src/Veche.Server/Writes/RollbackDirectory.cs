@@ -5,7 +5,8 @@ using Veche.Server.Semantics;
 
 namespace Veche.Server.Writes;
 
-/// <summary>A member's rollback files. Each is whole and durable, or not there. Bounded in number and size; the oldest go first.</summary>
+/// <summary>A member's rollback files. Each is whole and durable, or not there.</summary>
+/// <remarks>Those of uncommitted writes are bounded in number and size; the oldest go first. Those of committed writes are never deleted.</remarks>
 internal static class RollbackDirectory
 {
     /// <summary>Ends the name of a file that is whole.</summary>
@@ -88,7 +89,7 @@ internal static class RollbackDirectory
     {
         // Names begin with the time, so the order of names is that of age.
         List<(string Name, long Bytes)> files = [];
-        foreach (string name in disk.List())
+        foreach (string name in disk.List().Where(static name => name.Contains("Z-term", StringComparison.Ordinal)))
         {
             using IDiskFile file = disk.Open(name);
             files.Add((name, file.Length));

@@ -51,6 +51,21 @@ public sealed class SupersededRevisionsTests : IDisposable
     }
 
     [Fact]
+    public void The_limit_on_rollback_files_spares_those_of_committed_writes()
+    {
+        Keep(CancellationToken.None);
+        string committed = Assert.Single(Directory.GetFiles(Rollbacks, "*.jsonl"));
+        string uncommitted = Path.Combine(Rollbacks, "90000101T000000000Z-term2-index5.jsonl");
+        using (FileStream sparse = File.Create(uncommitted))
+        {
+            sparse.SetLength(300 << 20);
+        }
+
+        RollbackDirectory.Write(Rollbacks, DateTimeOffset.MaxValue, "-term3-index9", static _ => { });
+        Assert.Equal((true, false), (File.Exists(committed), File.Exists(uncommitted)));
+    }
+
+    [Fact]
     public void Revisions_that_a_compaction_has_removed_are_named_and_nothing_is_guessed()
     {
         Do(new Command { Compact = new CompactionRequest { Revision = 6 } });

@@ -58,6 +58,7 @@ public sealed class ArchivePlan(ArchivePolicy policy, ulong writer)
 
     /// <summary>The applied index when this member last took over from the leader.</summary>
     private long _backlogThrough;
+    private ArchiveName? _compared;
 
     /// <summary>What is in the archive, as far as this member knows.</summary>
     public ArchiveCatalog Catalog { get; private set; } = new();
@@ -69,7 +70,12 @@ public sealed class ArchivePlan(ArchivePolicy policy, ulong writer)
     public void Reload(IEnumerable<ArchiveName> names) => Catalog = ArchiveCatalog.Of(names);
 
     /// <summary>The result of <see cref="ArchiveStep.Compare"/>.</summary>
-    public void Compared(ArchiveName end, bool isSame) => (_ownStretch, _otherStretch) = isSame ? (end.Stretch, _otherStretch) : (_ownStretch, end.Stretch);
+    public void Compared(ArchiveName end, bool isSame)
+    {
+        _compared = end;
+        _ownStretch = isSame ? end.Stretch : null;
+        _otherStretch = isSame ? _otherStretch : end.Stretch;
+    }
 
     /// <summary>The name of a stretch that begins now. It is later than all others, also when the clock of who began the last one was ahead.</summary>
     /// <param name="wallMs">Now, in milliseconds since 1970.</param>
@@ -94,7 +100,12 @@ public sealed class ArchivePlan(ArchivePolicy policy, ulong writer)
         if (end is not null && log.AppliedIndex <= end.Last.Index && !isOfAnother)
         {
             _behindSinceMs = null;
-            return log.Leads && end.Stretch == _ownStretch && IsBaseDue(latest!, log) ? new ArchiveStep.AddBase(latest!.Id) : Nothing;
+            if (!log.Leads || end.Stretch != _ownStretch || !IsBaseDue(latest!, log))
+            {
+                return Nothing;
+            }
+
+            return MayBeOfFork(end, log) && log.AppliedIndex == end.Last.Index ? new ArchiveStep.Compare(end) : new ArchiveStep.AddBase(latest!.Id);
         }
 
         _behindSinceMs ??= log.NowMs;
@@ -121,7 +132,7 @@ public sealed class ArchivePlan(ArchivePolicy policy, ulong writer)
             return log.Leads && behindMs >= BeforeGap * policy.PatienceMs ? new ArchiveStep.Begin((end.Last.Index + 1, log.AppliedIndex - 1)) : Nothing;
         }
 
-        if (end.Stretch != _ownStretch)
+        if (end.Stretch != _ownStretch || MayBeOfFork(end, log))
         {
             return new ArchiveStep.Compare(end);
         }
@@ -132,6 +143,9 @@ public sealed class ArchivePlan(ArchivePolicy policy, ulong writer)
     /// <summary>The name of entries that this member writes.</summary>
     public ArchiveName SegmentName(ulong clusterId, string stretch, long first, Raft.LogPosition last, long timeMs) =>
         new() { ClusterId = clusterId, Stretch = stretch, Kind = ArchiveKind.Segment, First = first, Last = last, TimeMs = timeMs, Writer = writer };
+
+    /// <summary>Both sides of a fork take the timeline for theirs. So what another member has added is compared before this one continues it.</summary>
+    private bool MayBeOfFork(ArchiveName end, in LogView log) => end.Writer != writer && end != _compared && end.Last.Index >= log.FirstIndex;
 
     private bool IsBaseDue(ArchiveStretch stretch, in LogView log)
     {

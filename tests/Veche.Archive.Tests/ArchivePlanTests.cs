@@ -31,6 +31,7 @@ public sealed class ArchivePlanTests
         Assert.Equal(new ArchiveStep.Append(Names.First, 21), plan.Next(Follower(25, 100)));
         plan.Catalog.Add([Names.Segment(21, 22)]);
         Assert.IsType<ArchiveStep.Wait>(plan.Next(Follower(25, 110)));
+        plan.Compared(Assert.IsType<ArchiveStep.Compare>(plan.Next(Follower(25, 110) with { Stops = true })).End, isSame: true);
         Assert.Equal(new ArchiveStep.Append(Names.First, 23), plan.Next(Follower(25, 110) with { Stops = true }));
     }
 
@@ -45,6 +46,18 @@ public sealed class ArchivePlanTests
         Assert.Equal(new ArchiveStep.Append(Names.First, 21), plan.Next(Follower(35, 101)));
         plan.Catalog.Add([Names.Segment(21, 30, writer: 2)]);
         Assert.IsType<ArchiveStep.Wait>(plan.Next(Follower(40, 102)));
+    }
+
+    [Fact]
+    public void A_timeline_that_the_other_side_of_a_fork_has_continued_is_left_to_it()
+    {
+        var plan = new ArchivePlan(Policy, 1);
+        plan.Catalog.Add([Names.State(10)]);
+        plan.Begun(Names.First);
+        plan.Catalog.Add([Names.Segment(11, 15, writer: 2)]);
+        plan.Compared(Assert.IsType<ArchiveStep.Compare>(plan.Next(Leader(20, 0))).End, isSame: false);
+        Assert.Equal(0, plan.ArchivedThrough);
+        Assert.Equal(new ArchiveStep.Begin(null), plan.Next(Leader(20, 0)));
     }
 
     [Fact]

@@ -12,8 +12,8 @@ namespace Veche.Server.Standby;
 /// <summary>Opens the right kind of source.</summary>
 internal sealed class Sources(MemberContext member)
 {
-    public const int MaxEndpoints = 32;
-    private const int MaxEndpointLength = 512;
+    public const int MaxEndpoints = SourceMembers.MaxEndpoints;
+    public const int MaxEndpointLength = 512;
 
     /// <summary>For a question whose answer is welcome, but not needed.</summary>
     public static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);

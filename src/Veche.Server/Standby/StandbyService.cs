@@ -129,7 +129,7 @@ internal sealed class StandbyService(
         report.AgeMs = isPrimary ? 0 : asOfNs is { } known ? Math.Max(0, arrivedMs - (known / 1_000_000) + 1) : -1;
         report.Problem = member.Standby.WhyStopped ?? string.Empty;
         report.Upstream.AddRange(member.Standby.Upstream);
-        report.Endpoints.AddRange(request.After == 0 ? commands.Self().Endpoints : []);
+        report.Endpoints.AddRange(request.After == 0 || request.WantsInventory ? commands.Self().Endpoints : []);
         return report;
     }
 

@@ -17,8 +17,11 @@ internal sealed class VecheSource(RemoteCluster remote, SourceChannels channels,
 
     private int _failedFetches;
 
-    public async Task<RemoteCluster> CheckAsync(CancellationToken cancellationToken) =>
-        new(remote) { ClusterId = (await FetchAsync(new FetchRequest(), cancellationToken).ConfigureAwait(false)).ClusterId };
+    public async Task<RemoteCluster> CheckAsync(CancellationToken cancellationToken)
+    {
+        SourceReport report = await FetchAsync(new FetchRequest(), cancellationToken).ConfigureAwait(false);
+        return new(SourceMembers.Learn(remote, report.Endpoints)) { ClusterId = report.ClusterId };
+    }
 
     public async Task<SourceReport> FetchAsync(FetchRequest request, CancellationToken cancellationToken)
     {
@@ -29,6 +32,12 @@ internal sealed class VecheSource(RemoteCluster remote, SourceChannels channels,
             (CallTimeout * (1 << doublings)) + TimeSpan.FromMilliseconds(request.WaitMs),
             cancellationToken).ConfigureAwait(false);
         _failedFetches = 0;
+        if (!report.Endpoints.All(static endpoint => endpoint.Length <= Sources.MaxEndpointLength && Sources.IsClientUrl(endpoint)))
+        {
+            // They would be stored, and shown to every user.
+            report.Endpoints.Clear();
+        }
+
         return report;
     }
 

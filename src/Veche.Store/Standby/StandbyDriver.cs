@@ -110,7 +110,7 @@ public sealed partial class StandbyDriver(KeyValueStore store, StandbyDriverOpti
                 _attachDueMs = attach.Error is null ? long.MinValue : options.NowMs() + options.PollIntervalMs;
             }
 
-            foreach (StandbyStep step in round.Report is null ? [] : Learn(state, report))
+            foreach (StandbyStep step in round.Report is null ? [] : Learn(state, report).Concat(LearnSourceMembers(state, report)))
             {
                 yield return step;
             }
@@ -124,6 +124,15 @@ public sealed partial class StandbyDriver(KeyValueStore store, StandbyDriverOpti
         if (round.Problem is not null || state.YieldedToAttempt != 0)
         {
             yield return new StandbyStep.Wait(round.Problem is null ? DemotedPollMs : options.RetryMs, state);
+        }
+    }
+
+    private IEnumerable<StandbyStep> LearnSourceMembers(StandbyState state, SourceReport report)
+    {
+        RemoteCluster learned = SourceMembers.Learn(state.Source, report.Endpoints);
+        if (!learned.Equals(state.Source) && state.YieldedToAttempt == 0)
+        {
+            yield return Propose(state, new StandbyCommand { Follow = new() { Source = learned } });
         }
     }
 

@@ -52,7 +52,10 @@ class Run:
         self._is_writing = False
         writer.join()
         self._check("there was one cluster", len(self._cluster_ids) == 1, self._cluster_ids)
-        self._fork()
+        self._move_all()
+        self._restore_one()
+        self._fork(keeps_forced=False)
+        self._fork(keeps_forced=True)
         self._lose_majority()
 
     def _check(self, name: str, held: object, seen: object = "") -> None:
@@ -75,10 +78,10 @@ class Run:
                 self._cluster_ids.add(answer["header"]["cluster_id"])
             time.sleep(0.02)
 
-    def _veche(self, *arguments: str) -> subprocess.CompletedProcess[str]:
+    def _veche(self, *arguments: str, at: list[Member] | None = None, timeout: str = "3m") -> subprocess.CompletedProcess[str]:
         assert self._cluster.certificates
-        endpoints = ",".join(member.client_url for member in self._members if member.is_running)
-        options = [f"--endpoints={endpoints}", f"--cacert={self._cluster.certificates.ca_file}", "--timeout=3m"]
+        endpoints = ",".join(member.client_url for member in at or self._members if member.is_running)
+        options = [f"--endpoints={endpoints}", f"--cacert={self._cluster.certificates.ca_file}", f"--timeout={timeout}"]
         return subprocess.run([self._cluster.program, *arguments, *options], capture_output=True, text=True)
 
     def _voters(self) -> dict[Member, str]:
@@ -191,32 +194,80 @@ class Run:
         wait_for("a voter there, or a spare in its place", lambda: victim not in (self._voters() or [victim])
                  or self._cluster.call(victim, "kv/range", {"key": encode("newer")}, seconds=2, user=None))
 
-    def _fork(self) -> None:
-        """A member that lacks writes is forced, and the others return. The runbook then chooses their side."""
+    def _move_all(self) -> None:
+        for member in self._members:
+            member.kill()
+        machines = [member.machine for member in self._members]
+        for member, machine in zip(self._members, machines[1:] + machines[:1]):
+            member.machine = machine
+            member.first_peers = {}
+            self._cluster.start(member)
+        self._settle("all processes return at each other's addresses")
+
+    def _restore_one(self) -> None:
+        victim, _ = self._victim()
+        snapshot = f"{self._cluster.home}/night.db"
+        self._veche("snapshot", "save", snapshot).check_returncode()
+        self._put(victim, "after-the-snapshot")
+        victim.kill()
+        shutil.rmtree(victim.data_dir)
+        subprocess.run([victim.program, "snapshot", "restore", snapshot, *self._cluster.identity_flags(victim)], check=True, capture_output=True)
+        self._start_beside_other_history([victim], [victim])
+        put = self._veche("put", "k", "v", at=[victim], timeout="3s")
+        self._check("a restored member takes no write beside the live cluster", put.returncode != 0, put.stdout)
+        self._leave(victim)
+        self._settle("a restore at one member that was given up")
+
+    def _fork(self, keeps_forced: bool) -> None:
+        """A member that lacks a write is forced, and the others return. The runbook chooses a side, and recovers the other's write."""
         forced, *others = wait_for("the voters", self._voters)
         for member in set(self._members) - set(others):
             member.kill()
-        wait_for("a write", lambda: self._cluster.call(others[0], "kv/put", {"key": encode("only-theirs")}, user=None))
-        self._acknowledged.add("only-theirs")
+        self._put(others[0], f"only-theirs-{keeps_forced}")
         for member in others:
-            wait_for("it to be applied", lambda: self._cluster.call(member, "kv/range", {"key": encode("only-theirs")}, user=None))
+            wait_for("it to be applied", lambda: self._cluster.call(member, "kv/range", {"key": encode("k")}, user=None))
         for member in others:
             member.signal(signal.SIGTERM)
         wait_for("them to stop", lambda: not any(member.is_running for member in others))
         forced.flags.append("--force-new-cluster")
         self._cluster.start(forced)
         forced.flags.pop()
-        wait_for("the forced member to take a write", lambda: self._cluster.call(forced, "kv/put", {"key": encode("only-forced")}, user=None))
-        for member in others:
-            self._cluster.start(member)
-        wait_for("all to report the fork", lambda: all("two histories" in Path(member.log_file).read_text() for member in (forced, *others)))
-        self._check("`veche doctor` names the runbook for two histories", "#two-histories" in (doctor := self._veche("doctor").stdout), doctor[-300:])
-        for member in (forced, *others):
+        self._put(forced, f"only-forced-{keeps_forced}")
+        self._start_beside_other_history(others, [forced, *others])
+        doctor = self._veche("doctor")
+        self._check("`veche doctor` names the runbook for two histories", "#two-histories" in doctor.stdout + doctor.stderr, doctor.stderr[-300:])
+
+        kept, given_up = ([forced], others) if keeps_forced else (others, [forced])
+        copies = [self._leave(member) for member in given_up]
+        for member in (member for member in self._members if member not in given_up):
             member.kill()
-        shutil.rmtree(forced.data_dir)
-        for member in self._members:
             self._cluster.start(member)
-        self._settle("a forced start that was given up")
+        self._put(kept[0], "after-the-fork")
+        file = f"{self._cluster.home}/lost-{keeps_forced}.jsonl"
+        for command in (["extract", str(copies[0]), file], ["reapply", file]):
+            ended = self._veche("rollback", *command, at=kept)
+            self._check(f"`veche rollback {command[0]}` succeeds", ended.returncode == 0, ended.stdout + ended.stderr)
+        self._settle(f"a forced start that was {'kept' if keeps_forced else 'given up'}")
+        self._check("the other side's copies are kept", all(copy.is_dir() for copy in copies))
+
+    def _put(self, member: Member, key: str) -> None:
+        wait_for(f"{member.name} to take a write", lambda: self._cluster.call(member, "kv/put", {"key": encode(key)}, user=None))
+        self._acknowledged.add(key)
+
+    def _start_beside_other_history(self, starting: list[Member], reporting: list[Member]) -> None:
+        logged = {member: os.path.getsize(member.log_file) for member in reporting}
+        for member in starting:
+            self._cluster.start(member)
+        wait_for("them to report two histories", lambda: all(b"two histories" in Path(one.log_file).read_bytes()[size:] for one, size in logged.items()))
+
+    def _leave(self, member: Member) -> Path:
+        def copies() -> set[Path]:
+            return {path for path in Path(member.data_dir).glob("removed-*") if not path.suffix}
+
+        before = copies()
+        left = self._veche("autopilot", "leave", f"--data-dir={member.data_dir}")
+        self._check("`veche autopilot leave` succeeds", left.returncode == 0, left.stderr)
+        return wait_for("its copy", lambda: copies() - before).pop()
 
     def _lose_majority(self) -> None:
         survivor, *lost = wait_for("the voters", self._voters)

@@ -61,7 +61,7 @@ internal sealed class EmbeddedAutopilot(string name, ReplicaSettings settings, I
     /// <summary>A state machine cannot be emptied, so it takes a new process to join under a new id.</summary>
     public void StopApplication() => services.GetService<IHostApplicationLifetime>()?.StopApplication();
 
-    private static (MemberId, ulong)? FindStored(ReplicaHostOptions options, AutopilotState known, bool hasState)
+    private static StoredMember? FindStored(ReplicaHostOptions options, AutopilotState known, bool hasState)
     {
         bool hasLog = Directory.Exists(options.DataDirectory)
             && Directory.EnumerateFiles(options.DataDirectory).Any(static path => RestoredFounders.IsOfAMember(Path.GetFileName(path)));
@@ -70,8 +70,8 @@ internal sealed class EmbeddedAutopilot(string name, ReplicaSettings settings, I
                 ? "the state machine holds a state, and this process has no log: it was removed, or has lost its log. Empty the state machine's own files."
                 : "the data directory has no log, so this member cannot continue the cluster. Use a member that has its data, or restore a backup.")
             : !hasLog ? null
-            : known.Phase == AutopilotPhase.Member ? (known.Id, known.ClusterId)
-            : !options.Id.IsNone ? (options.Id, options.ClusterId)
+            : known.Phase == AutopilotPhase.Member ? new StoredMember(known.Id, known.ClusterId)
+            : !options.Id.IsNone ? new StoredMember(options.Id, options.ClusterId)
             : throw new HostStartException(
                 $"{options.DataDirectory} holds a log that autopilot does not know. Keep the Id and Members that it was made with in the settings.");
     }

@@ -182,6 +182,9 @@ public sealed record ReplicaHostOptions
     /// <summary>Calls that the owner of the state machine answers, beside the host's own. Default none.</summary>
     internal IReadOnlyList<PeerCall> Calls { get; init; } = [];
 
+    /// <summary>The state's revision, for messages. Default: it has none.</summary>
+    internal Func<long>? Revision { get; init; }
+
     /// <summary>Has given this member its id, and goes on beside it. Default null.</summary>
     internal AutopilotRunner? Autopilot { get; init; }
 

@@ -139,6 +139,34 @@ public sealed class AutopilotTests : IAsyncDisposable
         Assert.Equal(58, await this[1].ProposeAsync(new Count(1)));
     }
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_member_leaves_on_request_only_beside_another_history_and_keeps_its_data()
+    {
+        await FormAsync();
+        string directory = Path.Combine(_directory, "0");
+        Assert.False(await Veche.Hosting.LeaveRequest.SendAsync(directory, _end.Token));
+        await CrashAsync(0, 1, 2);
+        await StartAsync(1, 2);
+        await this[1].ProposeAsync(new Count(50));
+        await this[2].Host.ReadBarrierAsync();
+        await CrashAsync(1, 2);
+        _forces = true;
+        await StartAsync(0);
+        _forces = false;
+        await this[0].ProposeAsync(new Count(100));
+        await StartAsync(1, 2);
+        await UntilAsync(() => SeesTwoHistories(0, 1, 2));
+        Assert.Matches(@"Here, .* the voters .* last written 2\d{3}-.* In the other, .* the voters .*veche autopilot leave", this[0].Autopilot!.Detail);
+
+        Assert.True(await Veche.Hosting.LeaveRequest.SendAsync(directory, _end.Token));
+        await CrashAsync(0, 1, 2);
+        await StartAsync(0, 1, 2);
+        await SettledAsync(0, 1, 2);
+        Assert.Equal(58, await this[0].ProposeAsync(new Count(1)));
+        await LoggedAsync($"{Assert.Single(Directory.GetDirectories(directory, "removed-*"))} is kept");
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -27,6 +27,7 @@ internal static class AutopilotCommand
         Switch("pause", "Change no member until it is resumed, also after restarts.", new() { Activity = "paused", Detail = "no member is changed" }),
         Switch("resume", "End a pause.", new() { Activity = "resumed", Detail = "`veche autopilot status` shows what it does" }),
         CreateWait(),
+        LeaveCommand.Create(),
     };
 
     public static string LineOf(AutopilotView view) => $"autopilot is {view.Activity}: {view.Detail}";

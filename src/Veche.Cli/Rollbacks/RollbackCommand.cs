@@ -11,9 +11,10 @@ namespace Veche.Cli.Rollbacks;
 /// <summary><c>veche rollback</c>: what a failover has taken back, and how to write it again.</summary>
 internal static class RollbackCommand
 {
-    public static Command Create() => new("rollback", "Show writes that a failover rolled back, and write them again.")
+    public static Command Create() => new("rollback", "Show writes that a failover or a fork rolled back, and write them again.")
     {
         CreateList(),
+        ExtractCommand.Create(),
         CreateShow(),
         CreateReapply(),
     };
@@ -21,7 +22,10 @@ internal static class RollbackCommand
     private static Command CreateList()
     {
         var directory = new Option<string>("--data-dir") { Description = "The member's data directory.", DefaultValueFactory = static _ => "default.veche" };
-        var command = new Command("list", "List a member's rollback files, the oldest first. The member may be running.") { directory, OutputOption.Format };
+        var command = new Command("list", "List a member's rollback files, the oldest first, and its kept copies. The member may be running.")
+        {
+            directory, OutputOption.Format,
+        };
         command.SetAction(parsed => Try(parsed, output =>
         {
             if (!Directory.Exists(parsed.GetRequiredValue(directory)))
@@ -47,6 +51,12 @@ internal static class RollbackCommand
                     ["file", "time", "writes", "acknowledged", "unknown"],
                     files.Select(static file =>
                         (string[])[file.File, file.Time, Texts.Number(file.Writes), Texts.Number(file.Acknowledged), Texts.Number(file.Unknown)]));
+            }
+
+            TextWriter notes = output.Format == OutputFormat.Json ? parsed.InvocationConfiguration.Error : parsed.InvocationConfiguration.Output;
+            foreach (string copy in Hosting.AutopilotFiles.CopiesIn(parsed.GetRequiredValue(directory)))
+            {
+                notes.WriteLine($"a copy is kept; for the writes that the cluster lacks, run `veche rollback extract {copy} FILE`");
             }
         }));
         return command;
@@ -143,7 +153,9 @@ internal static class RollbackCommand
     {
         if (!force && step.ExpectedModRevision is null)
         {
-            return "left alone: the file does not say what was there before; --force writes it anyway";
+            return step.Record.Cause == "fork"
+                ? "left alone: the cluster may have changed the key since the fork; --force overwrites it"
+                : "left alone: the file does not say what was there before; --force writes it anyway";
         }
 
         TxnRequest request = step.ToRequest(force);

@@ -13,7 +13,7 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
 {
     public static ClusterSummary Of(IReadOnlyList<EndpointStatus> statuses)
     {
-        if (WhyUnknown(statuses) is { } cause)
+        if ((TwoHistories(statuses) ?? WhyUnknown(statuses)) is { } cause)
         {
             return new ClusterSummary(false, cause);
         }
@@ -94,6 +94,20 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
 
     private static string ReleaseOf(DescribeReply member) =>
         member.FeatureLevel == 0 ? "an earlier Veche (feature level below 2)" : $"Veche {member.VecheVersion} (feature level {member.FeatureLevel})";
+
+    private static string? TwoHistories(IReadOnlyList<EndpointStatus> statuses)
+    {
+        bool isReported = EndpointStatus.AutopilotOf(statuses) is { SeesOtherHistory: true } && EndpointStatus.AreOfSeveralClusters(statuses);
+        if (EndpointStatus.HaveTwins(statuses) || !(isReported || EndpointStatus.AreForked(statuses)))
+        {
+            return null;
+        }
+
+        IEnumerable<string> sides = statuses.Where(static status => status.More is { History.Length: > 0 })
+            .Select(static status => $"  {status.Endpoint} has {Server.SafeText.Escape(status.More!.History)}");
+        return string.Join('\n', sides.Prepend("these members have two histories, and each may have writes that the other lacks:")
+            .Append("To keep either, see docs/runbooks.md#two-histories"));
+    }
 
     private static string? WhyUnknown(IReadOnlyList<EndpointStatus> statuses) =>
         EndpointStatus.HaveTwins(statuses)

@@ -86,7 +86,14 @@ internal sealed record EndpointStatus(string Endpoint, StatusResponse? Response,
             .MaxBy(static status => (status.More!.Autopilot.SeesOtherHistory, status.IsLeader, status.TakesPart))?.More!.Autopilot;
 
     public static bool AreOfSeveralClusters(IEnumerable<EndpointStatus> statuses) =>
-        statuses.Select(static status => status.Response?.Header.ClusterId).OfType<ulong>().Distinct().Count() > 1 || HaveTwins(statuses);
+        statuses.Select(static status => status.Response?.Header.ClusterId).OfType<ulong>().Distinct().Count() > 1
+        || HaveTwins(statuses) || AreForked(statuses);
+
+    /// <summary>True when members with one cluster id have different histories.</summary>
+    public static bool AreForked(IEnumerable<EndpointStatus> statuses) => statuses
+        .Where(static status => status.More is not null)
+        .GroupBy(static status => status.Response?.Header.ClusterId, static status => status.More!)
+        .Any(static members => members.Any(one => members.Any(other => Server.Membership.MemberHistory.AreForked(one, other))));
 
     /// <summary>True when several processes answer under one id, as after one backup was restored at each.</summary>
     public static bool HaveTwins(IEnumerable<EndpointStatus> statuses) => statuses

@@ -15,6 +15,7 @@ internal sealed class AutopilotFiles(string? directory, IReadOnlyCollection<stri
 {
     public const string FileName = "autopilot";
 
+    private const string LeaveName = "autopilot-leave";
     private const string AsidePrefix = "removed-";
 
     /// <summary>A copy has this suffix while it is being made.</summary>
@@ -27,10 +28,26 @@ internal sealed class AutopilotFiles(string? directory, IReadOnlyCollection<stri
     private static readonly string[] LogPrefixes =
     [
         "wal-", "snap-", "damaged-", "forced-", "force-cleared-", "repair", "restor", "peers", "commit-hint", "term-and-vote", "incarnation", "state-differs",
-        LineageFile.Name,
+        "applied-", LineageFile.Name,
     ];
 
     public Action<MemberId, string>? WasPutAside { get; set; }
+
+    public bool IsAskedToLeave
+    {
+        get => directory is not null && File.Exists(Path.Combine(directory, LeaveName));
+        set
+        {
+            if (value)
+            {
+                AtomicFile.Write(Path.Combine(directory!, LeaveName), []);
+            }
+            else
+            {
+                File.Delete(Path.Combine(directory!, LeaveName));
+            }
+        }
+    }
 
     private IEnumerable<string> Directories => new[] { directory, logDirectory }.OfType<string>().Where(Directory.Exists);
 
@@ -95,15 +112,19 @@ internal sealed class AutopilotFiles(string? directory, IReadOnlyCollection<stri
 
     public IReadOnlyList<DataCopy> ReadCopies()
     {
-        string[] paths = [.. Directories.SelectMany(static parent => Directory.GetDirectories(parent, AsidePrefix + "*").Order(StringComparer.Ordinal))];
+        string[] paths = [.. Directories.SelectMany(static parent => Directory.GetDirectories(parent, AsidePrefix + "*"))];
         foreach (string path in paths.Where(static path => path.EndsWith(DeletedSuffix, StringComparison.Ordinal) && IsCopy(path[..^DeletedSuffix.Length])))
         {
             DurablePath.Delete(path);
         }
 
-        return [.. paths.Where(IsCopy).GroupBy(static path => Path.GetFileName(path))
+        return [.. Directories.SelectMany(CopiesIn).GroupBy(static path => Path.GetFileName(path))
             .Select(parts => new DataCopy(parts.First(), ReadLog(parts), parts.Any(FillsVolume)))];
     }
+
+    /// <summary>Changes and locks nothing, so the member may be running.</summary>
+    public static IEnumerable<string> CopiesIn(string directory) =>
+        Directory.GetDirectories(directory, AsidePrefix + "*").Where(IsCopy).Order(StringComparer.Ordinal);
 
     public bool Exists(DataCopy copy) => Directory.Exists(copy.Path);
 

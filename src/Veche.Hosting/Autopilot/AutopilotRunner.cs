@@ -60,7 +60,7 @@ internal sealed class AutopilotRunner(Func<AutopilotOptions> readOptions, Replic
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="IOException">The directory cannot be used.</exception>
     /// <exception cref="HostStartException">The address is in use.</exception>
-    public async Task<AutopilotState> FindPlaceAsync(Func<AutopilotState, (MemberId Id, ulong ClusterId)?> findStored, CancellationToken cancellationToken)
+    public async Task<AutopilotState> FindPlaceAsync(Func<AutopilotState, StoredMember?> findStored, CancellationToken cancellationToken)
     {
         files.WasPutAside = _log.DataPutAside;
         Driver.Open(findStored);
@@ -160,7 +160,7 @@ internal sealed class AutopilotRunner(Func<AutopilotOptions> readOptions, Replic
         Survey survey = await _surveyor.AskMembersAsync(host, view, Report(), stopping).ConfigureAwait(false);
         if (Driver.NeedsSeeds(_options, view, survey, network.Clock.NowNs))
         {
-            survey = await _surveyor.AskSeedsAsync(survey, _options.Seeds, view.Members, stopping).ConfigureAwait(false);
+            survey = await _surveyor.AskSeedsAsync(survey, _options.Seeds, Driver.KnownMembers(view), stopping).ConfigureAwait(false);
         }
 
         stopping.ThrowIfCancellationRequested();

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using Veche.Hosting.Peers;
 using Veche.Raft;
@@ -26,6 +27,7 @@ public sealed partial class ReplicaHost
             IsSuspended = status.IsSuspended,
             HasMetFork = !status.ForkedLeader.IsNone,
             Expulsion = expulsion,
+            Summary = Summarize(status, members),
             HasRemoved = Roster.IsRemoved,
         };
     }
@@ -53,6 +55,16 @@ public sealed partial class ReplicaHost
     internal Task ChangeForAutopilotAsync(ConfigurationChange change, CancellationToken cancellationToken) => change.Operations.Count == 0
         ? Roster.StoreAddressesAsync(this, change, cancellationToken)
         : CheckAndChangeAsync(Roster.Complete(change, StoredAddressOf), new MembershipChecks([], []), cancellationToken);
+
+    private string Summarize(MemberStatus status, MemberAddress[] members)
+    {
+        string revision = _options.Revision is { } read ? $"revision {read()}, " : string.Empty;
+        string voters = AutopilotStep.List(members.Where(member => status.Configuration.IsVoter(member.Id)).Select(static member => member.Address));
+        string data = _storage.LastWritten is { } time ? string.Create(CultureInfo.InvariantCulture, $"on a log last written {time:u}") : "without a log";
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{revision}{status.LastIndex} log entries ({status.AppliedIndex} applied) and the voters {voters}, started {_storage.Opened:u} {data}");
+    }
 
     private DnsEndPoint? StoredAddressOf(MemberId member) =>
         PeerAddresses.Parse(_status.Current.Configuration.AddressOf(member) ?? string.Empty) ?? _addresses.CandidatesOf(member).FirstOrDefault();

@@ -57,6 +57,11 @@ internal sealed class OpenedStorage : IDisposable
 
     public ForceOutcome Force { get; private init; }
 
+    public DateTime Opened { get; } = DateTime.UtcNow;
+
+    /// <summary>When the log was last written before that, by its files; null for a new one.</summary>
+    public DateTime? LastWritten { get; private init; }
+
     public static LogOptions LogOptionsOf(ReplicaHostOptions options)
     {
         Configuration founders = options.Join
@@ -84,6 +89,9 @@ internal sealed class OpenedStorage : IDisposable
                 throw new InvalidDataException(refusal.Describe());
             }
 
+            DateTime? lastWritten = options.DataDirectory is null
+                ? null
+                : new DirectoryInfo(options.DataDirectory).EnumerateFiles("wal-*").Max(static file => (DateTime?)file.LastWriteTimeUtc);
             IPeerRoster roster = options.OpenRoster(options, disk, log);
             long? lostThroughTerm = Repair(disk);
             SnapshotStore snapshots = SnapshotStore.Open(disk, identity);
@@ -91,7 +99,7 @@ internal sealed class OpenedStorage : IDisposable
             LogRecovery recovery = WriteAheadLog.Open(disk, logOptions);
             ForceOutcome force = ForcedCluster.Apply(disk, logOptions, ref recovery, options.ForceNewCluster, options.ForceNewClusterContext);
             HardState begun = recovery.Start.HardState is { Term: 0 } && !options.Join ? new HardState(FoundersTerm, MemberId.None) : recovery.Start.HardState;
-            storage = new OpenedStorage(disk, snapshots, recovery, begun, lostThroughTerm) { Roster = roster, Force = force };
+            storage = new OpenedStorage(disk, snapshots, recovery, begun, lostThroughTerm) { Roster = roster, Force = force, LastWritten = lastWritten };
             RequireKind(options, recovery.Start);
             if (stateMachine.Unwrapped is TypedStateMachine typed && !options.IsWitness && options is not { DataDirectory: null, MemoryDisk: null })
             {

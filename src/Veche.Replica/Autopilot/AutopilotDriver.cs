@@ -21,6 +21,12 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
     private Dictionary<MemberId, long> _heardAtNs = [];
     private long _seedsDueNs = long.MinValue;
 
+    /// <summary>Half of a member's data. The other volume may only be unmounted, so nothing is written until its cluster has added this process anew.</summary>
+    private StoredMember? _incomplete;
+
+    /// <summary>Where members have returned without data. A seed that names only ready members does not lead there.</summary>
+    private MemberAddress[] _emptied = [];
+
     /// <summary>A member that has applied what was committed a round ago keeps up, however many writes have come since.</summary>
     private long? _lastCommitIndex;
 
@@ -35,11 +41,23 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
     /// <summary>Finds out who the process is. It is a member afterwards exactly if it has a member's data.</summary>
     /// <param name="findStored">The id and the cluster of the data in the directory, given what autopilot last knew; null without data.</param>
     /// <exception cref="IOException">The directory cannot be used.</exception>
-    public void Open(Func<AutopilotState, (MemberId Id, ulong ClusterId)?> findStored)
+    public void Open(Func<AutopilotState, StoredMember?> findStored)
     {
         State = directory.Load() ?? new AutopilotState(newId());
+        if (directory.IsAskedToLeave)
+        {
+            // It was meant for an earlier process, and the operator was not told that it succeeded.
+            directory.IsAskedToLeave = false;
+        }
+
         RenewIfRemoved();
-        if (findStored(State) is var (id, cluster))
+        StoredMember? stored = findStored(State);
+        if (stored is { Missing: not null })
+        {
+            _incomplete = stored;
+            State = new AutopilotState(newId()) { KnowsCluster = true };
+        }
+        else if (stored is var (id, cluster, _))
         {
             if (State.Id != id || !State.IsMemberOf(cluster))
             {
@@ -60,6 +78,7 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
         {
             MayFound = options.MayFound,
             Zone = options.Zone,
+            Summary = view?.Summary ?? string.Empty,
             HasEntries = view?.HasEntries ?? false,
             CommitIndex = view?.CommitIndex ?? 0,
             AppliedIndex = view is { IsSuspended: true } ? -1 : view?.AppliedIndex ?? 0,
@@ -80,6 +99,9 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
             || (view.Leader == State.Id && (view.Configuration.Voters.Count != options.Size || nowNs >= _seedsDueNs));
     }
 
+    /// <summary>Those that are asked at their addresses, beside the seeds, unless they have answered.</summary>
+    public IEnumerable<MemberAddress> KnownMembers(MemberView? view) => (view?.Members ?? State.Members).Union(_emptied);
+
     /// <summary>Decides a round, and saves the state that follows from it.</summary>
     /// <param name="options">The settings now.</param>
     /// <param name="view">From before the survey; null unless it is a member.</param>
@@ -92,6 +114,11 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
         if (view is not null)
         {
             return NextOfMember(options, view, survey, pauses, nowNs);
+        }
+
+        if (_incomplete is not null)
+        {
+            return NextOfIncomplete(_incomplete, options, survey);
         }
 
         AutopilotState state = Learn(State, options, view, survey);
@@ -117,6 +144,22 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
         };
     }
 
+    private AutopilotStep NextOfIncomplete(StoredMember stored, AutopilotOptions options, Survey survey)
+    {
+        AutopilotStep step = Bootstrap.OfSpare(State, options, survey);
+        if (step.State is not { } joined || !joined.IsMemberOf(stored.ClusterId))
+        {
+            return Wait($"{stored.Missing}. If that volume is not mounted, mount it and restart. Nothing is changed until a majority of cluster "
+                + $"{stored.ClusterId:x} adds this process under a new id. If there is none, see {options.Runbook}");
+        }
+
+        directory.Save(new AutopilotState(stored.Id) { Phase = AutopilotPhase.Removed, KnowsCluster = true });
+        directory.PutAside(stored.Id);
+        _incomplete = null;
+        Save(joined);
+        return step;
+    }
+
     private AutopilotStep NextOfMember(AutopilotOptions options, MemberView view, Survey all, bool? pauses, long nowNs)
     {
         AutopilotState before = State;
@@ -126,7 +169,7 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
         }
 
         // A member that has another history counts as silent.
-        _others.Update(before, options, view, all);
+        _others.Update(before, options, view, all, nowNs);
         Survey survey = all with { Reports = [.. all.Reports.Except(_others.Reports)] };
         AutopilotState state = Learn(before, options, view, survey);
         if (pauses == !state.IsPaused)
@@ -134,9 +177,18 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
             state = state with { Switches = state.Switches + 1 };
         }
 
-        AutopilotStep step = Departure.Of(state, view, all) is { } reason ? Leave(state, reason.Describe()) : OfMember(state, options, view, survey, nowNs);
+        bool isComplete = view.Configuration.Voters.Count >= options.Size;
+        _emptied = [.. view.Members.Where(survey.IsEmptied).UnionBy(isComplete ? [] : _emptied, static member => member.Address)];
+        bool isAskedToLeave = directory.IsAskedToLeave;
+        DepartureReason? departure = isAskedToLeave && SeesOtherHistory ? DepartureReason.OtherHistoryChosen : Departure.Of(state, view, all);
+        AutopilotStep step = departure is { } reason ? Leave(state, reason.Describe()) : OfMember(state, options, view, survey, nowNs);
         Require(!step.Suspends || step is { Change: null, Successor: null }, "A suspended member changes nothing.");
         Try("cannot save its state", () => Save(step.State ?? state));
+        if (isAskedToLeave)
+        {
+            Try("cannot answer `veche autopilot leave`", () => directory.IsAskedToLeave = false);
+        }
+
         bool isHealthy = step.Status.Activity == AutopilotActivity.Idle && view.IsCommitted && view.Configuration.IsVoter(state.Id);
         Try("cannot delete the data of a removed member", () => _copies.Sweep(state, view, survey, isHealthy));
 
@@ -164,7 +216,8 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
         }
 
         return suspends
-            ? Wait("a peer refuses this member. It keeps its data, and does not vote, until a member whose history continues its own answers at a seed") with
+            ? Wait("a peer refuses this member. It keeps its data, and does not vote, until a member whose history continues its own answers at a seed. "
+                + "If you have given up the history of that peer, restart this member") with
             {
                 Suspends = true,
             }

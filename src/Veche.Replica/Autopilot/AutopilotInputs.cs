@@ -63,6 +63,9 @@ internal sealed record MemberView(Configuration Configuration, IReadOnlyList<Mem
     /// <summary>See <see cref="Replica.ForkedLeader"/>.</summary>
     public bool HasMetFork { get; init; }
 
+    /// <inheritdoc cref="AutopilotReport.Summary"/>
+    public string Summary { get; init; } = string.Empty;
+
     public Expulsion Expulsion { get; init; }
 
     /// <summary>Whether its own history has removed an id.</summary>

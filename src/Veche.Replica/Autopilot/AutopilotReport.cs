@@ -32,6 +32,9 @@ internal sealed record AutopilotReport(AutopilotState State, string Token, strin
     /// <summary>Processes that fail together are in one zone. Empty when it is not known.</summary>
     public string Zone { get; init; } = string.Empty;
 
+    /// <summary>Its revision, voters and times, for an operator who must choose a history. Empty from an earlier release.</summary>
+    public string Summary { get; init; } = string.Empty;
+
     public MemberId Id => State.Id;
 
     /// <exception cref="IOException">The bytes are no report.</exception>
@@ -58,6 +61,7 @@ internal sealed record AutopilotReport(AutopilotState State, string Token, strin
                 IsLeaderless = reader.ReadBoolean(),
                 Lineage = Lineage.TryRead(reader.ReadBytes(reader.ReadUInt16())) ?? throw new IOException("its lineage cannot be read"),
                 Zone = reader.ReadString(),
+                Summary = reader.ReadString(),
             };
         }
         catch (FormatException exception)
@@ -86,6 +90,7 @@ internal sealed record AutopilotReport(AutopilotState State, string Token, strin
         writer.Write((ushort)lineage.Length);
         writer.Write(lineage);
         writer.Write(Zone);
+        writer.Write(Summary);
         return bytes.ToArray();
     }
 }

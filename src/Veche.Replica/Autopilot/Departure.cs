@@ -10,6 +10,7 @@ internal enum DepartureReason
     OlderCopy,
 
     FoundersLost,
+    OtherHistoryChosen,
 }
 
 /// <summary>When a member gives up its id. It takes the word only of a member whose history continues its own.</summary>
@@ -55,6 +56,7 @@ internal static class Departure
     {
         DepartureReason.Removed => "this member was removed from the cluster",
         DepartureReason.OlderCopy => "this member's data is older than what the cluster knows of it",
+        DepartureReason.OtherHistoryChosen => "an operator has chosen the other history",
         _ => "most founders have lost their identity before the cluster began",
     };
 

@@ -9,9 +9,18 @@ namespace Veche.Replica.Autopilot;
 /// <param name="BlocksJoin">The cluster's state may not fit beside it.</param>
 internal sealed record DataCopy(string Path, StoppedLog? Log, bool BlocksJoin);
 
+/// <summary>Whose data a directory holds.</summary>
+/// <param name="Id">The member.</param>
+/// <param name="ClusterId">Its cluster.</param>
+/// <param name="Missing">Says which of its two volumes is empty; null when the data is complete.</param>
+internal sealed record StoredMember(MemberId Id, ulong ClusterId, string? Missing = null);
+
 /// <summary>A process's data directory, as autopilot uses it. Every call may throw an <see cref="IOException"/>, and may be repeated after a crash.</summary>
 internal interface IAutopilotDirectory
 {
+    /// <summary>An operator has chosen against this member's history. Clearing it tells the operator that the member has decided.</summary>
+    bool IsAskedToLeave { get; set; }
+
     /// <summary>Null when none was saved.</summary>
     AutopilotState? Load();
 

@@ -1,13 +1,14 @@
-using Veche.Replica.Forks;
-
 namespace Veche.Replica.Autopilot;
 
 /// <summary>The processes that a member has found with data of another cluster, or of a fork of its own. Only an operator chooses between them.</summary>
 internal sealed class OtherHistories
 {
+    private const long RefreshNs = 10_000_000_000;
+
     /// <summary>The majority that this member waits for. Their silence does not end that; a restart does.</summary>
     private List<AutopilotReport> _majority = [];
     private string? _sides;
+    private long _describedNs;
 
     /// <summary>Shows both sides as they were found, and advises neither.</summary>
     public string Description { get; private set; } = string.Empty;
@@ -17,7 +18,7 @@ internal sealed class OtherHistories
     /// <summary>This member is alone, and the majority of a cluster that lists its address has run beside it. Clients would write to both.</summary>
     public bool IsOutnumbered => _majority.Count > 0;
 
-    public void Update(AutopilotState state, AutopilotOptions options, MemberView view, Survey survey)
+    public void Update(AutopilotState state, AutopilotOptions options, MemberView view, Survey survey, long nowNs)
     {
         List<AutopilotReport> found = [.. survey.Reports.Where(report => IsOther(report, state, options, view))];
         _majority.RemoveAll(known => survey.Reports.Except(found).Any(report => report.Address == known.Address));
@@ -34,9 +35,10 @@ internal sealed class OtherHistories
 
         // Each new text is logged, so it does not follow every write.
         string sides = $"{view.Configuration} {string.Join(' ', Reports.Select(static report => $"{report.Id}@{report.Address}"))}";
-        if (sides != _sides)
+        if (sides != _sides || nowNs - _describedNs > RefreshNs)
         {
             _sides = sides;
+            _describedNs = nowNs;
             Description = Describe(state, options, view);
         }
 
@@ -45,12 +47,12 @@ internal sealed class OtherHistories
 
     private string Describe(AutopilotState state, AutopilotOptions options, MemberView view)
     {
-        static string Side(string address, ulong cluster, IEnumerable<MemberAddress> members, long index) =>
-            $"{address} has cluster {cluster:x} with at least {index} entries and the members {AutopilotStep.List(members.Select(static member => member.Address))}";
+        static string Side(AutopilotReport report) =>
+            $"{report.Address} has cluster {report.State.ClusterId:x} with {(report.Summary.Length > 0 ? report.Summary : $"{report.CommitIndex} entries")}";
 
-        IEnumerable<string> others = Reports.Select(static report => Side(report.Address, report.State.ClusterId, report.State.Members, report.CommitIndex));
-        return $"there are two histories, and each may have writes that the other lacks. Here, {Side(options.Address, state.ClusterId, view.Members, view.SettledIndex)}. "
-            + $"In the other, {string.Join("; ", others)}. Nothing is deleted. To choose one, see docs/runbooks.md#two-histories";
+        return $"there are two histories, and each may have writes that the other lacks. Here, {options.Address} has cluster {state.ClusterId:x} with "
+            + $"{view.Summary}. In the other, {string.Join("; ", Reports.Select(Side))}. To keep either, run `veche autopilot leave --data-dir DIR` at each "
+            + "member of the side that you give up; their data is kept. See docs/runbooks.md#two-histories";
     }
 
     private static bool IsOther(AutopilotReport report, AutopilotState state, AutopilotOptions options, MemberView view)
@@ -61,8 +63,7 @@ internal sealed class OtherHistories
         }
 
         return report.State.ClusterId != state.ClusterId
-            || view.Lineage.Compare(report.Lineage, Math.Min(view.SettledIndex, report.CommitIndex)) == HistoryMatch.Forked
-            || view.Lineage.Contradicts(report.Lineage)
+            || view.Lineage.IsForkOf(report.Lineage, Math.Min(view.SettledIndex, report.CommitIndex))
 
             // A restore is older than every lineage, so a repeated one shows only by what the others have committed without its only voter.
             || (view.IsSuspended && view.IsOnlyVoter(state.Id) && report.CommitIndex > view.LastIndex);

@@ -112,6 +112,9 @@ internal sealed class Lineage
         return Array.Exists(_terms, own => own.RunId != 0 && theirs.GetValueOrDefault(own.Term, own.RunId) != own.RunId);
     }
 
+    /// <summary>True when two logs, which are both committed through an index, cannot be of one history.</summary>
+    public bool IsForkOf(Lineage other, long committedIndex) => Compare(other, committedIndex) == HistoryMatch.Forked || Contradicts(other);
+
     public bool Has(LogPosition position) => At(position.Index).Term == position.Term;
 
     public bool KnowsWriterOf(long index) => At(index).RunId != 0;

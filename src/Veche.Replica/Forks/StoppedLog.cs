@@ -7,6 +7,8 @@ namespace Veche.Replica.Forks;
 /// <summary>How far the log of a stopped member goes, and in which history.</summary>
 internal sealed record StoppedLog(Lineage Lineage, long LastIndex)
 {
+    public LogIdentity Identity { get; private init; }
+
     /// <summary>Changes nothing. Null without a log, and for one under repair, beside which the damaged files may hold more.</summary>
     /// <exception cref="IOException">It cannot be read.</exception>
     public static StoppedLog? Read(IDisk disk)
@@ -30,7 +32,7 @@ internal sealed record StoppedLog(Lineage Lineage, long LastIndex)
         var options = new LogOptions { Identity = header.Identity, InitialBase = new SnapshotPoint(LogPosition.Zero, Configuration.Empty) };
         LogRecovery recovery = WriteAheadLog.Open(new DryRunDisk(disk), options);
         using WriteAheadLog log = recovery.Log;
-        return new StoppedLog(LineageFile.Read(disk).FitTo(recovery.Start), log.Last.Index);
+        return new StoppedLog(LineageFile.Read(disk).FitTo(recovery.Start), log.Last.Index) { Identity = header.Identity };
     }
 
     /// <summary>

@@ -16,11 +16,14 @@ internal static class LeaderCondition
             member.Clock.NowNs);
 
     public static string? Of(MemberStatus status, MemberId self, int boundMs, long nowNs) =>
-        status.Leader.IsNone ? NoLeader(status.Configuration, self)
+        status.Leader.IsNone ? Fork(status) ?? NoLeader(status.Configuration, self)
         : Seconds(status.UncommittedSinceNs, boundMs, nowNs) is { } uncommitted ? $"member {status.Leader} leads, but has committed nothing for {uncommitted} s: {status.LastIndex - status.CommitIndex} entries wait for the disks of a quorum"
         : Seconds(status.UnappliedSinceNs, boundMs, nowNs) is { } unapplied
             ? $"nothing has been applied for {unapplied} s: {status.CommitIndex - status.AppliedIndex} committed entries wait for the state machine"
         : null;
+
+    private static string? Fork(MemberStatus status) =>
+        status.ForkedLeader.IsNone ? null : $"no leader: member {status.ForkedLeader} leads another history. See docs/runbooks.md#two-histories";
 
     private static string NoLeader(Configuration configuration, MemberId self) =>
         configuration.IsVoter(self) && configuration.PriorityOf(self) == 0

@@ -130,6 +130,7 @@ internal sealed class MembersService(
             (reply.Standby, reply.Role, reply.RoleProblem) = (standby, standby.RoleName(), standby.WhyNotFollowing() ?? string.Empty);
         }
 
+        MemberHistory.Describe(member, reply);
         MemberExposure.Describe(member.Options, reply);
         reply.Ailments.AddRange(Enum.GetValues<Ailments>()
             .Where(ailment => ailment != Ailments.None && status.Ailments.HasFlag(ailment))

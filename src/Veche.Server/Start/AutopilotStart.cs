@@ -1,8 +1,9 @@
 using Microsoft.Extensions.Logging;
 using Veche.Hosting;
 using Veche.Hosting.Peers;
-using Veche.Raft;
+using Veche.Log;
 using Veche.Replica.Autopilot;
+using Veche.Replica.Forks;
 using Veche.Server.Membership;
 using Veche.Server.Options;
 using Veche.Server.Options.Binding;
@@ -36,8 +37,8 @@ internal static class AutopilotStart
         AutopilotState state = await runner.FindPlaceAsync(
             known =>
             {
-                (MemberId, ulong)? stored = FindStored(options, known);
-                isStored = stored is not null;
+                StoredMember? stored = FindStored(options, known);
+                isStored = stored is { Missing: null };
                 return stored;
             },
             cancellationToken).ConfigureAwait(false);
@@ -75,11 +76,37 @@ internal static class AutopilotStart
         }
     }
 
-    private static (MemberId, ulong)? FindStored(ServerOptions options, AutopilotState known)
+    /// <summary>With <c>--wal-dir</c>, either volume may be lost alone.</summary>
+    private static StoredMember? FindIncomplete(ServerOptions options, AutopilotState known)
     {
+        string log = DataDirectory.LogOf(options);
+        if (MemberIdentityFile.Read(options.DataDirectory) is { } identity)
+        {
+            bool hasRun = known.Id == identity.Self && known.KnowsCluster;
+            return hasRun && !DataDirectory.HasLog(options) ? new StoredMember(identity.Self, identity.ClusterId, $"the log is missing from {log}") : null;
+        }
+
+        if (log != options.WalDirectory || !DataDirectory.HasLog(options) || Directory.Exists(DataDirectory.StoreIn(options.DataDirectory)))
+        {
+            return null;
+        }
+
+        using var disk = new RealDisk(log);
+        return StoppedLog.Read(disk)?.Identity is { } owner
+            ? new StoredMember(owner.MemberId, owner.ClusterId, $"{log} has a log, and its store is missing from {options.DataDirectory}")
+            : null;
+    }
+
+    private static StoredMember? FindStored(ServerOptions options, AutopilotState known)
+    {
+        if (options is { Memory: false, ForceNewCluster: false } && FindIncomplete(options, known) is { } incomplete)
+        {
+            return incomplete;
+        }
+
         if (!options.Memory && MemberIdentityFile.Read(options.DataDirectory) is { } identity)
         {
-            return (identity.Self, identity.ClusterId);
+            return new StoredMember(identity.Self, identity.ClusterId);
         }
 
         // The log goes aside with the id if autopilot made both. Any other log is not autopilot's to touch.

@@ -184,6 +184,7 @@ internal sealed class PartsStart
             OpenRoster = (_, _, _) => _follower,
             Calls = CallsOfPeers(reports),
             Describe = _follower.Describe,
+            Revision = () => _store.CurrentRevision,
             LogIsRead = _member.LogReaders.HasAny,
             StateIsLost = _store.AwaitsState,
             Rollbacks = _identity.IsWitness ? null : new RollbackFiles(rollbacks, _store, _writes, _log, TimeProvider.System),

@@ -47,7 +47,7 @@ public sealed record RollbackRecord
     /// <summary>Whether it is gone: yes, or unknown, when a snapshot took the place of this member's log and may hold it.</summary>
     public required string Lost { get; init; }
 
-    /// <summary>Why: <c>conflict</c> with another leader's entries, a <c>snapshot</c>, or the cluster was <c>superseded</c> by its standby.</summary>
+    /// <summary>Why: <c>conflict</c> with another leader's entries, a <c>snapshot</c>, a <c>fork</c>, or the cluster was <c>superseded</c> by its standby.</summary>
     public required string Cause { get; init; }
 
     /// <summary>What it was: put, delete_range, txn, …</summary>
@@ -100,6 +100,11 @@ public sealed record RollbackRecord
     /// <exception cref="IOException">It cannot be read.</exception>
     public static IReadOnlyList<RollbackRecord> ReadFile(string path)
     {
+        if (Directory.Exists(path))
+        {
+            throw new IOException($"{path} is a directory. `veche rollback extract {path} FILE` makes a rollback file of a kept copy");
+        }
+
         List<RollbackRecord> records = [];
         int number = 0;
         foreach (string line in LinesOf(path))
@@ -149,6 +154,21 @@ public sealed record RollbackRecord
 
             yield return line;
         }
+    }
+
+    internal RollbackRecord WithChange(Api.KeyValue kv, bool isDeletion)
+    {
+        string? key = TextOf(kv.Key.Span);
+        string? value = TextOf(kv.Value.Span);
+        return this with
+        {
+            Kind = isDeletion ? "delete_range" : "put",
+            Key = key,
+            KeyBase64 = key is null ? kv.Key.ToByteArray() : null,
+            Value = isDeletion ? null : value,
+            ValueBase64 = value is null ? kv.Value.ToByteArray() : null,
+            Lease = kv.Lease != 0 ? kv.Lease : null,
+        };
     }
 
     /// <summary>Bytes as text where they are text without control characters; otherwise null.</summary>

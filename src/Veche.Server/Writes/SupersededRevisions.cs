@@ -94,20 +94,8 @@ internal sealed class SupersededRevisions(string? directory, ulong clusterId, Ke
             });
         }
 
-        store.ReadRolledBack(forkRevision, change =>
-        {
-            (string? key, string? value) = (RollbackRecord.TextOf(change.Kv.Key.Span), RollbackRecord.TextOf(change.Kv.Value.Span));
-            write(common with
-            {
-                Index = change.Revision,
-                Kind = change.IsDeletion ? "delete_range" : "put",
-                Key = key,
-                KeyBase64 = key is null ? change.Kv.Key.ToByteArray() : null,
-                Value = change.IsDeletion ? null : value,
-                ValueBase64 = value is null ? change.Kv.Value.ToByteArray() : null,
-                Lease = change.Kv.Lease != 0 ? change.Kv.Lease : null,
-                ModRevision = change.ModRevisionAtFork,
-            });
-        });
+        store.ReadRolledBack(
+            forkRevision,
+            change => write(common.WithChange(change.Kv, change.IsDeletion) with { Index = change.Revision, ModRevision = change.ModRevisionAtFork }));
     }
 }

@@ -39,6 +39,8 @@ internal sealed class CarelessOperator
             ("forced starts", Force),
             ("addresses changed", machine => WithSome(machine, 0.7).ForEach(Move)),
             ("seeds left out", LeaveOutSeeds),
+            ("volumes not mounted", machine => WithSome(machine, 0.3).ForEach(Unmount)),
+            ("members asked to leave", machine => WithSome(machine, 0.5).ForEach(static one => one.Directory.IsAskedToLeave = true)),
         ];
         _actions.RemoveAll(_ => _random.Chance(0.6));
         _actions.Add(("outages", machine => WithSome(machine, 0.6).ForEach(lost => Restart(lost, 6 * Second))));
@@ -176,6 +178,21 @@ internal sealed class CarelessOperator
         machine.Forces = true;
         Restart(machine, Second);
         World.Later(_random.Below(8 * Second), () => machine.Forces = false);
+    }
+
+    private void Unmount(Machine machine)
+    {
+        MachineDirectory directory = machine.Directory;
+        directory.LacksVolume = directory.Identity is not null;
+        Restart(machine, Second);
+        World.Later(_random.Below(6 * Second), () =>
+        {
+            if (directory.LacksVolume)
+            {
+                directory.LacksVolume = false;
+                Machines.FindAll(one => one.Directory == directory).ForEach(one => Restart(one, Second));
+            }
+        });
     }
 
     private void Move(Machine machine)

@@ -69,7 +69,8 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
             return;
         }
 
-        _driver.Open(_ => Directory.Identity is { } stored ? (stored.MemberId, stored.ClusterId) : null);
+        string? missing = Directory.LacksVolume ? "a volume is missing" : null;
+        _driver.Open(_ => Directory.Identity is { } stored ? new StoredMember(stored.MemberId, stored.ClusterId, missing) : null);
         Continue();
     });
 
@@ -219,7 +220,7 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
                 return;
             }
 
-            string[] addresses = [.. options.Seeds, .. (view?.Members ?? State.Members).Select(static member => member.Address)];
+            string[] addresses = [.. options.Seeds, .. _driver!.KnownMembers(view).Select(static member => member.Address)];
             Ask(fleet.Machines.FindAll(machine => addresses.Contains(machine.Address)), more => Decide(options, view, new Survey(
                 [.. members.Reports.Concat(more).DistinctBy(static report => (report.Id, report.Address))])
             {

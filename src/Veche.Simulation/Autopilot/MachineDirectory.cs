@@ -17,6 +17,11 @@ internal sealed class MachineDirectory : IAutopilotDirectory
     /// <summary>Whose log <see cref="Files"/> holds; null without one.</summary>
     public LogIdentity? Identity { get; set; }
 
+    /// <summary>The process finds only a part of its member's data.</summary>
+    public bool LacksVolume { get; set; }
+
+    public bool IsAskedToLeave { get; set; }
+
     public ulong Incarnation { get; set; }
 
     public List<(string Path, VirtualDisk Files, LogIdentity Identity)> Copies { get; private init; } = [];
@@ -41,6 +46,7 @@ internal sealed class MachineDirectory : IAutopilotDirectory
 
         Files = new VirtualDisk();
         Identity = null;
+        LacksVolume = false;
     }
 
     public IReadOnlyList<DataCopy> ReadCopies() => Copies.ConvertAll(copy => new DataCopy(copy.Path, StoppedLog.Read(copy.Files), BlocksJoin: Files.IsFull));

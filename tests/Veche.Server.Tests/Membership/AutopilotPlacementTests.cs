@@ -38,6 +38,25 @@ public sealed class AutopilotPlacementTests
         await UntilAsync(() => spare.Status!.Configuration is { AllMembers.Count: 2 } members && members.IsVoter(spare.Id));
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("-wal")]
+    [Trait("Category", "Slow")]
+    public async Task A_member_that_has_lost_one_of_two_volumes_is_replaced(string lost)
+    {
+        static ServerOptions Split(ServerOptions options) => Piloted(options, 3) with { WalDirectory = options.DataDirectory + "-wal" };
+        await using TestCluster cluster = Clusters.Create(new TestClusterOptions { Members = 3, OnDisk = true });
+        await Task.WhenAll(cluster.Members.Select(static member => member.StartAsync(Split)));
+        TestMember victim = cluster.Members[2];
+        await UntilAsync(() => victim.Server.Member.Options.AutopilotRunner!.Status.Activity == Replica.AutopilotActivity.Idle);
+        Raft.MemberId old = victim.Id;
+        await cluster.StopAsync(victim);
+        Directory.Delete(victim.Options.DataDirectory + lost, recursive: true);
+
+        await victim.StartAsync(Split);
+        await UntilAsync(() => victim.Status!.Configuration is { AllMembers.Count: 3 } members && members.IsVoter(victim.Id) && !members.Contains(old));
+    }
+
     private static ServerOptions Piloted(ServerOptions options, int size) => options with
     {
         Autopilot = ServerOptionsParser.Parse(

@@ -1,0 +1,28 @@
+using Google.Protobuf;
+using Veche.Api.Members;
+using Veche.Replica.Autopilot;
+using Veche.Replica.Forks;
+
+namespace Veche.Server.Membership;
+
+/// <summary>Lets a tool that asks several members tell whether they have one history. The members themselves may not know of each other.</summary>
+internal static class MemberHistory
+{
+    public static void Describe(MemberContext member, DescribeReply reply)
+    {
+        if (member.Host is not Hosting.ReplicaHost host)
+        {
+            return;
+        }
+
+        Replica.Autopilot.MemberView view = host.View(Expulsion.None);
+        reply.Lineage = ByteString.CopyFrom(view.Lineage.Write());
+        reply.CommitIndex = view.CommitIndex;
+        reply.History = view.Summary;
+    }
+
+    public static bool AreForked(DescribeReply one, DescribeReply other) =>
+        Lineage.TryRead(one.Lineage.Span) is { } own
+        && Lineage.TryRead(other.Lineage.Span) is { } theirs
+        && own.IsForkOf(theirs, Math.Min(one.CommitIndex, other.CommitIndex));
+}

@@ -1,0 +1,110 @@
+using Google.Protobuf;
+using Veche.Api;
+using Veche.Server;
+using Veche.Server.Semantics;
+
+namespace Veche.Cli.Tests.Client;
+
+/// <summary>A member is copied, and both sides go on with random writes under the same ids, terms and revisions.</summary>
+public sealed class KeptCopyTests : IDisposable
+{
+    private readonly string _home = Directory.CreateTempSubdirectory("veche-").FullName;
+
+    public void Dispose() => Directory.Delete(_home, recursive: true);
+
+    [Theory]
+    [InlineData(1, false, false)]
+    [InlineData(2, true, true)]
+    [InlineData(3, true, false)]
+    public async Task The_writes_of_a_copy_are_applied_again_and_those_of_the_cluster_stay(int seed, bool compacts, bool knowsFork)
+    {
+        var random = new Random(seed);
+        VecheServer first = await StartAsync("kept");
+        await WriteAsync(first, random, compacts: false);
+        long fork = first.Member.Store.CurrentRevision;
+        Api.Members.DescribeReply shared = HistoryOf(first);
+        await first.DisposeAsync();
+        Copy("kept", "live");
+        Copy("kept/store", "old-store");
+
+        VecheServer given = await StartAsync("kept");
+        await WriteAsync(given, random, compacts);
+        Dictionary<string, string> kept = StateOf(given);
+        string file = Path.Combine(_home, "lost.jsonl");
+        await using VecheServer live = await StartAsync("live");
+        await live.Member.Host.ReadBarrierAsync();
+        string[] extract = ["rollback", "extract", Path.Combine(_home, "kept"), file, $"--endpoints={live.ClientAddresses[0]}"];
+        Assert.Contains("a member runs on", (await Run.CommandAsync(extract)).Error, StringComparison.Ordinal);
+        Assert.True(Server.Membership.MemberHistory.AreForked(HistoryOf(given), HistoryOf(live)));
+        Assert.False(Server.Membership.MemberHistory.AreForked(HistoryOf(given), shared));
+        await given.DisposeAsync();
+
+        // As after a crash, its writes are only in its log.
+        Directory.Delete(Path.Combine(_home, "kept/store"), recursive: true);
+        Copy("old-store", "kept/store");
+        HashSet<string> changed = await WriteAsync(live, random, compacts);
+        Dictionary<string, string> before = StateOf(live);
+        Ended extracted = await Run.CommandAsync(knowsFork ? [.. extract, $"--fork-revision={fork}"] : extract);
+        Assert.True(extracted.Code == 0, extracted.Error);
+        Assert.Contains("exists", (await Run.CommandAsync(extract)).Error, StringComparison.Ordinal);
+        await Run.CommandAsync("rollback", "reapply", file, extract[^1]);
+
+        Dictionary<string, string> after = StateOf(live);
+        IReadOnlyList<RollbackRecord> records = RollbackRecord.ReadFile(file);
+        Assert.All(changed.Where(before.ContainsKey), key => Assert.Equal(before[key], after[key]));
+        Assert.Equal(compacts && !knowsFork, records.Any(static record => record.Lost == "unknown"));
+        string[] lacking = [.. kept.Keys.Union(after.Keys).Except(changed).Where(key => kept.GetValueOrDefault(key) != after.GetValueOrDefault(key))];
+        Assert.Empty(compacts && !knowsFork ? lacking.Except(records.Select(static record => record.Key)) : lacking);
+        Assert.Equal(["kept", "live", "lost.jsonl", "old-store"], Directory.GetFileSystemEntries(_home).Select(Path.GetFileName).Order());
+    }
+
+    private static Api.Members.DescribeReply HistoryOf(VecheServer server)
+    {
+        var reply = new Api.Members.DescribeReply();
+        Server.Membership.MemberHistory.Describe(server.Member, reply);
+        return reply;
+    }
+
+    private static Dictionary<string, string> StateOf(VecheServer server) =>
+        server.Member.Store.Range(new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) }).Kvs
+            .ToDictionary(static kv => kv.Key.ToStringUtf8(), static kv => kv.Value.ToStringUtf8());
+
+    private static async Task<HashSet<string>> WriteAsync(VecheServer server, Random random, bool compacts)
+    {
+        using var channel = Grpc.Net.Client.GrpcChannel.ForAddress(server.ClientAddresses[0]);
+        var kv = new KV.KVClient(channel);
+        HashSet<string> changed = [];
+        for (int i = 0; i < 30; i++)
+        {
+            var request = new TxnRequest();
+            foreach (int number in Enumerable.Range(0, 4).Select(_ => random.Next(200)).Distinct())
+            {
+                changed.Add($"k{number}");
+                var key = ByteString.CopyFromUtf8($"k{number}");
+                request.Success.Add(random.Next(4) == 0
+                    ? new RequestOp { RequestDeleteRange = new() { Key = key } }
+                    : new RequestOp { RequestPut = new() { Key = key, Value = ByteString.CopyFromUtf8($"v{random.Next()}") } });
+            }
+
+            long revision = (await kv.TxnAsync(request)).Header.Revision;
+            if (compacts && i == 20)
+            {
+                await kv.CompactAsync(new CompactionRequest { Revision = revision });
+            }
+        }
+
+        return changed;
+    }
+
+    private Task<VecheServer> StartAsync(string name) => Run.MemberAsync(options => options with { Memory = false, DataDirectory = Path.Combine(_home, name) });
+
+    private void Copy(string from, string to)
+    {
+        foreach (string file in Directory.GetFiles(Path.Combine(_home, from), "*", SearchOption.AllDirectories))
+        {
+            string target = Path.Combine(_home, to, Path.GetRelativePath(Path.Combine(_home, from), file));
+            Directory.CreateDirectory(Path.GetDirectoryName(target)!);
+            File.Copy(file, target);
+        }
+    }
+}

@@ -1,0 +1,84 @@
+using Veche.Raft;
+using Veche.Replica.Autopilot;
+
+namespace Veche.Replica.Tests;
+
+/// <summary>What the driver remembers between rounds, and does to its directory.</summary>
+public sealed class AutopilotDriverTests
+{
+    private const ulong Cluster = 77;
+
+    private static readonly AutopilotOptions Options = new("a", "token", 3, [], TimeSpan.FromMinutes(10));
+    private static readonly MemberAddress[] Members = [new(new MemberId(1), "a"), new(new MemberId(2), "b"), new(new MemberId(3), "c")];
+
+    private readonly Folder _folder = new();
+    private readonly AutopilotDriver _driver;
+
+    public AutopilotDriverTests() => _driver = new AutopilotDriver(_folder, static () => new MemberId(9), static (_, failure) => throw failure);
+
+    [Theory]
+    [InlineData(Cluster, true, true)]
+    [InlineData(Cluster, false, false)]
+    [InlineData(Cluster + 1, true, false)]
+    public void Half_of_a_member_is_touched_only_when_its_cluster_has_added_the_process_anew(ulong cluster, bool isAdded, bool joins)
+    {
+        _driver.Open(static _ => new StoredMember(Members[0].Id, Cluster, "the log is missing"));
+        AutopilotReport peer = ReportOf(Members[1], cluster) with { Members = isAdded ? [Members[1], new(_driver.State.Id, "a")] : Members };
+        _driver.Next(Options, view: null, new Survey([peer]), pauses: null, nowNs: 0);
+        Assert.Equal(joins ? ["1 is Removed", "1 goes aside", "9 is Member"] : [], _folder.Changes);
+    }
+
+    [Theory]
+    [InlineData(Cluster, false, false)]
+    [InlineData(Cluster + 1, false, true)]
+    [InlineData(Cluster + 1, true, false)]
+    public void A_request_to_leave_counts_only_for_this_process_and_beside_another_history(ulong cluster, bool isLeftOver, bool leaves)
+    {
+        _folder.IsAskedToLeave = isLeftOver;
+        _driver.Open(static _ => new StoredMember(Members[0].Id, Cluster));
+        _folder.IsAskedToLeave |= !isLeftOver;
+        _driver.Next(Options, ViewOf(Members), new Survey([ReportOf(Members[1], cluster)]), pauses: null, nowNs: 0);
+        Assert.Equal((leaves, false), (_driver.State.Phase == AutopilotPhase.Removed, _folder.IsAskedToLeave));
+    }
+
+    [Fact]
+    public void An_emptied_member_that_no_seed_names_is_asked_until_the_cluster_has_its_size()
+    {
+        _driver.Open(static _ => new StoredMember(Members[0].Id, Cluster));
+        AutopilotReport spare = ReportOf(Members[2], 0) with { State = new AutopilotState(new MemberId(4)), HasEntries = false };
+        MemberAddress[] replaced = [.. Members[..2], new(new MemberId(5), "d")];
+        foreach ((MemberAddress[] members, bool isAsked) in new[] { (Members, true), (Members[..2], true), (replaced, false) })
+        {
+            _driver.Next(Options, ViewOf(members), new Survey([spare]), pauses: null, nowNs: 0);
+            Assert.Equal(isAsked, _driver.KnownMembers(ViewOf(members)).Contains(Members[2]));
+        }
+    }
+
+    private static MemberView ViewOf(MemberAddress[] members) =>
+        new(Configuration.Of(members.Select(static member => member.Id)), members, MemberId.None, 2, 10) { IsCommitted = true, HasEntries = true };
+
+    private static AutopilotReport ReportOf(MemberAddress member, ulong cluster) => new(
+        new AutopilotState(member.Id) { Phase = AutopilotPhase.Member, ClusterId = cluster }, "token", member.Address, 3, new(AutopilotActivity.Idle, string.Empty))
+    {
+        HasEntries = true,
+    };
+
+    private sealed class Folder : IAutopilotDirectory
+    {
+        public List<string> Changes { get; } = [];
+
+        public bool IsAskedToLeave { get; set; }
+
+        public AutopilotState? Load() => null;
+
+        public void Save(AutopilotState state) => Changes.Add($"{state.Id} is {state.Phase}");
+
+        public void PutAside(MemberId member) => Changes.Add($"{member} goes aside");
+
+        public IReadOnlyList<DataCopy> ReadCopies() => [];
+
+        public bool Exists(DataCopy copy) => false;
+
+        public void Delete(DataCopy copy) => Changes.Add($"{copy.Path} is deleted");
+    }
+}

@@ -13,6 +13,7 @@ var hosts = members.Select(member => ReplicaHost.Start(
         Id = member.Key,
         ClusterId = 42,
         InitialMembers = members,
+        IsolatesFailures = true,
         Listen = [new IPEndPoint(IPAddress.Loopback, member.Value.Port)],
         DataDirectory = args.Length > 0 ? Path.Combine(args[0], member.Key.ToString()) : null,
     },

@@ -24,6 +24,8 @@ public sealed class Inventory : ImmutableStateMachine<Stock>
         Handle<ReleaseExpired, int>("release", Apply);
     }
 
+    public override bool IsolatesFailures => true;
+
     private bool Apply(Restock restock)
     {
         State = restock.Count > 0 ? State.Add(restock.Sku, restock.Count) : State;

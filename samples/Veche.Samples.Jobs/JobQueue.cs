@@ -19,6 +19,8 @@ internal sealed class JobQueue : ImmutableStateMachine<Backlog>
         Handle<ReleaseOverdue, int>("release", Release);
     }
 
+    public override bool IsolatesFailures => true;
+
     /// <summary>An earlier version of this service proposed plain bytes, which may still be in the log.</summary>
     protected override object? Apply(ReadOnlySpan<byte> command) => JsonSerializer.Deserialize(command, Formats.Default.UntypedCommand) switch
     {

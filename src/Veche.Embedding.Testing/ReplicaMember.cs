@@ -129,6 +129,7 @@ public sealed class ReplicaMember<TStateMachine>
             new HostApplicationBuilderSettings { ContentRootPath = _cluster.Directory.CreateSubdirectory(Name).FullName });
         builder.Configuration["Replica:Id"] = Id.Value.ToString(CultureInfo.InvariantCulture);
         builder.Services.AddSingleton<IHostLifetime, TestLifetime>();
+        builder.Services.AddSingleton(new StateDirectory(Path.Combine(builder.Environment.ContentRootPath, "state")));
         builder.Services.AddReplica<TStateMachine>(settings =>
         {
             settings.ClusterId = _cluster.ClusterId;

@@ -109,6 +109,13 @@ public sealed class Simulator<TStateMachine>
     /// </summary>
     public Simulator<TStateMachine> RetryBlindly() => With(_subject with { RetriesBlindly = true });
 
+    /// <summary>
+    /// A handler may throw this for a bad input. With <see cref="TypedStateMachine.IsolatesFailures"/> and a state that can be rolled back, the command must
+    /// then fail at every member, and is left out of an invariant's history. Any other exception fails the simulation.
+    /// </summary>
+    public Simulator<TStateMachine> AllowFailure<TException>()
+        where TException : Exception => With(_subject with { Expected = [.. _subject.Expected, typeof(TException)] });
+
     /// <summary>The application's <see cref="ReplicaSettings.StateComparison"/>, by which states must also be equal. Default <see cref="StateComparison.AnyOrder"/>.</summary>
     public Simulator<TStateMachine> CompareStates(StateComparison comparison) => With(_subject with { Comparison = comparison });
 

@@ -122,6 +122,12 @@ public interface IReplica<TStateMachine>
     /// <inheritdoc cref="ReplicaHost.ActivateAsync"/>
     Task ActivateAsync(CancellationToken cancellationToken = default) => throw Unsupported();
 
+    /// <inheritdoc cref="ReplicaHost.Stuck"/>
+    StuckEntry? Stuck => null;
+
+    /// <inheritdoc cref="ReplicaHost.SkipAsync"/>
+    Task SkipAsync(long index, CancellationToken cancellationToken = default) => throw Unsupported();
+
     /// <inheritdoc cref="ReplicaHost.SnapshotAsync"/>
     Task<long> SnapshotAsync(CancellationToken cancellationToken = default) => throw Unsupported();
 

@@ -15,6 +15,11 @@ internal interface IReplicaHealth
     /// <summary>Null before the application is started.</summary>
     AgreementStatus? Agreement { get; }
 
+    StuckEntry? Stuck { get; }
+
+    /// <summary>Null unless the state machine is typed.</summary>
+    (int Code, int Active, bool AwaitsActivation)? Versions { get; }
+
     /// <summary>Null when it is off.</summary>
     AutopilotStatus? Autopilot { get; }
 

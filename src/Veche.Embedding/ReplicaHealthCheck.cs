@@ -9,24 +9,28 @@ internal sealed class ReplicaHealthCheck(IReplicaHealth replica) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        string? ailment = replica switch
-        {
-            { Failure: { } failure } => $"The member has stopped itself: {failure.Message}",
-            { Status: null } => "The member is not started yet.",
-            { Status.Leader.IsNone: true, Autopilot: { } autopilot } => $"No leader is known. Autopilot is {autopilot}.",
-            { Status.Configuration.AllMembers.Count: 0 } => "The member is new and has not received the cluster's state yet. Add it with AddMemberAsync.",
-            { Agreement.Differs: { } differs } => $"The member serves nothing: {differs}.",
-            { Agreement.NoMajority: { } noMajority } => $"No state can be trusted: {noMajority}.",
-            { Status.Leader.IsNone: true } => "No leader is known: fewer than a majority of the members reach each other, or an election is under way.",
-            { Status.Trust: StateTrust.Reseeding } => "The state is damaged and is being replaced by that of another member.",
-            { Status.Ailments: not Ailments.None and var ailments } => $"{ailments} makes no progress.",
-            { HasCaughtUp: false } => "The member has not caught up with the leader since its start.",
-            { Agreement.IsPending: true } => "The state has not been compared with the other members' yet.",
-            _ => null,
-        };
+        string? ailment = AilmentOf(replica);
         return Task.FromResult(new HealthCheckResult(
             ailment is null ? HealthStatus.Healthy : context.Registration.FailureStatus, ailment, replica.Failure, DataOf(replica)));
     }
+
+    /// <summary>Null while it is healthy.</summary>
+    public static string? AilmentOf(IReplicaHealth replica) => replica switch
+    {
+        { Failure: { } failure } => $"The member has stopped itself: {failure.Message}",
+        { Status: null } => "The member is not started yet.",
+        { Stuck: { } stuck } => $"The member applies no more entries: {stuck}.",
+        { Status.Leader.IsNone: true, Autopilot: { } autopilot } => $"No leader is known. Autopilot is {autopilot}.",
+        { Status.Configuration.AllMembers.Count: 0 } => "The member is new and has not received the cluster's state yet. Add it with AddMemberAsync.",
+        { Agreement.Differs: { } differs } => $"The member serves nothing: {differs}.",
+        { Agreement.NoMajority: { } noMajority } => $"No state can be trusted: {noMajority}.",
+        { Status.Leader.IsNone: true } => "No leader is known: fewer than a majority of the members reach each other, or an election is under way.",
+        { Status.Trust: StateTrust.Reseeding } => "The state is damaged and is being replaced by that of another member.",
+        { Status.Ailments: not Ailments.None and var ailments } => $"{ailments} makes no progress.",
+        { HasCaughtUp: false } => "The member has not caught up with the leader since its start.",
+        { Agreement.IsPending: true } => "The state has not been compared with the other members' yet.",
+        _ => null,
+    };
 
     private static Dictionary<string, object>? DataOf(IReplicaHealth replica) => replica.Status is not { } status ? null : new()
     {

@@ -51,6 +51,10 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
 
     public Exception? Failure => _host?.Failure;
 
+    public StuckEntry? Stuck => _host?.Stuck;
+
+    public (int Code, int Active, bool AwaitsActivation)? Versions => _typed is null ? null : (_typed.CodeVersion, _typed.Active?.Version ?? 1, _typed.AwaitsActivation);
+
     public IReplicaHost Host => Member;
 
     public MemberStatus? Status => _host?.Status;
@@ -153,6 +157,8 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
     public Task ResumeAutopilotAsync(CancellationToken cancellationToken = default) => RequireAutopilot().SwitchAsync(pauses: false, cancellationToken);
 
     public Task ActivateAsync(CancellationToken cancellationToken = default) => Member.ActivateAsync(cancellationToken);
+
+    public Task SkipAsync(long index, CancellationToken cancellationToken = default) => Member.SkipAsync(index, cancellationToken);
 
     public Task<long> SnapshotAsync(CancellationToken cancellationToken = default) => Member.SnapshotAsync(cancellationToken);
 

@@ -76,8 +76,10 @@ public static class ReplicaServices
         // The state machine itself is no service: a consumer could read it while it changes.
         services.AddKeyedSingleton(name, (provider, _) =>
         {
-            TStateMachine stateMachine = ActivatorUtilities.CreateInstance<TStateMachine>(provider);
             ReplicaSettings bound = provider.GetRequiredService<IOptionsMonitor<ReplicaSettings>>().Get(name);
+            bool keepsFiles = typeof(TStateMachine).GetConstructors()
+                .Any(static constructor => constructor.GetParameters().Any(static parameter => parameter.ParameterType == typeof(StateDirectory)));
+            TStateMachine stateMachine = ActivatorUtilities.CreateInstance<TStateMachine>(provider, keepsFiles ? [StateDirectory.Of(bound, provider)] : []);
             return new ReplicaService<TStateMachine>(name, stateMachine, bound.ToOptions(), provider.GetService<ILoggerFactory>())
             {
                 Pilot = bound.Autopilot.IsOn ? new EmbeddedAutopilot(name, bound, provider) : null,

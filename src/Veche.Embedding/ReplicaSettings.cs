@@ -63,6 +63,9 @@ public sealed class ReplicaSettings
     /// <inheritdoc cref="ReplicaHostOptions.VerifiesReplay"/>
     public bool VerifiesReplay { get; set; } = true;
 
+    /// <inheritdoc cref="ReplicaHostOptions.IsolatesFailures"/>
+    public bool IsolatesFailures { get; set; }
+
     /// <summary>
     /// Changes what has no place in configuration, such as TLS between members or how often snapshots are taken. Several are applied in order.
     /// </summary>
@@ -123,6 +126,7 @@ public sealed class ReplicaSettings
             RequestTimeoutMs = (int)RequestTimeout.TotalMilliseconds,
             HoldsActivation = HoldsActivation,
             VerifiesReplay = VerifiesReplay,
+            IsolatesFailures = IsolatesFailures,
             StateCheckInterval = StateCheckInterval,
             StateComparison = StateComparison,
         });

@@ -23,7 +23,7 @@ public sealed partial class ReplicaHost
             throw new RefusedException(RefusalReason.StateDiffers, "this member is a witness, or its state is being replaced; ask another member");
         }
 
-        await ReplicaBackup.WriteAsync(destination, _options.ClusterId, captured, cancellationToken).ConfigureAwait(false);
+        await ReplicaBackup.WriteAsync(destination, _options.ClusterId, captured, _storage.Replay?.ActiveTypes() ?? [], cancellationToken).ConfigureAwait(false);
         return captured.Point.Position.Index;
     }
 }

@@ -63,6 +63,11 @@ public sealed partial class ReplicaHost
             Roster.Observe(write);
         }
 
+        if (_failures?.Stepped(_output, _replica.Core) == true)
+        {
+            _state.Wake();
+        }
+
         _commands.NoteDispatched(_output.Dispatched);
         if (_output.Lineage is { } lineage)
         {

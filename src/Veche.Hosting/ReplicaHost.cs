@@ -60,6 +60,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
     /// <summary>Null when the state machine hashes itself, and at a witness.</summary>
     private readonly StateAgreement? _agreement;
+    private readonly FailureIsolation? _failures;
 
     private ReplicaHost(
         ReplicaHostOptions options, IStateMachine stateMachine, ICallHandler? calls, IReplicaObserver? observer, ILogger? logger, OpenedStorage storage)
@@ -115,6 +116,9 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         Activator = stateMachine.Unwrapped is TypedStateMachine typed && !options.IsWitness ? new CodeActivator(this, typed, options, _log) : null;
         _agreement = options.IsWitness || stateMachine.HashesItself ? null : new StateAgreement(this, stateMachine, storage, _log, _life);
         peerCalls.Add([Activator?.ToPeerCall(), _agreement?.ToPeerCall(), options.Autopilot?.ToPeerCall(), .. options.Calls]);
+        _failures = storage.Failures is { } failures ? new FailureIsolation(this, failures, _log, _life) : null;
+        RecordExchange? records = storage.Replay is { } replay ? new RecordExchange(this, replay, _log, _life) : null;
+        peerCalls.Add(_failures?.ToPeerCall(), records?.ToPeerCall());
         _calls = new CallTable(Id, peerCalls, _links, _life, _sweeps, Clock, options.RequestTimeoutMs, firstNumber);
         _status = new StatusBoard(_replica, Clock, _links, _metrics, _log, observer) { MembersChanged = FollowIdentities };
         _space = new DiskSpace(options, stateMachine, storage.Log, storage.Disk, _status, _life, _metrics, _log, HandOverAsync);
@@ -123,7 +127,14 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
             storage.Log, _space, new CommitHintWriter(storage, _log), SaveLineage, options.Rollbacks, _loop, _metrics, _life,
             new StallWatch(Clock, _log));
         _state = new StateThread(Id, stateMachine, _replica.Core.ConfigurationAt(_replica.Applied.Index), storage.Snapshots, _space.State, _commands, _loop,
-            _metrics, _log, _life, new StallWatch(Clock, _log), reason => Distrust(reason)) { Batcher = _batcher, Agreement = _agreement, Replay = storage.Replay };
+            _metrics, _log, _life, new StallWatch(Clock, _log), reason => Distrust(reason))
+        {
+            Batcher = _batcher,
+            Agreement = _agreement,
+            Replay = storage.Replay,
+            Records = records,
+            Failures = _failures,
+        };
         _saver = new StateSaver(stateMachine, _state, _space.State, storage.Snapshots, storage.Log, _loop, _metrics, _log, _life);
         _exchange = new SnapshotExchange(options, stateMachine, _state, storage.Snapshots, _links, dialer, _loop, _metrics, _log, _life)
         {

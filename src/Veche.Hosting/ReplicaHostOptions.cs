@@ -157,6 +157,12 @@ public sealed record ReplicaHostOptions
     /// </summary>
     public bool VerifiesReplay { get; init; } = true;
 
+    /// <summary>
+    /// Turns <see cref="TypedStateMachine.IsolatesFailures"/> on without new code, also for an <see cref="InMemoryStateMachine"/>. Set it at all members, and
+    /// keep it. Default false.
+    /// </summary>
+    public bool IsolatesFailures { get; init; }
+
     /// <summary>Keeps what is rolled back. Null, the default, keeps nothing.</summary>
     public IRollbackKeeper? Rollbacks { get; init; }
 

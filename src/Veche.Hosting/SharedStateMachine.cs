@@ -51,6 +51,7 @@ public sealed class SharedStateMachine<TStateMachine>(TStateMachine inner) : ISt
     public TResult Read<TResult>(Func<TStateMachine, TResult> read)
     {
         ArgumentNullException.ThrowIfNull(read);
+        IDisposable? pinned;
         _lock.EnterReadLock();
         try
         {
@@ -64,16 +65,20 @@ public sealed class SharedStateMachine<TStateMachine>(TStateMachine inner) : ISt
                 throw new RefusedException(RefusalReason.StateDiffers, differs);
             }
 
-            TResult result = read(inner);
-            return result is Task
-                ? throw new ArgumentException(
-                    "The read returned a task, which would go on reading while the state changes. Read what is needed first, and await afterwards.",
-                    nameof(read))
-                : result;
+            pinned = (inner as TypedStateMachine)?.PinForRead();
+            if (pinned is null)
+            {
+                return RefuseTask(read);
+            }
         }
         finally
         {
             _lock.ExitReadLock();
+        }
+
+        using (pinned)
+        {
+            return RefuseTask(read);
         }
     }
 
@@ -136,6 +141,15 @@ public sealed class SharedStateMachine<TStateMachine>(TStateMachine inner) : ISt
         Interlocked.Exchange(ref _changed, null)?.SetResult();
     }
 
+    private TResult RefuseTask<TResult>(Func<TStateMachine, TResult> read)
+    {
+        TResult result = read(inner);
+        return result is Task
+            ? throw new ArgumentException(
+                "The read returned a task, which would go on reading while the state changes. Read what is needed first, and await afterwards.", nameof(read))
+            : result;
+    }
+
     private void EndChange()
     {
         _lock.ExitWriteLock();
@@ -149,7 +163,7 @@ public sealed class SharedStateMachine<TStateMachine>(TStateMachine inner) : ISt
         {
             change();
         }
-        catch (Exception exception) when (exception is not StateFullException)
+        catch (Exception exception) when (exception is not (StateFullException or StateMachineFailedException { IsRolledBack: true }))
         {
             // Perhaps half of the change is in the state.
             _unreadable = exception.Message;

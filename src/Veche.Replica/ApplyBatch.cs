@@ -1,4 +1,5 @@
 using Veche.Raft;
+using Veche.Replica.Failures;
 
 namespace Veche.Replica;
 
@@ -38,6 +39,20 @@ public sealed class ApplyBatch
 
     /// <summary>The result of an entry.</summary>
     public object? ResultOf(int position) => _results[position];
+
+    internal void Skip(int position, Exception? cause)
+    {
+        _results[position] = new SkippedCommand(_entries[position].Data, cause);
+        _entries[position] = _entries[position] with { Kind = EntryKind.NoOp, Data = default };
+    }
+
+    /// <summary>Drops the entries from an index of the log on.</summary>
+    internal void EndBefore(long index)
+    {
+        int kept = (int)(index - _entries[0].Position.Index);
+        _results.RemoveRange(kept, Count - kept);
+        _entries.RemoveRange(kept, Count - kept);
+    }
 
     /// <summary>Empties the batch for reuse.</summary>
     public void Clear()

@@ -31,7 +31,7 @@ public abstract class InMemoryStateMachine : IStateMachine
                 }
                 catch (Exception exception) when (exception is not StateDamagedException)
                 {
-                    throw new StateMachineFailedException(GetType(), entry.Position, exception);
+                    throw new StateMachineFailedException(GetType(), entry.Position, exception) { IsOfHandler = true };
                 }
             }
 

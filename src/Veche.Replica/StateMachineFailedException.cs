@@ -3,8 +3,8 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>
-/// A state machine has thrown while it applied an entry. Its member stops itself: the entry is committed, so it can be neither skipped nor taken back, and what
-/// it has half changed is never shown or saved. <see cref="Exception.InnerException"/> is what it threw, with its stack.
+/// A state machine has thrown while it applied a committed entry. Without <see cref="TypedStateMachine.IsolatesFailures"/>, its member stops itself. What it has
+/// half changed is never shown or saved. <see cref="Exception.InnerException"/> is what it threw, with its stack.
 /// </summary>
 public sealed class StateMachineFailedException : Exception
 {
@@ -13,8 +13,14 @@ public sealed class StateMachineFailedException : Exception
     /// <param name="at">The entry, or the first one of those that were applied together.</param>
     /// <param name="thrown">What it threw.</param>
     public StateMachineFailedException(Type stateMachine, LogPosition at, Exception thrown)
-        : base($"{stateMachine.Name} threw {thrown.GetType().Name} when it applied entry {at.Index}: {thrown.Message.TrimEnd('.')}. The same happens at every member with this code and after every start, until Apply takes this entry.", thrown) => At = at;
+        : base($"{stateMachine.Name} threw {thrown.GetType().Name} when it applied entry {at.Index}: {thrown.Message.TrimEnd('.')}. The same happens at every member with this code and after every start, until Apply takes this entry. With IsolatesFailures at all members, an operator can see and skip it.", thrown) => At = at;
 
     /// <summary>The entry, or the first one of those that were applied together.</summary>
     public LogPosition At { get; }
+
+    /// <summary>A handler or a migration has thrown, at exactly that entry. The entries before it are applied, and have their results.</summary>
+    internal bool IsOfHandler { get; init; }
+
+    /// <summary>The state is as it was before that entry.</summary>
+    internal bool IsRolledBack { get; init; }
 }

@@ -26,6 +26,8 @@ public static class Scenarios
         ["elections"] = ("leaders change many times a second, in the middle of replication", Elections),
         [Embedded.EmbeddedScenario.Name] = (
             "an application's state machine gets new code while a member's state rots, and then all disks fill up", Embedded.EmbeddedScenario.Shape),
+        [Embedded.ExceptionScenario.Name] = (
+            "an application's handlers throw at all members or at some, and each start verifies its replay", Embedded.ExceptionScenario.Shape),
         ["membership"] = ("members come and go while leaders change", Membership),
         ["disks"] = ("power losses, failed syncs, full and damaged disks", Disks),
         ["snapshots"] = ("short logs and slow followers, so that many need snapshots", Snapshots),

@@ -52,6 +52,11 @@ public sealed class Simulation
             return AutopilotScenario.Run(plan, trace);
         }
 
+        if (plan.Scenario == Embedded.ExceptionScenario.Name)
+        {
+            return Embedded.ExceptionScenario.Run(plan, trace);
+        }
+
         if (plan.Scenario == Embedded.EmbeddedScenario.Name)
         {
             return Embedded.EmbeddedScenario.Run(plan, trace);

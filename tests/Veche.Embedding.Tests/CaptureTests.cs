@@ -65,6 +65,54 @@ public sealed class CaptureTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_member_catches_up_from_a_slow_Save_and_the_leader_stays()
+    {
+        await _cluster.DisposeAsync();
+        _cluster = new(3)
+        {
+            Options = static options => options with { LeaderStallMs = 4000, RequestTimeoutMs = 600_000, TrailingEntries = 0, StateCheckInterval = TimeSpan.Zero },
+        };
+        _mayEnd.Set();
+        await StartAsync(
+            _ =>
+            {
+                _saving.Release();
+                _mayEnd.Wait();
+            },
+            1,
+            2,
+            3);
+        await _cluster.ConnectedAsync();
+        IReplica<Saver> leader = _cluster[await _cluster.LeaderAsync()];
+        int returning = 1 + ((int)leader.Host.Id.Value % 3);
+        await leader.ProposeAsync(new Deposit(1));
+        await _cluster.CrashAsync(returning);
+        await leader.ProposeAsync(new Deposit(1));
+        long saved = await leader.SnapshotAsync();
+        await UntilAsync(() => leader.Host.Status.FirstIndex > saved);
+        await _saving.WaitAsync();
+        long term = leader.Host.Status.Term;
+
+        _mayEnd.Reset();
+        await _cluster.StartAsync(returning);
+        await _saving.WaitAsync();
+        List<Task<long>> waiting = [];
+        for (int elapsedMs = 0; elapsedMs < 6000; elapsedMs += 200)
+        {
+            // Each commit also shows that a follower answers, so the leader keeps its quorum.
+            long committed = leader.Host.Status.CommitIndex;
+            waiting.Add(leader.ProposeAsync(new Deposit(1)).AsTask());
+            await UntilAsync(() => leader.Host.Status.CommitIndex > committed);
+            await ManualHosts.AdvanceAsync(leader.Host, TimeSpan.FromMilliseconds(200));
+        }
+
+        _mayEnd.Set();
+        await Task.WhenAll(waiting);
+        Assert.Equal(33, await _cluster[returning].ProposeAsync(new Deposit(1)));
+        Assert.Equal((true, term), (leader.IsLeader, leader.Host.Status.Term));
+    }
+
+    [Fact]
     public async Task A_timestamp_in_Save_raises_no_alarm()
     {
         long time = 0;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Http.Json;
+using Microsoft.Data.Sqlite;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Samples.Ledger;
@@ -22,14 +23,32 @@ public sealed class LedgerSampleTests : IDisposable
         {
             Apply(ledger, Encode(ledger, 1));
             ledger.Flush();
-            Apply(ledger, Encode(ledger, 2));
-            Assert.Equal((1, 2), (ledger.DurableIndex, ledger.BalanceOf("ann")));
+            Assert.Equal("Applied 2", Apply(ledger, Encode(ledger, 2)));
+            Assert.Equal(1, ledger.DurableIndex);
         }
 
         using var restarted = new Ledger(_directory);
         Assert.Equal((1, 1), (restarted.Applied.Index, restarted.BalanceOf("ann")));
         Assert.Equal("Applied 2", Apply(restarted, Encode(restarted, 2)));
         Assert.Equal("Duplicate 1", Apply(restarted, Encode(restarted, 1)));
+    }
+
+    [Fact]
+    public void The_database_of_the_first_release_is_adopted_once()
+    {
+        using (var old = new FirstRelease(_directory))
+        {
+            Apply(old, Encode(old, 1));
+            old.Flush();
+        }
+
+        foreach (int request in (int[])[2, 3])
+        {
+            using var ledger = new Ledger(_directory);
+            Assert.Equal("Duplicate 1", Apply(ledger, Encode(ledger, 1)));
+            Assert.Equal($"Applied {request}", Apply(ledger, Encode(ledger, request)));
+            ledger.Flush();
+        }
     }
 
     [Fact]
@@ -59,6 +78,10 @@ public sealed class LedgerSampleTests : IDisposable
         using (var target = new Ledger(_directory))
         {
             Assert.Throws<EndOfStreamException>(() => target.Restore(new MemoryStream(bytes.ToArray()[..^1]), image.Applied));
+        }
+
+        using (var target = new Ledger(_directory))
+        {
             Assert.Equal(0, target.BalanceOf("ann"));
             target.Restore(new MemoryStream(bytes.ToArray()), image.Applied);
         }
@@ -149,9 +172,10 @@ public sealed class LedgerSampleTests : IDisposable
         }
     }
 
-    private static ReadOnlyMemory<byte> Encode(Ledger ledger, int request) => ledger.Encode(Gift, new RequestId(RequestId.SessionAt(request, 0))).Memory;
+    private static ReadOnlyMemory<byte> Encode(TypedStateMachine ledger, int request) =>
+        ledger.Encode(Gift, new RequestId(RequestId.SessionAt(request, 0))).Memory;
 
-    private static string? Apply(Ledger ledger, params ReadOnlyMemory<byte>[] commands)
+    private static string? Apply(TypedStateMachine ledger, params ReadOnlyMemory<byte>[] commands)
     {
         var batch = new ApplyBatch();
         foreach (ReadOnlyMemory<byte> command in commands)
@@ -161,5 +185,34 @@ public sealed class LedgerSampleTests : IDisposable
 
         ledger.Apply(batch);
         return batch.ResultOf(0)?.ToString();
+    }
+
+    private sealed class FirstRelease : DurableStateMachine, IDisposable
+    {
+        private readonly SqliteConnection _database;
+
+        public FirstRelease(string directory)
+            : base(LedgerFormats.Default)
+        {
+            _database = new SqliteConnection($"Data Source={directory}/ledger.db;Pooling=false");
+            _database.Open();
+            Run("""
+                PRAGMA journal_mode = WAL;
+                CREATE TABLE IF NOT EXISTS accounts (name TEXT PRIMARY KEY, balance INTEGER NOT NULL) WITHOUT ROWID;
+                CREATE TABLE IF NOT EXISTS checkpoint (id INTEGER PRIMARY KEY, bytes BLOB NOT NULL);
+                BEGIN
+                """);
+            Handle<Transfer, long?>("transfer", _ => Run("INSERT INTO accounts VALUES ('ann', 1)"));
+        }
+
+        public void Dispose() => _database.Dispose();
+
+        protected override void Commit(byte[] checkpoint) => Run($"REPLACE INTO checkpoint VALUES (1, x'{Convert.ToHexString(checkpoint)}'); COMMIT; BEGIN");
+
+        protected override IStateImage OpenImage() => throw new NotSupportedException();
+
+        protected override void Load(Stream source) => throw new NotSupportedException();
+
+        private int Run(string sql) => new SqliteCommand(sql, _database).ExecuteNonQuery();
     }
 }

@@ -32,6 +32,8 @@ public sealed partial class ReleaseTests : IAsyncDisposable
 
     public static MatrixTheoryData<string, bool> EachMistake => new(Mistakes.Keys, [false, true]);
 
+    public static TheoryData<string> EachName => [.. Mistakes.Keys];
+
     public async ValueTask DisposeAsync()
     {
         await _hosts.DisposeAsync();
@@ -51,6 +53,46 @@ public sealed partial class ReleaseTests : IAsyncDisposable
         Assert.True(named.Split('|').Any(text => refusal.Contains(text, StringComparison.Ordinal)), refusal);
         Assert.Equal(files, Files());
         Assert.Equal(2500, Start(First()).State["a"].Balance);
+    }
+
+    [Theory]
+    [MemberData(nameof(EachName))]
+    public async Task Such_a_release_does_not_start_on_a_restored_backup(string named)
+    {
+        await CreditAsync(Start(First()), 2500);
+        var backup = new MemoryStream();
+        await _host.ExportAsync(backup);
+        await _host.StopAsync();
+        ReplicaHostOptions restored = _host.Options with { ClusterId = 2, DataDirectory = Path.Combine(_directory, "restored"), Started = null };
+        await ReplicaBackup.RestoreAsync(restored, new MemoryStream(backup.ToArray()));
+
+        string refusal = Assert.Throws<HostStartException>(() => ReplicaHost.Start(restored, Mistakes[named]())).Message;
+        Assert.True(named.Split('|').Any(text => refusal.Contains(text, StringComparison.Ordinal)), refusal);
+        Book<Account, Credit> old = First();
+        await using ReplicaHost host = ReplicaHost.Start(restored, old);
+        Assert.Equal(2500, old.State["a"].Balance);
+    }
+
+    [Theory]
+    [InlineData("$state[].Tier=1 was Gold and is Silver", false)]
+    [InlineData("$state[].Tier=1 was Gold and is Silver", true)]
+    [InlineData("$state[].Balance", false)]
+    [InlineData("credit.Times is new", false)]
+    [InlineData("values of $state[].Balance|$state[].Balance has other", true)]
+    public async Task Such_a_release_stops_a_new_member_before_it_votes(string named, bool hasSnapshot)
+    {
+        await CreditAsync(Start(First()), 2500);
+        await (hasSnapshot ? _host.SnapshotAsync() : Task.CompletedTask);
+        await UntilAsync(() => !hasSnapshot || _host.Status.FirstIndex > 1);
+        Assert.Contains(named.Split('|')[0], await JoinAsync(Mistakes[named]()), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_new_member_replays_to_the_results_that_another_has_recorded()
+    {
+        var bank = Start(new Bank(new Release()));
+        await new CommandProposer(_host, bank, TimeSpan.FromHours(1)).ProposeAsync(new Deposit(100));
+        Assert.Contains("'deposit' at index 3", await JoinAsync(new Bank(new Release(UnguardedFee: 1))), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -139,6 +181,30 @@ public sealed partial class ReleaseTests : IAsyncDisposable
         .Select(static file => Convert.ToHexString(File.ReadAllBytes(file)))];
 
     private async Task CreditAsync(TypedStateMachine code, long amount) => await new CommandProposer(_host, code, TimeSpan.FromHours(1)).ProposeAsync(new Credit(amount));
+
+    /// <summary>Returns why the new member has stopped itself; null when it has become a voter.</summary>
+    private async Task<string?> JoinAsync(TypedStateMachine code)
+    {
+        var address = new System.Net.DnsEndPoint("127.0.0.1", TestPorts.Free(1)[0]);
+        ReplicaHost joining = ReplicaHost.Start(
+            _hosts.Include(new ReplicaHostOptions
+            {
+                Id = new MemberId(2),
+                ClusterId = 1,
+                Join = true,
+                InitialMembers = new Dictionary<MemberId, System.Net.DnsEndPoint> { [new MemberId(2)] = address },
+                Listen = [new System.Net.IPEndPoint(System.Net.IPAddress.Loopback, address.Port)],
+                DataDirectory = Path.Combine(_directory, "joining"),
+                LogSegmentBytes = 1 << 20,
+            }),
+            code);
+        using var cancel = new CancellationTokenSource();
+        Task added = _host.AddMemberAsync(joining.Id, address, cancel.Token);
+        await UntilAsync(() => added.IsCompleted || joining.Failure is not null);
+        await cancel.CancelAsync();
+        await added.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        return _host.Status.Configuration.Voters.Count == 1 ? joining.Failure?.Message : null;
+    }
 
     private T Start<T>(T code, bool verifies = true, long snapshotEntries = 1000)
         where T : TypedStateMachine

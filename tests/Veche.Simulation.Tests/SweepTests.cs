@@ -21,6 +21,7 @@ public sealed class SweepTests
     [InlineData(
         "embedded", 1, 40,
         "states trusted again", "repairs backed off", "activations", "logs that waited for space", "hand-overs for lack of space", "full clusters that freed space")]
+    [InlineData("exceptions", 1, 60, "bad inputs that failed their callers", "stuck members restarted", "changed rules refused", "snapshots installed")]
     [InlineData(
         "archives", 100, 60,
         "archived revisions restored", "archive gaps", "archive storages away", "archive objects removed", "archive states written")]
@@ -74,6 +75,7 @@ public sealed class SweepTests
     [InlineData("auth", 10)]
     [InlineData("standby", 5)]
     [InlineData("embedded", 5)]
+    [InlineData("exceptions", 5)]
     [InlineData("autopilot", 5)]
     [InlineData("mistakes", 5)]
     [InlineData("combined", 2)]

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Failures;
 
 namespace Veche.Embedding.Testing.Checks;
 
@@ -15,6 +16,9 @@ internal sealed class Instance(IStateMachine machine, SimulatedMember member, Cu
 
     /// <summary>It runs the new code of a rolling deployment.</summary>
     public bool IsUpgraded { get; init; }
+
+    /// <inheritdoc cref="Subject.Expected"/>
+    public IReadOnlyList<Type> Expected { get; init; } = [];
 
     /// <summary>Of its process; null for that of the test.</summary>
     public CultureInfo? Culture => culture;
@@ -35,7 +39,7 @@ internal sealed class Instance(IStateMachine machine, SimulatedMember member, Cu
 
         if (batch.Count > 0)
         {
-            Call("Apply", () => machine.Apply(batch));
+            Call("Apply", () => ApplyAndSkip(batch));
             Expect("Applied", machine.Applied, batch.Last, "Apply");
         }
 
@@ -107,6 +111,37 @@ internal sealed class Instance(IStateMachine machine, SimulatedMember member, Cu
         Close();
         member.DeleteDirectory();
     }
+
+    /// <summary>A command that throws and is rolled back fails at once. Results are compared, so one that does so at only some instances is found.</summary>
+    private void ApplyAndSkip(ApplyBatch batch)
+    {
+        if (machine is not TypedStateMachine { IsolatesFailures: true } typed || Expected.Count == 0)
+        {
+            machine.Apply(batch);
+            return;
+        }
+
+        typed.RollsBack = true;
+        for (int i = 0; i < batch.Count; i++)
+        {
+            var one = new ApplyBatch();
+            one.Add(batch.Entries[i]);
+            try
+            {
+                machine.Apply(one);
+            }
+            catch (StateMachineFailedException failed) when (IsBadInput(failed) && !typed.HasFailedActivation)
+            {
+                one.Skip(0, failed.InnerException);
+                machine.Apply(one);
+            }
+
+            batch.SetResult(i, one.ResultOf(0));
+        }
+    }
+
+    private bool IsBadInput(StateMachineFailedException failed) =>
+        failed.IsRolledBack && !LocalFailures.Include(failed.InnerException) && Expected.Any(type => type.IsInstanceOfType(failed.InnerException));
 
     private void Call(string what, Action call) => Cultures.Call(culture, () =>
     {

@@ -95,7 +95,7 @@ internal sealed class Instances(Subject subject)
 
             (machine as TypedStateMachine)?.VerifiesLoad = isUpgraded;
             _last = machine;
-            return new Instance(machine, member, culture, subject.Hazards.HasFlag(Hazards.ShortReads)) { IsUpgraded = isUpgraded };
+            return new Instance(machine, member, culture, subject.Hazards.HasFlag(Hazards.ShortReads)) { IsUpgraded = isUpgraded, Expected = subject.Expected };
         }
         catch
         {

@@ -33,6 +33,11 @@ internal sealed class StateComparer(Subject subject, Instances instances)
 
         if (Differs() && Differs())
         {
+            if (actual.Machine.IsDurable && Hash(actual).Parts is { } parts && StateDigest.FirstDifference(Hash(expected).Parts!, parts) is { } path)
+            {
+                throw Violation.Divergence($"At {name}, {path} has other content than expected.");
+            }
+
             throw new Violation(SimulationFailure.Divergence, "members would take equal states for different", $"{name} saves an equal state differently.")
             {
                 Cause = "Save writes something that is local to a member, or new code has another format before its version is active. "

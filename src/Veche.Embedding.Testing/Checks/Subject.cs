@@ -1,6 +1,7 @@
 using Veche.Embedding.Testing.Values;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Failures;
 
 namespace Veche.Embedding.Testing.Checks;
 
@@ -21,6 +22,9 @@ internal sealed record Subject(string Name, Func<SimulatedMember, IStateMachine>
 
     /// <summary>Creates the next version, to which each cluster is upgraded; null without a deployment.</summary>
     public Func<SimulatedMember, IStateMachine>? CreateUpgraded { get; init; }
+
+    /// <summary>Exceptions of handlers that fail a caller, and not the test.</summary>
+    public IReadOnlyList<Type> Expected { get; init; } = [];
 
     public StateComparison Comparison { get; init; }
 
@@ -61,6 +65,7 @@ internal sealed record Subject(string Name, Func<SimulatedMember, IStateMachine>
         CommandOutcome { Status: CommandStatus.Applied } outcome => ((TypedStateMachine)machine).Decode((ICommand)command, outcome),
         CommandOutcome { Status: CommandStatus.Duplicate } outcome => new Duplicate(((TypedStateMachine)machine).Decode((ICommand)command, outcome)),
         CommandOutcome outcome => new NotApplied(outcome.Status),
+        SkippedCommand => new NotApplied(CommandStatus.Failed),
         _ => result,
     };
 }

@@ -28,7 +28,7 @@ internal sealed class TypeLayout
         Name = type.IsDefined(typeof(CompilerGeneratedAttribute)) || type.IsAssignableTo(typeof(ITuple)) ? string.Empty : type.Name.Split('`')[0];
         Kind = KindOf(type);
         Type[] owners = [.. Ancestry(type).Where(static owner => IsPair(owner) || !(IsFramework(owner) || IsBaseStateMachine(owner))).Reverse()];
-        FieldInfo[] fields = [.. owners.SelectMany(static owner => owner.GetFields(Declared | BindingFlags.Instance))];
+        FieldInfo[] fields = [.. owners.SelectMany(static owner => owner.GetFields(Declared | BindingFlags.Instance)).Where(static field => !IsOfTheEngine(field))];
         Fields = [.. fields.Select(ToMember)];
         Comparer = Kind is ValueKind.Map or ValueKind.Set
             ? Array.Find(type.GetProperties(), static property => property.Name is "Comparer" or "KeyComparer")
@@ -72,7 +72,8 @@ internal sealed class TypeLayout
             return ValueKind.Object;
         }
 
-        if (type == typeof(nint) || type == typeof(nuint) || type == typeof(SimulatedMember) || type.IsAssignableTo(typeof(TimeProvider)))
+        if (type == typeof(nint) || type == typeof(nuint) || type == typeof(SimulatedMember) || type == typeof(StateDirectory)
+            || type.IsAssignableTo(typeof(TimeProvider)))
         {
             return ValueKind.Opaque;
         }
@@ -109,9 +110,13 @@ internal sealed class TypeLayout
 
     /// <summary>Not <see cref="ImmutableStateMachine{TState}"/>, which holds the user's state.</summary>
     private static bool IsBaseStateMachine(Type type) =>
-        type == typeof(InMemoryStateMachine) || type == typeof(TypedStateMachine) || type == typeof(DurableStateMachine);
+        type == typeof(InMemoryStateMachine) || type == typeof(TypedStateMachine) || type == typeof(DurableStateMachine)
+        || type.FullName == "Veche.Embedding.Sqlite.SqliteStateMachine";
 
-    private static bool IsOfTheEngine(PropertyInfo property) => typeof(IStateMachine).GetProperty(property.Name) is not null;
+    private static bool IsOfTheEngine(PropertyInfo property) => typeof(IStateMachine).GetProperty(property.Name) is not null
+        || property.Name == nameof(TypedStateMachine.IsolatesFailures);
+
+    private static bool IsOfTheEngine(FieldInfo field) => field.Name == "_beforeChange" && IsGeneric(field.DeclaringType!, typeof(ImmutableStateMachine<>));
 
     private static bool IsReadable(PropertyInfo property) =>
         property.GetMethod is { IsPublic: true } or { IsAssembly: true } && property.GetIndexParameters().Length == 0 && !property.PropertyType.IsByRefLike;

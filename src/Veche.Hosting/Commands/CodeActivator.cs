@@ -6,6 +6,8 @@ namespace Veche.Hosting;
 /// <summary>Asks the members what their code has, and proposes what the <see cref="ActivationDriver"/> makes of it. Thread-safe.</summary>
 internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMachine, ReplicaHostOptions options, HostLog log) : IEngineCalls
 {
+    private const string MigrationFailed = "a migration has thrown, and is rolled back";
+
     private readonly ActivationDriver _driver = new(stateMachine, options.Clock.NowNs, options.HoldsActivation);
     private readonly Lock _lock = new();
     private Task<string?>? _attempt;
@@ -59,6 +61,12 @@ internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMac
             Waits(obstacle);
             return obstacle;
         }
+        catch (CommandFailedException failed) when (!isOrdered)
+        {
+            string obstacle = $"{MigrationFailed}: {failed.InnerException?.Message}";
+            Waits(obstacle);
+            return obstacle;
+        }
         catch (OutcomeUnknownException unknown) when (!isOrdered)
         {
             // The caller's command has not been proposed.
@@ -79,6 +87,7 @@ internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMac
 
         return step.Obstacle switch
         {
+            null when step.IsHeld && stateMachine.HasFailedActivation => $"{MigrationFailed}. Fix the code, or the data and call {nameof(host.ActivateAsync)}",
             null when step.IsHeld => $"{nameof(options.HoldsActivation)} is set. Call {nameof(host.ActivateAsync)}",
             null => null,
             (var member, null) => $"member {member.Value} does not answer, or runs an earlier version of Veche. Upgrade, start or remove it",

@@ -23,6 +23,7 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
     /// <param name="cancellationToken">Ends the wait at once. The command may still take effect, at most once.</param>
     /// <exception cref="RefusedException">The command had no effect and will have none.</exception>
     /// <exception cref="OutcomeUnknownException">The outcome was still unknown when the retries ended. The command takes effect at most once.</exception>
+    /// <exception cref="CommandFailedException">Its handler has thrown, and it had no effect.</exception>
     /// <exception cref="ArgumentException">The command has no handler, or cannot be serialized.</exception>
     public ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, CancellationToken cancellationToken = default) =>
         ProposeInSessionAsync(command, onlyInTerm: null, cancellationToken);
@@ -132,6 +133,8 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
     private static Guid SessionAfter(Guid expired) =>
         Guid.CreateVersion7(DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), RequestId.UnixMsOf(expired) + 1)));
 
+    private static CommandOutcome UnlessFailed(CommandOutcome outcome) => outcome.Status == CommandStatus.Failed ? throw new CommandFailedException(null) : outcome;
+
     private long Deadline() => _clock.NowNs + (long)timeout.TotalNanoseconds;
 
     private async ValueTask<(CommandOutcome Outcome, bool WasRetried)> ProposeUntilKnownAsync(
@@ -148,11 +151,11 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
             object? outcome = onlyInTerm is null
                 ? await host.ProposeAsync(encoded, cancellationToken).ConfigureAwait(false)
                 : (await host.ProposeAsync(encoded, new ProposalTerms { OnlyInTerm = onlyInTerm }, cancellationToken).ConfigureAwait(false)).Result;
-            return ((CommandOutcome)outcome!, false);
+            return (UnlessFailed((CommandOutcome)outcome!), false);
         }
         catch (OutcomeUnknownException unknown)
         {
-            return (await RetryAsync(encoded.Memory, unknown, onlyInTerm, deadlineNs, cancellationToken).ConfigureAwait(false), true);
+            return (UnlessFailed(await RetryAsync(encoded.Memory, unknown, onlyInTerm, deadlineNs, cancellationToken).ConfigureAwait(false)), true);
         }
     }
 
@@ -162,7 +165,8 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
         {
             notActive = null;
             CommandBuffer encoded = key is null ? stateMachine.Encode(command, id) : stateMachine.Encode(command, key);
-            return stateMachine.ActiveVersion >= stateMachine.OldestCodeVersion ? encoded : throw new NotActiveException($"version {stateMachine.OldestCodeVersion}");
+            bool hasRules = (stateMachine.Active?.Version ?? 1) >= stateMachine.OldestCodeVersion;
+            return hasRules ? encoded : throw new NotActiveException($"version {stateMachine.OldestCodeVersion}");
         }
         catch (NotActiveException exception)
         {

@@ -3,6 +3,7 @@ using Veche.Hosting.Peers;
 using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Failures;
 using Veche.Replica.Forks;
 using Veche.Replica.Images;
 using Veche.Replica.Recovery;
@@ -46,6 +47,9 @@ internal sealed class OpenedStorage : IDisposable
 
     /// <summary>Null unless the state machine is typed, and the log outlives the process.</summary>
     public ReplayGuard? Replay { get; private set; }
+
+    /// <summary>Null unless the member isolates failures.</summary>
+    public FailureDriver? Failures { get; private set; }
 
     /// <summary>Where the state stood before <see cref="Replay"/> carried it on.</summary>
     public long? SavedIndex { get; private set; }
@@ -111,9 +115,10 @@ internal sealed class OpenedStorage : IDisposable
                 storage.Fit(stateMachine);
                 storage.Start = storage.Start with { CommittedIndex = CommitHint.Read(disk, storage.Incarnation.Value, storage.Log) };
                 storage.SavedIndex = stateMachine.Applied.Index;
-                storage.IsStateDamaged = storage.Replay?.Replay(stateMachine, storage) == false;
             }
 
+            storage.IsolateFailures(stateMachine, options);
+            storage.IsStateDamaged = !options.StateIsLost && storage.Replay?.Replay(stateMachine, storage) == false;
             roster.Recover(storage.Log, storage.Start);
             return storage;
         }
@@ -159,6 +164,16 @@ internal sealed class OpenedStorage : IDisposable
         if (configuration.Contains(options.Id) && configuration.IsWitness(options.Id) != options.IsWitness)
         {
             throw new HostStartException(Configuration.WrongKind("this member", options.IsWitness));
+        }
+    }
+
+    private void IsolateFailures(IStateMachine stateMachine, ReplicaHostOptions options)
+    {
+        var typed = stateMachine.Unwrapped as TypedStateMachine;
+        if (!options.IsWitness && (options.IsolatesFailures || typed?.IsolatesFailures == true))
+        {
+            typed?.RollsBack = true;
+            Failures = new FailureDriver(SkipLog.Read(Log), stateMachine.Applied.Index, Log.Last.Index, options.VerifiesReplay);
         }
     }
 

@@ -26,4 +26,13 @@ internal sealed partial class HostLog
 
     [LoggerMessage(EventId = 779, Level = LogLevel.Warning, Message = "results could not be recorded, so the next start cannot verify their replay: {Reason}")]
     public partial void ResultsNotRecorded(string reason);
+
+    [LoggerMessage(EventId = 776, Level = LogLevel.Error, Message = "this member applies no more entries: {Entry}")]
+    public partial void EntryIsStuck(Exception? thrown, StuckEntry entry);
+
+    [LoggerMessage(EventId = 777, Level = LogLevel.Warning, Message = "entry {Index} is skipped at all members, because its handler threw {Thrown}")]
+    public partial void EntrySkipped(long index, string thrown);
+
+    [LoggerMessage(EventId = 778, Level = LogLevel.Warning, Message = "no other member gave its record of results, so this new member's code is not verified")]
+    public partial void NewcomerNotVerified();
 }

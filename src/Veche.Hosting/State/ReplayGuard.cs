@@ -1,3 +1,4 @@
+using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Integrity;
 
@@ -9,12 +10,15 @@ internal sealed class ReplayGuard : IDisposable
     /// <summary>Among the types. Another build may read the same types differently.</summary>
     private const string Build = "@build";
 
+    /// <summary>Other members and backups read the record while it is written.</summary>
+    private readonly Lock _lock = new();
     private readonly TypedStateMachine _code;
     private readonly AppliedRecord _record;
     private readonly SortedDictionary<string, string> _types;
     private readonly bool _verifies;
     private bool _hasRecordedTypes;
     private volatile bool _hasFailed;
+    private volatile bool _isNewcomer;
 
     /// <summary>Call it before the snapshot is loaded.</summary>
     public ReplayGuard(TypedStateMachine code, OpenedStorage storage, ReplicaHostOptions options)
@@ -27,10 +31,37 @@ internal sealed class ReplayGuard : IDisposable
         _hasRecordedTypes = _types.SequenceEqual(_record.ReadTypes());
         _verifies = options.VerifiesReplay;
         code.VerifiesLoad = _verifies && !_hasRecordedTypes;
+        _isNewcomer = _verifies && options.Join && _record.ReadTypes().Count == 0;
         if (!_verifies || options.StateIsLost || storage.Disk.Exists(StateAgreement.FileName))
         {
             _record.Forget();
         }
+    }
+
+    public TypedStateMachine Code => _code;
+
+    /// <summary>The member has joined, and its code has yet to prove itself against another member's record.</summary>
+    public bool IsNewcomer => _isNewcomer;
+
+    public ulong? ResultAt(LogPosition position)
+    {
+        using Lock.Scope locked = _lock.EnterScope();
+        return _record.ReadResult(position);
+    }
+
+    /// <summary>Those of the code that the stored values were written by; empty when they are not known.</summary>
+    public Dictionary<string, string> ActiveTypes()
+    {
+        using Lock.Scope locked = _lock.EnterScope();
+        return _record.ReadTypes();
+    }
+
+    /// <summary>Ends a new member's trial.</summary>
+    public void Admit(Dictionary<string, string> activeTypes)
+    {
+        using Lock.Scope locked = _lock.EnterScope();
+        _record.WriteTypes(activeTypes);
+        _isNewcomer = false;
     }
 
     /// <summary>Applies the log as far as it was applied before. False when the state machine finds its state damaged, which is then to be replaced.</summary>
@@ -42,10 +73,13 @@ internal sealed class ReplayGuard : IDisposable
             return true;
         }
 
-        _code.VerifiesLoad = null;
+        _code.VerifiesLoad = _isNewcomer ? true : null;
+        _code.IsOnTrial = true;
         try
         {
-            return VerifiedReplay.Run(stateMachine, storage.Log, storage.Start.CommittedIndex, _record) is { } change ? throw Refusal(change) : true;
+            string? change = VerifiedReplay.Run(stateMachine, storage.Log, storage.Start.CommittedIndex, _record, storage.Failures);
+            _code.IsOnTrial = change is not null;
+            return change is null ? true : throw Refusal(change);
         }
         catch (StateMachineFailedException failed)
         {
@@ -53,6 +87,7 @@ internal sealed class ReplayGuard : IDisposable
         }
         catch (StateDamagedException damaged)
         {
+            _code.IsOnTrial = false;
             return _code.ActiveVersion < _code.OldestCodeVersion ? throw Refusal(damaged.Message) : false;
         }
     }
@@ -63,7 +98,7 @@ internal sealed class ReplayGuard : IDisposable
         _record.WriteResults(_code, batch);
 
         // Not earlier: until then the previous build may return.
-        if (!_hasRecordedTypes && !_code.AwaitsActivation)
+        if (!_hasRecordedTypes && !_isNewcomer && !_code.AwaitsActivation)
         {
             _record.WriteTypes(_types);
             _hasRecordedTypes = true;
@@ -90,6 +125,7 @@ internal sealed class ReplayGuard : IDisposable
     {
         try
         {
+            using Lock.Scope locked = _lock.EnterScope();
             write();
             _hasFailed = false;
         }

@@ -3,16 +3,22 @@ using System.Security.Cryptography;
 using Veche.Hosting.Peers;
 using Veche.Log;
 using Veche.Raft;
+using Veche.Replica.Integrity;
 using Veche.Replica.Recovery;
 
 namespace Veche.Hosting;
 
 /// <summary>Restores what <see cref="ReplicaHost.ExportAsync"/> wrote.</summary>
-/// <remarks>The format: <c>vechebak</c>, the version (4 bytes), the cluster's id (8), then a snapshot in checksummed blocks, as members send it.</remarks>
+/// <remarks>
+/// The format: <c>vechebak</c>, the version (4 bytes), the cluster's id (8), then a snapshot in checksummed blocks, as members send it. Version 2 has the
+/// types of the active code before the snapshot, after their length (4).
+/// </remarks>
 public static class ReplicaBackup
 {
+    private const string Damaged = "The backup is damaged or incomplete. Restore another copy.";
     private const int HeadLength = 20;
     private const int Version = 1;
+    private const int VersionWithTypes = 2;
 
     private static ReadOnlySpan<byte> Magic => "vechebak"u8;
 
@@ -31,7 +37,7 @@ public static class ReplicaBackup
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(backup);
-        ulong source = await ReadHeadAsync(backup, cancellationToken).ConfigureAwait(false);
+        (ulong source, Dictionary<string, string> types) = await ReadHeadAsync(backup, cancellationToken).ConfigureAwait(false);
         using var disk = new RealDisk(options.DataDirectory ?? throw new InvalidOperationException("A restore needs a DataDirectory."));
         var restore = new BackupRestore(disk, OpenedStorage.LogOptionsOf(options), source);
         if (restore.Check() is { } refusal)
@@ -45,24 +51,33 @@ public static class ReplicaBackup
             });
         }
 
+        void SaveIncarnation(ulong value)
+        {
+            using var record = new AppliedRecord(disk, value);
+            record.WriteTypes(types);
+            Incarnation.Create(disk, value);
+        }
+
         uint random = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint)));
         try
         {
             (_, SnapshotPoint restored) = await SnapshotTransfer.ReceiveAsync(
-                backup, (point, image) => restore.Run(point.Position, image, random, value => Incarnation.Create(disk, value)), cancellationToken)
+                backup, (point, image) => restore.Run(point.Position, image, random, SaveIncarnation), cancellationToken)
                 .ConfigureAwait(false);
             return restored.Position.Index;
         }
         catch (Exception exception) when (exception is InvalidDataException or EndOfStreamException)
         {
-            throw new InvalidDataException("The backup is damaged or incomplete. Restore another copy.", exception);
+            throw new InvalidDataException(Damaged, exception);
         }
     }
 
-    internal static async Task WriteAsync(Stream destination, ulong clusterId, CapturedState state, CancellationToken cancellationToken)
+    internal static async Task WriteAsync(
+        Stream destination, ulong clusterId, CapturedState state, Dictionary<string, string> types, CancellationToken cancellationToken)
     {
-        byte[] head = [.. Magic, .. new byte[HeadLength - Magic.Length], .. SnapshotTransfer.EncodeHeader(Veche.Replica.Replica.ReseedTerm, state.Point)];
-        BinaryPrimitives.WriteInt32LittleEndian(head.AsSpan(8), Version);
+        byte[] table = types.Count == 0 ? [] : WithLength(AppliedRecord.Encode(types));
+        byte[] head = [.. Magic, .. new byte[HeadLength - Magic.Length], .. table, .. SnapshotTransfer.EncodeHeader(Veche.Replica.Replica.ReseedTerm, state.Point)];
+        BinaryPrimitives.WriteInt32LittleEndian(head.AsSpan(8), types.Count == 0 ? Version : VersionWithTypes);
         BinaryPrimitives.WriteUInt64LittleEndian(head.AsSpan(12), clusterId);
         await destination.WriteAsync(head, cancellationToken).ConfigureAwait(false);
 
@@ -72,12 +87,40 @@ public static class ReplicaBackup
         await destination.FlushAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    private static async Task<ulong> ReadHeadAsync(Stream backup, CancellationToken cancellationToken)
+    private static byte[] WithLength(byte[] table)
     {
-        byte[] head = new byte[HeadLength];
-        int read = await backup.ReadAtLeastAsync(head, HeadLength, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false);
-        return read < HeadLength || !head.AsSpan().StartsWith(Magic) ? throw new InvalidDataException("This is not a backup that ExportAsync wrote.")
-            : BinaryPrimitives.ReadInt32LittleEndian(head.AsSpan(8)) != Version ? throw new InvalidDataException("The backup is of a later version of Veche.")
-            : BinaryPrimitives.ReadUInt64LittleEndian(head.AsSpan(12));
+        byte[] bytes = [.. new byte[sizeof(int)], .. table];
+        BinaryPrimitives.WriteInt32LittleEndian(bytes, table.Length);
+        return bytes;
+    }
+
+    private static async Task<(ulong ClusterId, Dictionary<string, string> Types)> ReadHeadAsync(Stream backup, CancellationToken cancellationToken)
+    {
+        async Task<byte[]> ReadAsync(int length, string refusal)
+        {
+            byte[] bytes = new byte[length];
+            int read = await backup.ReadAtLeastAsync(bytes, length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false);
+            return read == length ? bytes : throw new InvalidDataException(refusal);
+        }
+
+        const string NoBackup = "This is not a backup that ExportAsync wrote.";
+        byte[] head = await ReadAsync(HeadLength, NoBackup).ConfigureAwait(false);
+        if (!head.AsSpan().StartsWith(Magic))
+        {
+            throw new InvalidDataException(NoBackup);
+        }
+
+        ulong clusterId = BinaryPrimitives.ReadUInt64LittleEndian(head.AsSpan(12));
+        switch (BinaryPrimitives.ReadInt32LittleEndian(head.AsSpan(8)))
+        {
+            case Version:
+                return (clusterId, []);
+            case VersionWithTypes:
+                int length = BinaryPrimitives.ReadInt32LittleEndian(await ReadAsync(sizeof(int), Damaged).ConfigureAwait(false));
+                byte[] table = await ReadAsync(Math.Clamp(length, 0, AppliedRecord.MaxTableBytes), Damaged).ConfigureAwait(false);
+                return AppliedRecord.Decode(table) is { Count: > 0 } types ? (clusterId, types) : throw new InvalidDataException(Damaged);
+            default:
+                throw new InvalidDataException("The backup is of a later version of Veche.");
+        }
     }
 }

@@ -1,11 +1,35 @@
+using Veche.Raft;
+
 namespace Veche.Hosting;
 
-/// <summary>An operator's calls around a deployment.</summary>
+/// <summary>An operator's calls around a deployment, and for a stuck entry.</summary>
 public sealed partial class ReplicaHost
 {
+    /// <summary>The entry that this member cannot get past (<see cref="ReplicaHostOptions.IsolatesFailures"/>); null when there is none.</summary>
+    public StuckEntry? Stuck => _failures?.Stuck;
+
+    /// <summary>
+    /// Has all members skip the entry that this one is stuck at, also in every replay. A member whose state cannot be rolled back goes on after its restart.
+    /// </summary>
+    /// <param name="index">That of <see cref="Stuck"/>. A second call with it changes nothing.</param>
+    /// <param name="cancellationToken">Ends the wait. The entry may still be skipped.</param>
+    /// <exception cref="InvalidOperationException">No majority is stuck there, or a member has applied the entry. Nothing was skipped.</exception>
+    /// <exception cref="OutcomeUnknownException">Call again.</exception>
+    public Task SkipAsync(long index, CancellationToken cancellationToken = default) => _failures?.SkipAsync(index, cancellationToken)
+        ?? throw new InvalidOperationException($"Start all members with {nameof(ReplicaHostOptions.IsolatesFailures)} to skip an entry.");
+
+    internal string? KnownAddressOf(MemberId member) => _links.AddressOf(member) switch
+    {
+        null => null,
+        { Host: var host, Port: var port } => host.Contains(':', StringComparison.Ordinal) ? $"[{host}]:{port}" : $"{host}:{port}",
+    };
+
+    internal void WakeLoop() => _loop.Wake();
+
     /// <summary>Activates this member's code for the cluster, despite <see cref="ReplicaHostOptions.HoldsActivation"/>. Older builds cannot return then.</summary>
     /// <exception cref="RefusedException">A member lacks some of it or does not answer, or there is no leader. Nothing was activated.</exception>
     /// <exception cref="OutcomeUnknownException">Call again.</exception>
+    /// <exception cref="CommandFailedException">A migration has thrown, and is rolled back. Nothing was activated.</exception>
     /// <exception cref="NotSupportedException">The state machine is not typed, or this member is a witness.</exception>
     public async Task ActivateAsync(CancellationToken cancellationToken = default)
     {

@@ -2,7 +2,9 @@ using Veche.Hosting.Threads;
 using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Failures;
 using Veche.Replica.Images;
+using Veche.Replica.Integrity;
 
 namespace Veche.Hosting;
 
@@ -35,6 +37,12 @@ internal sealed class StateThread : IAsyncDisposable
     private bool _tidyPosted;
     private long _appliedTerm;
     private long _appliedIndex;
+
+    /// <summary>Those of <see cref="_batch"/>.</summary>
+    private List<Entry> _entries = [];
+
+    /// <summary>Entries of which the first waits for a skip. Other work goes on meanwhile.</summary>
+    private Work? _waiting;
 
     /// <summary>The state machine has said so, and is promised that the next call restores it.</summary>
     private bool _isDamaged;
@@ -88,7 +96,15 @@ internal sealed class StateThread : IAsyncDisposable
         _applyBatch = () =>
         {
             stalls.Begin(StallCause.Apply);
-            stateMachine.Apply(_batch);
+            if (Failures is null)
+            {
+                stateMachine.Apply(_batch);
+            }
+            else
+            {
+                Failures.Apply(stateMachine, _entries, _batch);
+            }
+
             stalls.End();
         };
         _tidySlice = TidySlice;
@@ -114,6 +130,12 @@ internal sealed class StateThread : IAsyncDisposable
     /// <summary>Null unless the state machine is typed.</summary>
     public ReplayGuard? Replay { get; init; }
 
+    /// <inheritdoc cref="Replay"/>
+    public RecordExchange? Records { get; init; }
+
+    /// <summary>Null when a handler's exception stops the member.</summary>
+    public FailureIsolation? Failures { get; init; }
+
     /// <summary>The last entry that this thread has applied, set before its caller is answered; 0 for none. Any thread may read it.</summary>
     public long AppliedIndex => Volatile.Read(ref _appliedIndex);
 
@@ -125,7 +147,7 @@ internal sealed class StateThread : IAsyncDisposable
     /// <summary>Has a received state take this one's place. The loop hears of it with <see cref="ReplicaInput.Installed"/>.</summary>
     public void Install(SnapshotPoint point) => _queue.Post(new Work(Install: point));
 
-    /// <summary>Has the thread look whether there is something to tidy.</summary>
+    /// <summary>Has the thread look whether there is something to tidy, or a waiting entry can go on.</summary>
     public void Wake() => _queue.Post(default);
 
     /// <summary>Captures the state as it is when the thread comes to it.</summary>
@@ -182,6 +204,11 @@ internal sealed class StateThread : IAsyncDisposable
             }
         }
 
+        if (_waiting is { Entries: { } waiting, CopiedIndex: var copiedIndex } && !_isDamaged && !_hasGivenUp)
+        {
+            ApplyNow(waiting, copiedIndex, isAlone: false);
+        }
+
         TidyIfDue(hasRested);
     }
 
@@ -218,6 +245,12 @@ internal sealed class StateThread : IAsyncDisposable
         if (_isDamaged)
         {
             capture.TrySetException(new StateDamagedException("the state is damaged, and is being replaced"));
+            return;
+        }
+
+        if (Failures?.IsHalfChanged == true)
+        {
+            capture.TrySetException(new IOException("the state has half of a command that threw"));
             return;
         }
 
@@ -270,14 +303,12 @@ internal sealed class StateThread : IAsyncDisposable
     private void ApplyNow(List<Entry> entries, long copiedIndex, bool isAlone)
     {
         long startedNs = MonotonicClock.Read();
+        _entries = entries;
+        _waiting = null;
         _sequences.Clear();
         foreach (Entry entry in entries)
         {
             _sequences.Add(ApplyBatches.Add(_batch, entry, _self, _isAwaited));
-            if (entry.Kind == EntryKind.Configuration && ConfigurationEntry.TryDecode(entry.Data, out Configuration? configuration, out _))
-            {
-                _configuration = configuration;
-            }
         }
 
         try
@@ -297,6 +328,20 @@ internal sealed class StateThread : IAsyncDisposable
             return;
         }
 
+        if (_batch.Count == 0)
+        {
+            _waiting = new Work(Entries: entries, CopiedIndex: copiedIndex);
+            return;
+        }
+
+        if (_batch.Count < entries.Count)
+        {
+            // The replica hands the rest over again.
+            _sequences.RemoveRange(_batch.Count, entries.Count - _batch.Count);
+            entries = entries[.._batch.Count];
+        }
+
+        NoteApplied(entries);
         long tookNs = MonotonicClock.Read() - startedNs;
         _metrics.Applied(tookNs);
         _pace.Applied(tookNs);
@@ -315,7 +360,12 @@ internal sealed class StateThread : IAsyncDisposable
             CommandWaiter? waiter = _sequences[i] == 0
                 ? null
                 : _commands.TakeApplied(_sequences[i], _batch.ResultOf(i), _batch.Entries[i].Position.Index, copiedIndex);
-            if (isAlone)
+            if (_batch.ResultOf(i) is SkippedCommand skipped)
+            {
+                _log.EntrySkipped(_batch.Entries[i].Position.Index, skipped.Cause?.GetType().Name ?? "an exception");
+                waiter?.Fail(new CommandFailedException(skipped.Cause));
+            }
+            else if (isAlone)
             {
                 waiter?.CompleteAtLeisure(_batch.ResultOf(i));
             }
@@ -332,12 +382,30 @@ internal sealed class StateThread : IAsyncDisposable
 
         NoteAppliedTerm(_batch.Last.Term);
         SaveAfterActivation();
-        if (endsWithCheck)
+        if (endsWithCheck && Failures?.IsHalfChanged != true)
         {
             WhileCapturing(() => Agreement!.Checked(_batch.Last.Index));
         }
 
         _batch.Clear();
+    }
+
+    private void NoteApplied(List<Entry> entries)
+    {
+        foreach (Entry entry in entries)
+        {
+            if (entry.Kind == EntryKind.Configuration && ConfigurationEntry.TryDecode(entry.Data, out Configuration? configuration, out _))
+            {
+                _configuration = configuration;
+            }
+        }
+
+        if (Failures?.Applied(entries) is { } contradiction)
+        {
+            Agreement?.Enter(contradiction, RepairCause.Found);
+        }
+
+        Records?.Verify(_batch);
     }
 
     /// <summary>Terms never fall along the log: what an earlier leader appended has been applied by now, or is lost.</summary>
@@ -373,6 +441,9 @@ internal sealed class StateThread : IAsyncDisposable
         }
 
         _isDamaged = false;
+        _waiting = null;
+        Failures?.Installed(point.Position.Index);
+        Records?.Verify(new ApplyBatch());
         Volatile.Write(ref _appliedIndex, Math.Min(_appliedIndex, point.Position.Index));
         _configuration = point.Configuration;
         ReceivedSnapshots.DeleteBefore(_stateMachine, _snapshots, point.Position.Index);

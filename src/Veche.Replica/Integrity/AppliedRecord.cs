@@ -15,8 +15,11 @@ internal sealed class AppliedRecord(IDisk disk, ulong incarnation) : IDisposable
     /// <summary>The file of results is a ring, by index. A slot has a checksum that covers position and incarnation (8), and the result's hash (8).</summary>
     public const int Slots = 1 << 19;
 
+    /// <summary>In place of the hash of a result.</summary>
+    public const ulong Skipped = 1;
+
     private const int SlotBytes = 16;
-    private const int MaxTableBytes = 16 << 20;
+    public const int MaxTableBytes = 16 << 20;
     private const string ResultsFile = "applied-results";
     private const string StateFile = "applied-state";
     private const string TypesFile = "applied-types";
@@ -62,14 +65,16 @@ internal sealed class AppliedRecord(IDisk disk, ulong incarnation) : IDisposable
         return position =>
         {
             int at = (int)(position.Index % Slots) * SlotBytes;
-            if (at + SlotBytes > ring.Length)
-            {
-                return null;
-            }
-
-            ulong result = BinaryPrimitives.ReadUInt64LittleEndian(ring.AsSpan(at + 8));
-            return BinaryPrimitives.ReadUInt64LittleEndian(ring.AsSpan(at)) == TagOf(position, result) ? result : null;
+            return at + SlotBytes > ring.Length ? null : ResultIn(ring.AsSpan(at), position);
         };
+    }
+
+    /// <summary>The same for one entry.</summary>
+    public ulong? ReadResult(LogPosition position)
+    {
+        Span<byte> slot = stackalloc byte[SlotBytes];
+        _results ??= disk.Open(ResultsFile);
+        return position.Index > 0 && _results.Read(position.Index % Slots * SlotBytes, slot) == SlotBytes ? ResultIn(slot, position) : null;
     }
 
     public void WriteState(long index, IReadOnlyDictionary<string, ulong> parts) => WriteTable(
@@ -89,14 +94,32 @@ internal sealed class AppliedRecord(IDisk disk, ulong incarnation) : IDisposable
 
     public void Dispose() => _results?.Dispose();
 
+    /// <summary>A checksum that begins from the seed (8), then keys and values in UTF-8, each ended by a zero.</summary>
+    public static byte[] Encode(IReadOnlyDictionary<string, string> table, ulong seed = 1)
+    {
+        byte[] bytes = [.. new byte[8], .. Encoding.UTF8.GetBytes(string.Concat(table.Select(static pair => $"{pair.Key}\0{pair.Value}\0")))];
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes, StateDigest.InOrder(bytes.AsSpan(8), seed));
+        return bytes;
+    }
+
+    /// <summary>Empty when the bytes are damaged.</summary>
+    public static Dictionary<string, string> Decode(ReadOnlySpan<byte> bytes, ulong seed = 1) =>
+        bytes.Length > 8 && BinaryPrimitives.ReadUInt64LittleEndian(bytes) == StateDigest.InOrder(bytes[8..], seed)
+            ? Encoding.UTF8.GetString(bytes[8..^1]).Split('\0').Chunk(2).ToDictionary(static pair => pair[0], static pair => pair[^1])
+            : [];
+
+    private ulong? ResultIn(ReadOnlySpan<byte> slot, LogPosition position)
+    {
+        ulong result = BinaryPrimitives.ReadUInt64LittleEndian(slot[8..]);
+        return BinaryPrimitives.ReadUInt64LittleEndian(slot) == TagOf(position, result) ? result : null;
+    }
+
     private ulong TagOf(LogPosition position, ulong result) =>
         StateDigest.Mix(StateDigest.Mix(StateDigest.Mix(incarnation + (ulong)position.Index) + (ulong)position.Term) + result);
 
-    /// <summary>A checksum that begins from the incarnation (8), then keys and values in UTF-8, each ended by a zero.</summary>
     private void WriteTable(string name, IReadOnlyDictionary<string, string> table)
     {
-        byte[] bytes = [.. new byte[8], .. Encoding.UTF8.GetBytes(string.Concat(table.Select(static pair => $"{pair.Key}\0{pair.Value}\0")))];
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes, StateDigest.InOrder(bytes.AsSpan(8), incarnation));
+        byte[] bytes = Encode(table, incarnation);
         using IDiskFile file = disk.Open(name);
         file.Write(0, bytes);
         file.Truncate(bytes.Length);
@@ -106,13 +129,7 @@ internal sealed class AppliedRecord(IDisk disk, ulong incarnation) : IDisposable
         }
     }
 
-    private Dictionary<string, string> ReadTable(string name)
-    {
-        byte[] bytes = ReadFile(name);
-        return bytes.Length > 8 && BinaryPrimitives.ReadUInt64LittleEndian(bytes) == StateDigest.InOrder(bytes.AsSpan(8), incarnation)
-            ? Encoding.UTF8.GetString(bytes.AsSpan(8..^1)).Split('\0').Chunk(2).ToDictionary(static pair => pair[0], static pair => pair[1])
-            : [];
-    }
+    private Dictionary<string, string> ReadTable(string name) => Decode(ReadFile(name), incarnation);
 
     private byte[] ReadFile(string name)
     {

@@ -89,6 +89,13 @@ internal sealed class StateHasher
         IStateImage Pin() => _typed is null ? _stateMachine.CaptureOrSpill(spillTo) : _typed.CaptureValues(spillTo);
         HashReport<byte> Hash(IStateImage image)
         {
+            if (image is IHashedImage content)
+            {
+                Dictionary<string, ulong> parts = content.HashParts(cancellationToken);
+                ulong sum = parts.Aggregate(0UL, static (sum, part) => sum + StateDigest.Mix(FormatOf([part.Key]) ^ part.Value));
+                return report with { Format = FormatOf(["parts"]), Stored = sum, Parts = parts };
+            }
+
             using var digest = new StateDigest(_comparison == StateComparison.Exact, _typed?.StateShape, cancellationToken, isShared);
             image.WriteTo(digest);
             ulong hash = digest.Complete();

@@ -1,5 +1,6 @@
 using Veche.Log;
 using Veche.Raft;
+using Veche.Replica.Failures;
 
 namespace Veche.Replica.Integrity;
 
@@ -14,7 +15,8 @@ internal static class VerifiedReplay
     /// <param name="log">The member's.</param>
     /// <param name="committedIndex">Known to be committed. So is every entry that has a recorded result.</param>
     /// <param name="record">Of the runs before.</param>
-    public static string? Run(IStateMachine stateMachine, WriteAheadLog log, long committedIndex, AppliedRecord record)
+    /// <param name="failures">Null unless the member isolates failures.</param>
+    public static string? Run(IStateMachine stateMachine, WriteAheadLog log, long committedIndex, AppliedRecord record, FailureDriver? failures)
     {
         var code = (TypedStateMachine)stateMachine.Unwrapped;
         Func<LogPosition, ulong?> resultAt = record.ReadResults();
@@ -25,20 +27,22 @@ internal static class VerifiedReplay
             through--;
         }
 
+        failures?.Skips.Commit(through);
         while (code.Applied.Index < through)
         {
             long last = Math.Min(through, code.Applied.Index + MaxBatchEntries);
-            ApplyBatch batch = Read(log, code.Applied.Index + 1, hashedAt > code.Applied.Index ? Math.Min(last, hashedAt) : last);
-            stateMachine.Apply(batch);
-            for (int i = 0; i < batch.Count; i++)
+            List<Entry> entries = Read(log, code.Applied.Index + 1, hashedAt > code.Applied.Index ? Math.Min(last, hashedAt) : last);
+            ApplyBatch batch = Prepare(entries, resultAt, failures);
+            if (batch.Count == 0)
             {
-                Committed entry = batch.Entries[i];
-                ulong now = code.HashOfResult(entry, batch.ResultOf(i));
-                if (resultAt(entry.Position) is { } then && then >> 32 == now >> 32 && then != now)
-                {
-                    return CodeChanges.Find(code, record.ReadTypes())
-                        ?? $"the command '{code.HandlerOf(entry)!.Name}' at index {entry.Position.Index} gets another result than its caller got. {Advice}";
-                }
+                break;
+            }
+
+            stateMachine.Apply(batch);
+            failures?.Applied(entries[..batch.Count]);
+            if (FirstDifference(code, batch, resultAt) is { } difference)
+            {
+                return CodeChanges.Find(code, record.ReadTypes()) ?? difference;
             }
 
             if (code.Applied.Index == hashedAt && StateHasher.PartsOf(code) is { } replayed
@@ -56,16 +60,53 @@ internal static class VerifiedReplay
         return CodeChanges.Find(code, record.ReadTypes());
     }
 
-    private static ApplyBatch Read(WriteAheadLog log, long first, long last)
+    /// <summary>The first result of a batch that is not the recorded one, and what to do; null when there is none.</summary>
+    public static string? FirstDifference(TypedStateMachine code, ApplyBatch batch, Func<LogPosition, ulong?> resultAt)
     {
-        List<Entry> entries = [];
-        if (log.Read(first, last, 4 << 20, entries) == 0)
+        for (int i = 0; i < batch.Count; i++)
         {
-            throw new InvariantBrokenException($"The log lacks entry {first}, which the state machine needs next.");
+            Committed entry = batch.Entries[i];
+            ulong now = code.HashOfResult(entry, batch.ResultOf(i));
+            if (resultAt(entry.Position) is not { } then || then == now)
+            {
+                continue;
+            }
+
+            if (then == AppliedRecord.Skipped)
+            {
+                return $"entry {entry.Position.Index} was skipped, and would be applied now. Keep {nameof(code.IsolatesFailures)} on";
+            }
+
+            if (then >> 32 == now >> 32 && now != AppliedRecord.Skipped)
+            {
+                return $"the command '{code.HandlerOf(entry)!.Name}' at index {entry.Position.Index} gets another result than its caller got. {Advice}";
+            }
         }
 
+        return null;
+    }
+
+    private static ApplyBatch Prepare(List<Entry> entries, Func<LogPosition, ulong?> resultAt, FailureDriver? failures)
+    {
         var batch = new ApplyBatch();
-        entries.ForEach(entry => ApplyBatches.Add(batch, entry, MemberId.None, static _ => false));
+        foreach (Entry entry in entries)
+        {
+            ApplyBatches.Add(batch, entry, MemberId.None, static _ => false);
+            if (resultAt(entry.Position) == AppliedRecord.Skipped)
+            {
+                failures?.Skips.WasObeyed(entry.Index);
+            }
+        }
+
+        failures?.Prepare(batch);
         return batch;
+    }
+
+    private static List<Entry> Read(WriteAheadLog log, long first, long last)
+    {
+        List<Entry> entries = [];
+        return log.Read(first, last, 4 << 20, entries) > 0
+            ? entries
+            : throw new InvariantBrokenException($"The log lacks entry {first}, which the state machine needs next.");
     }
 }

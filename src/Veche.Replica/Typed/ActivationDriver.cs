@@ -17,7 +17,7 @@ internal sealed class ActivationDriver(TypedStateMachine stateMachine, long star
     private long _askedNs = startNs;
 
     /// <summary>Only an operator's call activates anything. The first activation is not held: it notes what the cluster runs.</summary>
-    private bool IsHeld => holds && stateMachine.Active is not null;
+    private bool IsHeld => (holds && stateMachine.Active is not null) || stateMachine.HasFailedActivation;
 
     /// <summary>True when the other members are to be asked now.</summary>
     public bool Tick(StepContext context)

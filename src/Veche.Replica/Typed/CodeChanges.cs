@@ -8,6 +8,16 @@ internal static class CodeChanges
     /// <param name="before">The <see cref="TypedStateMachine.Types"/> of the code that is active; empty when they are not known.</param>
     public static string? Find(TypedStateMachine code, IReadOnlyDictionary<string, string> before)
     {
+        if (code.FindSchemaChange() is { } schemaChange)
+        {
+            return schemaChange;
+        }
+
+        if (code.Scripts.Find(script => before.GetValueOrDefault(script.Path, script.Value) != script.Value).Path is { } edited)
+        {
+            return $"{edited} has run, and is edited. Leave it as it was, and add a MigrateTo with a new CodeVersion";
+        }
+
         if (code.Active is not { } active)
         {
             return null;

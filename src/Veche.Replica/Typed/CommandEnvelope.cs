@@ -31,6 +31,9 @@ internal readonly ref struct CommandEnvelope
 
     public ReadOnlySpan<byte> Name => _bytes.Slice(NameOffset, _bytes[NameOffset - 1]);
 
+    /// <summary>All but the payload.</summary>
+    public ReadOnlySpan<byte> Head => _bytes[..(NameOffset + Name.Length)];
+
     public ReadOnlySpan<byte> Payload => _bytes[(NameOffset + Name.Length)..];
 
     /// <summary>No JSON, UTF-8 text or protobuf message begins like this.</summary>

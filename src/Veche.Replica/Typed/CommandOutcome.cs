@@ -14,6 +14,9 @@ public enum CommandStatus
 
     /// <summary>The request id was used for another kind of command. The handler did not run.</summary>
     Mismatch,
+
+    /// <summary>The request was skipped, because its handler had thrown. It has no effect, and the handler did not run again.</summary>
+    Failed,
 }
 
 /// <summary>The result that a <see cref="TypedStateMachine"/> sets for each typed command. It is equal at every member.</summary>

@@ -45,6 +45,10 @@ public abstract class DurableStateMachine : TypedStateMachine
         {
             ThrowIfBroken();
             BreakOnFailure(() => base.Apply(batch));
+            if (IsCommitDue && !IsOnTrial)
+            {
+                CommitCheckpoint(syncs: false);
+            }
         }
     }
 
@@ -117,7 +121,43 @@ public abstract class DurableStateMachine : TypedStateMachine
         }
     }
 
-    private void CommitCheckpoint()
+    /// <summary>The open transaction has grown enough.</summary>
+    internal virtual bool IsCommitDue => false;
+
+    /// <summary>Commits the open transaction with a checkpoint. Without a sync, a power loss may take the commit back.</summary>
+    internal virtual void Store(bool syncs) => Commit(Checkpoint());
+
+    /// <summary>Runs a call while nothing is applied or committed.</summary>
+    internal T WhileLocked<T>(Func<T> call)
+    {
+        lock (_changing)
+        {
+            ThrowIfBroken();
+            return call();
+        }
+    }
+
+    /// <summary>The same after a commit of all that is applied.</summary>
+    internal T WhileCommitted<T>(Func<T> call) => WhileLocked(() =>
+    {
+        CommitCheckpoint(syncs: false);
+        return call();
+    });
+
+    /// <summary>Closes the store between two calls into it, and makes no further ones.</summary>
+    internal void Close(Action close)
+    {
+        lock (_changing)
+        {
+            _isBroken = true;
+            close();
+        }
+    }
+
+    /// <summary>Continues by a part of the <see cref="ResultJournal"/>, after <see cref="Resume"/>.</summary>
+    internal void ResumePart(byte[] part) => Applied = ResultJournal.Replay(part, this);
+
+    internal byte[] Checkpoint()
     {
         using var checkpoint = new MemoryStream();
         Span<byte> position = stackalloc byte[PositionBytes];
@@ -125,10 +165,15 @@ public abstract class DurableStateMachine : TypedStateMachine
         BinaryPrimitives.WriteInt64LittleEndian(position[8..], Applied.Term);
         checkpoint.Write(position);
         FreezeTables()(checkpoint);
+        return checkpoint.ToArray();
+    }
+
+    private void CommitCheckpoint(bool syncs = true)
+    {
         try
         {
-            BreakOnFailure(() => Commit(checkpoint.ToArray()));
-            Volatile.Write(ref _durableIndex, Applied.Index);
+            BreakOnFailure(() => Store(syncs));
+            Volatile.Write(ref _durableIndex, syncs ? Applied.Index : _durableIndex);
         }
         catch (Exception exception)
         {
@@ -143,7 +188,7 @@ public abstract class DurableStateMachine : TypedStateMachine
         {
             call();
         }
-        catch
+        catch (Exception exception) when (exception is not StateMachineFailedException { IsRolledBack: true })
         {
             _isBroken = true;
             throw;

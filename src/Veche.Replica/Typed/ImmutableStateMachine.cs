@@ -14,6 +14,7 @@ public abstract class ImmutableStateMachine<TState> : TypedStateMachine
     private readonly JsonTypeInfo<TState> _format;
     private readonly JsonCommandSerializer _json;
     private readonly KeyComparers _comparers;
+    private TState? _beforeChange;
 
     /// <summary>Serializes the state, commands and results as JSON.</summary>
     /// <param name="initial">The state before the first command.</param>
@@ -70,6 +71,17 @@ public abstract class ImmutableStateMachine<TState> : TypedStateMachine
     {
         TState frozen = State;
         return new StateImage(Applied, destination => JsonSerializer.Serialize(destination, frozen, _format), owned: null);
+    }
+
+    internal sealed override void BeginChange(bool isMigration) => _beforeChange = State;
+
+    internal sealed override void EndChange() => _beforeChange = default;
+
+    internal sealed override bool TryRollBack(ref Exception thrown)
+    {
+        State = _beforeChange!;
+        EndChange();
+        return true;
     }
 
     private TState Read(Stream source, Stream? copy)

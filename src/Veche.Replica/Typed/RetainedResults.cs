@@ -14,6 +14,11 @@ internal sealed class RetainedResults(bool byArrival = false)
     private const int OverheadBytes = 64;
     private const int LargestResultShare = 16;
 
+    /// <summary>In place of a result's length. Earlier versions take it for a result that was too large, so they do not run a retry either.</summary>
+    private const int FailedLength = -2;
+
+    private static readonly CommandOutcome Failed = new(CommandStatus.Failed, default);
+
     private readonly Dictionary<UInt128, Session> _sessions = [];
     private readonly PriorityQueue<UInt128, UInt128> _oldest = new();
     private UInt128 _expiredThrough;
@@ -23,7 +28,12 @@ internal sealed class RetainedResults(bool byArrival = false)
     /// <summary>No typed command has been applied yet.</summary>
     public bool IsUnused => _sessions.Count == 0 && _expiredThrough == 0;
 
-    public CommandOutcome Apply(CommandEnvelope command, CommandHandler handler)
+    /// <summary>Notes a request whose result is known. Null is that of a skipped one.</summary>
+    public void Note(CommandEnvelope command, byte[]? result) =>
+        Apply(command, string.Intern(Encoding.UTF8.GetString(command.Name)), result, static (_, known) => known);
+
+    /// <summary>Runs a request unless it is a retry. When that throws, the table has changed only as the same request will change it again.</summary>
+    public CommandOutcome Apply<T>(CommandEnvelope command, string name, T argument, Func<ReadOnlySpan<byte>, T, byte[]?> run)
     {
         if (!_sessions.TryGetValue(command.Session, out Session? session))
         {
@@ -45,16 +55,19 @@ internal sealed class RetainedResults(bool byArrival = false)
         int position = session.Find(command.Sequence);
         if (position >= 0)
         {
-            Kept first = session.Results[position];
-            return first.Command != handler.Name ? new CommandOutcome(CommandStatus.Mismatch, default)
-                : first.Result is null ? Expired()
-                : new CommandOutcome(CommandStatus.Duplicate, first.Result);
+            return session.Results[position] switch
+            {
+                { Command: var first } when first != name => new CommandOutcome(CommandStatus.Mismatch, default),
+                { HasFailed: true } => Failed,
+                { Result: { } first } => new CommandOutcome(CommandStatus.Duplicate, first),
+                _ => Expired(),
+            };
         }
 
-        byte[] result = handler.Apply(command.Payload);
-        Keep(session, ~position, new Kept(command.Sequence, handler.Name, result.Length <= command.MaxBytes / LargestResultShare ? result : null));
+        byte[]? result = run(command.Payload, argument);
+        Keep(session, ~position, new Kept(command.Sequence, name, result?.Length <= command.MaxBytes / LargestResultShare ? result : null, result is null));
         Evict(command.MaxSessions, command.MaxBytes);
-        return new CommandOutcome(CommandStatus.Applied, result);
+        return result is null ? Failed : new CommandOutcome(CommandStatus.Applied, result);
     }
 
     /// <summary>Copies the table now, and returns what writes the copy. Sorting and writing do not delay commands.</summary>
@@ -77,7 +90,7 @@ internal sealed class RetainedResults(bool byArrival = false)
                 {
                     writer.Write7BitEncodedInt64(kept.Sequence);
                     writer.Write(kept.Command);
-                    writer.Write(kept.Result?.Length ?? -1);
+                    writer.Write(kept.HasFailed ? FailedLength : kept.Result?.Length ?? -1);
                     writer.Write(kept.Result ?? []);
                 }
             }
@@ -97,9 +110,10 @@ internal sealed class RetainedResults(bool byArrival = false)
             {
                 long sequence = reader.Read7BitEncodedInt64();
                 string command = string.Intern(reader.ReadString());
-                byte[]? result = reader.ReadInt32() is >= 0 and int length ? new byte[length] : null;
+                int length = reader.ReadInt32();
+                byte[]? result = length >= 0 ? new byte[length] : null;
                 source.ReadExactly(result);
-                table.Keep(session, session.Results.Count, new Kept(sequence, command, result));
+                table.Keep(session, session.Results.Count, new Kept(sequence, command, result, length == FailedLength));
             }
         }
 
@@ -161,7 +175,7 @@ internal sealed class RetainedResults(bool byArrival = false)
     }
 
     /// <summary>An applied request. Its result is null when it was too large to keep.</summary>
-    private readonly record struct Kept(long Sequence, string Command, byte[]? Result) : IComparable<Kept>
+    private readonly record struct Kept(long Sequence, string Command, byte[]? Result, bool HasFailed = false) : IComparable<Kept>
     {
         public int Bytes => OverheadBytes + (Result?.Length ?? 0);
 

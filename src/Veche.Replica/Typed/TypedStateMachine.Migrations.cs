@@ -15,6 +15,9 @@ public abstract partial class TypedStateMachine
     /// <summary>Whether <c>Load</c> checks that it has kept every stored value. Null, the default, for only while this code is not all active.</summary>
     internal bool? VerifiesLoad { get; set; }
 
+    /// <summary>The code is proving itself, so its store must not commit.</summary>
+    internal bool IsOnTrial { get; set; }
+
     /// <summary>New rules were activated since the host last reset this. A snapshot is due, so that no restart needs the old ones.</summary>
     internal bool WantsSnapshot { get; set; }
 
@@ -26,14 +29,20 @@ public abstract partial class TypedStateMachine
         .Append((Name: Capabilities.State, Shape: StateShape))
         .Where(static each => each.Shape is not null)!;
 
-    /// <summary>By path: the type of each property, and the name of each enum value.</summary>
+    /// <summary>A name and a hash for each script that builds the store. A new member runs them too, so one that has run must not change.</summary>
+    internal List<(string Path, string Value)> Scripts { get; } = [];
+
+    /// <summary>By path: the type of each property, the name of each enum value, and the scripts.</summary>
     internal SortedDictionary<string, string> Types => new(
-        Shapes.SelectMany(static each => each.Shape.Types.Select(type => (Path: each.Prefix + type.Key, type.Value))).DistinctBy(static each => each.Path).ToDictionary(),
+        Shapes.SelectMany(static each => each.Shape.Types.Select(type => (Path: each.Prefix + type.Key, type.Value)))
+            .Concat(Scripts)
+            .DistinctBy(static each => each.Path)
+            .ToDictionary(),
         StringComparer.Ordinal);
 
     /// <summary>Registers a change of the state that every member makes at the entry that activates a version. Call it in the constructor.</summary>
     /// <param name="version">From 2 to <see cref="CodeVersion"/>. When versions are skipped, as in a new cluster, their migrations run in order.</param>
-    /// <param name="migrate">Must be deterministic, like a handler. Commands wait for it, and an exception stops the member.</param>
+    /// <param name="migrate">Must be deterministic, like a handler. Commands wait for it, and an exception counts as a handler's.</param>
     /// <exception cref="ArgumentException">The version is below 2, or has a migration already.</exception>
     protected void MigrateTo(int version, Action migrate)
     {
@@ -51,6 +60,17 @@ public abstract partial class TypedStateMachine
         ArgumentException.ThrowIfNullOrEmpty(path);
         _allowedChanges.Add((version, path));
     }
+
+    internal void RunMigrations(int after, int through)
+    {
+        foreach ((_, Action migrate) in _migrations.Where(migration => migration.Key > after && migration.Key <= through))
+        {
+            migrate();
+        }
+    }
+
+    /// <summary>How the store's schema differs from the one that this code makes, and what to do; null when it does not.</summary>
+    internal virtual string? FindSchemaChange() => null;
 
     internal bool IsChangeAllowed(string path) => _allowedChanges.Exists(allowed => allowed.Version > ActiveVersion && Covers(allowed.Path, path));
 

@@ -21,7 +21,10 @@ public abstract partial class TypedStateMachine
     /// The rules in force after the last applied entry. It rises to <see cref="CodeVersion"/> at one position of the log, once all members have that, and is
     /// part of the state. A handler that branches on it replays each command by the rules that were in force for it.
     /// </summary>
-    public int ActiveVersion => _active?.Version ?? 1;
+    public int ActiveVersion => PinnedVersion ?? Math.Max(_migratingTo, _active?.Version ?? 1);
+
+    /// <summary>That of the state which the calling thread has pinned (<see cref="PinForRead"/>); otherwise null.</summary>
+    internal virtual int? PinnedVersion => null;
 
     /// <summary>Null until the members have once agreed on what all of them have.</summary>
     internal Capabilities? Active => _active;
@@ -84,14 +87,14 @@ public abstract partial class TypedStateMachine
         using var bytes = new MemoryStream(payload.ToArray());
         var activation = Capabilities.Read(bytes);
         Require(activation);
-        int before = ActiveVersion;
-        WantsSnapshot |= activation.Version > before && !IsUnused;
-        _active = _active?.After(activation) ?? activation;
-        foreach ((_, Action migrate) in _migrations.Where(migration => migration.Key > before && migration.Key <= ActiveVersion))
+        if (activation.Version > ActiveVersion)
         {
-            migrate();
+            Migrate(activation.Version);
+            WantsSnapshot |= !IsUnused;
         }
 
+        // Only now: a migration may be rolled back, and until then no command of the new version may be proposed.
+        _active = _active?.After(activation) ?? activation;
         return new CommandOutcome(CommandStatus.Applied, default);
     }
 

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Serialization;
 using Veche.Raft;
+using Veche.Replica.Failures;
 using Veche.Replica.Integrity;
 
 namespace Veche.Replica;
@@ -94,12 +95,16 @@ public abstract partial class TypedStateMachine : IStateMachine
             {
                 try
                 {
-                    batch.SetResult(i, CommandEnvelope.TryRead(entry.Data.Span, out CommandEnvelope command) ? Apply(command) : Apply(entry.Data.Span));
+                    batch.SetResult(i, CommandEnvelope.TryRead(entry.Data.Span, out CommandEnvelope command) ? Apply(command) : ApplyBytes(entry.Data.Span));
                 }
                 catch (Exception exception) when (exception is not StateDamagedException)
                 {
-                    throw new StateMachineFailedException(GetType(), entry.Position, exception);
+                    throw Failure(entry.Position, exception);
                 }
+            }
+            else if (batch.ResultOf(i) is SkippedCommand skipped)
+            {
+                NoteSkipped(skipped);
             }
 
             Applied = entry.Position;
@@ -155,7 +160,7 @@ public abstract partial class TypedStateMachine : IStateMachine
     /// <summary>Registers the handler of a command. Call it in the constructor.</summary>
     /// <param name="name">Identifies the command in the log, so it must never change. 1 to 255 bytes of UTF-8.</param>
     /// <param name="apply">Changes the state and returns the result. Must be deterministic. An invalid command gets a result that says so: an exception stops
-    /// the member.</param>
+    /// the member, unless <see cref="IsolatesFailures"/> is set.</param>
     /// <exception cref="ArgumentException">The name is invalid, or the name or the command type is registered already.</exception>
     /// <exception cref="InvalidOperationException">The command or the result cannot be serialized, or would lose a member.</exception>
     protected void Handle<TCommand, TResult>(string name, Func<TCommand, TResult> apply)
@@ -200,15 +205,26 @@ public abstract partial class TypedStateMachine : IStateMachine
     /// <summary>A call into its store has failed half-way, so the member cannot go on.</summary>
     internal virtual bool IsBroken => false;
 
+    /// <summary>Null unless the store keeps the results by their changes.</summary>
+    internal ResultJournal? Journal { get; set; }
+
+    /// <summary>Lets the calling thread read this state beside later commands, until it is disposed of. Null when commands have to wait for a read.</summary>
+    internal virtual IDisposable? PinForRead() => null;
+
+    internal RetainedResults ResultsOf(CommandEnvelope command) => command.HasStringKey ? _stringKeys : _sessions;
+
     /// <summary>Null for an entry that is no typed command.</summary>
     internal CommandHandler? HandlerOf(in Committed entry) =>
         CommandEnvelope.TryRead(entry.Data.Span, out CommandEnvelope command) && !command.Name.IsEmpty ? HandlerOf(command.Name) : null;
 
-    /// <summary>The format of a result in the upper half, and its hash in the lower; 0 unless a handler has run.</summary>
-    internal ulong HashOfResult(in Committed entry, object? result) =>
-        result is CommandOutcome { Status: CommandStatus.Applied, Result: var bytes } && HandlerOf(entry) is { } handler
-            ? ((ulong)handler.ResultFormat << 32) | (uint)(_serializer is JsonCommandSerializer ? StateDigest.OfTokens(bytes.Span) : StateDigest.InAnyOrder(bytes.Span))
-            : 0;
+    /// <summary>The format of a result in the upper half, and its hash in the lower. The format is 0 unless a handler has returned.</summary>
+    internal ulong HashOfResult(in Committed entry, object? result) => result switch
+    {
+        CommandOutcome { Status: CommandStatus.Applied, Result: var bytes } when HandlerOf(entry) is { } handler =>
+            ((ulong)handler.ResultFormat << 32) | (uint)(_serializer is JsonCommandSerializer ? StateDigest.OfTokens(bytes.Span) : StateDigest.InAnyOrder(bytes.Span)),
+        SkippedCommand => AppliedRecord.Skipped,
+        _ => 0,
+    };
 
     /// <summary>Copies the tables now, and returns what writes the copy.</summary>
     private protected Action<Stream> FreezeTables() =>
@@ -231,7 +247,11 @@ public abstract partial class TypedStateMachine : IStateMachine
         }
 
         RequireRules();
-        return (command.HasStringKey ? _stringKeys : _sessions).Apply(command, HandlerOf(command.Name));
+        CommandHandler handler = HandlerOf(command.Name);
+        CommandOutcome outcome = ResultsOf(command).Apply(
+            command, handler.Name, (Code: this, Handler: handler), static (payload, call) => call.Code.Run(call.Handler, payload));
+        Journal?.Add(command, outcome);
+        return outcome;
     }
 
     private IStateImage CaptureOrSpill(Func<Stream>? spillTo)

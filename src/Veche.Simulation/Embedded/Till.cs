@@ -5,11 +5,18 @@ namespace Veche.Simulation.Embedded;
 /// <summary>A typed state machine in two releases. From version 2 on, a payment costs 1. A payment of 0 stands for a command that frees space.</summary>
 internal sealed class Till : TypedStateMachine, IStateMachine
 {
+    private long _totalBefore;
+
     public Till(int version)
         : base(new Numbers(), new ResultRetention(MaxSessions: 8))
     {
         CodeVersion = version;
-        Handle("pay", (Pay pay) => Total += pay.Amount - (ActiveVersion >= 2 ? 1 : 0));
+        Handle("pay", (Pay pay) =>
+        {
+            Total += pay.Amount - (ActiveVersion >= 2 ? 1 : 0);
+            Paid?.Invoke(pay.Amount);
+            return Total;
+        });
     }
 
     public sealed record Pay(long Amount) : ICommand<long>;
@@ -18,7 +25,18 @@ internal sealed class Till : TypedStateMachine, IStateMachine
 
     public long Total { get; set; }
 
+    /// <summary>Runs within the handler, after the change.</summary>
+    public Action<long>? Paid { get; set; }
+
     public bool MayUseReserve(ReadOnlyMemory<byte> command) => command.Span.EndsWith(new byte[sizeof(long)]);
+
+    internal override void BeginChange(bool isMigration) => _totalBefore = Total;
+
+    internal override bool TryRollBack(ref Exception thrown)
+    {
+        Total = _totalBefore;
+        return true;
+    }
 
     protected override void Save(Stream destination) => destination.Write(BitConverter.GetBytes(Total));
 

@@ -38,6 +38,9 @@ internal abstract class Application(MemberHost host)
     /// <summary>It counts as a copy when a fault is to take another.</summary>
     public virtual bool HasTrustedState => true;
 
+    /// <summary>Where the state stood before <see cref="Prepare"/> carried it on; null when that does not.</summary>
+    public long? SavedIndex { get; protected set; }
+
     public virtual bool MaySendState => true;
 
     /// <summary>False when a durable state is known to have something that a crash could take.</summary>
@@ -80,7 +83,7 @@ internal abstract class Application(MemberHost host)
     /// <summary>The write concern of a command; null for the default.</summary>
     public virtual AckRule? RuleFor(long sequence) => null;
 
-    /// <summary>Applies the batch of these entries. False when the state is found damaged, and takes no more.</summary>
+    /// <summary>Applies the batch of these entries, which it may shorten. False when the state takes none: it is damaged, or waits for a skip.</summary>
     public abstract bool TryApply(List<Entry> entries, ApplyBatch batch);
 
     public virtual void Complete(RequestTable.Waiter waiter, long index, object? result) => waiter.Then?.Invoke(result);

@@ -153,7 +153,7 @@ internal sealed partial class MemberHost
         Requests.Begin(epoch);
         ReplicaOptions options = Options();
         LogPosition applied = Application.AwaitsState ? start.Base.Position : _state!.Applied;
-        _savedThrough = applied.Index;
+        _savedThrough = Application.SavedIndex ?? applied.Index;
         Replica = new Veche.Replica.Replica(options, start, applied, epoch, LocalNow);
         AppliedConfiguration = Core.ConfigurationAt(applied.Index);
         _tickAtNs = 0;
@@ -190,6 +190,7 @@ internal sealed partial class MemberHost
         SnapshotEntries = Plan.SnapshotEntries,
         TrailingEntries = Plan.TrailingEntries,
         SnapshotBytes = Plan.SnapshotBytes ?? long.MaxValue,
+        SavedIndex = Application.SavedIndex,
         LogIsRead = Application.Archives,
         StateIsDurable = _state!.IsDurable,
         ReportsLostEntries = Supervisor is not null,

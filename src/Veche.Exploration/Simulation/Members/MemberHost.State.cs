@@ -39,7 +39,8 @@ internal sealed partial class MemberHost
         return true;
     }
 
-    private void Apply(List<Entry> entries)
+    /// <summary>An application calls it only for entries that it has put off.</summary>
+    public void Apply(List<Entry> entries)
     {
         _batch.Clear();
         _batchSequences.Clear();
@@ -59,7 +60,7 @@ internal sealed partial class MemberHost
             return;
         }
 
-        for (int i = 0; i < _batchSequences.Count; i++)
+        for (int i = 0; i < _batch.Count; i++)
         {
             if (Requests.Take(_batchSequences[i]) is { } waiter)
             {
@@ -68,7 +69,7 @@ internal sealed partial class MemberHost
         }
 
         Application.Answered();
-        Step(new ReplicaInput.Applied(entries[^1].Position));
+        Step(new ReplicaInput.Applied(_batch.Last));
     }
 
     /// <summary>Only durable entries, in order, each once.</summary>

@@ -1,0 +1,180 @@
+using System.Text;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Veche.Hosting;
+using Veche.Replica;
+
+namespace Veche.Embedding.Tests;
+
+/// <summary>Handlers that throw at all members, at some, or in a state that cannot be rolled back.</summary>
+public sealed class FailureTests
+{
+    private static readonly Deposit Bad = new(13);
+
+    /// <summary>By member, what its handler throws at <see cref="Bad"/>.</summary>
+    private Func<int, Exception?> _thrown = static _ => new OverflowException("too much");
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Bad_inputs_among_good_ones_fail_only_their_callers(int size)
+    {
+        await using Cluster<Purse> cluster = await StartAsync<Purse>(size);
+        var random = new Random(size);
+        int[] amounts = [.. Enumerable.Range(0, 100).Select(_ => random.Next(10, 15))];
+        Exception?[] ends = await Task.WhenAll(amounts.Select(async (amount, i) =>
+            await Record.ExceptionAsync(async () => await cluster[1 + (i % size)].ProposeAsync(new Deposit(amount)))));
+
+        Assert.Equal(
+            amounts.Select(static amount => amount == 13 ? "too much" : null), ends.Select(static end => ((CommandFailedException?)end)?.InnerException!.Message));
+        await AssertTotalAsync(cluster, amounts.Where(static amount => amount != 13).Sum(), [.. Enumerable.Range(1, size)]);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_failed_command_stays_failed_for_retries_and_for_code_that_would_accept_it(bool hasSnapshot)
+    {
+        await using Cluster<Purse> cluster = await StartAsync<Purse>(1);
+        await Assert.ThrowsAsync<CommandFailedException>(async () => await cluster[1].ProposeAsync(Bad, "key"));
+        await cluster[1].ProposeAsync(new Deposit(5));
+        await (hasSnapshot ? cluster[1].SnapshotAsync() : Task.CompletedTask);
+
+        _thrown = static _ => null;
+        await cluster.RestartAsync(1);
+        await cluster.StartAsync(2);
+        await cluster[1].AddMemberAsync(2, cluster.AddressOf(2));
+        await Assert.ThrowsAsync<CommandFailedException>(async () => await cluster[1].ProposeAsync(Bad, "key"));
+        await AssertTotalAsync(cluster, 5, 1, 2);
+    }
+
+    [Fact]
+    public async Task A_member_that_is_down_delays_no_failure()
+    {
+        await using Cluster<Purse> cluster = await StartAsync<Purse>(3);
+        int leader = await cluster.LeaderAsync();
+        int down = 1 + (leader % 3);
+        await cluster.CrashAsync(down);
+        await Assert.ThrowsAsync<CommandFailedException>(async () => await cluster[leader].ProposeAsync(Bad));
+        await cluster.StartAsync(down);
+        await AssertTotalAsync(cluster, 0, 1, 2, 3);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task An_exception_at_only_some_members_is_no_result_and_cannot_be_skipped(int throwing)
+    {
+        _thrown = id => id <= throwing ? new InvalidOperationException() : null;
+        await using Cluster<Purse> cluster = await StartAsync<Purse>(3);
+        Task proposal = cluster[1].ProposeAsync(Bad, "key").AsTask();
+        await UntilAsync(() => cluster[1].Stuck is not null || proposal.IsCompleted);
+        Assert.Contains("has applied it", (await cluster.HealthAsync(1)).Description, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => cluster[1].SkipAsync(cluster[1].Stuck!.Index));
+        Assert.Equal(13, await cluster[3].ProposeAsync(Bad, "key"));
+
+        _thrown = static _ => null;
+        await cluster.RestartAsync(1, 2);
+        Assert.IsNotType<CommandFailedException>(await Record.ExceptionAsync(() => proposal));
+        await AssertTotalAsync(cluster, 13, 1, 2, 3);
+    }
+
+    [Theory]
+    [InlineData(typeof(OutOfMemoryException))]
+    [InlineData(typeof(IOException))]
+    [InlineData(typeof(DllNotFoundException))]
+    public async Task A_failure_of_the_machine_is_no_result_until_an_operator_says_so(Type type)
+    {
+        _thrown = _ => new InvalidOperationException("wrapped", (Exception)Activator.CreateInstance(type)!);
+        await using Cluster<Purse> cluster = await StartAsync<Purse>(1);
+        Task proposal = cluster[1].ProposeAsync(Bad).AsTask();
+        await UntilAsync(() => cluster[1].Stuck is not null || proposal.IsCompleted);
+        Assert.StartsWith("The machine may be", cluster[1].Stuck?.Advice, StringComparison.Ordinal);
+
+        await cluster[1].SkipAsync(cluster[1].Stuck!.Index);
+        await Assert.ThrowsAsync<CommandFailedException>(() => proposal);
+        await AssertTotalAsync(cluster, 0, 1);
+    }
+
+    [Fact]
+    public async Task A_setting_lets_an_operator_see_and_skip_what_has_stopped_a_mutable_state()
+    {
+        await using Cluster<Drawer> cluster = await StartAsync<Drawer>(3);
+        await cluster[1].ProposeAsync(new Deposit(5_000_000));
+        await Assert.ThrowsAsync<OutcomeUnknownException>(async () => await cluster[1].ProposeAsync(Bad));
+        Assert.IsType<StateMachineFailedException>(cluster[1].Failure);
+
+        await cluster.CrashAsync(1, 2, 3);
+        cluster.Options = static options => options with { IsolatesFailures = true, RequestTimeoutMs = 600_000 };
+        await cluster.StartAsync(1, 2, 3);
+        await cluster.ConnectedAsync();
+        await UntilAsync(() => Enumerable.Range(1, 3).All(id => cluster[id].Stuck is not null));
+        StuckEntry stuck = cluster[2].Stuck!;
+        Assert.Equal(("deposit", """{"Amount":13}"""), (stuck.Command, Encoding.UTF8.GetString(stuck.Content.Span)));
+        Assert.Equal(HealthStatus.Unhealthy, (await cluster.HealthAsync(2)).Status);
+        Assert.Throws<RefusedException>(() => cluster[2].ReadLocal(static drawer => drawer.Total));
+        ((ReplicaHost)cluster[2].Host).SaveSoon();
+        await UntilAsync(() => cluster.Applications.Logged.Any(static line => line.Contains("half of a command", StringComparison.Ordinal)));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => cluster[2].SkipAsync(stuck.Index - 1));
+
+        await cluster[2].SkipAsync(stuck.Index);
+        await cluster[2].SkipAsync(stuck.Index);
+        await UntilAsync(() => Enumerable.Range(1, 3).All(id => cluster[id].Stuck!.Advice.StartsWith("It is skipped", StringComparison.Ordinal)));
+        await cluster.RestartAsync(1, 2, 3);
+        Assert.All([1, 2, 3], id => Assert.Equal(5_000_000, cluster[id].ReadLocal(static drawer => drawer.Total)));
+
+        // Without the setting, fixed code would apply it after all.
+        _thrown = static _ => null;
+        cluster.Options = static options => options;
+        await Assert.ThrowsAsync<HostStartException>(() => cluster.RestartAsync(1));
+    }
+
+    private static async Task AssertTotalAsync(Cluster<Purse> cluster, long expected, params int[] ids)
+    {
+        foreach (int id in ids)
+        {
+            Assert.Equal((id, expected), (id, await cluster[id].ReadAsync(static purse => purse.State)));
+        }
+    }
+
+    private async Task<Cluster<T>> StartAsync<T>(int size)
+        where T : TypedStateMachine
+    {
+        var cluster = new Cluster<T>(size)
+        {
+            Services = (id, services) => services.AddSingleton<Func<Deposit, Exception?>>(deposit => deposit == Bad ? _thrown(id) : null),
+        };
+        await cluster.StartAsync([.. Enumerable.Range(1, size)]);
+        await cluster.ConnectedAsync();
+        await cluster[1].ProposeAsync(new Deposit(0));
+        return cluster;
+    }
+
+    private sealed class Purse : ImmutableStateMachine<long>
+    {
+        public Purse(Func<Deposit, Exception?> fault)
+            : base(0, BankFormats.Default) => Handle("deposit", (Deposit deposit) =>
+            {
+                State += deposit.Amount;
+                return fault(deposit) is { } thrown ? throw thrown : State;
+            });
+
+        public override bool IsolatesFailures => true;
+    }
+
+    private sealed class Drawer : TypedStateMachine
+    {
+        public Drawer(Func<Deposit, Exception?> fault)
+            : base(BankFormats.Default) => Handle("deposit", (Deposit deposit) =>
+            {
+                Total += deposit.Amount;
+                return fault(deposit) is { } thrown ? throw thrown : Total;
+            });
+
+        public long Total { get; private set; }
+
+        protected override void Save(Stream destination) => destination.Write(BitConverter.GetBytes(Total));
+
+        protected override void Load(Stream source) => Total = new BinaryReader(source).ReadInt64();
+    }
+}

@@ -1,0 +1,92 @@
+using System.Globalization;
+using Microsoft.Data.Sqlite;
+using Veche.Raft;
+using Veche.Replica;
+
+namespace Veche.Embedding.Tests.Sqlite;
+
+/// <summary>The results that a SQLite state keeps for retries, and the files that it opens.</summary>
+public sealed class CheckpointTests : IDisposable
+{
+    private readonly string _directory = Directory.CreateTempSubdirectory("veche-sqlite-").FullName;
+
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
+
+    [Fact]
+    public void Retries_get_the_same_outcomes_as_at_a_member_that_never_restarts()
+    {
+        var random = new Random(1);
+        using var steady = new Shop(Path.Combine(_directory, "steady"), new ShopRelease());
+        HashSet<CommandStatus> seen = [];
+        for (int round = 0; round < 12; round++)
+        {
+            using var restarted = new Shop(_directory, new ShopRelease());
+            for (int i = 0; i < 1100; i++)
+            {
+                int sequence = random.Next(3);
+                var id = new RequestId(RequestId.SessionAt(1 + random.Next(4000), 0), sequence, random.Next(sequence + 1));
+                ICommand command = random.Next(10) == 0 ? new Custom() : new Sql("SELECT $1", new string('x', random.Next(400)));
+                CommandOutcome expected = Apply(steady, command, id);
+                Assert.Equal(expected, Apply(restarted, command, id));
+                seen.Add(expected.Status);
+            }
+
+            restarted.Flush();
+        }
+
+        Assert.Equal(4, seen.Count);
+    }
+
+    [Fact]
+    public void A_commit_writes_its_own_results_and_the_table_stays_bounded()
+    {
+        using var shop = new Shop(_directory, new ShopRelease());
+        int Bytes(string sql) => int.Parse(shop.Ask(sql)!, CultureInfo.InvariantCulture);
+        int large = 0;
+        for (int request = 1; request <= 8000; request++)
+        {
+            Apply(shop, new Sql("SELECT hex(zeroblob(200))"), new RequestId(RequestId.SessionAt(request, 0)));
+            large += request % 20 == 0 && Bytes("SELECT length(bytes) FROM veche_checkpoint ORDER BY id DESC") > 10_000 ? 1 : 0;
+        }
+
+        Assert.InRange(large, 1, 4);
+        Assert.InRange(Bytes("SELECT sum(length(bytes)) FROM veche_checkpoint"), 1, 2 * 3000 * 450);
+    }
+
+    [Fact]
+    public void A_file_that_no_member_wrote_is_refused_and_kept()
+    {
+        string path = Path.Combine(_directory, "state.db");
+        using (var foreign = new SqliteConnection($"Data Source={path};Pooling=false"))
+        {
+            foreign.Open();
+            new SqliteCommand("CREATE TABLE mine AS SELECT 7", foreign).ExecuteNonQuery();
+            Assert.Throws<IOException>(() => new Shop(_directory, new ShopRelease()));
+            Assert.Equal(7L, new SqliteCommand("SELECT * FROM mine", foreign).ExecuteScalar());
+        }
+
+        File.WriteAllText(path, new string('x', 5000));
+        Assert.Throws<IOException>(() => new Shop(_directory, new ShopRelease()));
+        Assert.Equal(new string('x', 5000), File.ReadAllText(path));
+    }
+
+    [Theory]
+    [InlineData("CREATE TABEL t (a)")]
+    [InlineData("CREATE TABLE t (a UNIQUE ON CONFLICT ROLLBACK)")]
+    [InlineData("CREATE TABLE temp.t (a)")]
+    [InlineData("CREATE TABLE t (a); CREATE TEMP TRIGGER u AFTER INSERT ON t BEGIN SELECT 1; END")]
+    public void A_bad_schema_is_refused_and_leaves_nothing(string schema)
+    {
+        Assert.Throws<ArgumentException>(() => new Shop(_directory, new ShopRelease(schema)));
+        using var shop = new Shop(_directory, new ShopRelease());
+        Assert.Null(shop.Names());
+    }
+
+    private static CommandOutcome Apply(Shop shop, ICommand command, RequestId id)
+    {
+        var batch = new ApplyBatch();
+        batch.Add(new Committed(new LogPosition(shop.Applied.Index + 1, 1), EntryKind.Command, shop.Encode(command, id).Memory, WantsResult: true));
+        shop.Apply(batch);
+        return (CommandOutcome)batch.ResultOf(0)!;
+    }
+}

@@ -1,18 +1,23 @@
-using System.Buffers.Binary;
+using System.Text;
 using Microsoft.Data.Sqlite;
+using SQLitePCL;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Integrity;
+using static SQLitePCL.raw;
 
 namespace Veche.Embedding.Sqlite;
 
 /// <summary>
 /// The whole database at one commit, page by page, so that nothing can be left out: <c>vechesq1</c>, the file's length (8 bytes), and the file. SQLite copies
-/// only between databases, so the pages pass through a temporary file on both sides.
+/// only between databases, so the pages pass through a temporary file on both sides. Before the length may come keep-alives, each a length of 0 and
+/// padding, because a receiver gives up on a sender that is silent while it copies.
 /// </summary>
 internal sealed class DatabaseImage(ReaderPool readers, string scratchDirectory, LogPosition applied) : IStateImage, IHashedImage
 {
-    private const int HeadBytes = 16;
+    /// <summary>Fills one block of a transfer, which is sent only when it is full.</summary>
+    private const int PaddingBytes = 256 << 10;
+    private const int PagesPerKeepAlive = 8192;
 
     private LentConnection? _pinned = readers.Take();
 
@@ -23,17 +28,22 @@ internal sealed class DatabaseImage(ReaderPool readers, string scratchDirectory,
     /// <summary>The database is not touched until all of the image has been read.</summary>
     public static void Load(Stream source, Writer writer, string scratchDirectory) => WithScratchFile(scratchDirectory, path =>
     {
-        Span<byte> head = stackalloc byte[HeadBytes];
-        source.ReadExactly(head);
-        if (!head.StartsWith(Magic))
+        using var reader = new BinaryReader(source, Encoding.UTF8, leaveOpen: true);
+        if (!Magic.SequenceEqual(reader.ReadBytes(Magic.Length)))
         {
             throw new InvalidDataException($"The snapshot is not one of a {nameof(SqliteStateMachine)}. Run the state machine that wrote it.");
+        }
+
+        long length;
+        while ((length = reader.ReadInt64()) == 0)
+        {
+            source.ReadExactly(new byte[PaddingBytes]);
         }
 
         using (FileStream file = File.Create(path))
         {
             source.CopyTo(file);
-            if (file.Length != BinaryPrimitives.ReadInt64LittleEndian(head[Magic.Length..]))
+            if (file.Length != length)
             {
                 throw new EndOfStreamException("The image of the database is incomplete.");
             }
@@ -71,17 +81,17 @@ internal sealed class DatabaseImage(ReaderPool readers, string scratchDirectory,
 
     public void WriteTo(Stream destination) => WithScratchFile(scratchDirectory, path =>
     {
+        using var writer = new BinaryWriter(destination, Encoding.UTF8, leaveOpen: true);
+        writer.Write(Magic);
         using (SqliteConnection copy = Open(path))
         {
             using var unsynced = new SqliteCommand("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF", copy);
             unsynced.ExecuteNonQuery();
-            _pinned!.BackupDatabase(copy);
+            Copy(_pinned!.Handle!, copy.Handle!, () => writer.Write(new byte[sizeof(long) + PaddingBytes]));
         }
 
         using FileStream file = File.OpenRead(path);
-        byte[] head = [.. Magic, .. new byte[sizeof(long)]];
-        BinaryPrimitives.WriteInt64LittleEndian(head.AsSpan(Magic.Length), file.Length);
-        destination.Write(head);
+        writer.Write(file.Length);
         file.CopyTo(destination);
     });
 
@@ -93,6 +103,18 @@ internal sealed class DatabaseImage(ReaderPool readers, string scratchDirectory,
         {
             readers.Return(pinned);
         }
+    }
+
+    private static void Copy(sqlite3 from, sqlite3 to, Action keepAlive)
+    {
+        using sqlite3_backup backup = sqlite3_backup_init(to, "main", from, "main");
+        int status = backup.IsInvalid ? sqlite3_errcode(to) : SQLITE_OK;
+        while (status == SQLITE_OK && (status = sqlite3_backup_step(backup, PagesPerKeepAlive)) == SQLITE_OK)
+        {
+            keepAlive();
+        }
+
+        SqliteException.ThrowExceptionForRC(status, to);
     }
 
     private static SqliteConnection Open(string path, SqliteOpenMode mode = SqliteOpenMode.ReadWriteCreate)

@@ -54,6 +54,27 @@ public sealed class CheckpointTests : IDisposable
     }
 
     [Fact]
+    public void A_large_image_is_not_silent_while_it_is_copied_and_ignores_commits_meanwhile()
+    {
+        using var source = new Shop(Path.Combine(_directory, "source"), new ShopRelease());
+        void Run(string sql) => Apply(source, new Sql(sql), new RequestId(RequestId.SessionAt(1 + source.Applied.Index, 0)));
+        Run("INSERT INTO stamps VALUES (1, zeroblob(35000000))");
+        using IStateImage image = source.Capture();
+        using var sent = new WatchedStream(() =>
+        {
+            Run("INSERT INTO stamps VALUES (2, 2)");
+            source.Flush();
+        });
+        image.WriteTo(sent);
+        sent.Position = 0;
+
+        using var target = new Shop(_directory, new ShopRelease());
+        target.Restore(sent, image.Applied);
+        const string Size = "SELECT sum(length(dice)) FROM stamps";
+        Assert.Equal(("35000001", "35000000"), (source.Ask(Size), target.Ask(Size)));
+    }
+
+    [Fact]
     public void A_file_that_no_member_wrote_is_refused_and_kept()
     {
         string path = Path.Combine(_directory, "state.db");
@@ -88,5 +109,17 @@ public sealed class CheckpointTests : IDisposable
         batch.Add(new Committed(new LogPosition(shop.Applied.Index + 1, 1), EntryKind.Command, shop.Encode(command, id).Memory, WantsResult: true));
         shop.Apply(batch);
         return (CommandOutcome)batch.ResultOf(0)!;
+    }
+
+    private sealed class WatchedStream(Action atKeepAlive) : MemoryStream
+    {
+        public override void Write(byte[] buffer, int offset, int count)
+        {
+            base.Write(buffer, offset, count);
+            if (count >= 256 << 10)
+            {
+                atKeepAlive();
+            }
+        }
     }
 }

@@ -54,6 +54,16 @@ public sealed class AutopilotDriverTests
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_member_that_has_just_joined_is_not_removed_on_the_word_of_a_side_without_a_leader(bool isLeaderless)
+    {
+        AutopilotState joined = ReportOf(Members[0], Cluster).State with { Joins = true, MemberAt = 20 };
+        AutopilotReport other = ReportOf(Members[1], Cluster) with { CommitIndex = 60, Members = Members[1..], IsLeaderless = isLeaderless };
+        Assert.Equal(isLeaderless, Departure.Of(joined, ViewOf(Members) with { HasEntries = false }, new Survey([other])) is null);
+    }
+
     private static MemberView ViewOf(MemberAddress[] members) =>
         new(Configuration.Of(members.Select(static member => member.Id)), members, MemberId.None, 2, 10) { IsCommitted = true, HasEntries = true };
 

@@ -67,6 +67,12 @@ internal static class ExtractCommand
         RangeResponse? now = await ReadClusterAsync(new RangeRequest { Key = ByteString.CopyFrom(0) }).ConfigureAwait(false);
         var cluster = new KeyHistory(now!.Header.Revision, ReadClusterAsync);
         var copy = new KeyHistory(store.CurrentRevision, request => Task.FromResult(request.Revision < store.CompactRevision ? null : store.Range(request)));
+        if (context.Parsed.GetValue(Fork) is { } fork && (fork < 1 || fork > Math.Min(copy.Revision, cluster.Revision)))
+        {
+            throw new CommandFailedException(
+                ExitCode.Usage, $"--fork-revision must be one that both sides have: the copy is at {copy.Revision}, and the cluster at {cluster.Revision}");
+        }
+
         long keys = 0, lost = 0, unknown = 0;
         await new CopyComparison(copy, cluster, context.Parsed.GetValue(Fork)).RunAsync(write =>
         {

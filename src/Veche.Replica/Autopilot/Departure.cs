@@ -69,6 +69,12 @@ internal static class Departure
 
         // The commit index falls back in a crash, perhaps to before this member joined. A peer that has refused it knows of the join.
         bool isExpelled = view.Expulsion != Expulsion.None;
+        if (!isExpelled && report.IsLeaderless && view.LastIndex < state.MemberAt)
+        {
+            // Its log ends before its join, so the side of a fork that was given up seems to continue it too.
+            return false;
+        }
+
         long index = isExpelled ? view.SettledIndex : Math.Max(view.SettledIndex, Math.Min(state.MemberAt ?? 0, view.LastIndex));
         return report.CommitIndex >= index && view.Lineage.Compare(report.Lineage, index) switch
         {

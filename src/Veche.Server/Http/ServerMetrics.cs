@@ -201,7 +201,7 @@ internal sealed class ServerMetrics
             wantedVoters.Set(autopilot?.WantedSize ?? 0);
             autopilotWaits.Set(autopilot?.Status.Activity == Replica.AutopilotActivity.Waiting ? 1 : 0);
             keptCopies.Set(autopilot?.KeptCopies.Count ?? 0);
-            otherHistory.Set(autopilot?.SeesOtherHistory == true || !status.ForkedLeader.IsNone ? 1 : 0);
+            otherHistory.Set((autopilot?.SeesOtherHistory ?? !status.ForkedLeader.IsNone) ? 1 : 0);
             uncopied.Set(Math.Max(0, status.CommitIndex - status.CopiedIndex));
             isLearner.Set(status.Configuration.IsLearner(member.Identity.Self) ? 1 : 0);
             leaderChanges.IncTo(member.Metrics.LeaderChanges);

@@ -19,6 +19,10 @@ internal static class MemberHistory
         reply.Lineage = ByteString.CopyFrom(view.Lineage.Write());
         reply.CommitIndex = view.CommitIndex;
         reply.History = view.Summary;
+        if (view.HasMetFork && member.Options.AutopilotRunner is null && reply.Condition.Length == 0)
+        {
+            reply.Condition = "since its start it has met the leader of another history. See docs/runbooks.md#two-histories";
+        }
     }
 
     public static bool AreForked(DescribeReply one, DescribeReply other) =>

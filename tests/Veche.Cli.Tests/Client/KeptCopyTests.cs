@@ -44,6 +44,7 @@ public sealed class KeptCopyTests : IDisposable
         Copy("old-store", "kept/store");
         HashSet<string> changed = await WriteAsync(live, random, compacts);
         Dictionary<string, string> before = StateOf(live);
+        Assert.Equal(2, (await Run.CommandAsync([.. extract, "--fork-revision=9999"])).Code);
         Ended extracted = await Run.CommandAsync(knowsFork ? [.. extract, $"--fork-revision={fork}"] : extract);
         Assert.True(extracted.Code == 0, extracted.Error);
         Assert.Contains("exists", (await Run.CommandAsync(extract)).Error, StringComparison.Ordinal);

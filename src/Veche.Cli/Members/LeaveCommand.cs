@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Veche.Cli.Client;
-using Veche.Hosting;
 
 namespace Veche.Cli.Members;
 
@@ -22,7 +21,7 @@ internal static class LeaveCommand
         limit.CancelAfter(context.Parsed.GetResult(ConnectionOptions.Timeout) is { Implicit: false } ? context.Connection.Settings.Timeout : DefaultTimeout);
         try
         {
-            if (!await LeaveRequest.SendAsync(directory, limit.Token).ConfigureAwait(false))
+            if (!await Hosting.LeaveRequest.SendAsync(directory, limit.Token).ConfigureAwait(false))
             {
                 throw new CommandFailedException(ExitCode.Refused, "the member stays: it sees no other history now, or its log says why it cannot leave");
             }

@@ -182,6 +182,8 @@ internal sealed class CarelessOperator
 
     private void Unmount(Machine machine)
     {
+        // A founder that has seen no entry yet gives up its id when most of the others seem to have lost theirs.
+        NeedsRunbook |= Machines.Exists(static one => one.State is { Phase: not AutopilotPhase.Spare, KnowsCluster: false });
         MachineDirectory directory = machine.Directory;
         directory.LacksVolume = directory.Identity is not null;
         Restart(machine, Second);

@@ -71,17 +71,19 @@ internal static class SecurityChecks
         {
             return patient.MembersAreUnknown || urls.Count == 0
                 ? new Finding(subject, Verdict.Unknown, "the members' URLs are not known")
-                : Fine(patient, subject, "on");
+                : FineIfSeen(patient, subject, "on");
         }
 
-        return Fine(patient, subject, urls.TrueForAll(IsLocal) ? "off, and only this machine reaches the members" : $"on, except on loopback at {plain[0]}");
+        return FineIfSeen(patient, subject, urls.TrueForAll(IsLocal) ? "off, and only this machine reaches the members" : $"on, except on loopback at {plain[0]}");
     }
 
-    /// <summary>Says so when that rests on advertised URLs alone.</summary>
-    private static Finding Fine(Patient patient, string subject, string why)
+    /// <summary>A member may listen on more than it advertises. etcd, an older Veche and a silent member do not say.</summary>
+    private static Finding FineIfSeen(Patient patient, string subject, string why)
     {
         string unseen = string.Join(", ", patient.Members.Where(static member => !member.ReportsListeners).Select(static member => member.Name));
-        return new Finding(subject, Verdict.Fine, unseen.Length == 0 ? why : $"by the advertised URLs: {why}. The listeners of {unseen} were not seen");
+        return unseen.Length == 0
+            ? new Finding(subject, Verdict.Fine, why)
+            : new Finding(subject, Verdict.Unknown, $"the listeners of {unseen} were not seen; by the advertised URLs: {why}");
     }
 
     private static bool IsLocal(string url) =>
@@ -92,7 +94,7 @@ internal static class SecurityChecks
         { HasUsers: true } => new Finding("users", Verdict.Fine, "authentication is on"),
         { HasUsers: null } => new Finding("users", Verdict.Unknown, "no member says whether authentication is on"),
         _ when patient.Members.All(static member => member.ClientUrls.Concat(member.PeerUrls).All(IsLocal)) =>
-            Fine(patient, "users", "authentication is off, and only this machine reaches the members"),
+            FineIfSeen(patient, "users", "authentication is off, and only this machine reaches the members"),
         _ =>
             new Finding(
                 "users",

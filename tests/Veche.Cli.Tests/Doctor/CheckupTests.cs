@@ -164,6 +164,19 @@ public sealed class CheckupTests
                 Of(patient, "users").Verdict.ToString()));
     }
 
+    [Theory]
+    [InlineData("http://127.0.0.1:2379", "Unknown Unknown Unknown")]
+    [InlineData("https://10.0.0.1:2379", "Unknown Unknown Look")]
+    [InlineData("http://10.0.0.1:2379", "Wrong Wrong Look")]
+    public void One_member_that_reports_no_listeners_leaves_nothing_fine(string url, string verdicts)
+    {
+        Patient patient = Cluster(2, Well, url, hasUsers: false);
+        MemberExam older = patient.Members[1] with { Status = patient.Members[1].Status with { More = new DescribeReply() } };
+        patient = new Patient([patient.Members[0], older], false, []);
+        Finding[] findings = [SecurityChecks.ClientEncryption(patient), SecurityChecks.PeerEncryption(patient), SecurityChecks.Users(patient)];
+        Assert.Equal(verdicts, string.Join(' ', findings.Select(static finding => finding.Verdict)));
+    }
+
     [Fact]
     public void Two_members_of_three_in_one_zone_are_too_many()
     {
@@ -288,6 +301,8 @@ public sealed class CheckupTests
     private static Patient Cluster(int members, string metrics = Well, string url = "https://10.0.0.1:2379", bool hasUsers = true)
     {
         var more = new DescribeReply { Certificates = { new CertificateView { Setting = "cert-file", NotAfterMs = 4_000_000_000_000 } } };
+        more.ClientListeners.Add(url);
+        more.VerifiesPeers = true;
         more.Members.Add(Enumerable.Range(0, members).Select(static i => new MemberView { Id = (ulong)i + 1, Name = "m" + i, Zone = "z" + i, Priority = 1 }));
         return new Patient(
             [.. Enumerable.Range(0, members).Select(i => new MemberExam(

@@ -32,8 +32,18 @@ internal static class Advice
                 ? "Check this machine's clock, or replace the certificate: see docs/runbooks.md#a-certificate-expires."
             : failures.Values.Any(static text => text.Contains("plain text", StringComparison.Ordinal)) ? "Use http:// in --endpoints."
             : "Is a member running there, and does it speak http or https as asked? --endpoints names others.";
+        if (failures.Any(MayHaveRefusedCertificate))
+        {
+            next += " A member also closes the connection when the client certificate (--cert) is missing, revoked or lacks its intermediates.";
+        }
+
         return new CommandFailedException(ExitCode.Unreachable, $"no endpoint answers ({tried}). {next}");
     }
+
+    /// <summary>Such a refusal shows only as a closed connection, in words that depend on when it is noticed.</summary>
+    private static bool MayHaveRefusedCertificate(KeyValuePair<string, string> failure) =>
+        failure.Key.StartsWith("https:", StringComparison.Ordinal)
+        && !Array.Exists(["connection refused", "in time", "plain text", "certificate"], words => failure.Value.Contains(words, StringComparison.Ordinal));
 
     private static CommandFailedException NoPrimary(string endpoint, string refusal, IReadOnlyDictionary<string, string> failures)
     {

@@ -6,6 +6,7 @@ namespace Veche.Server.Discovery;
 
 /// <summary>
 /// What resolv.conf(5) says about lookups. DnsClient knows no search domains, and finds no server on a machine that has only loopback.
+/// DnsClientX 2.2 knows them, but is not marked as safe for a native build, and reads neither LOCALDOMAIN nor RES_OPTIONS.
 /// </summary>
 /// <param name="Servers">Empty where the library has to find them.</param>
 /// <param name="SearchDomains">Appended to a name that does not end in a dot.</param>

@@ -1,7 +1,8 @@
-using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Org.BouncyCastle.Asn1;
+using Org.BouncyCastle.Asn1.X509;
 
 namespace Veche.Server.Tls;
 
@@ -15,14 +16,20 @@ internal sealed class RevocationList
     }
 
     /// <exception cref="CryptographicException">The file has no list, or a damaged one.</exception>
-    /// <exception cref="AsnContentException">A list is damaged.</exception>
     public static RevocationList Parse(byte[] file)
     {
         var all = new RevocationList();
-        var lists = new AsnReader(DerOf(file), AsnEncodingRules.DER);
-        while (lists.HasData)
+        try
         {
-            all.Add(lists.ReadSequence().ReadSequence());
+            using var lists = new Asn1InputStream(DerOf(file));
+            while (lists.ReadObject() is { } list)
+            {
+                all.Add(CertificateList.GetInstance(list));
+            }
+        }
+        catch (Exception exception) when (exception is IOException or ArgumentException or InvalidOperationException)
+        {
+            throw new CryptographicException($"a list in it is damaged or cut short ({exception.Message})", exception);
         }
 
         return all._serialsByIssuer.Count > 0 ? all : throw new CryptographicException("it contains no revocation list");
@@ -57,32 +64,12 @@ internal sealed class RevocationList
         return [.. blocks.Where(static block => block.Label != "CERTIFICATE").SelectMany(static block => block.Der)];
     }
 
-    private void Add(AsnReader list)
+    private void Add(CertificateList list)
     {
-        if (list.PeekTag().HasSameClassAndValue(Asn1Tag.Integer))
-        {
-            list.ReadInteger();
-        }
-
-        // Algorithm, issuer, this update and perhaps the next one come before what is revoked.
-        list.ReadSequence();
-        string issuer = new X500DistinguishedName(list.ReadEncodedValue().Span).Name;
-        list.ReadEncodedValue();
-        if (list.HasData && (list.PeekTag().HasSameClassAndValue(Asn1Tag.UtcTime) || list.PeekTag().HasSameClassAndValue(Asn1Tag.GeneralizedTime)))
-        {
-            list.ReadEncodedValue();
-        }
-
+        string issuer = new X500DistinguishedName(list.Issuer.GetEncoded()).Name;
         _serialsByIssuer.TryAdd(issuer, []);
-        HashSet<string> serials = _serialsByIssuer[issuer];
-        if (list.HasData && list.PeekTag().HasSameClassAndValue(Asn1Tag.Sequence))
-        {
-            AsnReader revoked = list.ReadSequence();
-            while (revoked.HasData)
-            {
-                serials.Add(CertificateSerial.Normal(revoked.ReadSequence().ReadIntegerBytes().Span));
-            }
-        }
+        _serialsByIssuer[issuer].UnionWith(
+            list.GetRevokedCertificateEnumeration().Select(static entry => CertificateSerial.Normal(entry.UserCertificate.Value.ToByteArray())));
     }
 }
 

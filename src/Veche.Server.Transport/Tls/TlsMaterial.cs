@@ -111,8 +111,7 @@ internal sealed class TlsMaterial
         catch (Exception exception) when (exception is CryptographicException
             or ArgumentException // An EC key that does not match its certificate.
             or IOException
-            or UnauthorizedAccessException
-            or System.Formats.Asn1.AsnContentException)
+            or UnauthorizedAccessException)
         {
             throw new ServerStartException($"{what} cannot be used: {exception.Message}", exception);
         }

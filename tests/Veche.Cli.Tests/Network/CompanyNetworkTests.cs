@@ -1,6 +1,7 @@
 using System.Net;
 using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
+using Veche.Cli.Client;
 using Veche.Cli.Tests.Client;
 using Veche.Client;
 using Veche.Hosting;
@@ -31,7 +32,13 @@ public sealed class CompanyNetworkTests : IAsyncDisposable
         CompanySetups.Working[setup](_company);
         TlsFiles files = _company.Write();
         await using TestCluster cluster = await StartAsync(files, members: 2);
+        int[] sidePorts = TestPorts.Free(3);
+        Array.ForEach(sidePorts, _company.Silence);
+        Uri[] sides = [.. sidePorts.Select(static port => new Uri($"https://127.0.0.1:{port}"))];
         await using TestCluster standby = await StartAsync(files, members: 1);
+        await using TestCluster open = await StartAsync(
+            files with { RequireClientCertificate = false }, members: 1,
+            options => options with { ListenMetricsUrls = [sides[0]], ListenClientHttpUrls = [sides[1]] });
         string member = Named(cluster.Endpoints[0]);
         string[] tls = FlagsOf(files);
         Task<Ended> PutAsync(string endpoint) => Run.CommandAsync(["put", "/_etcd/registry/t/_config/size", "1", "--endpoints", endpoint, .. tls]);
@@ -44,7 +51,7 @@ public sealed class CompanyNetworkTests : IAsyncDisposable
         string[] flags = ["--listen-addr=127.0.0.1:0", "--endpoints", member];
         string[] serving = [.. flags, .. tls, "--cert-file", files.CertificateFile, "--key-file", files.KeyFile];
         await using GrpcProxy proxy = await GrpcProxy.StartAsync(
-            GrpcProxyOptions.Parse([.. serving, "--trusted-ca-file", files.TrustedCaFile!]), NullLoggerFactory.Instance);
+            GrpcProxyOptions.Parse([.. serving, "--trusted-ca-file", files.TrustedCaFile!, $"--metrics-addr={sides[2]}"]), NullLoggerFactory.Instance);
         await UntilAsync(async () => await PutAsync(Named(proxy.Addresses[0])) == Done);
 
         await using CutoverGateway cutover = await CutoverGateway.StartAsync(
@@ -61,6 +68,13 @@ public sealed class CompanyNetworkTests : IAsyncDisposable
         ServerOptions found = await Registry.FindAsync(new ServerOptions { Discovery = registry }, new ServerLog(NullLogger.Instance), CancellationToken.None);
         Assert.Single(found.InitialCluster);
 
+        await using var names = new NameServer(new() { [$"_etcd-client-ssl._tcp.{_company.Domain}"] = [(_company.Host.TrimEnd('.'), new Uri(member).Port)] });
+        GatewayOptions byName = GatewayOptions.Parse([flags[0], "--discovery-srv", _company.Domain, "--trusted-ca-file", files.TrustedCaFile!]);
+        await using TcpGateway discovering = await TcpGateway.StartAsync(byName with { NameServer = names.Address }, NullLoggerFactory.Instance);
+        await UntilAsync(async () => await PutAsync(Named($"{discovering.ListenEndPoint}")) == Done);
+
+        await ScrapeAsync(files, sidePorts);
+        await GetAsS3ClientAsync($":{sidePorts[1]}", files.TrustedCaFile);
         await ConnectEmbeddedAsync(files);
         Assert.Equal(0, _company.Fetches);
     }
@@ -134,14 +148,7 @@ public sealed class CompanyNetworkTests : IAsyncDisposable
         Assert.StartsWith("AWS_CA_BUNDLE", (await Assert.ThrowsAsync<IOException>(() => GetAsync(files.KeyFile))).Message);
         Assert.Equal(0, _company.Fetches);
 
-        async Task GetAsync(string? bundle)
-        {
-            Dictionary<string, string?> variables = new() { ["AWS_CA_BUNDLE"] = bundle, ["AWS_ENDPOINT_URL"] = Named(server.Endpoints[0]) };
-            var environment = new Server.Archiving.AwsEnvironment(variables.GetValueOrDefault, static () => new Amazon.Runtime.AnonymousAWSCredentials());
-            Amazon.S3.AmazonS3Config config = environment.Configure(new Amazon.S3.AmazonS3Config(), "S3");
-            using HttpClient http = config.HttpClientFactory.CreateHttpClient(config);
-            await http.GetStringAsync(new Uri(config.ServiceURL + "version"));
-        }
+        Task GetAsync(string? bundle) => GetAsS3ClientAsync(server.Endpoints[0], bundle);
     }
 
     [Fact]
@@ -167,13 +174,13 @@ public sealed class CompanyNetworkTests : IAsyncDisposable
 
     private string Named(string address) => $"https://{_company.Host}:{address.Split(':')[^1]}";
 
-    private async Task<TestCluster> StartAsync(TlsFiles files, int members)
+    private async Task<TestCluster> StartAsync(TlsFiles files, int members, Func<ServerOptions, ServerOptions>? change = null)
     {
         TestCluster cluster = Clusters.Create(new TestClusterOptions
         {
             Members = members,
             Tls = (files, files),
-            Configure = member => member with
+            Configure = member => (change?.Invoke(member) ?? member) with
             {
                 AdvertisePeerUrls = [.. member.AdvertisePeerUrls.Select(_company.Named)],
                 AdvertiseClientUrls = [.. member.AdvertiseClientUrls.Select(_company.Named)],
@@ -188,6 +195,31 @@ public sealed class CompanyNetworkTests : IAsyncDisposable
 
         await cluster.FoundAsync();
         return cluster;
+    }
+
+    private async Task GetAsS3ClientAsync(string address, string? bundle)
+    {
+        Dictionary<string, string?> variables = new() { ["AWS_CA_BUNDLE"] = bundle, ["AWS_ENDPOINT_URL"] = Named(address) };
+        var environment = new Server.Archiving.AwsEnvironment(variables.GetValueOrDefault, static () => new Amazon.Runtime.AnonymousAWSCredentials());
+        Amazon.S3.AmazonS3Config config = environment.Configure(new Amazon.S3.AmazonS3Config(), "S3");
+        using HttpClient http = config.HttpClientFactory.CreateHttpClient(config);
+        await http.GetStringAsync(new Uri(config.ServiceURL + "version"));
+    }
+
+    /// <summary>As the doctor does.</summary>
+    private async Task ScrapeAsync(TlsFiles files, params int[] ports)
+    {
+        var command = new ConnectionSettings
+        {
+            Endpoints = [], AuthorityFile = files.TrustedCaFile, CertificateFile = files.CertificateFile, KeyFile = files.KeyFile,
+        };
+        SocketsHttpHandler handler = Channels.NewHandler(command);
+        handler.ConnectTimeout = Timeout.InfiniteTimeSpan;
+        using var http = new HttpClient(handler);
+        foreach (int port in ports)
+        {
+            Assert.Contains("etcd_server_has_leader", await http.GetStringAsync(new Uri(Named($":{port}") + "/metrics")));
+        }
     }
 
     private async Task ConnectEmbeddedAsync(TlsFiles files)

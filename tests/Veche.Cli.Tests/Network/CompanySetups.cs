@@ -39,6 +39,13 @@ internal static class CompanySetups
             Show(it, it.Issue(ca, RSA.Create(2048)), ca);
             it.EncodeKey = static key => ((RSA)key).ExportRSAPrivateKeyPem();
         },
+        ["the root has an Ed25519 key"] = static it =>
+        {
+            Platform.NeedsLinux("only OpenSSL verifies Ed25519");
+            var edwards = new Ed25519Ca();
+            it.Trusted = [edwards.Root()];
+            it.Sent = [edwards.Certify(it.Issuing.SubjectName, it.Issuing.PublicKey)];
+        },
         ["P-384 in SEC 1, after its parameters"] = static it =>
         {
             it.Leaf = it.Issue(it.Issuing, ECDsa.Create(ECCurve.NamedCurves.nistP384));

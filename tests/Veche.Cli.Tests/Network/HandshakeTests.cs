@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Veche.Cli.Client;
 using Veche.Hosting.Network;
@@ -75,6 +76,42 @@ public sealed class HandshakeTests : IAsyncDisposable
             _company.RevocationFile = file;
             Assert.StartsWith("--peer-crl-file", Assert.Throws<ServerStartException>(() => TlsSetup.ForPeers(_company.Write())).Message);
         });
+    }
+
+    [Fact]
+    public void Any_changed_byte_of_a_list_is_read_or_refused_in_words()
+    {
+        byte[] intact = Company.Crl(_company.Issuing, _company.Leaf);
+        for (int position = 0; position < intact.Length; position++)
+        {
+            foreach (byte value in (byte[])[0, 1, 2, 3, 4, 5, 6, 0x17, 0x18, 0x1E, 0x28, 0x30, 0x31, 0x7F, 0x80, 0x84, 0xA0, 0xFF])
+            {
+                byte[] changed = [.. intact];
+                changed[position] = value;
+                Exception? failure = Record.Exception(() => RevocationList.Parse(changed));
+                Assert.True(failure is null or CryptographicException, $"{value} at {position}: {failure}");
+            }
+        }
+
+        byte[] nested = [.. Enumerable.Repeat<byte[]>([0x30, 0x80], 100_000).SelectMany(static header => header)];
+        Assert.Throws<CryptographicException>(() => RevocationList.Parse(nested));
+    }
+
+    [Theory]
+    [InlineData("https://a:1", "connection reset by peer", true)]
+    [InlineData("https://a:1", "it closed the connection in the https handshake", true)]
+    [InlineData("https://a:1", "connection refused", false)]
+    [InlineData("http://a:1", "connection reset by peer", false)]
+    public void A_closed_connection_points_at_the_client_certificate(string endpoint, string failure, bool hasHint) => Assert.Equal(
+        hasHint, Advice.NobodyAnswers(new Dictionary<string, string> { [endpoint] = failure }, null).Message.Contains("revoked", StringComparison.Ordinal));
+
+    [Fact]
+    public void An_own_Ed25519_key_is_refused_with_advice()
+    {
+        TlsFiles files = _company.Write();
+        using X509Certificate2 certificate = new Ed25519Ca().Root();
+        File.WriteAllText(files.CertificateFile, certificate.ExportCertificatePem());
+        Assert.EndsWith("issue the certificate for an ECDSA or RSA key", Assert.Throws<ServerStartException>(() => TlsSetup.ForPeers(files)).Message);
     }
 
     [Fact]

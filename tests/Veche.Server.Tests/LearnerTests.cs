@@ -30,6 +30,17 @@ public sealed class LearnerTests : SocketClusterTests
                 (isNewer ? StatusCode.FailedPrecondition : StatusCode.Unavailable, "etcdserver: rpc not supported for learner"),
                 await Auth.AuthServer.RefusedAsync(learner.PutAsync(new PutRequest { Key = B("a") }, new Metadata { { "client-api-version", version } })));
         }
+
+        Metadata oldGoClient = [new("client-api-version", "3.4"), new("user-agent", "grpc-go/1.33.3")];
+        Assert.Equal(
+            (StatusCode.Unavailable, "there is no connection available"),
+            await Auth.AuthServer.RefusedAsync(learner.PutAsync(new PutRequest { Key = B("a") }, oldGoClient)));
+        await RefusedAsync(learner.RangeAsync(new RangeRequest { Key = B("a") }, oldGoClient).ResponseAsync);
+        Assert.Equal(3, (await voter.PutAsync(new PutRequest { Key = B("a") }, oldGoClient)).Header.Revision);
+        using AsyncDuplexStreamingCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> renewal =
+            new Lease.LeaseClient(ChannelTo("m1")).LeaseKeepAlive(oldGoClient);
+        await renewal.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = 1 });
+        Assert.Equal(Services.GoClient.TryElsewhere, (await Assert.ThrowsAsync<RpcException>(() => renewal.ResponseStream.MoveNext(default))).Status);
     }
 
     private static async Task RefusedAsync(Task call)

@@ -19,8 +19,14 @@ internal sealed class LearnerLimits(MemberContext member, MemberDirectory direct
         bool open = request is StatusRequest or RangeRequest { Serializable: true } or OverviewRequest or Api.Replication.StandbyStatusRequest
             || (request is AuthenticateRequest && LocalTokens.IsAskedFor(context))
             || !IsOfEtcd(context);
-        if (!open)
+        if (!open && directory.IsLearner)
         {
+            if (request is not RangeRequest && context.Asked("client-api-version") == "3.4" && GoClient.IsCallerOf(context))
+            {
+                // Before 3.4.32 it does not retry a write after etcd's text for learners.
+                throw new RpcException(GoClient.TryElsewhere);
+            }
+
             Refuse(context.Asked("client-api-version"));
         }
 
@@ -52,9 +58,25 @@ internal sealed class LearnerLimits(MemberContext member, MemberDirectory direct
         ServerCallContext context,
         DuplexStreamingServerMethod<TRequest, TResponse> continuation)
     {
+        if (context.Method == "/etcdserverpb.Lease/LeaseKeepAlive" && directory.IsLearner && GoClient.IsCallerOf(context))
+        {
+            return RefuseKeepAliveAsync(requestStream, context);
+        }
+
         // Every Go client opens a watch or a keep-alive elsewhere after Unavailable.
         Refuse(clientVersion: null);
         return continuation(requestStream, responseStream, context);
+    }
+
+    /// <summary>Go's KeepAliveOnce gives up after any error text that it knows from etcd, and when the stream ends before it has sent its request.</summary>
+    private async Task RefuseKeepAliveAsync<TRequest>(IAsyncStreamReader<TRequest> requests, ServerCallContext context)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
+
+        // The answer is the same when the wait ends without a request.
+        Task waiting = requests.MoveNext(ended.Token);
+        await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        throw new RpcException(GoClient.TryElsewhere);
     }
 
     private static bool IsOfEtcd(ServerCallContext context) => !context.Method.StartsWith("/grpc.", StringComparison.Ordinal);

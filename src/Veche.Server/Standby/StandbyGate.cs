@@ -11,16 +11,11 @@ namespace Veche.Server.Standby;
 /// <summary>Refuses, before anything is proposed, what only a primary serves. The store refuses a write that passes just before a demotion.</summary>
 internal sealed class StandbyGate(MemberContext member, ReadConfirmation confirmation) : Interceptor
 {
-    /// <summary>etcd's Go client retries a write at another endpoint only after this text: see isSafeRetryMutableRPC in its retry.go.</summary>
-    private const string RetriedByGoClient = "there is no connection available";
-
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
         request is RangeRequest || (member.Standby.IsPrimary && member.Store.Standby.Standbys.Count == 0)
             ? continuation(request, context)
             : GuardAsync(request, context, continuation);
-
-    private static bool IsGoClient(ServerCallContext context) => context.Asked("user-agent")?.Contains("grpc-go/", StringComparison.Ordinal) == true;
 
     private static bool NeedsPrimary(object request, ServerCallContext context) => request switch
     {
@@ -39,10 +34,10 @@ internal sealed class StandbyGate(MemberContext member, ReadConfirmation confirm
             bool passes = member.Standby.IsPrimary || !NeedsPrimary(request, context);
             return await (passes ? continuation(request, context) : RefuseAsync(request, context, continuation)).ConfigureAwait(false);
         }
-        catch (RpcException refusal) when (refusal.Status.Detail == StandbyErrors.NotPrimary.Message && IsGoClient(context))
+        catch (RpcException refusal) when (refusal.Status.Detail == StandbyErrors.NotPrimary.Message && GoClient.IsCallerOf(context))
         {
             // The write had no effect, so a retry is safe.
-            throw new RpcException(new Status(StatusCode.Unavailable, RetriedByGoClient));
+            throw new RpcException(GoClient.TryElsewhere);
         }
     }
 

@@ -231,6 +231,12 @@ stage_etcd_3_4() { check "etcd 3.4's suite" eng/conformance/etcd-e2e --binary "$
 stage etcd-3.5 root "native-build etcd-tools" "etcd 3.5's end-to-end suite"
 stage_etcd_3_5() { check "etcd 3.5's suite" eng/conformance/etcd-e2e --version 3.5 --binary "$native" --out "$results/etcd-e2e-3.5.md"; }
 
+stage etcd-integration root "native-build" "etcd 3.5's integration tests, on Veche and on etcd"
+stage_etcd_integration() { check_sum "etcd's integration tests" eng/conformance/etcd-integration --binary "$native"; }
+
+stage go-clients root "native-build etcd-tools" "etcd's Go clients move on from a learner and a standby"
+stage_go_clients() { check_sum "Go clients" eng/conformance/go-clients --binary "$native"; }
+
 stage kubernetes root "native-build etcd-tools" "Kubernetes, the Helm chart, Vault and Traefik"
 stage_kubernetes() { check_sum "Kubernetes" eng/conformance/kubernetes --binary "$native"; }
 

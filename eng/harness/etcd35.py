@@ -1,5 +1,6 @@
 """etcd 3.5 of newer Debian releases, kept in a cache outside the repository."""
 import os, shutil, tempfile
+from collections.abc import Callable
 
 from .installation import CACHE as CACHES, locked
 from .newer_debian import release_with
@@ -11,7 +12,7 @@ CACHE = f"{CACHES}/veche-etcd-3.5"
 FRESH = ".new-"
 
 
-def kept(name, make):
+def kept(name: str, make: Callable[[str], str]) -> tuple[str, str]:
     """A folder of the cache, made when it is not there; and the version of etcd that is in it. What is of another version goes."""
     folder = f"{CACHE}/{name}-{VERSION}"
     with locked(CACHE):
@@ -32,7 +33,7 @@ def kept(name, make):
             return folder, file.read()
 
 
-def programs():
+def programs() -> tuple[str, str]:
     """The folder with etcd, etcdctl and etcdutl, and their version."""
     def make(into):
         say("getting etcd 3.5 from Debian")

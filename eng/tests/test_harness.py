@@ -25,7 +25,7 @@ class LayoutTests(unittest.TestCase):
         self.assertEqual([], scripts_with(r"sys\.path\b|from sys import .*\bpath\b|PYTHONPATH|addsitedir"))
 
     def test_only_the_harness_writes_the_flags_of_a_cluster(self):
-        self.assertCountEqual(["harness/members.py", "suites/kubernetes/cluster.go"], scripts_with(r'"--initial-cluster["=]'))
+        self.assertCountEqual(["harness/members.py"], scripts_with(r'"--initial-cluster["=]'))
 
     def test_each_suite_starts_from_any_directory_through_a_path_with_spaces(self):
         home = Path(self.enterContext(tempfile.TemporaryDirectory()))

@@ -4,7 +4,7 @@
 
     kubeadm   kubeadm's flags and learner joins, a power failure, faults under load, consistent lists from the cache
     answers   the same use of an API server on Veche and on etcd 3.5, with one member and with three: the answers must be equal
-    storage   Kubernetes' own tests of its storage layer, on both stores; compiled once from Debian's sources of 1.20
+    storage   Kubernetes' own tests of its storage layer, on both stores; compiled from the sources in Debian's newest release
     manifest  deploy/kubernetes under Kubernetes' controllers, with the commands of docs/containers.md
     chart     deploy/helm, likewise
     programs  Vault and Traefik while members fail
@@ -24,7 +24,7 @@ import sys
 from pathlib import Path
 
 from harness import VECHE, etcd35, install, print_sum
-from . import build, report
+from . import report, storage
 from .part import run_inside, run_isolated
 from .tools import install_tools
 
@@ -37,7 +37,7 @@ ALIASES = {"tests": "storage", "manifests": "manifest", "faults": "kubeadm"}
 def prepare(parts: list[str]) -> None:
     install("curl", "e2fsprogs", "etcd-client", "iproute2", "openssl", "python3-yaml")
     if "storage" in parts:
-        build.programs()
+        storage.compile_tests()
     if parts != ["storage"]:
         install_tools()
     if {"answers", "storage", "costs"} & set(parts):

@@ -1,0 +1,1 @@
+"""etcd's integration tests, with processes as members."""

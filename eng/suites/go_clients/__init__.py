@@ -1,0 +1,1 @@
+"""Go clients of several versions beside a learner and a standby."""

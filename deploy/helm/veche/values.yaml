@@ -8,6 +8,17 @@ autopilot:
   # Without it, members are added and removed by hand, as with the plain manifest.
   enabled: true
 
+# Raise it by one to restore a backup or to recover from a lost majority: see "Recover in Kubernetes" in docs/runbooks.md. Then leave it set.
+# Default: the installed one, at first 0.
+generation: null
+
+# The pods of Helm's hooks and of `helm test` have the members' resources, podLabels and podAnnotations. These override them.
+hooks:
+  resources: {}
+  # A sidecar that never exits blocks a hook. Turn it off here, as with {sidecar.istio.io/inject: "false"}.
+  podLabels: {}
+  podAnnotations: {}
+
 test:
   # For `helm test` once there are users: a Secret whose entry "user" holds NAME:PASSWORD of a user with the role root.
   userSecret: ""

@@ -1,16 +1,17 @@
 """The Helm chart: what it refuses, what the API server says to its variants, and the life of a release."""
 import base64
 import json
-import os
 
 from harness import ROOT
+from . import hooks
 from .part import Ended, Part, until
-from .playground import CORE, MEMBERS, NAMESPACE, Playground, documented
+from .playground import CHART, CORE, MEMBERS, NAMESPACE, Playground, documented
 from .tools import VERSIONS
 
-CHART = "deploy/helm/veche"
 # The last release whose chart has no autopilot.
 RELEASED = "66587d5b"
+# The last release whose chart has autopilot's file in a hook alone.
+RELEASED_WITH_AUTOPILOT = "611dc824"
 FIVE = [*MEMBERS, "veche-3", "veche-4"]
 BAD_VALUES = {
     "replica=3": "replica",
@@ -24,6 +25,8 @@ BAD_VALUES = {
     "tls.enabled=false,tls.clientCertAuth=true": "need tls.enabled",
     "monitoring.prometheusRule.enabled=true": "would never fire",
     "settings.force-new-cluster=true": "unsafe",
+    "generation=-1": "generation",
+    "generation=1,autopilot.enabled=false": "generation needs autopilot",
     "settings.initial-cluster-state=new": "the chart sets this flag",
     "settings.veche-autopilot-size=5": "the chart sets this flag",
 }
@@ -70,10 +73,6 @@ def check_templates(part: Part, cluster: Playground) -> None:
     part.check("the alerts select only the job that the PodMonitor sets", f"replacement: {job} " in rules and f'job="{job}"' in rules and "job=~" not in rules)
 
 
-def upgrade(cluster: Playground, values: str) -> Ended:
-    return cluster.shell(f"helm upgrade veche {CHART} --reuse-values --set {values}")
-
-
 def check_clients(part: Part, cluster: Playground) -> None:
     part.succeeds("`helm test` passes", cluster.shell("helm test veche"))
     for name, content in cluster.client.get(f"{CORE}/secrets/veche-client-tls")[1]["data"].items():
@@ -89,13 +88,13 @@ def check_upgrade(part: Part, cluster: Playground) -> None:
         return cluster.client.get(f"{CORE}/secrets/veche-tls")[1]["data"]
 
     before = certificate()
-    upgrade(cluster, "settings.auto-compaction-retention=24h").require()
+    cluster.upgrade("settings.auto-compaction-retention=24h").require()
     cluster.shell("kubectl rollout status statefulset/veche").require()
     cluster.await_ready(MEMBERS)
     changed = all("--auto-compaction-retention=24h" in cluster.pods()[name]["spec"]["containers"][0]["args"] for name in MEMBERS)
     part.check("an upgrade replaces every pod, and keeps the data and the certificates",
                changed and cluster.has_greeting("veche-1") and certificate() == before)
-    part.refuses("turning TLS off is refused", upgrade(cluster, "tls.enabled=false,tls.clientCertAuth=false"), "tls.enabled cannot change")
+    part.refuses("turning TLS off is refused", cluster.upgrade("tls.enabled=false,tls.clientCertAuth=false"), "tls.enabled cannot change")
 
 
 def member_id(cluster: Playground, name: str) -> str | None:
@@ -125,7 +124,7 @@ def check_scaling(part: Part, cluster: Playground) -> None:
     grow(cluster)
     part.check("`replicas=5` makes five voters", cluster.voters() == FIVE and cluster.has_greeting("veche-4"))
     cluster.veche("veche-0", "autopilot pause").require()
-    part.refuses("while autopilot is paused, lowering `replicas` does not complete", upgrade(cluster, "replicas=3 --timeout=10s"), "pre-upgrade")
+    part.refuses("while autopilot is paused, lowering `replicas` does not complete", cluster.upgrade("replicas=3 --timeout=10s"), "pre-upgrade")
     part.check("and no member loses its pod", set(FIVE) <= set(cluster.pods()) and cluster.voters() == FIVE)
     until("the hook's pod to run", lambda: cluster.client.get(f"{CORE}/pods/veche-shrink")[1]["status"]["phase"] == "Running")
     deleted = cluster.client.delete(f"{CORE}/pods/veche-shrink", {"dryRun": ["All"]})[1]
@@ -144,7 +143,7 @@ def check_users(part: Part, cluster: Playground) -> None:
     for command in ("user add root:secret", "user grant-role root root", "auth enable"):
         cluster.veche("veche-0", command).require()
     cluster.shell("kubectl create secret generic root --from-literal=user=root:secret").require()
-    upgrade(cluster, "test.userSecret=root").require()
+    cluster.upgrade("test.userSecret=root").require()
     part.succeeds("with users, `helm test` passes as the user of `test.userSecret`", cluster.shell("helm test veche"))
     part.succeeds("and the hooks' `veche autopilot wait` needs none", cluster.veche("veche-0", "autopilot wait --size=3"))
     cluster.veche("veche-0", "auth disable --user=root:secret").require()
@@ -164,10 +163,10 @@ def check_degraded(part: Part, cluster: Playground) -> None:
     cluster.await_ready(["veche-0", "veche-2"])
     until("the disruption budget to miss a pod", lambda: healthy() < 3)
     part.check("the disruption budget allows an eviction, but not while another member is down", not may_evict())
-    part.refuses("an upgrade that restarts pods is refused then", upgrade(cluster, "settings.log-level=debug"), "costs the majority")
-    part.refuses("so is lowering `replicas`", upgrade(cluster, "replicas=2"), "veche-1 would stay a member")
+    part.refuses("an upgrade that restarts pods is refused then", cluster.upgrade("settings.log-level=debug"), "costs the majority")
+    part.refuses("so is lowering `replicas`", cluster.upgrade("replicas=2"), "veche-1 would stay a member")
     uid = cluster.pods()["veche-2"]["metadata"]["uid"]
-    upgrade(cluster, "settings.log-level=debug,allowUpgradeWithoutSpareMember=true").require()
+    cluster.upgrade("settings.log-level=debug,allowUpgradeWithoutSpareMember=true").require()
     replaced = until("the rolling update", lambda: (pod := cluster.pods().get("veche-2")) and pod["metadata"]["uid"] != uid)
     part.check("without that guard, Kubernetes does replace `veche-2` while `veche-1` is down", replaced)
 
@@ -193,6 +192,7 @@ def check_all_lost(part: Part, cluster: Playground) -> None:
     until("each member to say why it waits", lambda: all("the settings say that one exists" in part.log_of(name) for name in MEMBERS))
     cluster.await_ready([])
     part.check("when all volumes are lost, no empty cluster is founded, and the log names the runbook", "runbooks" in part.log_of("veche-0").splitlines()[-1])
+    part.check("those spares pass their startup and liveness probes", all(cluster.is_alive_and_not_ready(name) for name in MEMBERS))
     cluster.shell("helm uninstall veche").require()
 
 
@@ -210,6 +210,18 @@ def check_released(part: Part, cluster: Playground) -> None:
     part.check("and then shrinks to one member, with its data", cluster.has_greeting(pods[0]) and cluster.veche(pods[0], "put a b").ok)
 
 
+def check_released_with_autopilot(part: Part, cluster: Playground) -> None:
+    roll_out = "kubectl rollout status statefulset/last-veche"
+    cluster.shell(f"mkdir last && git -C {ROOT} archive {RELEASED_WITH_AUTOPILOT} deploy | tar -x -C last").require()
+    cluster.shell(f"helm install last last/{CHART} --set replicas=1").require()
+    cluster.veche("last-veche-0", "put greeting hello").require()
+    for command in (f"upgrade last {CHART} --reuse-values", "rollback last 1", "rollback last 2"):
+        cluster.shell(f"helm {command} && {roll_out}").require()
+        cluster.await_ready(["last-veche-0", "old-veche-0"])
+    part.check("an installation of the first chart with autopilot upgrades, rolls back, and forward again", cluster.has_greeting("last-veche-0"))
+    cluster.shell("helm uninstall last").require()
+
+
 def check_manual(part: Part, cluster: Playground) -> None:
     def scale(replicas: int) -> Ended:
         return cluster.shell(f"helm upgrade solo {CHART} --reuse-values --set replicas={replicas}")
@@ -220,20 +232,25 @@ def check_manual(part: Part, cluster: Playground) -> None:
                cluster.veche("solo-veche-0", "put a b").ok and not cluster.has_greeting("solo-veche-0"))
     part.refuses("it refuses to add two members at once", scale(3), "one at a time")
     part.refuses("and one, until it is recorded as formed", scale(2), "would not join")
+    cluster.shell("kubectl create configmap solo-veche-formed --from-literal=initial-cluster-state=existing").require()
+    cluster.veche("solo-veche-0", f"member add solo-veche-1 --learner --peer-urls https://solo-veche-1.solo-veche-peers.{NAMESPACE}.svc:2380").require()
+    scale(2).require()
+    cluster.veche("solo-veche-0", "member promote solo-veche-1").require()
+    part.check("its rollback does not delete the pod of a voter", hooks.is_held_back(part, cluster, "solo 1", "solo-veche", "is still a member"))
 
 
 def run(part: Part) -> None:
     part.report += [f"Helm {VERSIONS['kubernetes-helm']}, in the same setup as the manifest. The pods have only IPv6 addresses. The release has client "
-                    "certificates and an encrypted archive on a shared volume. No network policy is enforced, and neither cert-manager nor the Prometheus "
+                    "certificates and an encrypted archive on a shared volume, and its namespace has a resource quota. "
+                    "No network policy is enforced, and neither cert-manager nor the Prometheus "
                     "Operator runs.", ""]
     cluster = Playground(part, ipv6_only=True)
     check_templates(part, cluster)
-    claim = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}
-    cluster.client.create(f"{CORE}/persistentvolumeclaims", {"metadata": {"name": "archive"}, "spec": claim})
-    cluster.client.create(f"{CORE}/secrets", {"metadata": {"name": "archive-key"}, "stringData": {"key": base64.b64encode(os.urandom(32)).decode()}})
+    cluster.create_archive()
+    hooks.require_resources(cluster)
     cluster.follow([f"{line} --set {RELEASE}" for line in documented("The Helm chart")])
     cluster.check_formed()
     for check in (check_clients, check_upgrade, check_lost_volume, check_scaling, check_users, check_degraded, check_reinstall, check_all_lost,
-                  check_released, check_manual):
+                  check_released, check_released_with_autopilot, check_manual):
         check(part, cluster)
     part.report_checks()

@@ -7,6 +7,8 @@
     storage   Kubernetes' own tests of its storage layer, on both stores; compiled from the sources in Debian's newest release
     manifest  deploy/kubernetes under Kubernetes' controllers, with the commands of docs/containers.md
     chart     deploy/helm, likewise
+    hooks     that chart's hook pods, --no-hooks and rollbacks
+    recovery  restores and a lost majority with that chart, by the commands of docs/runbooks.md, and an operator's slips
     programs  Vault and Traefik while members fail
     costs     what the same work costs on both stores; it checks only that no request fails
 

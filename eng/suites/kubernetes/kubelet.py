@@ -63,13 +63,20 @@ class Kubelet:
 
     def pod(self, name: str) -> Pod:
         with self._lock:
-            return next(pod for pod in self._pods.values() if pod.name == name)
+            pod = next((pod for pod in self._pods.values() if pod.name == name and pod.container), None)
+        if not pod:
+            raise ConnectionError(f"{name} has not started")
+        return pod
 
-    def exec(self, name: str, arguments: Sequence[str]) -> Ended:
-        """kubectl exec NAME -- veche ARGUMENTS"""
+    def exec(self, name: str, arguments: Sequence[str], input_file: str = os.devnull) -> Ended:
+        """kubectl exec -i NAME -- veche ARGUMENTS < INPUT_FILE"""
         pod = self.pod(name)
         assert pod.container
-        return self._part.run(self._command(pod, arguments), pod.container.environment())
+        return self._part.run(["sh", "-c", 'cat "$0" | "$@"', input_file, *self._command(pod, arguments)], pod.container.environment())
+
+    def probe(self, name: str, kind: str, suffix: str = "") -> tuple[int, str]:
+        """The answer to one of a pod's probes."""
+        return self._probe(self.pod(name), kind, suffix)
 
     def crash(self, name: str, loses_data: bool) -> None:
         pod = self.pod(name)
@@ -87,7 +94,10 @@ class Kubelet:
                 with self._lock, suppress(*UNREACHABLE):
                     self._provision()
                     self._publish_names()
-                    for described in self._client.items(f"{self._core}/pods"):
+                    pods = self._client.items(f"{self._core}/pods")
+                    for uid in self._pods.keys() - {described["metadata"]["uid"] for described in pods}:
+                        self._remove(uid)
+                    for described in pods:
                         if described["spec"].get("nodeName"):
                             self._sync(described)
                 time.sleep(SYNC_SECONDS)
@@ -128,7 +138,7 @@ class Kubelet:
                 pod.process.terminate()
             else:
                 self._client.delete(f"{self._core}/pods/{name}", {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}})
-                self._network.switch_off([self._pods.pop(uid).machine])
+                self._remove(uid)
             return
         restarts = described["spec"]["restartPolicy"] == "Always"
         if is_running:
@@ -145,6 +155,13 @@ class Kubelet:
         if status != pod.status and self._client.patch(f"{self._core}/pods/{name}/status", {"metadata": {"uid": uid}, "status": status})[0] == 200:
             pod.status = status
 
+    def _remove(self, uid: str) -> None:
+        pod = self._pods.pop(uid)
+        if pod.process:
+            pod.process.kill()
+            pod.process.wait()
+        self._network.switch_off([pod.machine])
+
     def _start(self, pod: Pod, described: Json) -> None:
         [spec] = described["spec"]["containers"]
         variables = {entry["name"]: value for entry in spec["env"] if (value := self._value(pod, entry)) is not None}
@@ -160,11 +177,14 @@ class Kubelet:
     def _update_config_maps(self, pod: Pod, described: Json) -> None:
         assert pod.container
         for volume in described["spec"].get("volumes", []):
-            if "configMap" in volume:
-                for name, content in self._get("configmaps", volume["configMap"]["name"])["data"].items():
-                    new = Path(pod.container.volumes[volume["name"]], "..new")
-                    new.write_text(content)
-                    new.rename(new.with_name(name))
+            files: dict[str, str] = {}
+            for source in volume["projected"]["sources"] if "projected" in volume else [volume]:
+                if reference := source.get("configMap"):
+                    files |= self._get("configmaps", reference["name"], reference.get("optional", False)).get("data", {})
+            for name, content in files.items():
+                new = Path(pod.container.volumes[volume["name"]], "..new")
+                new.write_text(content)
+                new.rename(new.with_name(name))
 
     def _get(self, kind: str, name: str, is_optional: bool = False) -> Json:
         status, found = self._client.get(f"{self._core}/{kind}/{name}")
@@ -194,17 +214,19 @@ class Kubelet:
                 Path(directory, name).write_bytes(base64.b64decode(content))
         return directory
 
+    def _probe(self, pod: Pod, kind: str, suffix: str = "") -> tuple[int, str]:
+        assert pod.container
+        port, path = pod.container.probe(kind)
+        with closing(http.client.HTTPConnection(self._address_of(pod.machine), port, timeout=1)) as connection:
+            connection.request("GET", path + suffix)
+            answer = connection.getresponse()
+            return answer.status, answer.read().decode()
+
     def _is_ready(self, pod: Pod) -> bool:
         """A probe that gets no answer changes nothing, like one of several failures that a kubelet allows."""
         assert pod.container and pod.status
         try:
-            for kind in ("livenessProbe", "readinessProbe"):
-                port, path = pod.container.probe(kind)
-                with closing(http.client.HTTPConnection(self._address_of(pod.machine), port, timeout=1)) as connection:
-                    connection.request("GET", path)
-                    if connection.getresponse().status != 200:
-                        return False
-            return True
+            return all(self._probe(pod, kind)[0] == 200 for kind in ("livenessProbe", "readinessProbe"))
         except TimeoutError:
             return bool(pod.status["conditions"][0]["status"] == "True")
         except UNREACHABLE:

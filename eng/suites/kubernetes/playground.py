@@ -1,4 +1,5 @@
 """A Kubernetes cluster to deploy Veche to: an API server on a member of its own, the real controllers and scheduler, and a stand-in for the kubelets."""
+import base64
 import json
 import os
 import re
@@ -16,8 +17,9 @@ from .tools import BIN
 
 NAMESPACE = "stores"
 CORE = f"/api/v1/namespaces/{NAMESPACE}"
+CHART = "deploy/helm/veche"
 NODES = 5
-CONTROLLERS = "statefulset,endpointslice,persistentvolume-binder,pvc-protection,disruption,garbagecollector"
+CONTROLLERS = "statefulset,endpointslice,persistentvolume-binder,pvc-protection,disruption,garbagecollector,resourcequota"
 MEMBERS = ["veche-0", "veche-1", "veche-2"]
 METHOD = ("Kubernetes' controller manager and scheduler create and place the pods, under the `restricted` pod security standard. A script stands in for the "
           "kubelets, the volume provisioner and DNS: it runs each pod's arguments, environment, volumes and probes with a real member in a network namespace.")
@@ -25,9 +27,9 @@ METHOD = ("Kubernetes' controller manager and scheduler create and place the pod
 REPEATED = ("member add", "member promote")
 
 
-def documented(heading: str, block: int = 0) -> list[str]:
-    """The commands of a shell block of docs/containers.md."""
-    section = re.split(r"^#+ (.*)\n", Path(ROOT, "docs/containers.md").read_text(), flags=re.MULTILINE)
+def documented(heading: str, block: int = 0, page: str = "containers.md") -> list[str]:
+    """The commands of a shell block of a page in docs/."""
+    section = re.split(r"^#+ (.*)\n", Path(ROOT, "docs", page).read_text(), flags=re.MULTILINE)
     text = re.findall(r"```sh\n(.*?)```", section[section.index(heading) + 1], re.DOTALL)[block]
     return [line.removesuffix(" &&") for line in text.replace("\\\n", "").splitlines()]
 
@@ -83,6 +85,21 @@ class Playground:
             conditions = {condition["type"]: condition["status"] for condition in pod["status"].get("conditions", [])}
             return conditions.get("Ready") == "True" and "deletionTimestamp" not in pod["metadata"]
         until(f"{' '.join(names) or 'no pod'} to be ready", lambda: sorted(name for name, pod in self.pods().items() if is_ready(pod)) == names, 0.5)
+
+    def is_alive_and_not_ready(self, name: str) -> bool:
+        """Waits for a pod that runs no member."""
+        until(f"{name} to say that it waits", lambda: "this process waits" in self.kubelet.probe(name, "readinessProbe")[1])
+        probes = ("startupProbe", ""), ("livenessProbe", ""), ("readinessProbe", ""), ("readinessProbe", "/primary")
+        return until(f"{name} to answer", lambda: [self.kubelet.probe(name, *probe)[0] for probe in probes]) == [200, 200, 503, 503]
+
+    def upgrade(self, values: str) -> Ended:
+        return self.shell(f"helm upgrade veche {CHART} --reuse-values --set {values}")
+
+    def create_archive(self) -> None:
+        """The claim `archive` and the Secret `archive-key`."""
+        claim = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "1Gi"}}}
+        self.client.create(f"{CORE}/persistentvolumeclaims", {"metadata": {"name": "archive"}, "spec": claim})
+        self.client.create(f"{CORE}/secrets", {"metadata": {"name": "archive-key"}, "stringData": {"key": base64.b64encode(os.urandom(32)).decode()}})
 
     def runs(self, names: list[str]) -> list[tuple[str, int]]:
         """Changes when one of these pods is replaced or its container restarts."""

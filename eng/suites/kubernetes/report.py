@@ -18,6 +18,8 @@ HEADINGS = {
     "storage": "Kubernetes' own storage tests",
     "manifest": "The manifest",
     "chart": "The Helm chart",
+    "hooks": "Hooks and rollbacks of the Helm chart",
+    "recovery": "Recovery with the Helm chart",
     "programs": "Vault and Traefik",
     "costs": "What it costs",
 }

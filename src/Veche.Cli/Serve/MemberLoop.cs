@@ -3,6 +3,7 @@ using Veche.Cli.Memory;
 using Veche.Hosting;
 using Veche.Hosting.Threads;
 using Veche.Server;
+using Veche.Server.Http;
 using Veche.Server.Options;
 
 namespace Veche.Cli.Serve;
@@ -29,7 +30,14 @@ internal sealed class MemberLoop(ServerOptions options, ServerLogging log) : IDi
             await Console.Error.WriteLineAsync($"veche: {reason.Message}. The member waits for space, and then resumes").ConfigureAwait(false);
             try
             {
-                await _manager.KeepAliveAsync(Task.WhenAny(stop, FullVolume.WaitForSpaceAsync(options, stopping))).ConfigureAwait(false);
+                Task waiting = WaitingProbes.WhileAsync(
+                    options, "this process waits for disk space", token => Task.WhenAny(stop, FullVolume.WaitForSpaceAsync(options, token)), stopping);
+                await _manager.KeepAliveAsync(waiting).ConfigureAwait(false);
+            }
+            catch (ServerStartException exception)
+            {
+                reason = exception;
+                break;
             }
             catch (OperationCanceledException)
             {

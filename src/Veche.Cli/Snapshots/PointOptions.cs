@@ -50,6 +50,16 @@ internal sealed class PointOptions
                 : throw new OptionException("a snapshot holds one state; --to-revision, --to-time and --timeline are for archives (--from)");
         }
 
+        ArchiveTarget target = TargetOf(parsed);
+        using ArchiveReader archive = ArchiveReader.Open(from, parsed.GetValue(ClusterId), parsed.GetValue(KeyFile) ?? []);
+        return ArchiveRestore.Run(archive, target, options, bumpRevision, isDefaultBump);
+    }
+
+    /// <exception cref="OptionException">The options name no single point.</exception>
+    public ArchiveTarget TargetOf(ParseResult parsed)
+    {
+        long? revision = parsed.GetValue(ToRevision);
+        string? time = parsed.GetValue(ToTime);
         if (revision is not null && time is not null)
         {
             throw new OptionException("--to-revision and --to-time name one point each: give one of them");
@@ -61,8 +71,6 @@ internal sealed class PointOptions
         }
 
         long? timeMs = time is null ? null : Times.Parse(time, ToTime.Name, TimeZoneInfo.Local);
-        var target = new ArchiveTarget(revision, timeMs) { Timeline = parsed.GetValue(Timeline) };
-        using ArchiveReader archive = ArchiveReader.Open(from, parsed.GetValue(ClusterId), parsed.GetValue(KeyFile) ?? []);
-        return ArchiveRestore.Run(archive, target, options, bumpRevision, isDefaultBump);
+        return new ArchiveTarget(revision, timeMs) { Timeline = parsed.GetValue(Timeline) };
     }
 }

@@ -56,6 +56,9 @@ internal sealed class PeerListener : IAsyncDisposable
     /// <summary>What this member tells a leader that wants to add it.</summary>
     public Func<Handshake, ReadOnlyMemory<byte>>? Introduce { get; init; }
 
+    /// <summary>What a process tells autopilot's peers before its own autopilot runs.</summary>
+    public Func<byte[]>? WaitingReport { get; init; }
+
     /// <summary>Binds all addresses and files; returns what the addresses were bound to.</summary>
     /// <exception cref="HostStartException">One is in use or not of this machine.</exception>
     public IReadOnlyList<IPEndPoint> Bind()
@@ -224,7 +227,8 @@ internal sealed class PeerListener : IAsyncDisposable
 
                 if (_receiver is null || peer.hello.Purpose is ConnectionPurpose.Membership or ConnectionPurpose.Newcomer or ConnectionPurpose.Autopilot)
                 {
-                    ReadOnlyMemory<byte>? description = peer.hello.Purpose == ConnectionPurpose.Autopilot ? _options.Autopilot?.Report().Write()
+                    ReadOnlyMemory<byte>? description =
+                        peer.hello.Purpose == ConnectionPurpose.Autopilot ? WaitingReport?.Invoke() ?? _options.Autopilot?.Report().Write()
                         : peer.hello.IsProbe ? Introduce?.Invoke(peer.hello)
                         : _options.Describe?.Invoke();
                     await DescribeAsync(peer.secured, description ?? default).ConfigureAwait(false);

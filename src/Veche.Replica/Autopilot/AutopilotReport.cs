@@ -35,6 +35,9 @@ internal sealed record AutopilotReport(AutopilotState State, string Token, strin
     /// <summary>Its revision, voters and times, for an operator who must choose a history. Empty from an earlier release.</summary>
     public string Summary { get; init; } = string.Empty;
 
+    /// <summary>Null unless it waits for a recovery.</summary>
+    public RecoveryReport? Recovery { get; init; }
+
     public MemberId Id => State.Id;
 
     /// <exception cref="IOException">The bytes are no report.</exception>
@@ -62,6 +65,7 @@ internal sealed record AutopilotReport(AutopilotState State, string Token, strin
                 Lineage = Lineage.TryRead(reader.ReadBytes(reader.ReadUInt16())) ?? throw new IOException("its lineage cannot be read"),
                 Zone = reader.ReadString(),
                 Summary = reader.ReadString(),
+                Recovery = reader.ReadBoolean() ? RecoveryReport.Read(reader) : null,
             };
         }
         catch (FormatException exception)
@@ -91,6 +95,8 @@ internal sealed record AutopilotReport(AutopilotState State, string Token, strin
         writer.Write(lineage);
         writer.Write(Zone);
         writer.Write(Summary);
+        writer.Write(Recovery is not null);
+        Recovery?.Write(writer);
         return bytes.ToArray();
     }
 }

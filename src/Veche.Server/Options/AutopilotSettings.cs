@@ -11,6 +11,9 @@ public sealed record AutopilotSettings(int Size, IReadOnlyList<Uri> Seeds)
     /// <summary>Runs without peer certificates, so that whatever answers at a seed becomes a member (<c>--veche-autopilot-insecure</c>). Default false.</summary>
     public bool AllowsUnauthenticatedPeers { get; init; }
 
+    /// <summary>Data of an earlier generation waits for a recovery (<c>--veche-autopilot-generation</c>). Null when it is not set.</summary>
+    internal int? Generation { get; init; }
+
     /// <summary>Reads the settings anew, for those that came from a file. Throws <see cref="OptionException"/>.</summary>
     internal Func<AutopilotSettings>? Reload { get; init; }
 }

@@ -4,9 +4,11 @@ using Veche.Hosting.Peers;
 using Veche.Log;
 using Veche.Replica.Autopilot;
 using Veche.Replica.Forks;
+using Veche.Server.Http;
 using Veche.Server.Membership;
 using Veche.Server.Options;
 using Veche.Server.Options.Binding;
+using Veche.Server.Recovery;
 using Veche.Server.Tls;
 
 namespace Veche.Server.Start;
@@ -32,16 +34,20 @@ internal static class AutopilotStart
             Tls = options.PeerTls is { } files ? TlsSetup.ForPeers(files, log.CertificatesNotUsed) : null,
         };
         var disk = new AutopilotFiles(options.Memory ? null : options.DataDirectory, DataDirectory.MemberNames, options.Memory ? null : options.WalDirectory);
-        var runner = new AutopilotRunner(() => OptionsOf(options, settings), network, disk, logger);
+        int generation = options.Memory
+            ? 0
+            : await RecoveryWait.RunAsync(options, () => OptionsOf(options, settings, 0), network, disk, logger, cancellationToken).ConfigureAwait(false);
+        var runner = new AutopilotRunner(() => OptionsOf(options, settings, generation), network, disk, logger);
         bool isStored = false;
-        AutopilotState state = await runner.FindPlaceAsync(
-            known =>
-            {
-                StoredMember? stored = FindStored(options, known);
-                isStored = stored is { Missing: null };
-                return stored;
-            },
-            cancellationToken).ConfigureAwait(false);
+        StoredMember? Find(AutopilotState known)
+        {
+            StoredMember? stored = FindStored(options, known);
+            isStored = stored is { Missing: null };
+            return stored;
+        }
+
+        AutopilotState state = await WaitingProbes.WhileAsync(
+            options, "this process waits for a place in a cluster", token => runner.FindPlaceAsync(Find, token), cancellationToken).ConfigureAwait(false);
 
         // Only a log that is still to be made reads it. Of a member from before autopilot, only the flag knows it.
         options = options with { AutopilotRunner = runner, JoinExisting = state.Members.Count == 0 ? options.JoinExisting : state.Joins };
@@ -121,7 +127,7 @@ internal static class AutopilotStart
             : null;
     }
 
-    private static AutopilotOptions OptionsOf(ServerOptions options, AutopilotSettings settings)
+    private static AutopilotOptions OptionsOf(ServerOptions options, AutopilotSettings settings, int generation)
     {
         try
         {
@@ -134,12 +140,15 @@ internal static class AutopilotStart
 
         static string AddressOf(Uri url) => SocketFileEndPoint.NameOf(Urls.ToPeer(url));
         return new AutopilotOptions(
-            AddressOf(options.AdvertisePeerUrls[0]), options.InitialClusterToken, settings.Size, [.. settings.Seeds.Select(AddressOf).Distinct()],
+            AddressOf(options.AdvertisePeerUrls[0]),
+            Generations.TokenOf(options.InitialClusterToken, generation),
+            settings.Size,
+            [.. settings.Seeds.Select(AddressOf).Distinct()],
             settings.ReplaceAfter)
         {
             Zone = options.Zone,
-            MayFound = !options.JoinExisting,
-            Runbook = "docs/runbooks.md#a-majority-is-lost-for-good",
+            MayFound = !options.JoinExisting && generation == 0,
+            Runbook = settings.Generation is null ? "docs/runbooks.md#a-majority-is-lost-for-good" : RecoveryWait.Runbook,
         };
     }
 }

@@ -98,6 +98,21 @@ public sealed class BackupFile
         return new BackupSummary(Checksum.Finish(crc), revision, keys, DatabaseBytes);
     }
 
+    /// <summary>The revision that a restore without a bump starts at. A compaction may have removed that revision's deletion.</summary>
+    /// <exception cref="InvalidDataException">It is damaged.</exception>
+    internal long ReadRevision()
+    {
+        long revision = Math.Max(KeyValueStore.FirstRevision, Summarize().Revision);
+        Database.ForEach(EtcdBuckets.MetaBucket, (key, value) =>
+        {
+            if (key.SequenceEqual(EtcdBuckets.FinishedCompaction) || key.SequenceEqual(EtcdBuckets.ScheduledCompaction))
+            {
+                revision = Math.Max(revision, BackupImport.ReadRevision(value, out _).Main);
+            }
+        });
+        return revision;
+    }
+
     /// <exception cref="InvalidDataException">It is damaged.</exception>
     internal List<AlarmMember> ReadAlarms()
     {

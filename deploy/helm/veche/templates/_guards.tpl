@@ -20,8 +20,13 @@
 {{- if and .Values.monitoring.prometheusRule.enabled (not .Values.monitoring.podMonitor.enabled) -}}
   {{- fail "monitoring.prometheusRule needs monitoring.podMonitor.enabled=true: the alerts would never fire" -}}
 {{- end -}}
+{{- if and (gt (include "veche.generation" . | int) (include "veche.installedGeneration" . | int)) (not (include "veche.autopilot" .)) -}}
+  {{- fail "generation needs autopilot.enabled=true, for the time of the recovery" -}}
+{{- end -}}
 {{- range $flag, $_ := .Values.settings -}}
-  {{- if regexMatch "^(name|data-dir|memory|force-new-cluster|veche-autopilot-(size|seeds|file)|initial-cluster.*|(listen|advertise|initial-advertise)-.*-urls|veche-archive(-interval|-retention|-key-file)?|(peer-)?(cert-file|key-file|trusted-ca-file|client-cert-auth))$" $flag -}}
+  {{- if contains "force-new-cluster" $flag -}}
+    {{- fail (printf "settings.%s is unsafe to give to every member. See 'Recover in Kubernetes' in docs/runbooks.md" $flag) -}}
+  {{- else if regexMatch "^(name|data-dir|memory|veche-autopilot-(size|seeds|file|generation)|initial-cluster.*|(listen|advertise|initial-advertise)-.*-urls|veche-archive(-interval|-retention|-key-file)?|(peer-)?(cert-file|key-file|trusted-ca-file|client-cert-auth))$" $flag -}}
     {{- fail (printf "settings.%s: the chart sets this flag, or it is unsafe to give to every member" $flag) -}}
   {{- end -}}
 {{- end -}}

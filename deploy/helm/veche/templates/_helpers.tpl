@@ -41,6 +41,29 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- if dig "enabled" true (.Values.autopilot | default dict) }}true{{ end -}}
 {{- end -}}
 
+{{/* The content of --veche-autopilot-file. */}}
+{{- define "veche.autopilotFile" -}}
+{{- $seeds := list -}}
+{{- range until (int .Values.replicas) -}}
+{{- $seeds = append $seeds (include "veche.peerUrl" (list $ .)) -}}
+{{- end -}}
+veche-autopilot-size: {{ .Values.replicas }}
+veche-autopilot-seeds: {{ join "," $seeds }}
+{{- end -}}
+
+{{- define "veche.installedGeneration" -}}
+{{ lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-members" (include "veche.name" .)) | dig "data" "generation" "0" }}
+{{- end -}}
+
+{{/* An upgrade that leaves the value out keeps the installed one. */}}
+{{- define "veche.generation" -}}
+{{ kindIs "invalid" .Values.generation | ternary (include "veche.installedGeneration" .) .Values.generation | int }}
+{{- end -}}
+
+{{- define "veche.podChecksum" -}}
+{{ include "veche.pod" . | fromYaml | toJson | sha256sum }}
+{{- end -}}
+
 {{- define "veche.clientUrl" -}}
 {{ include "veche.scheme" . }}://{{ include "veche.name" . }}.{{ .Release.Namespace }}.svc:2379
 {{- end -}}

@@ -100,7 +100,11 @@ spec:
         - name: POD_NAME
           valueFrom:
             fieldRef: { fieldPath: metadata.name }
-        {{- if not $autopilot }}
+        {{- if $autopilot }}
+        - name: VECHE_VECHE_AUTOPILOT_GENERATION
+          valueFrom:
+            configMapKeyRef: { name: {{ $name }}-members, key: generation }
+        {{- else }}
         - name: VECHE_INITIAL_CLUSTER
           valueFrom:
             configMapKeyRef: { name: {{ $name }}-members, key: initial-cluster }
@@ -171,7 +175,11 @@ spec:
       emptyDir: {}
     {{- if $autopilot }}
     - name: autopilot
-      configMap: { name: {{ $name }}-autopilot }
+      projected:
+        # The later source wins.
+        sources:
+          - configMap: { name: {{ $name }}-members }
+          - configMap: { name: {{ $name }}-resize, optional: true }
     {{- end }}
     {{- if .Values.tls.enabled }}
     - name: tls

@@ -2,7 +2,6 @@
 {{- range until (int .Values.replicas) }}
 {{- $members = append $members (printf "%s-%d=%s" (include "veche.name" $) . (include "veche.peerUrl" (list $ .))) }}
 {{- end }}
-{{- /* Also with autopilot: during the upgrade to it, pods of the old template may restart. */}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -11,4 +10,9 @@ metadata:
   labels:
     {{- include "veche.labels" . | nindent 4 }}
 data:
+  # Also with autopilot: the rollback hook reads these two, and pods from before autopilot may restart.
   initial-cluster: {{ join "," $members | quote }}
+  pod-template: {{ include "veche.podChecksum" . | quote }}
+  generation: {{ include "veche.generation" . | quote }}
+  autopilot.yaml: |
+    {{- include "veche.autopilotFile" . | nindent 4 }}

@@ -1,5 +1,4 @@
-{{- $pod := include "veche.pod" . }}
-{{- $checksum := fromYaml $pod | toJson | sha256sum }}
+{{- $checksum := include "veche.podChecksum" . }}
 {{- include "veche.checkValues" . }}
 {{- include "veche.checkChange" (list . $checksum) }}
 apiVersion: apps/v1
@@ -23,7 +22,7 @@ spec:
     matchLabels:
       {{- include "veche.selector" . | nindent 6 }}
   template:
-    {{- $pod | nindent 4 }}
+    {{- include "veche.pod" . | nindent 4 }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

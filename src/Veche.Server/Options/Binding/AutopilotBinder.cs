@@ -10,6 +10,7 @@ internal sealed class AutopilotBinder(IReadOnlyDictionary<string, GivenValue> gi
     private const string Seeds = "veche-autopilot-seeds";
     private const string ReplaceAfter = "veche-autopilot-replace-after";
     private const string Insecure = "veche-autopilot-insecure";
+    private const string Generation = "veche-autopilot-generation";
     private const string File = "veche-autopilot-file";
 
     private readonly SettingValues _flags = new(given);
@@ -17,7 +18,7 @@ internal sealed class AutopilotBinder(IReadOnlyDictionary<string, GivenValue> gi
     /// <exception cref="OptionException">One is missing, or does not fit the other settings.</exception>
     public ServerOptions Bind(ServerOptions options)
     {
-        if (!new[] { Size, Seeds, ReplaceAfter, File }.Any(_flags.Has))
+        if (!new[] { Size, Seeds, ReplaceAfter, File, Generation }.Any(_flags.Has))
         {
             return options;
         }
@@ -26,6 +27,11 @@ internal sealed class AutopilotBinder(IReadOnlyDictionary<string, GivenValue> gi
         if ((options.Witness ? "witness" : others.FirstOrDefault(_flags.Has)) is { } other)
         {
             throw new OptionException($"autopilot chooses the members itself, and makes no witnesses or flexible quorums; leave out {_flags.Shown(other)}");
+        }
+
+        if (options.Memory && _flags.Has(Generation))
+        {
+            throw new OptionException($"{_flags.Shown(Generation)} needs a data directory; leave out --memory");
         }
 
         if (_flags.Has("initial-cluster"))
@@ -61,6 +67,7 @@ internal sealed class AutopilotBinder(IReadOnlyDictionary<string, GivenValue> gi
         var settings = new AutopilotSettings((int)values.Number(Size, 0, 1, AutopilotOptions.MaxSize), seeds)
         {
             AllowsUnauthenticatedPeers = values.Switch(Insecure),
+            Generation = values.Has(Generation) ? (int)values.Number(Generation, 0, 0, Generations.Max) : null,
         };
         TimeSpan after = values.Duration(ReplaceAfter, settings.ReplaceAfter);
         return after.TotalMilliseconds >= 3 * options.ElectionTimeoutMs && after.TotalDays <= 365

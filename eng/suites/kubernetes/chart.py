@@ -66,6 +66,7 @@ def check_templates(part: Part, cluster: Playground) -> None:
     accepted = [values for values, message in BAD_VALUES.items() if (ended := template(values)).ok or message not in ended.said.partition("Error:")[2]]
     part.check(f"{len(BAD_VALUES)} mistakes in values are refused with their cause", not accepted, " ".join(accepted))
     define_operator_kinds(cluster)
+    cluster.shell("kubectl create priorityclass p --value=1").require()
     for name, values in VARIANTS.items():
         part.succeeds(f"a strict server-side dry run has no warning with: {name}", cluster.accepts(template(values).require()))
     rules = template("monitoring.podMonitor.enabled=true,monitoring.prometheusRule.enabled=true").require()

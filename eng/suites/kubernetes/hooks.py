@@ -84,7 +84,7 @@ def check_restarting_rollbacks(part: Part, cluster: Playground) -> None:
     cluster.veche("veche-2", "get greeting").require()
     part.check("one that would restart a pod while another is down waits", is_held_back(part, cluster, f"veche {good}", "veche", "costs the majority"))
     cluster.kubelet.held.clear()
-    cluster.shell("helm rollback veche 1 && kubectl rollout status statefulset/veche").require()
+    cluster.shell(f"helm rollback veche {good - 1} && kubectl rollout status statefulset/veche").require()
     until("two pods to be gone", lambda: sorted(cluster.pods()) == MEMBERS[:1])
     cluster.await_ready(MEMBERS[:1])
     part.check("one that changes both the size and the pods keeps the data", cluster.voters() == MEMBERS[:1] and cluster.has_greeting("veche-0"))

@@ -214,6 +214,8 @@ def check_released(part: Part, cluster: Playground) -> None:
 def check_released_with_autopilot(part: Part, cluster: Playground) -> None:
     roll_out = "kubectl rollout status statefulset/last-veche"
     cluster.shell(f"mkdir last && git -C {ROOT} archive {RELEASED_WITH_AUTOPILOT} deploy | tar -x -C last").require()
+    # That chart's hook pods have no resources.
+    cluster.shell("kubectl delete quota all").require()
     cluster.shell(f"helm install last last/{CHART} --set replicas=1").require()
     cluster.veche("last-veche-0", "put greeting hello").require()
     for command in (f"upgrade last {CHART} --reuse-values", "rollback last 1", "rollback last 2"):

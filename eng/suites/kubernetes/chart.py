@@ -248,8 +248,8 @@ def run(part: Part) -> None:
                     "No network policy is enforced, and neither cert-manager nor the Prometheus "
                     "Operator runs.", ""]
     cluster = Playground(part, ipv6_only=True)
-    check_templates(part, cluster)
     cluster.create_archive()
+    check_templates(part, cluster)
     hooks.require_resources(cluster)
     cluster.follow([f"{line} --set {RELEASE}" for line in documented("The Helm chart")])
     cluster.check_formed()

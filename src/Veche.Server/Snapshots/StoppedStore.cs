@@ -1,4 +1,3 @@
-using Veche.Log;
 using Veche.Server.Start;
 using Veche.Store;
 

@@ -62,7 +62,7 @@ public sealed partial class KeyValueStore : IReportsWaits
 
     private void ApplyEntries(ApplyBatch batch)
     {
-        MvccWriter writer = _writer ??= new MvccWriter(_engine, _leases, _recent, _caches.Keys);
+        MvccWriter writer = _writer ??= new MvccWriter(_engine, _leases, _recent, _caches);
         BeginBatch(writer);
         long answerBytes = MaxBatchAnswerBytes;
         for (int i = 0; i < batch.Count; i++)
@@ -233,6 +233,7 @@ public sealed partial class KeyValueStore : IReportsWaits
         writer.Begin(_meta);
         writer.MinReferencedBytes = MinReferencedBytes;
         writer.MaxHeldBytes = MaxHeldBytes;
+        _engine.Batch.SpillLimits = SpillLimits;
         writer.Events.KeepsAll = EventSink is not (null or WatchHub);
         _engine.Batch.Hash = _appliedHash;
     }

@@ -37,6 +37,9 @@ public sealed partial class KeyValueStore
         }
     }
 
+    /// <summary>Whether <see cref="CollectGarbage(CancellationToken)"/> is worth its cost after the last pass. Only on the thread that applies.</summary>
+    internal bool IsCollectionDue => _reclaimer.IsCollectionDue;
+
     /// <summary>A pass that has begun goes on. A new one waits for the standbys.</summary>
     private bool MayReclaim => _meta.ReclaimedRevision < _meta.CompactRevision && (_reclaimer.IsInPass || KeepsHistoryAfter >= _meta.CompactRevision);
 

@@ -8,7 +8,7 @@ namespace Veche.Store;
 /// <summary>The history as watchers read it.</summary>
 public sealed partial class KeyValueStore
 {
-    long IEventHistory.MaxRevisionBytes => _options.MaxAnswerBytes;
+    long IEventHistory.MaxRevisionBytes => MaxAnswerBytes;
 
     /// <inheritdoc/>
     public long ReadEvents(ByteString key, ByteString rangeEnd, long fromRevision, long throughRevision, int maxEvents, long maxBytes, List<Event> into)

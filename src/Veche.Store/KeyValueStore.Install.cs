@@ -32,7 +32,7 @@ public sealed partial class KeyValueStore : IStagingStateMachine
             _state = StoreState.Of(next, meta);
             _writer?.Dispose();
             _writer = null;
-            _recent = new RecentKeyValues();
+            _recent = new RecentKeyValues(_options.CacheBytes);
             _caches = new ReadCaches(meta.Revision);
             _isHalfDone = false;
             _auth = auth;

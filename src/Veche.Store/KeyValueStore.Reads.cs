@@ -18,6 +18,13 @@ public sealed partial class KeyValueStore
 
     private readonly LeaseTable _leases = new();
     private bool _isLongBeginningTaken;
+    private long _othersMaxAnswerBytes = long.MaxValue;
+
+    /// <summary>The limit at which requests are refused: <see cref="StoreOptions.MaxAnswerBytes"/>, or that of another member if it is lower.</summary>
+    internal long MaxAnswerBytes => Math.Min(_options.MaxAnswerBytes, Volatile.Read(ref _othersMaxAnswerBytes));
+
+    /// <summary>Sets the lowest limit among the other members. From any thread.</summary>
+    internal void LimitAnswers(long maxBytes) => Volatile.Write(ref _othersMaxAnswerBytes, maxBytes);
 
     /// <summary>Answers a range request; of the header only the revision is set.</summary>
     /// <param name="request">What is asked.</param>
@@ -51,7 +58,7 @@ public sealed partial class KeyValueStore
         CommittedKeyValues source = state.KeyValues();
         Refuse(RangeQuery.Check(request, source));
         long bound = RangeQuery.IsInOrder(request) ? maxBytes : long.MaxValue;
-        var budget = new AnswerBudget(_options.MaxAnswerBytes) { MaxPayloadBytes = bound };
+        var budget = new AnswerBudget(MaxAnswerBytes) { MaxPayloadBytes = bound };
         return Within(budget, RangeQuery.Run(request, source, budget, state.Caches.Pages));
     }
 
@@ -135,7 +142,7 @@ public sealed partial class KeyValueStore
         CommittedKeyValues source = state.KeyValues();
         Transaction transaction = Transaction.Choose(request, source);
         Refuse(transaction.Check(source));
-        var budget = new AnswerBudget(_options.MaxAnswerBytes) { MaxPayloadBytes = maxBytes };
+        var budget = new AnswerBudget(MaxAnswerBytes) { MaxPayloadBytes = maxBytes };
         return Within(budget, transaction.ReadWithin(budget, source));
     }
 
@@ -152,7 +159,7 @@ public sealed partial class KeyValueStore
             CommittedKeyValues source = state.KeyValues();
             Transaction transaction = Transaction.Choose(request, source);
             Refuse(transaction.Check(source));
-            return new TransactionMessage(transaction, source, state.View, state.Caches.Pages, _options.MaxAnswerBytes);
+            return new TransactionMessage(transaction, source, state.View, state.Caches.Pages, MaxAnswerBytes);
         }
         catch
         {
@@ -180,7 +187,7 @@ public sealed partial class KeyValueStore
         }
 
         CommittedKeyValues source = state.KeyValues();
-        var budget = new AnswerBudget(_options.MaxAnswerBytes) { OnlyMeasures = true };
+        var budget = new AnswerBudget(MaxAnswerBytes) { OnlyMeasures = true };
         var estimate = new AnswerEstimate(source, budget);
         if (command.Txn is { } transaction)
         {
@@ -191,7 +198,7 @@ public sealed partial class KeyValueStore
             estimate.Add(deletion);
         }
 
-        return budget.IsExceeded ? throw new StoreException(StoreErrors.AnswerTooLarge(_options.MaxAnswerBytes)) : budget.UsedBytes;
+        return budget.IsExceeded ? throw new StoreException(StoreErrors.AnswerTooLarge(MaxAnswerBytes)) : budget.UsedBytes;
     }
 
     /// <summary>A lease, or null.</summary>
@@ -208,7 +215,7 @@ public sealed partial class KeyValueStore
     public IReadOnlyList<ByteString> KeysOf(long leaseId)
     {
         using OpenState state = OpenReading();
-        var budget = new AnswerBudget(_options.MaxAnswerBytes);
+        var budget = new AnswerBudget(MaxAnswerBytes);
         List<ByteString> keys = [.. LeaseKeys.Read(state.View, leaseId, KeyRange.All).TakeWhile(key => budget.TryTake(key.Length))];
         return Within(budget, keys)!;
     }
@@ -222,7 +229,7 @@ public sealed partial class KeyValueStore
             return answer;
         }
 
-        return budget.MaxPayloadBytes < long.MaxValue ? null : throw new StoreException(StoreErrors.AnswerTooLarge(_options.MaxAnswerBytes));
+        return budget.MaxPayloadBytes < long.MaxValue ? null : throw new StoreException(StoreErrors.AnswerTooLarge(MaxAnswerBytes));
     }
 
     /// <summary>A state whose keys may be shown: not half of a copy, nor what a superseded primary has left.</summary>

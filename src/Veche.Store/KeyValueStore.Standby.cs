@@ -29,9 +29,14 @@ public sealed partial class KeyValueStore
             return false;
         }
 
+        return NewestKeyOf(lease) <= cutover.ForkRevision;
+    }
+
+    /// <summary>The highest create revision among a lease's keys; null when it has none.</summary>
+    internal long? NewestKeyOf(long lease)
+    {
         using OpenState state = OpenReading();
-        return LeaseKeys.Read(state.View, lease, KeyRange.All)
-            .Max(key => MvccReader.Current(state.View, key.Span, withValue: false)?.CreateRevision) <= cutover.ForkRevision;
+        return state.Caches.Leases.NewestKey(state, lease);
     }
 
     /// <summary>Ends the batch at a command that changed the role, so that watchers and the lessor hear of it before anything later. Returns the writer.</summary>
@@ -46,7 +51,7 @@ public sealed partial class KeyValueStore
 
             DropData(at);
             _isHalfDone = true;
-            writer = _writer = new MvccWriter(_engine, _leases, _recent, _caches.Keys);
+            writer = _writer = new MvccWriter(_engine, _leases, _recent, _caches);
         }
         else
         {

@@ -27,7 +27,7 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
     private StoreState _state;
 
     /// <summary>Of the state as it is now; read and changed under the lock, and read by the thread that applies without it.</summary>
-    private RecentKeyValues _recent = new();
+    private RecentKeyValues _recent;
     private ReadCaches _caches;
     private long _durableIndex;
 
@@ -35,6 +35,7 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
     {
         _options = options;
         _home = home;
+        _recent = new RecentKeyValues(options.CacheBytes);
         _installer = new Installer(home, () => MinReferencedBytes, reason => RemovalFailed?.Invoke(reason));
         _engine = home.OpenEngine();
         Watch(_engine);

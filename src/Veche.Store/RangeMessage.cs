@@ -57,6 +57,9 @@ public sealed class RangeMessage : IAnswerMessage
     /// <summary>Called once, when the message is disposed. Default: none.</summary>
     internal Action? Ended { get; set; }
 
+    /// <summary>The next <see cref="WriteNext"/> needs nothing from the store.</summary>
+    internal bool NextPieceIsRead => _window.Length > 0 || _keysWritten == _keys;
+
     /// <inheritdoc/>
     public long Measure()
     {
@@ -109,7 +112,7 @@ public sealed class RangeMessage : IAnswerMessage
             throw new InvalidOperationException("The message has not been measured.");
         }
 
-        if (_window.Length == 0 && _keysWritten < _keys)
+        if (!NextPieceIsRead)
         {
             Refill(Math.Max(MaxBeginningBytes, maxBytes));
         }

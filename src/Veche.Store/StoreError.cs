@@ -129,7 +129,7 @@ public static class StoreErrors
     internal static StoreError AnswerTooLarge(long maxBytes) => new(
         StoreErrorCode.ResourceExhausted,
         FormattableString.Invariant($"veche: a response that is made whole may have {maxBytes} bytes, and this one has more: ")
-        + "ask for less, set a limit, or raise --veche-client-memory-bytes");
+        + "ask for less, set a limit, or raise --veche-client-memory-bytes at every member");
 
     /// <summary>The same, found only when the write was applied.</summary>
     internal static StoreError AnswerDropped(long revision) => new(

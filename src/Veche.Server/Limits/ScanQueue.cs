@@ -1,3 +1,5 @@
+using Grpc.Core;
+
 namespace Veche.Server.Limits;
 
 /// <summary>
@@ -13,6 +15,11 @@ internal sealed class ScanQueue
 
     private readonly SemaphoreSlim _turns = new(MaxRunning);
 
+    /// <summary>Runs a scan in the queue of a call's connection; at once for a call from within the member.</summary>
+    /// <exception cref="OperationCanceledException">The call was cancelled before its turn.</exception>
+    public static ValueTask<T> RunAsync<T>(ServerCallContext context, Func<T> scan, CancellationToken cancellationToken) =>
+        CallMemory.Of(context)?.Connection.Scans.RunAsync(scan, cancellationToken) ?? new(scan());
+
     /// <exception cref="OperationCanceledException">The call was cancelled before its turn.</exception>
     public async ValueTask<T> RunAsync<T>(Func<T> scan, CancellationToken cancellationToken)
     {
@@ -26,7 +33,7 @@ internal sealed class ScanQueue
             }
 
             cancellationToken.ThrowIfCancellationRequested();
-            return scan();
+            return await ScanThreads.RunAsync(scan).ConfigureAwait(false);
         }
         finally
         {

@@ -15,4 +15,10 @@ internal sealed partial class ServerLog
     private static partial void ProtocolError(ILogger logger, EndPoint? client, string reason);
 
     public void ProtocolError(EndPoint? client, string reason) => ProtocolError(logger, client, reason);
+
+    [LoggerMessage(EventId = 802, Level = LogLevel.Error,
+        Message = "a large write fits neither in memory nor in temporary files; this member applies nothing until the volume of {Directory} has more free space")]
+    private static partial void DeletionWaits(ILogger logger, string directory);
+
+    public void DeletionWaits(string directory) => DeletionWaits(logger, directory);
 }

@@ -16,14 +16,14 @@ internal sealed class WriteAnswers(MemberContext member, ReadConfirmation confir
     private const int MinReservedBytes = 256 << 10;
 
     /// <summary>So many key-values fit, however large they are.</summary>
-    private readonly long _maxUnchecked = StoreMemory.OptionsOf(member.Options).MaxAnswerBytes / member.Options.MaxRequestBytes;
+    private long MaxUnchecked => member.Store.MaxAnswerBytes / member.Options.MaxRequestBytes;
 
     /// <summary>Waits until there is memory for the answer to a transaction or a deletion.</summary>
     /// <exception cref="RpcException">The answer would be too large.</exception>
     public Task AdmitAsync(Command command, ServerCallContext context)
     {
         long keyValues = command.Txn is { } transaction ? MaxKeyValues(transaction) : MaxKeyValues(command.DeleteRange);
-        return keyValues > _maxUnchecked && CallMemory.Of(context) is { } call ? ReserveAsync(command, call, context) : Task.CompletedTask;
+        return keyValues > MaxUnchecked && CallMemory.Of(context) is { } call ? ReserveAsync(command, call, context) : Task.CompletedTask;
     }
 
     private static long MaxKeyValues(TxnRequest request) => Math.Max(MaxKeyValues(request.Success), MaxKeyValues(request.Failure));

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Veche.Hosting;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Server.Limits;
 
 namespace Veche.Server.Membership;
 
@@ -16,6 +17,10 @@ internal sealed class ClusterVersion(MemberContext member, MemberDirectory direc
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
     private readonly ConcurrentDictionary<MemberId, MemberVersion> _heard = [];
+    private readonly System.Threading.Lock _limitLock = new();
+
+    /// <summary>See <see cref="MemberVersion.MaxResponseBytes"/>.</summary>
+    public long? OwnMaxResponseBytes => member.Identity.IsWitness ? null : StoreMemory.OptionsOf(member.Options).MaxAnswerBytes;
 
     /// <summary>The version of etcd that this member reports.</summary>
     public string Own => member.Options.ReportedEtcdVersion;
@@ -32,6 +37,16 @@ internal sealed class ClusterVersion(MemberContext member, MemberDirectory direc
     {
         ReadOnlyMemory<byte> answer = await member.Host.CallAsync(other, new byte[] { RoundTrips.CallKind }, cancellationToken).ConfigureAwait(false);
         _heard[other] = MemberVersion.Decode(answer.Span);
+        ShareLimit();
+    }
+
+    /// <summary>Gives the store the lowest limit that the other members have named, so that all refuse the same requests.</summary>
+    public void ShareLimit()
+    {
+        lock (_limitLock)
+        {
+            member.Store.LimitAnswers(Others().Min(other => _heard.GetValueOrDefault(other)?.MaxResponseBytes) ?? long.MaxValue);
+        }
     }
 
     /// <summary>The cluster version, after asking those members that are connected and were not heard yet: right after a start that is all of them.</summary>

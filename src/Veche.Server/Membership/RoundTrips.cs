@@ -38,6 +38,9 @@ internal sealed class RoundTrips(MemberContext member, MemberSamples samples, Cl
             while (await timer.WaitForNextTickAsync(_stop.Token).ConfigureAwait(false))
             {
                 samples.Take();
+
+                // The last other member may have been removed.
+                versions.ShareLimit();
                 if (measuring.IsCompleted)
                 {
                     // One that does not answer for long holds up the next question, and not the next sample.

@@ -122,7 +122,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
             using RangeScan scan = member.Store.OpenRange(request, context.Caller());
             while (!scan.IsComplete)
             {
-                RangeResponse piece = scan.Next(StreamedPieceBytes);
+                RangeResponse piece = await ScanQueue.RunAsync(context, () => scan.Next(StreamedPieceBytes), ended.Token).ConfigureAwait(false);
                 if (piece.Header is { } header)
                 {
                     member.Complete(header);
@@ -156,6 +156,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
     {
         Refuse(RequestValidator.Check(request, member.Limits));
         var command = new Command { DeleteRange = request };
+        await DeletionSpace.RequireAsync(member, command, context).ConfigureAwait(false);
         await _answers.AdmitAsync(command, context).ConfigureAwait(false);
         DeleteRangeResponse response = await proposals.ProposeAsync<DeleteRangeResponse>(command, context).ConfigureAwait(false);
         member.Complete(response.Header);
@@ -172,6 +173,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
         }
 
         var command = new Command { Txn = request };
+        await DeletionSpace.RequireAsync(member, command, context).ConfigureAwait(false);
         await _answers.AdmitAsync(command, context).ConfigureAwait(false);
         TxnResponse response = await proposals.ProposeAsync<TxnResponse>(command, context).ConfigureAwait(false);
         member.Complete(response.Header);

@@ -91,10 +91,13 @@ internal static class LargeAnswer
 
         PipeWriter body = (context as DirectCall)?.Answering ?? DirectResponses.For(context)?.OpenBody() ?? context.GetHttpContext().Response.BodyWriter;
         WritePrefix(body, (uint)length);
+        bool WriteNext() => message.WriteNext(body, PieceBytes);
         bool more;
         do
         {
-            more = message.WriteNext(body, PieceBytes);
+            more = message is RangeMessage { NextPieceIsRead: true }
+                ? WriteNext()
+                : await ScanQueue.RunAsync(context, WriteNext, cancellationToken).ConfigureAwait(false);
             Task<FlushResult> flush = body.FlushAsync(cancellationToken).AsTask();
             await wait(flush).ConfigureAwait(false);
             if ((await flush.ConfigureAwait(false)).IsCompleted)

@@ -6,6 +6,7 @@ using Veche.Api.Commands;
 using Veche.Server.Auth;
 using Veche.Server.ExactlyOnce;
 using Veche.Server.Leases;
+using Veche.Server.Limits;
 using Veche.Server.Reads;
 using Veche.Server.Writes;
 using Veche.Store;
@@ -50,7 +51,9 @@ internal sealed class LeaseService(MemberContext member, LeaseKeeper keeper, Aut
 
     public override async Task<LeaseRevokeResponse> LeaseRevoke(LeaseRevokeRequest request, ServerCallContext context)
     {
-        LeaseRevokeResponse response = await proposals.ProposeAsync<LeaseRevokeResponse>(new Command { LeaseRevoke = request }, context).ConfigureAwait(false);
+        var command = new Command { LeaseRevoke = request };
+        await DeletionSpace.RequireAsync(member, command, context).ConfigureAwait(false);
+        LeaseRevokeResponse response = await proposals.ProposeAsync<LeaseRevokeResponse>(command, context).ConfigureAwait(false);
         member.Complete(response.Header);
         return response;
     }
@@ -100,7 +103,8 @@ internal sealed class LeaseService(MemberContext member, LeaseKeeper keeper, Aut
             response.TTL = await keeper.RemainingAsync(request.ID, context.CancellationToken).ConfigureAwait(false);
             if (request.Keys)
             {
-                response.Keys.AddRange(LeasePermissions.ReadKeys(member.Store, context.Caller(), request.ID));
+                IReadOnlyList<Google.Protobuf.ByteString> ReadKeys() => LeasePermissions.ReadKeys(member.Store, context.Caller(), request.ID);
+                response.Keys.AddRange(await ScanQueue.RunAsync(context, ReadKeys, context.CancellationToken).ConfigureAwait(false));
             }
         }
 
@@ -111,6 +115,11 @@ internal sealed class LeaseService(MemberContext member, LeaseKeeper keeper, Aut
     public override async Task<LeaseLeasesResponse> LeaseLeases(LeaseLeasesRequest request, ServerCallContext context)
     {
         await confirmation.ConfirmAsync(context.CancellationToken).ConfigureAwait(false);
+        return await ScanQueue.RunAsync(context, () => ListLeases(context), context.CancellationToken).ConfigureAwait(false);
+    }
+
+    private LeaseLeasesResponse ListLeases(ServerCallContext context)
+    {
         var response = new LeaseLeasesResponse { Header = member.NewHeader() };
         foreach (LeaseRecord lease in member.Store.Leases())
         {

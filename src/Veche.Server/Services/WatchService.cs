@@ -27,6 +27,9 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
     private const int EventOverheadBytes = 160;
     private const int FreeEvents = 1000;
 
+    /// <summary>A client resumes its watches one after the other. For so long they share one round trip to the leader.</summary>
+    private const long SharedConfirmationNs = 100_000_000;
+
     /// <summary>Cancelling a write resets the stream, and the client would get Cancelled instead of the reason. So a write under way may finish.</summary>
     private static readonly TimeSpan LastWriteLimit = TimeSpan.FromSeconds(2);
 
@@ -101,12 +104,19 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         WatchAccess access, IAsyncStreamReader<WatchRequest> requests, CallMemory? call, ServerCallContext context, CancellationToken cancellationToken)
     {
         WatchStream stream = access.Stream;
+        long confirmedUntilNs = long.MinValue;
         while (await requests.MoveNext(cancellationToken).ConfigureAwait(false))
         {
             WatchRequest request = requests.Current;
             switch (request.RequestUnionCase)
             {
                 case WatchRequest.RequestUnionOneofCase.CreateRequest:
+                    if (member.Clock.NowNs >= confirmedUntilNs || !ResumesWithoutUsers(request.CreateRequest))
+                    {
+                        await ConfirmAsync(cancellationToken).ConfigureAwait(false);
+                        confirmedUntilNs = member.Clock.NowNs + SharedConfirmationNs;
+                    }
+
                     await CreateAsync(access, request.CreateRequest, context, cancellationToken).ConfigureAwait(false);
                     break;
                 case WatchRequest.RequestUnionOneofCase.CancelRequest:
@@ -126,12 +136,13 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         await Pause.ForAsync(Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Who it is is asked for each watch: the token may have ended since the stream began. And by everything that was acknowledged before.
-    /// </summary>
+    /// <summary>Such a watch gets the same events from any state. If authentication has just been turned on, it gets none from after that.</summary>
+    private bool ResumesWithoutUsers(WatchCreateRequest request) =>
+        !member.Store.Auth.IsEnabled && request.StartRevision > 0 && request.StartRevision <= member.Store.CurrentRevision + 1;
+
+    /// <summary>The caller is recognised for each watch: the token may have ended since the stream began.</summary>
     private async ValueTask CreateAsync(WatchAccess access, WatchCreateRequest request, ServerCallContext context, CancellationToken cancellationToken)
     {
-        await ConfirmAsync(cancellationToken).ConfigureAwait(false);
         Caller? caller;
         try
         {
@@ -186,6 +197,8 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         CancellationToken cancellationToken)
     {
         List<WatchResponse> batch = [];
+        RevisionMessage? large = null;
+        bool Pump() => access.Pump(batch, takesMessage: call is not null && context is not GatewayCallContext, out large);
         while (await signal.WaitToReadAsync(cancellationToken).ConfigureAwait(false))
         {
             signal.TryRead(out _);
@@ -197,7 +210,8 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
                     await call.ReserveResponseAsync(ReservedBytes, cancellationToken).ConfigureAwait(false);
                 }
 
-                more = access.Pump(batch, takesMessage: call is not null && context is not GatewayCallContext, out RevisionMessage? large);
+                // A stream that catches up reads the store, so it takes turns with its connection's other scans.
+                more = access.Stream.BehindCount == 0 ? Pump() : await ScanQueue.RunAsync(context, Pump, cancellationToken).ConfigureAwait(false);
                 using (large)
                 {
                     // Nothing that was taken after the end may leave: the state may have been found wrong.
@@ -212,7 +226,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
 
                 if (more && ThreadPool.PendingWorkItemCount > 0)
                 {
-                    // A stream that catches up takes turns with other clients' calls.
+                    // A busy stream takes turns with other clients' calls.
                     await Task.Yield();
                 }
 

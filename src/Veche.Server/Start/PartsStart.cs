@@ -162,9 +162,13 @@ internal sealed class PartsStart
             {
                 cleared = revision;
                 _log.CompactionFinished(revision);
-                _collector.Request();
+                if (_store.IsCollectionDue)
+                {
+                    _collector.Request();
+                }
             }
         };
+        _store.SpillLimits = Limits.DeletionSpace.LimitsOf(_options, _log, _stop.Token);
         _store.RemovalFailed = _log.StoreNotRemoved;
         _store.ApplyTimer = _member.Meters.Applies;
         _store.Advanced = _waiters.Advanced;
@@ -195,7 +199,7 @@ internal sealed class PartsStart
     private PeerCall[] CallsOfPeers(OtherReports reports)
     {
         var readiness = new Readiness(_member, new Sources(_member));
-        MemberVersion version = MemberVersion.Own with { Etcd = _versions.Own };
+        MemberVersion version = MemberVersion.Own with { Etcd = _versions.Own, MaxResponseBytes = _versions.OwnMaxResponseBytes };
         return
         [
             new([MembershipChanges.CallKind], (_, request, token) => _changes.HandleAsync(request, token)),

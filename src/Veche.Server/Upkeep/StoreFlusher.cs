@@ -60,6 +60,7 @@ internal sealed class StoreFlusher(KeyValueStore store, ServerLog log, ReplicaHo
         {
             while (true)
             {
+                store.Engine.ReleaseFiles();
                 await FlushIfMuchAsync().ConfigureAwait(false);
 
                 // After a failure every commit says that a flush is due, and each attempt would fill the volume again.

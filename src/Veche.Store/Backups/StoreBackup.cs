@@ -257,7 +257,7 @@ internal static class EtcdLease
     public static byte[] Encode(LeaseRecord lease)
     {
         using var bytes = new MemoryStream();
-        using (var output = new CodedOutputStream(bytes, leaveOpen: true))
+        using (var output = new CodedOutputStream(bytes, bufferSize: 64, leaveOpen: true))
         {
             WriteField(output, 1, lease.Id);
             WriteField(output, 2, lease.TtlSeconds);

@@ -40,6 +40,12 @@ internal interface IKeyValueEngine : IDisposable
         // Without files there is no cache.
     }
 
+    /// <summary>Lets go of merged files that are only kept for the next reader, as each commit does. From any thread.</summary>
+    void ReleaseFiles()
+    {
+        // Memory has none.
+    }
+
     /// <summary>Does everything in the batch at once, and empties it. Never waits for the disk, so it may be called under a lock that readers take.</summary>
     void Commit();
 
@@ -113,6 +119,9 @@ internal abstract class EngineBatch
     /// <summary>Gets everything that is written while it is set. Default null.</summary>
     public AppliedHash? Hash { get; set; }
 
+    /// <summary>Default null: memory holds whatever the volume does not.</summary>
+    public SpillLimits? SpillLimits { get; set; }
+
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         Hash?.Put(key, value);
@@ -137,6 +146,9 @@ internal abstract class EngineBatch
     protected abstract void DoDelete(ReadOnlySpan<byte> key);
 }
 
+/// <summary>Gets the number of a key and its value, which is empty if there is none, and only valid during the call.</summary>
+internal delegate void ValueVisitor(int number, ReadOnlySpan<byte> value);
+
 /// <summary>A state that does not change. Safe to use from several threads; each iterator from one.</summary>
 internal interface IEngineView : IDisposable
 {
@@ -145,6 +157,16 @@ internal interface IEngineView : IDisposable
 
     /// <summary>The value of a key, or nothing. It may be in the buffer, which is replaced when it is too small, and is valid until that is used again.</summary>
     ReadOnlySpan<byte> Get(scoped ReadOnlySpan<byte> key, scoped ref byte[] buffer) => Get(key);
+
+    /// <summary>Looks up a few dozen keys of one length, which stand one behind the other and in order. The values may come in any order.</summary>
+    void GetMany(ReadOnlySpan<byte> keys, int keyBytes, ValueVisitor visit)
+    {
+        byte[] buffer = [];
+        for (int i = 0; i < keys.Length / keyBytes; i++)
+        {
+            visit(i, Get(keys.Slice(i * keyBytes, keyBytes), ref buffer));
+        }
+    }
 
     IEngineIterator OpenIterator();
 

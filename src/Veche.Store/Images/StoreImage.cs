@@ -23,18 +23,19 @@ internal sealed class StoreImage(IEngineView view, StoreMeta meta) : IStateImage
     {
         var pairs = new PairWriter(destination);
         using IEngineIterator iterator = view.OpenIterator();
+        byte[] buffer = [];
         for (iterator.Seek([0]); iterator.IsValid; iterator.Next())
         {
-            pairs.Write(iterator.Key, isNative ? iterator.Value : InFormat1(iterator));
+            pairs.Write(iterator.Key, isNative ? iterator.Value : InFormat1(iterator, ref buffer));
         }
 
         pairs.End();
     }
 
     /// <summary>Members of every release install the image.</summary>
-    private ReadOnlySpan<byte> InFormat1(IEngineIterator pair) => pair.Key[0] switch
+    private ReadOnlySpan<byte> InFormat1(IEngineIterator pair, scoped ref byte[] buffer) => pair.Key[0] switch
     {
-        KeyLayout.Current => ValueReference.Resolve(view, pair.Value),
+        KeyLayout.Current => ValueReference.Resolve(view, pair.Value, ref buffer),
         KeyLayout.Meta => (byte[])[StoreMeta.InlineFormat, .. pair.Value[1..]],
         _ => pair.Value,
     };

@@ -12,6 +12,9 @@ public sealed partial class Lessor : ILeaseObserver
     /// <summary>A lease whose revocation was asked for and did not happen is asked for again after this; a checkpoint likewise.</summary>
     private const long RetryNs = 3 * NanosecondsPerSecond;
 
+    /// <summary>Fewer entries of a queue are not worth a search for outdated ones.</summary>
+    private const int MinOutdatedEntries = 1024;
+
     private readonly System.Threading.Lock _lock = new();
     private readonly Dictionary<long, Countdown> _leases = [];
     private readonly PriorityQueue<long, long> _byDeadline = new();
@@ -46,6 +49,8 @@ public sealed partial class Lessor : ILeaseObserver
             }
         }
     }
+
+    internal int QueuedCount => _byDeadline.Count + _byCheckpoint.Count;
 
     private bool Counts => _isPrimary && _appliedTerm == _term;
 
@@ -126,6 +131,8 @@ public sealed partial class Lessor : ILeaseObserver
         {
             _nowNs = Math.Max(_nowNs, nowNs);
             StartFresh();
+            DropOutdated(_byDeadline, static (lease, dueNs) => dueNs >= lease.DeadlineNs);
+            DropOutdated(_byCheckpoint, static (lease, dueNs) => dueNs == lease.CheckpointNs);
             int left = max;
             while (Counts && left > 0 && _byDeadline.TryPeek(out long id, out long deadlineNs) && deadlineNs <= _nowNs)
             {
@@ -236,6 +243,20 @@ public sealed partial class Lessor : ILeaseObserver
         }
 
         _fresh.Clear();
+    }
+
+    /// <summary>Each renewal and revocation leaves an entry behind, which would stay for the lease's whole time to live.</summary>
+    private void DropOutdated(PriorityQueue<long, long> queue, Func<Countdown, long, bool> isValid)
+    {
+        if (queue.Count <= MinOutdatedEntries + (4L * _leases.Count))
+        {
+            return;
+        }
+
+        (long Id, long DueNs)[] valid =
+            [.. queue.UnorderedItems.Where(entry => _leases.TryGetValue(entry.Element, out Countdown? lease) && isValid(lease, entry.Priority)).Distinct()];
+        queue.Clear();
+        queue.EnqueueRange(valid);
     }
 
     private void ForgetQueues()

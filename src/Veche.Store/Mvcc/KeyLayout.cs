@@ -127,6 +127,12 @@ internal static class KeyLayout
     public static int ReadIndexUserKey(ReadOnlySpan<byte> indexKey, Span<byte> destination)
     {
         ReadOnlySpan<byte> escaped = indexKey[1..^(2 + RevisionSuffixLength)];
+        if (!escaped.Contains((byte)0))
+        {
+            escaped.CopyTo(destination);
+            return escaped.Length;
+        }
+
         int length = 0;
         for (int i = 0; i < escaped.Length; i++)
         {

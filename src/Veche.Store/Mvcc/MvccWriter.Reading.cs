@@ -13,7 +13,7 @@ internal sealed partial class MvccWriter
 
     private IEngineView View => _view ??= engine.OpenWriterView();
 
-    private CommittedKeyValues Stored => _stored ??= new CommittedKeyValues(View, _committedRevision, CompactRevision, counts);
+    private CommittedKeyValues Stored => _stored ??= new CommittedKeyValues(View, _committedRevision, CompactRevision, caches.Keys);
 
     public KeyValue? Current(ByteString key, bool withValue) => Read(Find(key), withValue);
 
@@ -70,7 +70,7 @@ internal sealed partial class MvccWriter
     }
 
     /// <remarks>The counts have the batch's changes already.</remarks>
-    public KeyRange Tail(KeyRange range, long revision, long keys) => counts.Tail(range, revision, keys);
+    public KeyRange Tail(KeyRange range, long revision, long keys) => caches.Keys.Tail(range, revision, keys);
 
     public ReadOnlySpan<byte> Resolve(ReadOnlySpan<byte> record) => Stored.Resolve(record);
 

@@ -8,7 +8,7 @@ using Veche.Store.Sessions;
 namespace Veche.Store.Mvcc;
 
 /// <summary>Changes the state, batch by batch. Later commands of a batch see what earlier ones did; nobody else does before it is committed.</summary>
-internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leases, RecentKeyValues recent, KeyCounts counts) : IKeyValues, IDisposable
+internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leases, RecentKeyValues recent, ReadCaches caches) : IKeyValues, IDisposable
 {
     /// <summary>What the objects of a changed key and its event take.</summary>
     private const int ChangeOverheadBytes = 400;
@@ -209,6 +209,7 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
             {
                 batch.Put(KeyLayout.WriteAttachment(KeyRoom(KeyLayout.AttachmentLength(kv.Key.Length)), kv.Lease, kv.Key.Span), default);
                 DataBytes += KeyLayout.AttachmentLength(kv.Key.Length);
+                caches.Leases.Change(kv.Lease, _mainRevision + 1);
             }
         }
 
@@ -275,7 +276,7 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
         Keys += difference;
 
         // A standby loads versions of any revision, but readers have seen none of them yet.
-        counts.Change(key.Span, difference, Math.Max(revision.Main, _committedRevision + 1));
+        caches.Keys.Change(key.Span, difference, Math.Max(revision.Main, _committedRevision + 1));
     }
 
     /// <returns>The reference that was stored; null when the value was.</returns>
@@ -331,6 +332,7 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
         {
             engine.Batch.Delete(KeyLayout.WriteAttachment(KeyRoom(KeyLayout.AttachmentLength(key.Length)), lease, key.Span));
             DataBytes -= KeyLayout.AttachmentLength(key.Length);
+            caches.Leases.Change(lease, _mainRevision + 1);
         }
     }
 

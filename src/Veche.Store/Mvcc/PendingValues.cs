@@ -16,9 +16,12 @@ internal sealed class PendingValues(IEngineView view)
     /// <summary>A seek visits every level and reads ahead. It pays only for this many values that lie close together.</summary>
     private const int MinValuesPerSeek = 8;
 
+    /// <summary>RocksDB's batch for look-ups.</summary>
+    private const int KeysPerLookUp = 32;
+    private const int KeyBytes = 1 + Revision.Length;
+
     private Pending[] _pending = [];
     private int _count;
-    private byte[] _buffer = [];
 
     /// <param name="reference">What to resolve.</param>
     /// <param name="target">Gets the key-value in <see cref="Resolve"/>, and has its length. Until then it holds the reference's inline part.</param>
@@ -47,34 +50,74 @@ internal sealed class PendingValues(IEngineView view)
     {
         Span<Pending> pending = _pending.AsSpan(0, _count);
         pending.Sort();
-        Span<byte> room = stackalloc byte[KeyLayout.MaxHistoryLength];
-        using IEngineIterator? history = pending.Length > MinValuesPerSeek ? view.OpenIterator() : null;
-        bool isIterating = false;
-        for (int i = 0; i < pending.Length; i++)
+        int scattered = ResolveDense(pending);
+        Span<byte> keys = stackalloc byte[KeysPerLookUp * KeyBytes];
+        for (int first = 0; first < scattered; first += KeysPerLookUp)
         {
-            (Revision version, Memory<byte> target, int inlineBytes) = pending[i];
-            ReadOnlySpan<byte> key = KeyLayout.WriteHistory(room, version, tombstone: false);
-            int reach = Math.Clamp(BytesPerLookUp / (target.Length + 1), 1, VersionsPerLookUp);
-            int maxSteps = MinValuesPerSeek * reach;
-            bool isDense = i + MinValuesPerSeek < pending.Length && Distance(pending.Slice(i, MinValuesPerSeek + 1)) <= maxSteps;
-            isIterating = isIterating && Distance(pending[i - 1].Version, version) <= (isDense ? maxSteps : reach) && StepTo(history!, key, maxSteps);
-            if (!isIterating && isDense)
+            int count = Math.Min(KeysPerLookUp, scattered - first);
+            for (int i = 0; i < count; i++)
             {
-                history!.Seek(key);
-                isIterating = StepTo(history, key, maxSteps: 0);
+                KeyLayout.WriteHistory(keys[(i * KeyBytes)..], pending[first + i].Version, tombstone: false);
             }
 
-            ReadOnlySpan<byte> found = isIterating ? history!.Value : view.Get(key, ref _buffer);
-            if (!ValueReference.Matches(found, target.Span[..inlineBytes], target.Length))
-            {
-                throw ValueReference.Missing(version, view.ReportDamage);
-            }
-
-            found.CopyTo(target.Span);
+            view.GetMany(keys[..(count * KeyBytes)], KeyBytes, (number, found) => Fill(_pending[first + number], found));
         }
 
         Replace([]);
         _count = 0;
+    }
+
+    /// <summary>Iterates over the values that lie close together. Moves the others to the front, and returns their number.</summary>
+    private int ResolveDense(Span<Pending> pending)
+    {
+        Span<byte> room = stackalloc byte[KeyLayout.MaxHistoryLength];
+        IEngineIterator? history = null;
+        bool isIterating = false;
+        int scattered = 0;
+        try
+        {
+            for (int i = 0; i < pending.Length; i++)
+            {
+                (Revision version, Memory<byte> target, _) = pending[i];
+                ReadOnlySpan<byte> key = KeyLayout.WriteHistory(room, version, tombstone: false);
+                int reach = Math.Clamp(BytesPerLookUp / (target.Length + 1), 1, VersionsPerLookUp);
+                int maxSteps = MinValuesPerSeek * reach;
+                bool isDense = i + MinValuesPerSeek < pending.Length && Distance(pending.Slice(i, MinValuesPerSeek + 1)) <= maxSteps;
+                isIterating = isIterating && Distance(pending[i - 1].Version, version) <= (isDense ? maxSteps : reach) && StepTo(history!, key, maxSteps);
+                if (!isIterating && isDense)
+                {
+                    history ??= view.OpenIterator();
+                    history.Seek(key);
+                    isIterating = StepTo(history, key, maxSteps: 0);
+                }
+
+                if (isIterating)
+                {
+                    Fill(pending[i], history!.Value);
+                }
+                else
+                {
+                    pending[scattered++] = pending[i];
+                }
+            }
+        }
+        finally
+        {
+            history?.Dispose();
+        }
+
+        return scattered;
+    }
+
+    private void Fill(in Pending pending, ReadOnlySpan<byte> found)
+    {
+        (Revision version, Memory<byte> target, int inlineBytes) = pending;
+        if (!ValueReference.Matches(found, target.Span[..inlineBytes], target.Length))
+        {
+            throw ValueReference.Missing(version, view.ReportDamage);
+        }
+
+        found.CopyTo(target.Span);
     }
 
     /// <summary>How many versions were written from one to the other, at least.</summary>

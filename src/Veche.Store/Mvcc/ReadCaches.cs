@@ -1,3 +1,4 @@
+using Veche.Store.Leases;
 using Veche.Store.Watching;
 
 namespace Veche.Store.Mvcc;
@@ -10,4 +11,6 @@ internal sealed class ReadCaches(long revision)
     public PageCounts Pages { get; } = new();
 
     public KnownChanges Changes { get; } = new();
+
+    public LeaseAges Leases { get; } = new();
 }

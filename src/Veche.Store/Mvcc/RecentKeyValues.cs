@@ -10,9 +10,10 @@ namespace Veche.Store.Mvcc;
 /// behind the other, and the newest take the place of the oldest: a million of them are one object to the collector, which would otherwise follow, keep and
 /// move each. Of a large value only its <see cref="ValueReference"/> is kept, which is all that an update needs. Not for several threads at once.
 /// </summary>
-internal sealed class RecentKeyValues
+/// <param name="cacheBytes">The size of the block cache. This takes a quarter as much, from 8 to 64 MiB.</param>
+internal sealed class RecentKeyValues(long cacheBytes = 0)
 {
-    private const int MostBytes = 8 << 20;
+    private const int MaxEntryBytes = 512 << 10;
     private const int FirstBytes = 16 << 10;
 
     /// <summary>An entry begins with the place of an older one of the same bucket, the key's length, the room for the value, and the value's length.</summary>
@@ -27,6 +28,7 @@ internal sealed class RecentKeyValues
     /// <summary>Bytes for each bucket, about what the entry of a reference takes.</summary>
     private const int BytesPerBucket = 128;
 
+    private readonly long _maxBytes = Math.Clamp(cacheBytes / 4, 8 << 20, 64 << 20);
     private byte[] _bytes = [];
 
     /// <summary>
@@ -89,7 +91,7 @@ internal sealed class RecentKeyValues
         if (entry.IsEmpty || Room(entry) < length)
         {
             int size = HeaderLength + key.Length + length;
-            if (size > MostBytes / 16)
+            if (size > MaxEntryBytes)
             {
                 if (!entry.IsEmpty)
                 {
@@ -144,7 +146,7 @@ internal sealed class RecentKeyValues
     /// <summary>An entry with room for a value.</summary>
     private Span<byte> Add(ulong hash, ReadOnlySpan<byte> key, int size)
     {
-        while (_bytes.Length < MostBytes && _end + size > 2 * _bytes.Length)
+        while (2 * _bytes.Length <= _maxBytes && _end + size > 2 * _bytes.Length)
         {
             Grow();
         }

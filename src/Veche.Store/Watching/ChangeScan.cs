@@ -29,6 +29,16 @@ internal static class ChangeScan
             return Read(state, known, from, until, visit);
         }
 
+        if (until.Main - from.Main > MinWastedSteps)
+        {
+            // A few keys that are far behind need no look at the history.
+            using var brief = new IndexSearch(state.View, range, from, until, MaxChanges);
+            if (brief.Advance(IndexWalk.MaxSteps))
+            {
+                return Read(state, new FoundChanges(from, brief.Until, [.. brief.Places]), from, until, visit);
+            }
+        }
+
         List<ChangePlace> places = [];
         Revision reached = until;
         long wasted = 0;

@@ -28,7 +28,7 @@ internal sealed class RangeGroups
 
         public ByteString End { get; } = end;
 
-        public List<Watcher> Watchers { get; set; } = [];
+        public List<Watcher> Watchers { get; } = new(1);
 
         public Node? Left { get; set; }
 
@@ -75,15 +75,11 @@ internal sealed class RangeGroups
 
     private static Node Add(Node? node, Watcher watcher)
     {
-        if (node is null)
-        {
-            return new Node(watcher.Key, watcher.RangeEnd) { Watchers = [watcher] };
-        }
-
+        node ??= new Node(watcher.Key, watcher.RangeEnd);
         switch (Compare(watcher, node))
         {
             case 0:
-                node.Watchers.Add(watcher);
+                watcher.Join(node.Watchers);
                 return node;
             case < 0:
                 node.Left = Add(node.Left, watcher);
@@ -112,7 +108,7 @@ internal sealed class RangeGroups
                 node.Right = Remove(node.Right, watcher);
                 break;
             default:
-                node.Watchers.Remove(watcher);
+                watcher.Leave(node.Watchers);
                 if (node.Watchers.Count > 0)
                 {
                     return node;

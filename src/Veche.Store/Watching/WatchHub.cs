@@ -185,7 +185,7 @@ public sealed class WatchHub(IEventHistory history) : IEventSink
                 _singles.Add(watcher.Key, group = new List<Watcher>(1));
             }
 
-            group.Add(watcher);
+            watcher.Join(group);
         }
         else
         {
@@ -205,7 +205,9 @@ public sealed class WatchHub(IEventHistory history) : IEventSink
         _wantingPrevious -= watcher.WantsPrevious ? 1 : 0;
         if (watcher.RangeEnd.IsEmpty)
         {
-            if (_singles.TryGetValue(watcher.Key, out List<Watcher>? group) && group.Remove(watcher) && group.Count == 0)
+            List<Watcher> group = _singles[watcher.Key];
+            watcher.Leave(group);
+            if (group.Count == 0)
             {
                 _singles.Remove(watcher.Key);
             }

@@ -108,7 +108,7 @@ public sealed partial class WatchStream
         }
 
         watcher.NextRevision = Math.Max(watcher.NextRevision, nextRevision);
-        _behind.Remove(watcher);
+        _behind.Remove(watcher.BehindNode);
         if (watcher.NextRevision > _hub.Published)
         {
             _hub.AddSynced(watcher);
@@ -116,7 +116,7 @@ public sealed partial class WatchStream
         else
         {
             // To the end of the line: one that is far behind must not keep the others waiting.
-            _behind.AddLast(watcher);
+            _behind.AddLast(watcher.BehindNode);
         }
     }
 

@@ -5,6 +5,11 @@ namespace Veche.Store.Watching;
 /// <summary>How far a stream is, for clients that want to know when nothing happens.</summary>
 public sealed partial class WatchStream
 {
+    /// <summary>Of the watches that have asked for a start revision.</summary>
+    private readonly SortedSet<(long Revision, long Id)> _starts = [];
+
+    private bool AllHaveBegunAndAreSynced => _behind.Count == 0 && _starts.Max.Revision <= _hub.Published;
+
     /// <summary>
     /// Asks how far the stream is. Answered for all its watches at once, behind everything that they are to be given before. As in etcd 3.5, there is no
     /// answer while a watch still reads what was before or begins at a later revision, nor without a watch: nothing could be said of them, and who needs
@@ -14,7 +19,7 @@ public sealed partial class WatchStream
     {
         lock (_hub.Lock)
         {
-            if (_watchers.Count > 0 && _watchers.Values.All(HasBegunAndIsSynced))
+            if (_watchers.Count > 0 && AllHaveBegunAndAreSynced)
             {
                 _progressRequested = true;
                 Wake();

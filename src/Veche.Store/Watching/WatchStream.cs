@@ -123,6 +123,11 @@ public sealed partial class WatchStream : IDisposable
             long start = request.StartRevision == 0 ? current + 1 : request.StartRevision;
             var watcher = new Watcher(this, id, key, request.RangeEnd, request, start);
             _watchers.Add(id, watcher);
+            if (watcher.StartRevision > 0)
+            {
+                _starts.Add((watcher.StartRevision, id));
+            }
+
             _keyBytes += watcher.Key.Length + watcher.RangeEnd.Length;
             _control.Enqueue(new WatchResponse { Header = Header(current), WatchId = id, Created = true });
             if (start > current)
@@ -131,7 +136,7 @@ public sealed partial class WatchStream : IDisposable
             }
             else
             {
-                _behind.AddLast(watcher);
+                _behind.AddLast(watcher.BehindNode);
             }
 
             Wake();
@@ -209,7 +214,7 @@ public sealed partial class WatchStream : IDisposable
             if (_progressRequested && !more)
             {
                 _progressRequested = false;
-                if (_watchers.Values.All(HasBegunAndIsSynced))
+                if (AllHaveBegunAndAreSynced)
                 {
                     // Everything through this revision has been handed to this pump or an earlier one.
                     into.Add(new WatchResponse { Header = Header(_hub.Published), WatchId = -1 });
@@ -289,6 +294,7 @@ public sealed partial class WatchStream : IDisposable
         }
 
         _watchers.Clear();
+        _starts.Clear();
         _keyBytes = 0;
         _behind.Clear();
         _queue.Clear();
@@ -300,13 +306,18 @@ public sealed partial class WatchStream : IDisposable
     private void MoveBehind(Watcher watcher)
     {
         _hub.RemoveSynced(watcher);
-        _behind.AddLast(watcher);
+        _behind.AddLast(watcher.BehindNode);
     }
 
     private void Remove(Watcher watcher)
     {
+        if (!watcher.IsSynced)
+        {
+            _behind.Remove(watcher.BehindNode);
+        }
+
         _hub.RemoveSynced(watcher);
-        _behind.Remove(watcher);
+        _starts.Remove((watcher.StartRevision, watcher.Id));
         _watchers.Remove(watcher.Id);
         _keyBytes -= watcher.Key.Length + watcher.RangeEnd.Length;
         watcher.IsCanceled = true;

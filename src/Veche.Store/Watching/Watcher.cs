@@ -33,10 +33,31 @@ internal sealed class Watcher(WatchStream stream, long id, ByteString key, ByteS
     /// <summary>True while the hub gives it events as they happen; false while it reads up from history.</summary>
     public bool IsSynced { get; set; }
 
+    /// <summary>Its place among the synced watchers of the same keys.</summary>
+    private int GroupIndex { get; set; }
+
+    /// <summary>Its place in its stream's list of watchers that are behind.</summary>
+    public LinkedListNode<Watcher> BehindNode => field ??= new(this);
+
     public bool IsCanceled { get; set; }
 
     /// <summary>It has been told something since the last look, so it is not idle.</summary>
     public bool WasTold { get; set; }
 
     public bool Wants(Event.Types.EventType type) => type == Event.Types.EventType.Put ? !DropsPuts : !DropsDeletes;
+
+    public void Join(List<Watcher> group)
+    {
+        GroupIndex = group.Count;
+        group.Add(this);
+    }
+
+    /// <summary>The last watcher of the group takes its place.</summary>
+    public void Leave(List<Watcher> group)
+    {
+        Watcher last = group[^1];
+        last.GroupIndex = GroupIndex;
+        group[GroupIndex] = last;
+        group.RemoveAt(group.Count - 1);
+    }
 }

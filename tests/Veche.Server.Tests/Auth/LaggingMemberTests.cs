@@ -84,6 +84,20 @@ public sealed class LaggingMemberTests : IDisposable
     }
 
     [Fact]
+    public async Task Only_a_watch_that_resumes_without_users_shares_the_confirmation_of_an_earlier_one()
+    {
+        Assert.True((await _member.WatchAgainAsync(new WatchCreateRequest { Key = B("a") }, Enable)).Canceled);
+        Assert.True((await _member.WatchAgainAsync(new WatchCreateRequest { Key = B("a"), StartRevision = 3 }, TakeAliceHerRole, LogIn("alice"))).Canceled);
+    }
+
+    [Fact]
+    public async Task A_stream_that_resumes_its_first_watch_learns_that_authentication_is_on()
+    {
+        _member.Acknowledge(Enable);
+        Assert.True((await _member.WatchAsync(new WatchCreateRequest { Key = B("a"), StartRevision = 1 })).Canceled);
+    }
+
+    [Fact]
     public async Task A_watch_is_not_begun_by_a_role_that_was_taken_away()
     {
         Metadata alice = LogIn("alice");

@@ -108,6 +108,65 @@ public sealed class LargeRequestTests
         await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext());
     }
 
+    [Fact]
+    public async Task All_members_refuse_at_the_limit_of_the_one_with_the_least_memory()
+    {
+        await using TestCluster cluster = await Clusters.StartAsync(new TestClusterOptions
+        {
+            Members = 3,
+            Configure = static member => member with { ClientMemoryBytes = member.Name == "m2" ? ClientLimits.MinMemberBytes : 1L << 30 },
+        });
+        var reads = new TxnRequest { Success = { Enumerable.Repeat(new RequestOp { RequestRange = new RangeRequest { Key = B("k") } }, 6) } };
+        reads.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = B("other") } });
+        using var http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
+        foreach (TestMember member in cluster.Members)
+        {
+            using var channel = GrpcChannel.ForAddress(member.Endpoint);
+            var keys = new KV.KVClient(channel);
+            await keys.PutAsync(new PutRequest { Key = B("k"), Value = ByteString.CopyFrom(new byte[1_000_000]) });
+
+            // This has the member ask the others, as it does by itself every few seconds.
+            await UntilAsync(() => cluster.Members.All(other => other == member || (member.IsConnected(other) && other.IsConnected(member))));
+            await http.GetStringAsync(new Uri($"{member.Endpoint}/version"));
+            RpcException refusal = await Assert.ThrowsAsync<RpcException>(() => keys.TxnAsync(reads).ResponseAsync);
+            Assert.Contains("may have 5592405 bytes", refusal.Status.Detail, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Scans_that_do_not_end_leave_the_pool_a_thread_for_puts_and_keep_alives()
+    {
+        await using VecheServer server = await QuickServer.StartAsync(Smallest);
+        using var channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
+        using var running = new CountdownEvent(ScanQueue.MaxRunning);
+        using var release = new ManualResetEventSlim();
+        bool Scan()
+        {
+            running.Signal();
+            return release.Wait(Never) && Thread.CurrentThread.IsThreadPoolThread;
+        }
+
+        var queue = new ScanQueue();
+        Task<bool>[] scans = [.. Enumerable.Range(0, ScanQueue.MaxRunning).Select(_ => Task.Run(async () => await queue.RunAsync(Scan, CancellationToken.None)))];
+        try
+        {
+            await UntilAsync(() => running.IsSet);
+            var leases = new Lease.LeaseClient(channel);
+            await leases.LeaseGrantAsync(new LeaseGrantRequest { ID = 1, TTL = 1000 });
+            await new KV.KVClient(channel).PutAsync(new PutRequest { Key = B("k"), Lease = 1 });
+            using var renewals = leases.LeaseKeepAlive();
+            await renewals.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = 1 });
+            Assert.True(await renewals.ResponseStream.MoveNext());
+            Assert.Single((await new KV.KVClient(channel).RangeAsync(All())).Kvs);
+        }
+        finally
+        {
+            release.Set();
+        }
+
+        Assert.InRange((await Task.WhenAll(scans)).Count(static isOfPool => isOfPool), 0, Environment.ProcessorCount - 1);
+    }
+
     private static RangeRequest All() => new() { Key = B("k"), RangeEnd = B("l") };
 
     private static async Task AssertRefusedAsync(Task call) =>

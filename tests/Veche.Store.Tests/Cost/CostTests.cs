@@ -1,6 +1,10 @@
 using Veche.Api;
 using Veche.Api.Commands;
+using Veche.Store.Backups;
+using Veche.Store.Leases;
 using Veche.Store.Tests.Auth;
+using static Veche.Api.Commands.LeaseCheckpoint.Types;
+using static Veche.Api.Compare.Types;
 using static Veche.Api.RangeRequest.Types;
 using static Veche.Store.Tests.Cost.GrownStore;
 using static Veche.Store.Tests.StoreHarness;
@@ -65,6 +69,13 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
         ["delete, deleted keys"] = new(s => s.Do(new Command { DeleteRange = new() { Key = B("queue/"), RangeEnd = B("queue/y") } }), Records: 2),
         ["txn, compare a key"] = new(s => s.Do(new Command { Txn = IfExists("many/000007") }), Records: 1),
         ["txn, compare a prefix"] = new(s => s.Do(new Command { Txn = IfExists("many/") }), Records: 5, WalksKeys: true),
+        ["txn, compare values"] = new(s => s.Do(Comparing("few/", new() { Target = CompareTarget.Value, Value = B("x") })), Records: 45, Values: 40),
+        ["txn, compare a lease"] = new(s => s.Do(Comparing("leased/000007", new() { Target = CompareTarget.Lease, Lease = 0 })), Records: 1),
+        ["txn, compare a creation"] = new(s => s.Do(Comparing("many/000007", new() { Target = CompareTarget.Create, CreateRevision = 0 })), Records: 1),
+        ["txn, compare a change"] = new(s => s.Do(Comparing("hot", new() { Target = CompareTarget.Mod, ModRevision = 0 })), Records: 1),
+        ["txn, nested"] = new(s => s.Do(new Command { Txn = new() { Success = { new RequestOp { RequestTxn = PutAndGet(Prefix("hot")).Txn } } } }), Records: 2),
+        ["txn, put and past"] = new(s => s.Do(PutAndGet(Prefix("hot", r => r.Revision = s.Late - 500))), Records: 4),
+        ["txn, judged"] = new(s => s.Store.EstimateAnswerBytes(new Command(PutAndGet(Prefix("few/"))) { Caller = s.User }), Records: 25),
         ["txn, read only"] = new(s => s.Store.ReadTransaction(new() { Success = { new RequestOp { RequestRange = Prefix("few/") } } }, s.User), Records: 45, Values: 20),
         ["txn, put and page"] = new(s => s.Do(PutAndGet(Prefix("many/", r => r.Limit = 1))), Records: Edges),
         ["txn, put and count"] = new(s => s.Do(PutAndGet(Prefix("many/", r => r.CountOnly = true))), Records: Edges),
@@ -73,6 +84,24 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
         ["lease, keep alive"] = new(s => Assert.Null(s.Store.CheckKeep(s.User, LargeLease)), Records: 2),
         ["lease, listed"] = new(s => Assert.Null(s.Store.CheckLeaseVisible(s.User, LargeLease)), Records: 2),
         ["user, change"] = new(s => s.Do(new Command { Auth = AuthCommands.ChangePassword("user1", "other") }, "root"), Records: 0),
+        ["lease, time to live"] = new(s => Assert.NotNull(s.Store.FindLease(LargeLease)), Records: 0),
+        ["lease, inherited from etcd"] = new(s => Assert.NotNull(s.Store.NewestKeyOf(LargeLease)), Records: 0),
+        ["lease, checkpoint"] = new(s => s.Do(new Command { LeaseCheckpoint = new() { Term = 1, Leases = { new Item { Id = LargeLease } } } }), Records: 0),
+        ["lease, expire"] = new(Expire, Records: 15),
+        ["user, log in"] = new(s => s.Do(new Command { Auth = AuthCommands.Issue("app", s.Store.Auth.Revision) }), Records: 0),
+        ["user and role, add, grant, revoke and delete"] = new(ChangeUsers, Records: 0),
+        ["session, open, write, retry, ask and close"] = new(UseSession, Records: 6),
+        ["alarm, raise and disarm"] = new(RaiseAndDisarm, Records: 2),
+        ["member, publish"] = new(s => s.Do(new Command { Member = new() { Id = 1, Name = "m1" } }), Records: 8),
+        ["status"] = new(s => Assert.True(s.Store.SizeBytes > 0 && s.Store.UsedBytes > 0 && s.Store.Keys > 0), Records: 0),
+        ["standby, fetch"] = new(s => Assert.Single(s.Store.Report(new() { After = s.Previous }).Revisions), Records: 10),
+        ["hash of the history"] = new(s => s.Store.HashHistory(0, out _, out _), Records: 0, WalksStore: true),
+        ["hash of the database"] = new(s => Back(s, static backup => backup.Hash()), Records: 0, WalksStore: true),
+        ["snapshot for a client"] = new(s => Back(s, static backup => backup.WriteTo(Stream.Null)), Records: 0, WalksStore: true),
+        ["snapshot for a member or an archive"] = new(Capture, Records: 0, WalksStore: true),
+        ["check of the state"] = new(CheckState, Records: 1000, Values: 20),
+        ["flush"] = new(s => s.Store.Flush(), Records: 0),
+        ["watch, event, progress and cancel"] = new(s => s.WatchBesideOthers(), Records: 3),
         ["usage"] = new(s => s.Store.MeasureUsage(new() { Prefix = B("few/") }, default), Records: 45),
         ["watch, from now"] = new(s => s.Watch("many/", 0), Records: 0),
         ["watch, resume a quiet prefix"] = new(s => Assert.Equal(0, s.Watch("quiet/", s.Early)), Records: 10, IsCold: true),
@@ -103,6 +132,11 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
             counts = row.IsCold ? first with { Bytes = counts.Bytes } : counts;
             int keys = row.WalksKeys ? store.Size : 0;
             var limit = new Counts(row.Records + keys, 30 + (2 * row.Values) + (keys / 100), (256 << 10) + (row.Values * ValueBytes));
+            if (row.WalksStore)
+            {
+                limit = new Counts(20 * store.Size, store.Size, (2 << 20) + (1000 * store.Size));
+            }
+
             Assert.True(
                 counts.Records <= limit.Records && counts.Blocks <= limit.Blocks && counts.Bytes <= limit.Bytes,
                 $"at size {store.Size}: {counts}, but the limit is {limit}");
@@ -140,11 +174,86 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
         Assert.InRange(store.Home.Measure(() => store.Get("queue/")).Records, Small, 2 * Small);
     }
 
+    [Theory]
+    [InlineData(Small)]
+    [InlineData(Large)]
+    public void A_compaction_costs_what_has_changed_since_the_last(int size)
+    {
+        using var store = new GrownStore(size);
+        void Compact()
+        {
+            store.Do(PutOf("many/000007", LargeValue));
+            PutAndDelete(store, "trash/1", prevKv: false);
+            store.Do(new Command { Compact = new() { Revision = store.Store.CurrentRevision } }, "root");
+            Assert.False(store.Store.ReclaimSlice(int.MaxValue));
+        }
+
+        Compact();
+        Assert.True(store.Store.IsCollectionDue);
+        Assert.InRange(store.Home.Measure(Compact).Records, 1, 30);
+        Assert.False(store.Store.IsCollectionDue);
+
+        // The garbage of many small compactions is collected.
+        Assert.Contains(Enumerable.Range(0, size / 50), _ =>
+        {
+            Compact();
+            return store.Store.IsCollectionDue;
+        });
+    }
+
+    [Theory]
+    [InlineData("list, past")]
+    [InlineData("oldest key")]
+    [InlineData("page, sent in pieces")]
+    [InlineData("txn, read only")]
+    [InlineData("watch, resume, previous")]
+    [InlineData("hash of the history")]
+    [InlineData("snapshot for a client")]
+    public void A_put_and_a_keep_alive_complete_while_a_reader_is_stopped_in_the_engine(string call)
+    {
+        GrownStore store = stores.All[0];
+        long before = store.Store.CurrentRevision;
+        void Write()
+        {
+            store.Do(PutOf("leased/000002", "x", LargeLease));
+            Assert.Null(store.Store.CheckKeep(store.User, LargeLease));
+        }
+
+        store.Home.AtNextMove = () => Task.Factory.StartNew(Write, default, TaskCreationOptions.LongRunning, TaskScheduler.Default).Wait(Never);
+        Table[call].Run(store);
+        Assert.Equal(before + 1, store.Store.CurrentRevision);
+    }
+
+    [Fact]
+    public void The_leader_keeps_no_memory_for_past_renewals_and_revoked_leases()
+    {
+        const long Second = 1_000_000_000;
+        var lessor = new Lessor();
+        lessor.Promote(nowNs: 0, extensionNs: 0, term: 0);
+        lessor.Granted(new LeaseRecord(1, 100, 100));
+        lessor.Granted(new LeaseRecord(2, 50, 50));
+        List<long> expired = [];
+        for (long now = 0; now < 20_000; now++)
+        {
+            lessor.Granted(new LeaseRecord(now + 3, 100, 100));
+            lessor.TakeExpired(now, 10, expired);
+            lessor.Renew(1, now);
+            lessor.Revoked(now + 3);
+        }
+
+        Assert.InRange(lessor.QueuedCount, 4, 2100);
+        Assert.Equal(2, Assert.Single(lessor.TakeCheckpoint(30 * Second)!.Leases).Id);
+        lessor.TakeExpired(100 * Second, 10, expired);
+        Assert.Equal([2], expired);
+        lessor.TakeExpired(101 * Second, 10, expired);
+        Assert.Equal([2, 1], expired.Distinct());
+    }
+
     private static Action<RangeRequest> First(SortTarget target, SortOrder order) =>
         request => request.MergeFrom(new RangeRequest { Limit = 1, SortTarget = target, SortOrder = order });
 
     private static TxnRequest IfExists(string prefix) =>
-        new() { Compare = { new Compare { Key = B(prefix), RangeEnd = Prefix(prefix).RangeEnd, Result = Compare.Types.CompareResult.Greater, Version = 0 } } };
+        new() { Compare = { new Compare { Key = B(prefix), RangeEnd = Prefix(prefix).RangeEnd, Result = CompareResult.Greater, Version = 0 } } };
 
     private static Command PutAndGet(RangeRequest range) =>
         new() { Txn = new TxnRequest { Success = { new RequestOp { RequestPut = PutOf("written", "x").Put }, new RequestOp { RequestRange = range } } } };
@@ -169,6 +278,67 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
         store.Do(new Command { LeaseRevoke = new() { ID = -1 } });
     }
 
+    private static Command Comparing(string prefix, Compare compare) =>
+        new() { Txn = new() { Compare = { new Compare(compare) { Key = B(prefix), RangeEnd = Prefix(prefix).RangeEnd, Result = CompareResult.NotEqual } } } };
+
+    private static void Expire(GrownStore store)
+    {
+        store.Do(new Command { LeaseGrant = new() { ID = -2, TTL = 60 } });
+        store.Do(PutOf("service", "x", lease: -2));
+        store.Do(new Command { LeaseRevoke = new() { ID = -2 }, ExpiredInTerm = 1 });
+    }
+
+    private static void ChangeUsers(GrownStore store)
+    {
+        AuthCommand[] commands =
+        [
+            AuthCommands.AddUser("new"), AuthCommands.AddRole("new"), AuthCommands.GrantRole("new", "new"),
+            AuthCommands.Grant("new", Permission.Types.Type.Read, "a"), AuthCommands.Revoke("new", "a"), AuthCommands.RevokeRole("new", "new"),
+            AuthCommands.DeleteRole("new"), AuthCommands.DeleteUser("new"), AuthCommands.Disable(), AuthCommands.Enable(),
+        ];
+        Array.ForEach(commands, command => store.Do(new Command { Auth = command }, "root"));
+    }
+
+    private static void UseSession(GrownStore store)
+    {
+        long id = store.Store.CurrentRevision;
+        var put = new Command(PutOf("written", "x")) { SessionId = id, SessionSequence = 1 };
+        store.Do(new Command { Session = new() { Open = new() { Id = id } } });
+        store.Do(put);
+        store.Do(put);
+        Assert.NotNull(store.Store.FindOutcome(id, 1, store.User));
+        store.Do(new Command { Session = new() { Close = new() { Id = id } } });
+    }
+
+    private static void RaiseAndDisarm(GrownStore store)
+    {
+        store.Do(new Command { Alarm = new() { Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = 1, Alarm = AlarmType.Nospace } }, "root");
+        store.Do(new Command { Alarm = new() { Action = AlarmRequest.Types.AlarmAction.Deactivate, MemberID = 1, Alarm = AlarmType.Nospace } }, "root");
+    }
+
+    private static void Back(GrownStore store, Action<StoreBackup> use)
+    {
+        using StoreBackup backup = store.Store.OpenBackup("3.5.0");
+        use(backup);
+    }
+
+    private static void Capture(GrownStore store)
+    {
+        using Replica.IStateImage image = store.Store.Capture();
+        image.WriteTo(Stream.Null);
+    }
+
+    private static void CheckState(GrownStore store)
+    {
+        Store.Integrity.StateCheck? check = null;
+        store.Store.StateChecked = given => check = given;
+        store.Do(new Command { StateHash = new() { Check = new() { From = B("cmany/"), MaxBytes = 10 * ValueBytes } } });
+        using (check)
+        {
+            check!.Compute(0, 0);
+        }
+    }
+
     public sealed class Stores : IDisposable
     {
         internal GrownStore[] All { get; } = [new(Small), new(Large)];
@@ -181,5 +351,6 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
     /// <param name="Values">The large values that it may read; they set the limits of blocks and bytes.</param>
     /// <param name="WalksKeys">It may also look at each key of "many/", but neither read its value nor allocate for it.</param>
     /// <param name="IsCold">The limits hold for the first call.</param>
-    private sealed record Row(Action<GrownStore> Run, int Records, int Values = 1, bool WalksKeys = false, bool IsCold = false);
+    /// <param name="WalksStore">Its answer is the store. It may read each record twice, but allocate no copy of the values.</param>
+    private sealed record Row(Action<GrownStore> Run, int Records, int Values = 1, bool WalksKeys = false, bool IsCold = false, bool WalksStore = false);
 }

@@ -26,6 +26,9 @@ internal sealed class CountingHome(string directory) : IStoreHome, IKeyValueEngi
 
     public Action<string>? Damaged { get; set; }
 
+    /// <summary>Called once, by the next iterator that moves.</summary>
+    public Action? AtNextMove { get; set; }
+
     /// <summary>Runs a call, with an empty block cache unless it is to be kept.</summary>
     public Counts Measure(Action call, bool keepsCache = false)
     {
@@ -129,6 +132,12 @@ internal sealed class CountingHome(string directory) : IStoreHome, IKeyValueEngi
 
         public void Dispose() => iterator.Dispose();
 
-        private void Moved(long skippedBefore) => home._records += 1 + SkippedDeletions - skippedBefore;
+        private void Moved(long skippedBefore)
+        {
+            home._records += 1 + SkippedDeletions - skippedBefore;
+            Action? due = home.AtNextMove;
+            home.AtNextMove = null;
+            due?.Invoke();
+        }
     }
 }

@@ -60,6 +60,7 @@ internal sealed class GrownStore : IDisposable
             _others.Create(new WatchCreateRequest { Key = B($"other/{i}/"), RangeEnd = B(i % 2 == 0 ? $"other/{i}0" : ""), PrevKv = true }, User);
         }
 
+        _others.Pump([]);
         Store.Flush();
     }
 
@@ -129,6 +130,21 @@ internal sealed class GrownStore : IDisposable
         request.RangeEnd = B($"few0{_watches++}");
         options?.Invoke(request);
     });
+
+    /// <summary>One more watch on the stream that has all the others.</summary>
+    public void WatchBesideOthers()
+    {
+        const long Id = 1 << 20;
+        List<WatchResponse> responses = [];
+        _others.Create(new WatchCreateRequest { Key = B("written"), WatchId = Id, PrevKv = true, ProgressNotify = true }, User);
+        _others.NotifyIdle();
+        Do(StoreHarness.PutOf("written", "x"));
+        _others.RequestProgress();
+        _others.Pump(responses);
+        _others.Cancel(Id);
+        _others.Pump(responses);
+        Assert.Equal([Id, Id, Id, -1, Id], responses.Select(static response => response.WatchId));
+    }
 
     public void Dispose()
     {

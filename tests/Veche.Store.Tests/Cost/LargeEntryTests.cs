@@ -161,6 +161,55 @@ public sealed class LargeEntryTests : IDisposable
             Enumerable.Range(0, Keys).Select(i => engine.Get(B($"c{i}").Span)).OfType<byte[]>().Select(static found => BitConverter.ToInt32(found)));
     }
 
+    [Fact]
+    public void A_large_batch_that_can_write_no_file_waits_when_its_memory_is_used_up()
+    {
+        const int Keys = 500;
+        string missing = Path.Combine(_directory, "missing");
+        var rooms = new SpareRooms();
+        List<int> waitedAt = [];
+        int written = 0;
+        void Wait(int failures)
+        {
+            waitedAt.Add(written);
+            if (failures == 2)
+            {
+                Directory.CreateDirectory(missing);
+            }
+        }
+
+        var batch = new RocksBatch(rooms, missing) { SpillLimits = new(MaxMemoryBytes: 16 << 20, Wait) };
+        byte[] value = new byte[100_000];
+        for (; written < Keys; written++)
+        {
+            BitConverter.TryWriteBytes(value, written);
+            batch.Put(B($"c{written}").Span, value);
+        }
+
+        Assert.Equal([340, 340], waitedAt);
+        var recent = new RecentWrites(rooms);
+        batch.MoveTo(recent);
+        Assert.Equal(Keys, recent.Leave().Sum(static run => run.Count));
+        recent.HaveLeft(areWritten: true);
+    }
+
+    [Fact]
+    public void The_space_for_a_deletion_is_judged_by_the_keys_that_it_removes()
+    {
+        _store.Do(new Command { LeaseGrant = new() { ID = 1, TTL = 10 } });
+        _store.DoAll([.. Enumerable.Range(0, 100).Select(static i => PutOf($"k/{i:D4}", "v", lease: 1))]);
+        var all = new RequestOp { RequestDeleteRange = new() { Key = B("k/"), RangeEnd = B("k0") } };
+        Command[] deletions =
+        [
+            new() { DeleteRange = all.RequestDeleteRange },
+            new() { LeaseRevoke = new() { ID = 1 } },
+            new() { Txn = new() { Success = { new RequestOp { RequestTxn = new() { Success = { all } } } } } },
+        ];
+        Assert.All(deletions, deletion => Assert.True(_store.Store.DeletesMoreThan(15_000, deletion)));
+        Assert.All(deletions, deletion => Assert.False(_store.Store.DeletesMoreThan(16_000, deletion)));
+        Assert.False(_store.Store.DeletesMoreThan(0, new Command { Txn = new() { Failure = { all } } }));
+    }
+
     private static void Fill(StoreHarness store, int keys, int valueBytes) =>
         store.DoAll([.. Enumerable.Range(0, keys).Select(i => PutOf($"k/{i:D4}", new string('v', valueBytes)))]);
 

@@ -1,6 +1,8 @@
 using System.Buffers;
 using Veche.Api;
 using Veche.Api.Commands;
+using Veche.Store.Engine;
+using Veche.Store.Engine.Rocks;
 using Veche.Store.Mvcc;
 using Veche.Store.Watching;
 using static Veche.Store.Tests.Cost.RangeModel;
@@ -80,6 +82,101 @@ public sealed class ShortcutTests : IEventSink, IDisposable
 
         Assert.Equal(MetaOf(plain), MetaOf(actual));
         watches.ForEach(watch => watch.AssertHasAll(_history));
+    }
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(2, 40)]
+    [InlineData(3, 1500)]
+    public void Many_small_compactions_leave_what_one_large_one_leaves(int seed, int versionsPerSlice)
+    {
+        var random = new Random(seed);
+        using StoreHarness once = InMemory();
+        using var often = new StoreHarness(KeyValueStore.Open(new StoreOptions { DataDirectory = _directory }));
+        void DoAtBoth(params Command[] commands) => Assert.Equal(once.DoAll(commands), often.DoAll(commands));
+        DoAtBoth([.. Enumerable.Range(0, 4000).Select(static i => PutOf($"z{i}", "v"))]);
+        int overFewKeys = 0;
+        for (int round = 0; round < 100; round++)
+        {
+            Command Change(string key) => random.Next(3) == 0 ? new() { DeleteRange = new() { Key = B(key), RangeEnd = B($"{key[0]}z") } } : PutOf(key, "v");
+            DoAtBoth([.. Enumerable.Range(0, random.Next(1, 12)).Select(_ => Change(Key(random)))]);
+            DoAtBoth(new Command { Compact = new() { Revision = once.Store.CurrentRevision - random.Next(3) } });
+
+            // Now and then a pass is overtaken by the next compaction.
+            while (often.Store.ReclaimSlice(versionsPerSlice) && round % 7 != 3)
+            {
+            }
+
+            overFewKeys += often.Store.IsCollectionDue ? 0 : 1;
+        }
+
+        once.Store.ReclaimSlice(int.MaxValue);
+        Assert.InRange(overFewKeys, 50, 99);
+        Assert.Equal(MetaOf(once), MetaOf(often));
+        using Store.Backups.StoreBackup expected = once.Store.OpenBackup("3.5.0"), actual = often.Store.OpenBackup("3.5.0");
+        Assert.Equal(expected.Hash(), actual.Hash());
+    }
+
+    [Fact]
+    public void The_newest_key_of_a_lease_follows_every_change()
+    {
+        var random = new Random(1);
+        using StoreHarness store = InMemory();
+        long[] leases = [1, 2, 1022];
+        store.DoAll([.. leases.Select(static id => new Command { LeaseGrant = new() { ID = id, TTL = 10 } })]);
+        for (int i = 0; i < 1000; i++)
+        {
+            store.Do(random.Next(4) == 0 ? new Command { DeleteRange = new() { Key = B(Key(random)) } } : PutOf(Key(random), "v", leases[random.Next(3)]));
+            long lease = leases[random.Next(3)];
+            Assert.Equal(store.Range("\0", "\0").Kvs.Where(kv => kv.Lease == lease).Max(static kv => (long?)kv.CreateRevision), store.Store.NewestKeyOf(lease));
+        }
+    }
+
+    [Fact]
+    public void An_iterator_that_is_used_again_follows_its_new_bounds_over_files_of_all_levels()
+    {
+        var random = new Random(1);
+        SortedSet<int> kept = [];
+        using var engine = new RocksEngine(_directory);
+        static byte[] KeyOf(int number) => [(byte)(1 + (number / 200)), (byte)(number % 200)];
+        for (int file = 0; file < 12; file++)
+        {
+            foreach (int number in Enumerable.Range(random.Next(800), 200).Where(_ => random.Next(2) == 0))
+            {
+                kept.Add(number);
+                engine.Batch.Put(KeyOf(number), new byte[1000]);
+            }
+
+            engine.Commit();
+            engine.Flush();
+            if (file == 5)
+            {
+                engine.Defragment();
+            }
+        }
+
+        using IEngineView view = engine.OpenView();
+        for (int i = 0; i < 2000; i++)
+        {
+            int first = random.Next(1000);
+            int last = first + random.Next(40);
+            byte[][] expected = [.. kept.GetViewBetween(first, last).Select(KeyOf)];
+            using IEngineIterator iterator = view.OpenIterator(KeyOf(first), KeyOf(last + 1));
+            if (random.Next(3) == 0)
+            {
+                iterator.SeekForPrevious(KeyOf(last));
+                Assert.Equal(expected.LastOrDefault(), iterator.IsValid ? iterator.Key.ToArray() : null);
+                continue;
+            }
+
+            List<byte[]> found = [];
+            for (iterator.Seek(KeyOf(first)); iterator.IsValid; iterator.Next())
+            {
+                found.Add(iterator.Key.ToArray());
+            }
+
+            Assert.Equal(expected, found);
+        }
     }
 
     private static StoreMeta MetaOf(StoreHarness store) => StoreMeta.Decode(store.Store.Engine.Get([KeyLayout.Meta]));

@@ -3,9 +3,6 @@ namespace Veche.Store.Engine.Rocks;
 /// <summary>Writes to be done together. Of a large batch, what fills a room is put into order at once: a room that grows would be copied each time.</summary>
 internal sealed class RocksBatch(SpareRooms rooms, string directory) : EngineBatch
 {
-    /// <summary>Temporary files leave so much of the volume to the log, and a quarter of their own size to their flush.</summary>
-    private const long MinFreeBytes = 192 << 20;
-
     private readonly List<SortedWrites> _full = [];
     private readonly GatheredWrites _last = new();
 
@@ -15,6 +12,9 @@ internal sealed class RocksBatch(SpareRooms rooms, string directory) : EngineBat
     private long _bytes;
     private long _files;
 
+    /// <summary>Of the runs that could not be written to a file.</summary>
+    private long _heldBytes;
+
     /// <summary>Hands over everything in it, the oldest first, and begins anew.</summary>
     public void MoveTo(RecentWrites recent)
     {
@@ -22,6 +22,7 @@ internal sealed class RocksBatch(SpareRooms rooms, string directory) : EngineBat
         _full.Clear();
         _spilled = 0;
         _spilledBytes = 0;
+        _heldBytes = 0;
         _bytes = 0;
         recent.Add(_last);
     }
@@ -54,7 +55,7 @@ internal sealed class RocksBatch(SpareRooms rooms, string directory) : EngineBat
     private void Spill()
     {
         SortedWrites[] runs = [.. _full[_spilled..]];
-        if (SpillFile.TryWrite(directory, _files++, runs, MinFreeBytes + (_bytes / 4)) is { } file)
+        if (TryWrite(runs) is { } file)
         {
             _full.RemoveRange(_spilled, runs.Length);
             _full.Add(new SortedWrites(file, rooms));
@@ -63,5 +64,32 @@ internal sealed class RocksBatch(SpareRooms rooms, string directory) : EngineBat
 
         _spilled = _full.Count;
         _spilledBytes = _bytes;
+    }
+
+    /// <returns>Null when the runs stay in memory.</returns>
+    private SpillFile? TryWrite(SortedWrites[] runs)
+    {
+        SpillFile? Leaving(long freeBytes) => SpillFile.TryWrite(directory, _files++, runs, freeBytes + SpillLimits.FlushBytes(_bytes));
+        if (Leaving(SpillLimits.AmpleFreeBytes) is { } file)
+        {
+            return file;
+        }
+
+        if (SpillLimits is null || _heldBytes < SpillLimits.MaxMemoryBytes)
+        {
+            _heldBytes += _bytes - _spilledBytes;
+            return null;
+        }
+
+        // Half of a command cannot be undone, and the process would not survive more in memory.
+        for (int failures = 1; ; failures++)
+        {
+            if (Leaving(SpillLimits.MinFreeBytes) is { } late)
+            {
+                return late;
+            }
+
+            SpillLimits.Wait(failures);
+        }
     }
 }

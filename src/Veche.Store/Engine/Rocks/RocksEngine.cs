@@ -149,6 +149,14 @@ internal sealed class RocksEngine : IKeyValueEngine
         return RocksRead.Get(_database, _newest, _health, key);
     }
 
+    public void ReleaseFiles()
+    {
+        lock (_viewLock)
+        {
+            DropView();
+        }
+    }
+
     public void Defragment() => Compact(range: null);
 
     /// <summary>Returns when no merge is running or due.</summary>
@@ -340,13 +348,16 @@ internal sealed class RocksEngine : IKeyValueEngine
                 throw new IOException("the store is closed");
             }
 
+            ReleaseFiles();
             _shared.Compact(range, _health);
+            ReleaseFiles();
         }
     }
 
     /// <summary>The next reader gets a new view. Under the lock of the view.</summary>
     private void DropView()
     {
+        _view?.Spare.Close();
         _view?.Dispose();
         _view = null;
     }

@@ -1,9 +1,10 @@
 namespace Veche.Store.Engine.Rocks;
 
 /// <summary>A walk over the keys of a view.</summary>
-internal sealed unsafe class RocksIterator(nint handle, RocksHealth health, IteratorBounds? bounds) : IEngineIterator
+internal sealed unsafe class RocksIterator(nint handle, RocksHealth health, IteratorBounds? bounds, SpareIterator? spare) : IEngineIterator
 {
     private bool _closed;
+    private bool _hasFailed;
     private RocksCounters? _counters;
 
     /// <summary>Where the walk stands; null when it has ended. A merge of walks asks for it several times at each step.</summary>
@@ -77,9 +78,12 @@ internal sealed unsafe class RocksIterator(nint handle, RocksHealth health, Iter
         if (!_closed)
         {
             _closed = true;
-            RocksNative.DestroyIterator(handle);
-            bounds?.Dispose();
             _counters?.Dispose();
+            if (_hasFailed || bounds is null || spare?.TryKeep(handle, bounds) != true)
+            {
+                RocksNative.DestroyIterator(handle);
+                bounds?.Dispose();
+            }
         }
     }
 
@@ -94,6 +98,7 @@ internal sealed unsafe class RocksIterator(nint handle, RocksHealth health, Iter
     {
         byte* error = null;
         RocksNative.GetIteratorError(handle, &error);
+        _hasFailed |= error is not null;
         health.ThrowIfAny("reading the store", error);
     }
 }

@@ -305,6 +305,17 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_fill_cache")]
     public static partial void SetFillCache(nint options, byte value);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_get_default_column_family_handle")]
+    public static partial nint GetDefaultFamily(nint database);
+
+    [LibraryImport(Library, EntryPoint = "rocksdb_column_family_handle_destroy")]
+    public static partial void DestroyFamily(nint family);
+
+    /// <summary>Sets a value or an error for each key, as <see cref="GetPinned"/> does for one.</summary>
+    [LibraryImport(Library, EntryPoint = "rocksdb_batched_multi_get_cf")]
+    public static partial void GetManyPinned(
+        nint database, nint options, nint family, nuint count, byte** keys, nuint* keyBytes, nint* values, byte** errors, byte areSorted);
+
     /// <summary>The value, or zero when there is none; to be given back with <see cref="DestroyPinned"/>.</summary>
     [LibraryImport(Library, EntryPoint = "rocksdb_get_pinned")]
     public static partial nint GetPinned(nint database, nint options, byte* key, nuint keyBytes, byte** error);

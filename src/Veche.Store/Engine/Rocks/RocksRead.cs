@@ -53,6 +53,53 @@ internal static unsafe class RocksRead
         return buffer.AsSpan(0, value.Length);
     }
 
+    /// <summary>Looks up those keys of <see cref="IEngineView.GetMany"/> that have the given numbers. Keys of one file share its index and filter.</summary>
+    public static void GetMany(nint database, nint options, RocksHealth health, ReadOnlySpan<byte> keys, int keyBytes, ReadOnlySpan<int> numbers, ValueVisitor visit)
+    {
+        int count = numbers.Length;
+        if (count == 0)
+        {
+            return;
+        }
+
+        byte** starts = stackalloc byte*[count];
+        nuint* lengths = stackalloc nuint[count];
+        nint* values = stackalloc nint[count];
+        byte** errors = stackalloc byte*[count];
+        fixed (byte* first = keys)
+        {
+            for (int i = 0; i < count; i++)
+            {
+                starts[i] = first + (numbers[i] * keyBytes);
+                lengths[i] = (nuint)keyBytes;
+                errors[i] = null;
+            }
+
+            nint family = RocksNative.GetDefaultFamily(database);
+            RocksNative.GetManyPinned(database, options, family, (nuint)count, starts, lengths, values, errors, areSorted: 1);
+            RocksNative.DestroyFamily(family);
+        }
+
+        try
+        {
+            for (int i = 0; i < count; i++)
+            {
+                byte* error = errors[i];
+                errors[i] = null;
+                health.ThrowIfAny("reading the store", error);
+                visit(numbers[i], values[i] == 0 ? default : ValueOf(values[i]));
+            }
+        }
+        finally
+        {
+            for (int i = 0; i < count; i++)
+            {
+                _ = RocksError.Take(errors[i]);
+                RocksNative.DestroyPinned(values[i]);
+            }
+        }
+    }
+
     private static nint Pin(nint database, nint options, RocksHealth health, ReadOnlySpan<byte> key)
     {
         nint pinned;

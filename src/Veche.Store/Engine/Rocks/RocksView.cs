@@ -33,6 +33,9 @@ internal sealed class RocksView : IEngineView
         Configure(_passingOptions, isLongWalk: true);
     }
 
+    /// <summary>The engine closes it before it gives the view up.</summary>
+    public SpareIterator Spare { get; } = new();
+
     public void Share() => Interlocked.Increment(ref _users);
 
     public byte[]? Get(ReadOnlySpan<byte> key)
@@ -45,6 +48,26 @@ internal sealed class RocksView : IEngineView
     {
         _shared.Warmer.NoteRead(key);
         return RocksRead.TryGet(_recent, key, out byte[]? value) ? value : RocksRead.Get(_database, _options, _health, key, ref buffer);
+    }
+
+    public void GetMany(ReadOnlySpan<byte> keys, int keyBytes, ValueVisitor visit)
+    {
+        _shared.Warmer.NoteRead(keys);
+        Span<int> inFiles = stackalloc int[keys.Length / keyBytes];
+        int count = 0;
+        for (int i = 0; i < inFiles.Length; i++)
+        {
+            if (RocksRead.TryGet(_recent, keys.Slice(i * keyBytes, keyBytes), out byte[]? value))
+            {
+                visit(i, value);
+            }
+            else
+            {
+                inFiles[count++] = i;
+            }
+        }
+
+        RocksRead.GetMany(_database, _options, _health, keys, keyBytes, inFiles[..count], visit);
     }
 
     public IEngineIterator OpenIterator() => OpenIterator(_options);
@@ -84,14 +107,23 @@ internal sealed class RocksView : IEngineView
 
     private IEngineIterator OpenIterator(ReadOnlySpan<byte> start, ReadOnlySpan<byte> end, bool isLongWalk)
     {
+        SpareIterator? spare = isLongWalk ? null : Spare;
+        if (spare?.Take() is { } used)
+        {
+            used.Bounds.Set(start, end);
+            return Merge(used.Handle, used.Bounds, spare);
+        }
+
         var bounds = new IteratorBounds(start, end);
         Configure(bounds.Options, isLongWalk);
-        return OpenIterator(bounds.Options, bounds);
+        return Merge(RocksNative.CreateIterator(_database, bounds.Options), bounds, spare);
     }
 
-    private IEngineIterator OpenIterator(nint options, IteratorBounds? bounds = null)
+    private IEngineIterator OpenIterator(nint options) => Merge(RocksNative.CreateIterator(_database, options), bounds: null, spare: null);
+
+    private IEngineIterator Merge(nint iterator, IteratorBounds? bounds, SpareIterator? spare)
     {
-        var older = new RocksIterator(RocksNative.CreateIterator(_database, options), _health, bounds);
+        var older = new RocksIterator(iterator, _health, bounds, spare);
         return _recent.Length == 0 ? older : new MergedIterator(new WritesCursor(_recent), older, bounds);
     }
 
@@ -102,6 +134,8 @@ internal sealed class RocksView : IEngineView
         public byte[]? Get(ReadOnlySpan<byte> key) => view.Get(key);
 
         public ReadOnlySpan<byte> Get(scoped ReadOnlySpan<byte> key, scoped ref byte[] buffer) => view.Get(key, ref buffer);
+
+        public void GetMany(ReadOnlySpan<byte> keys, int keyBytes, ValueVisitor visit) => view.GetMany(keys, keyBytes, visit);
 
         public IEngineIterator OpenIterator() => view.OpenIterator(view._passingOptions);
 

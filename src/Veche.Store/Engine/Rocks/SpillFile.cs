@@ -46,7 +46,7 @@ internal sealed unsafe class SpillFile : IDisposable
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // Half of a command cannot be retried. The writes stay in memory, and their flush reports what is wrong with the disk.
+            // The writes stay in memory, or the batch waits. A flush reports what is wrong with the disk.
             return null;
         }
     }

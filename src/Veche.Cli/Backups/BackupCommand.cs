@@ -15,13 +15,14 @@ internal static class BackupCommand
         var location = new Argument<string>("archive") { Description = "What --veche-archive names." };
         Option<string?> cluster = ArchiveOptions.ClusterId();
         Option<string[]> key = ArchiveOptions.KeyFile();
-        var command = new Command("verify", "Restore everything in an archive into memory, and compare it with the hashes that the members had put into their log. Exits with status 0 if it is intact, 1 if not, 3 if there is nothing to verify.") { location, cluster, key, OutputOption.Format };
+        var command = new Command("verify", "Restore everything in an archive into temporary files, and compare it with the hashes that the members had put into their log. Exits with status 0 if it is intact, 1 if not, 3 if there is nothing to verify.") { location, cluster, key, OutputOption.Format };
         command.SetAction(parsed =>
         {
             try
             {
                 using ArchiveReader archive = ArchiveReader.Open(parsed.GetRequiredValue(location), parsed.GetValue(cluster), parsed.GetValue(key) ?? []);
-                ArchiveVerification verified = ArchiveVerification.Of(archive);
+                using WorkDirectory? work = WorkDirectory.TryCreate(parsed.InvocationConfiguration.Error);
+                ArchiveVerification verified = ArchiveVerification.Of(archive, work?.Path);
                 Write(new Output(parsed.InvocationConfiguration.Output, OutputOption.Of(parsed)), archive, verified);
                 return verified.Findings.Count == 0 && verified.Stretches.Count > 0 ? ExitCode.Done : ExitCode.Refused;
             }

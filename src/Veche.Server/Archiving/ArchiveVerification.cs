@@ -3,6 +3,7 @@ using System.Globalization;
 using Veche.Api.Commands;
 using Veche.Archive;
 using Veche.Raft;
+using Veche.Server.Standby.Archive;
 using Veche.Store;
 using Veche.Store.Integrity;
 using Veche.Store.Standby;
@@ -24,18 +25,23 @@ public sealed record VerifiedStretch(DateTimeOffset From, long FromRevision, Dat
 }
 
 /// <summary>
-/// An archive that was restored from its beginning to its end, into memory. The members had put hashes of their states into the log while they ran; the
+/// An archive that was restored from its beginning to its end. The members had put hashes of their states into the log while they ran; the
 /// restored state must have the same at the same places, and must be what each whole state of the archive says.
 /// </summary>
 public sealed class ArchiveVerification
 {
     private readonly ArchiveReader _archive;
+    private readonly string? _workDirectory;
     private readonly List<VerifiedStretch> _stretches = [];
     private readonly List<string> _findings = [];
     private readonly List<string> _gaps = [];
     private (long Index, long TimeMs)? _reached;
 
-    private ArchiveVerification(ArchiveReader archive) => _archive = archive;
+    private ArchiveVerification(ArchiveReader archive, string? workDirectory)
+    {
+        _archive = archive;
+        _workDirectory = workDirectory;
+    }
 
     /// <summary>What can be restored.</summary>
     public IReadOnlyList<VerifiedStretch> Stretches => _stretches;
@@ -46,12 +52,15 @@ public sealed class ArchiveVerification
     /// <summary>Times between two stretches, of which no state can be restored.</summary>
     public IReadOnlyList<string> Gaps => _gaps;
 
-    /// <summary>Verifies all of it.</summary>
+    /// <summary>Verifies all of it, in memory.</summary>
     /// <param name="archive">Which.</param>
     /// <exception cref="IOException">It cannot be read.</exception>
-    public static ArchiveVerification Of(ArchiveReader archive)
+    public static ArchiveVerification Of(ArchiveReader archive) => Of(archive, workDirectory: null);
+
+    /// <summary>The same with the restored states in files below a directory, so that memory need not hold them.</summary>
+    internal static ArchiveVerification Of(ArchiveReader archive, string? workDirectory)
     {
-        var verification = new ArchiveVerification(archive);
+        var verification = new ArchiveVerification(archive, workDirectory);
         verification._findings.AddRange(archive.NotShared);
         foreach (ArchiveStretch timeline in archive.Catalog.Stretches)
         {
@@ -86,7 +95,8 @@ public sealed class ArchiveVerification
     /// <returns>The last index that could be restored; 0 for none.</returns>
     private long Replay(ArchiveStretch timeline, ArchiveName first)
     {
-        using KeyValueStore store = KeyValueStore.Open(new StoreOptions());
+        using var scratch = new ScratchStore(_workDirectory);
+        KeyValueStore store = scratch.Store;
         var hashes = new HashComparison(store);
         var replay = new ArchiveReplay(store, default, first.TimeMs);
         if (!Passes(() => ArchiveReplay.Load(store, timeline, first, _archive.Read)))
@@ -175,10 +185,14 @@ public sealed class ArchiveVerification
         while (store.NeedsTidying)
         {
             store.Tidy();
+            if (!store.NeedsTidying && store.IsCollectionDue)
+            {
+                store.CollectGarbage();
+            }
         }
     }
 
-    /// <summary>Damage that a step meets becomes a finding.</summary>
+    /// <summary>Damage that a step meets becomes a finding. A full work directory is none.</summary>
     private bool Passes(Action step)
     {
         try
@@ -186,7 +200,7 @@ public sealed class ArchiveVerification
             step();
             return true;
         }
-        catch (Exception exception) when (ArchiveSearch.IsDamage(exception))
+        catch (Exception exception) when (ArchiveSearch.IsDamage(exception) && !OutOfSpace.IsCauseOf(exception))
         {
             _findings.Add(exception.Message);
             return false;
@@ -196,7 +210,8 @@ public sealed class ArchiveVerification
     /// <summary>Whole states of the archive must be what the entries before them made.</summary>
     private void Compare(KeyValueStore replayed, ArchiveStretch stretch, ArchiveName state)
     {
-        using KeyValueStore kept = KeyValueStore.Open(new StoreOptions());
+        using var scratch = new ScratchStore(_workDirectory);
+        KeyValueStore kept = scratch.Store;
         ArchiveReplay.Load(kept, stretch, state, _archive.Read);
         if (Summary(kept) != Summary(replayed))
         {

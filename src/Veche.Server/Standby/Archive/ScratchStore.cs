@@ -10,10 +10,17 @@ internal sealed class ScratchStore : IDisposable
 
     /// <exception cref="IOException">It cannot be created.</exception>
     public ScratchStore(ServerOptions options)
+        : this(options.Memory ? null : ParentIn(options))
     {
-        if (!options.Memory)
+    }
+
+    /// <summary>The same in a new directory below any other; in memory for null.</summary>
+    /// <exception cref="IOException">It cannot be created.</exception>
+    public ScratchStore(string? parent)
+    {
+        if (parent is not null)
         {
-            _directory = Path.Combine(ParentIn(options), Guid.NewGuid().ToString("N"));
+            _directory = Path.Combine(parent, Guid.NewGuid().ToString("N"));
             PrivateDirectory.Create(_directory);
         }
 

@@ -17,6 +17,7 @@ public sealed class RegressionSeedTests
     [InlineData(17, null, "log repairs interrupted before their first step")]
     [InlineData(206, null, "configurations that only a damaged member has at the healing")]
     [InlineData(24, "auth", "retries refused after the write was done")]
+    [InlineData(35, "archives", "archived states beyond the archived entries")]
     [InlineData(617, "states", "damaged states hashed after their replacement")]
     [InlineData(142011878388037604, null, "states of a leader replaced before its lease times were checked")]
     [InlineData(474927405148000144, null, "transfers by a deposed leader to a member that lacks its log")]
@@ -28,7 +29,6 @@ public sealed class RegressionSeedTests
     [Theory]
     [InlineData(142011878388000431, null, "priorities raised because no member that may lead has a correct state")]
     [InlineData(668927054830007885, null, "vote requests of a past term sent by a quarantined member")]
-    [InlineData(791808725236000003, "archives", "archived states beyond the archived entries")]
     public void A_seed_without_addresses_reaches_its_situation_and_violates_nothing(ulong seed, string? scenario, string situation)
     {
         SimulationPlan plan = SimulationPlan.DrawWithoutAddresses(seed);

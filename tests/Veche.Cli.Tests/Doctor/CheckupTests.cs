@@ -289,7 +289,8 @@ public sealed class CheckupTests
         string[] notForTools = ["Deleted by mistake", "Change the CA", "Change a member's address"];
         string[] ofStandbys = ["A site is lost", "A standby does not follow", "A standby is behind", "A cluster is fenced"];
         string[] ofAutopilot = ["Two histories", "A copy is kept", "Autopilot waits"];
-        string[] known = [.. byMetrics, .. likeAnother, .. notForTools, .. ofStandbys, .. ofAutopilot];
+        string[] inKubernetesSuite = ["Recover in Kubernetes"];
+        string[] known = [.. byMetrics, .. likeAnother, .. notForTools, .. ofStandbys, .. ofAutopilot, .. inKubernetesSuite];
         IEnumerable<string> sections = File.ReadLines(Path.Combine(Repository.Root, "docs", "runbooks.md"))
             .Where(static line => line.StartsWith("## ", StringComparison.Ordinal))
             .Select(static line => line[3..]);

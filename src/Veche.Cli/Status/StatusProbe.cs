@@ -19,6 +19,9 @@ internal sealed class StatusProbe(ConnectionSettings settings, bool confirmsLead
     {
     }
 
+    /// <summary>Makes do with the metrics of a member that gives its status only to root.</summary>
+    public bool FallsBackToMetrics { get; init; }
+
     /// <summary>A member has given a token, so authentication is on.</summary>
     public bool HasLoggedIn => _connection.HasToken;
 
@@ -40,6 +43,13 @@ internal sealed class StatusProbe(ConnectionSettings settings, bool confirmsLead
         ThrowIfUserIsRefused(all);
         return all;
     }
+
+    /// <summary>The same member's status at a URL that it advertises, where one works. Another address may be a load balancer's.</summary>
+    public async Task<EndpointStatus> PreferAdvertisedAsync(EndpointStatus status, TimeSpan timeout, CancellationToken cancellationToken) =>
+        status is { Response: not null, Member: { } member } && !IsAt(member, status.Endpoint)
+            && await AskMemberAsync(member, timeout, cancellationToken).ConfigureAwait(false) is { Response: not null } advertised
+            ? advertised
+            : status;
 
     /// <summary>A refusal says nothing about a member's health. A witness knows no users and answers every caller, so its answer does not count.</summary>
     /// <exception cref="CommandFailedException">The members want a user, or another one.</exception>
@@ -103,12 +113,16 @@ internal sealed class StatusProbe(ConnectionSettings settings, bool confirmsLead
         var status = new EndpointStatus("-", null, member, why, TimeSpan.Zero);
         foreach (string url in member.ClientURLs.Where(static url => url.StartsWith("http", StringComparison.Ordinal)))
         {
-            status = (await AskAsync(url, timeout, cancellationToken).ConfigureAwait(false)).Status with { Member = member };
-            if (status.Response is { } response)
+            EndpointStatus answer = (await AskAsync(url, timeout, cancellationToken).ConfigureAwait(false)).Status with { Member = member };
+            if (answer.Response?.Header.MemberId == member.ID)
             {
-                // An address such as localhost leads elsewhere from here.
-                return response.Header.MemberId == member.ID ? status : new EndpointStatus(url, null, member, "another member answers there", status.Took);
+                return answer;
             }
+
+            // An address such as localhost leads elsewhere from here. Why the member's own address fails says more.
+            status = answer.Response is null ? answer
+                : status.Endpoint == "-" ? new EndpointStatus(url, null, member, "another member answers there", answer.Took)
+                : status;
         }
 
         return status;
@@ -120,11 +134,7 @@ internal sealed class StatusProbe(ConnectionSettings settings, bool confirmsLead
         EndpointStatus status;
         try
         {
-            StatusResponse response = await _connection.AskAsync(
-                endpoint,
-                static (member, options) => new Maintenance.MaintenanceClient(member).StatusAsync(new StatusRequest(), options),
-                timeout,
-                cancellationToken).ConfigureAwait(false);
+            StatusResponse response = await AskForStatusAsync(endpoint, timeout, cancellationToken).ConfigureAwait(false);
             status = new EndpointStatus(endpoint, response, null, null, Stopwatch.GetElapsedTime(started));
         }
         catch (RpcException exception)
@@ -136,6 +146,28 @@ internal sealed class StatusProbe(ConnectionSettings settings, bool confirmsLead
 
         (DescribeReply? more, IReadOnlyList<Member> members) = await AskForMembersAsync(endpoint, timeout, cancellationToken).ConfigureAwait(false);
         return (await ConfirmAsync(status with { More = more }, timeout, cancellationToken).ConfigureAwait(false), members);
+    }
+
+    private async Task<StatusResponse> AskForStatusAsync(string endpoint, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await _connection.AskAsync(
+                endpoint,
+                static (member, options) => new Maintenance.MaintenanceClient(member).StatusAsync(new StatusRequest(), options),
+                timeout,
+                cancellationToken).ConfigureAwait(false);
+        }
+        catch (RpcException exception) when (FallsBackToMetrics && MetricsStatus.IsDenied(exception))
+        {
+            using var metrics = new MetricsStatus(_connection);
+            if (await metrics.AskAsync(endpoint, timeout, cancellationToken).ConfigureAwait(false) is { } derived)
+            {
+                return derived;
+            }
+
+            throw;
+        }
     }
 
     /// <summary>Tells a member that is down from one that runs and does not let the caller in.</summary>

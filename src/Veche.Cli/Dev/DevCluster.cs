@@ -77,6 +77,11 @@ internal sealed class DevCluster : IDisposable
         return down?.Member.Name;
     }
 
+    /// <summary>Kills and starts members for <c>veche drill</c> until the stop. Returns why that was not possible, or null.</summary>
+    public async Task<string?> ServeDrillsAsync(CancellationToken stop) =>
+        (await Task.WhenAll(_members.Select(member => DevHook.ServeAsync(member.Member, verb => Obey(member, verb), stop))).ConfigureAwait(false))
+        .OfType<string>().FirstOrDefault();
+
     public Task StopAsync() => Task.WhenAll(_members.Select(static member => member.StopAsync()));
 
     public void Dispose()
@@ -88,6 +93,24 @@ internal sealed class DevCluster : IDisposable
 
         _probe.Dispose();
         _open.Dispose();
+    }
+
+    private string? Obey(MemberProcess member, string verb)
+    {
+        if (KeepsNothing)
+        {
+            return "a member that is killed cannot rejoin without its data: start `veche dev` without --memory";
+        }
+
+        try
+        {
+            (verb switch { DevHook.Kill => member.Kill, DevHook.Start => member.Start, _ => default(Action) })?.Invoke();
+            return verb is DevHook.Kill or DevHook.Start or DevHook.Check ? null : $"`veche dev` does not know {verb}";
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            return exception.Message;
+        }
     }
 
     private async Task<DevMemberState> StateOfAsync(MemberProcess member, EndpointStatus status, CancellationToken cancellationToken)

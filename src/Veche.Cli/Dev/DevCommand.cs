@@ -71,7 +71,13 @@ internal static class DevCommand
             return ExitCode.Refused;
         }
 
+        Task<string?> drills = cluster.ServeDrillsAsync(stop.Token);
         await ShowAsync(cluster, standby, directory, stop).ConfigureAwait(false);
+        if (await drills.ConfigureAwait(false) is { } problem)
+        {
+            Tell($"`veche drill` could not be offered to kill members: {problem}");
+        }
+
         Tell("stopping");
         await cluster.StopAsync().ConfigureAwait(false);
         Tell("stopped");

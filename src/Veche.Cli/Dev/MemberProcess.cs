@@ -11,13 +11,25 @@ internal sealed class MemberProcess(DevMember member, Func<ProcessStartInfo> sta
     private static readonly TimeSpan StopTime = TimeSpan.FromSeconds(8);
 
     private readonly System.Threading.Lock _lock = new();
+
+    /// <summary>A drill kills and starts the member while the display looks at it. Not the lock of the log: a kill waits for the last line.</summary>
+    private readonly System.Threading.Lock _processLock = new();
     private Process? _process;
     private FileStream? _log;
     private string _lastLine = string.Empty;
 
     public DevMember Member => member;
 
-    public int? ProcessId => _process is { HasExited: false } process ? process.Id : null;
+    public int? ProcessId
+    {
+        get
+        {
+            lock (_processLock)
+            {
+                return _process is { HasExited: false } process ? process.Id : null;
+            }
+        }
+    }
 
     public bool IsRunning => ProcessId is not null;
 
@@ -33,28 +45,40 @@ internal sealed class MemberProcess(DevMember member, Func<ProcessStartInfo> sta
         }
     }
 
+    /// <summary>Does nothing while it runs.</summary>
     public void Start()
     {
-        OpenLog();
-        ProcessStartInfo info = start();
-        info.RedirectStandardError = true;
-        info.StandardErrorEncoding = Encoding.UTF8;
-        info.RedirectStandardInput = true;
-        var process = new Process { StartInfo = info };
-        process.ErrorDataReceived += (_, line) => Note(line.Data);
-        process.Start();
-        process.BeginErrorReadLine();
-        _process?.Dispose();
-        _process = process;
+        lock (_processLock)
+        {
+            if (IsRunning)
+            {
+                return;
+            }
+
+            OpenLog();
+            ProcessStartInfo info = start();
+            info.RedirectStandardError = true;
+            info.StandardErrorEncoding = Encoding.UTF8;
+            info.RedirectStandardInput = true;
+            var process = new Process { StartInfo = info };
+            process.ErrorDataReceived += (_, line) => Note(line.Data);
+            process.Start();
+            process.BeginErrorReadLine();
+            _process?.Dispose();
+            _process = process;
+        }
     }
 
     /// <summary>kill -9.</summary>
     public void Kill()
     {
-        if (_process is { HasExited: false } process)
+        lock (_processLock)
         {
-            process.Kill();
-            process.WaitForExit();
+            if (_process is { HasExited: false } process)
+            {
+                process.Kill();
+                process.WaitForExit();
+            }
         }
     }
 

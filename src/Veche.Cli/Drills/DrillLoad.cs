@@ -1,9 +1,7 @@
 using System.Security.Cryptography;
-using Google.Protobuf;
 using Grpc.Core;
 using Veche.Api;
 using Veche.Checking.Histories;
-using Veche.Checking.Watching;
 using Veche.Cli.Client;
 using Veche.Cli.Status;
 using static Veche.Cli.Drills.RecordingClient;
@@ -11,28 +9,35 @@ using static Veche.Cli.Drills.RecordingClient;
 namespace Veche.Cli.Drills;
 
 /// <summary>
-/// The clients of a drill. Some fail over, as an application does. A writer, a reader and a watcher stay at each member, to see what it does under its fault.
+/// The clients of a drill. Some fail over, as an application does. Others stay at each member, to see what it does under its fault and outside it.
 /// </summary>
-internal sealed class DrillLoad(EndpointStatus[] members, Connection connection, DrillSettings settings, Recording recording)
+internal sealed class DrillLoad(Connection connection, DrillSettings settings, Recording recording, SpaceGuard space)
 {
     public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private const int RegisterClients = 6;
     private const int Registers = 12;
     private const int LockClients = 3;
-    private const int RequestsPerLock = 3;
+    private const int RequestsPerLock = 4;
+    private const int ClientsPerMember = 3;
 
-    private readonly (int Number, string Endpoint)[] _servers = [.. members.Index()
-        .Where(member => member.Item is { IsLearner: false, Endpoint: not "-" } && DrillPlan.ViewOf(member.Item, members) is not { IsWitness: true })
-        .Select(static member => (member.Index, member.Item.Endpoint))];
+    /// <summary>The clients that keep, contest and abandon leases count as one.</summary>
+    private const int LeaseClients = 1;
 
+    private readonly Call?[] _lastCommits = new Call?[recording.Targets.Count];
+    private readonly int[] _silentPolls = new int[recording.Targets.Count];
+    private readonly LeaseLoad _leases = new(settings);
     private volatile Call? _lastEntry;
     private volatile Call? _lastCommit;
+    private int _tours;
+
+    /// <summary>Those that were healthy come first.</summary>
+    public Target[] Servers { get; } = [.. recording.Targets.Where(static target => target.ServesClients).OrderBy(static target => target.Problem is not null)];
 
     /// <summary>The write that was last acknowledged as committed.</summary>
     public Call? LastCommit => _lastCommit;
 
-    public IReadOnlyList<LedgerWatcher> Watchers { get; private set; } = [];
+    public IReadOnlyList<RecordingWatcher> Watchers { get; private set; } = [];
 
     /// <summary>Polls a condition. False when the time has run out, or the caller has cancelled.</summary>
     public static async Task<bool> UntilAsync(Func<Task<bool>> condition, TimeSpan timeout, CancellationToken cancellationToken = default)
@@ -50,117 +55,153 @@ internal sealed class DrillLoad(EndpointStatus[] members, Connection connection,
         return true;
     }
 
+    /// <summary>What to tell the operator when every member has refused a request below a prefix.</summary>
+    public static Exception Refusal(RecordingClient client, string prefix, string? user) => client.Failure is RpcException refusal
+        ? Advice.Of(refusal, new Need("readwrite", Bytes(prefix), Bytes(DrillSettings.EndOf(prefix))), client.Member.Endpoint, user)
+        : client.Failure ?? DrillCommand.Refusal("no member serves clients: see `veche status`");
+
+    public bool HasCommittedSince(int member, long timeNs) => Volatile.Read(ref _lastCommits[member])?.StartNs > timeNs;
+
+    /// <summary>One status request without an answer can be chance.</summary>
+    public bool IsSilent(int member) => Volatile.Read(ref _silentPolls[member]) >= 2;
+
     /// <summary>Tries the concerns and the user's permissions before any fault, and returns the revision from which to watch.</summary>
     /// <exception cref="CommandFailedException">Every member refuses.</exception>
     public async Task<long> CheckAsync(bool writes)
     {
-        RecordingClient client = Patient("first", _servers);
-        var request = new RangeRequest { Key = Bytes(settings.Prefix), RangeEnd = EndOf(settings.Prefix), CountOnly = true };
-        for (int attempt = 0; attempt < _servers.Length; attempt++)
+        RecordingClient client = Patient(writes ? "first" : "trial", Servers);
+        var request = new RangeRequest { Key = Bytes(settings.Prefix), RangeEnd = Bytes(DrillSettings.EndOf(settings.Prefix)), CountOnly = true };
+        long? revision = null;
+        for (int attempt = 0; attempt < Servers.Length; attempt++)
         {
-            if (await client.SendAsync((member, options) => new KV.KVClient(member).RangeAsync(request, options)).ConfigureAwait(false) is { } reply
+            // The first revision counts: a put that fails may have been stored.
+            if ((revision ??= (await client.RangeAsync(request, null).ConfigureAwait(false))?.Header?.Revision) is { } before
                 && (await client.ReadAsync(Register(0)).ConfigureAwait(false)).Outcome == Outcome.Ok
-                && (!writes || (await AppendAsync(client, settings.WriteConcern).ConfigureAwait(false)).Outcome == Outcome.Ok))
+                && (!writes || (await AppendAsync(client).ConfigureAwait(false)).Outcome == Outcome.Ok))
             {
-                return reply.Header.Revision + 1;
+                return before + 1;
             }
         }
 
-        string parent = settings.Prefix[..(settings.Prefix.LastIndexOf('/', settings.Prefix.Length - 2) + 1)];
-        throw client.Failure is RpcException refusal
-            ? Advice.Of(refusal, new Need("readwrite", Bytes(parent), EndOf(parent)), _servers[^1].Endpoint, connection.Settings.User)
-            : client.Failure ?? new CommandFailedException(JudgeExitCode.BadInput, "no member serves clients: see `veche status`");
+        throw Refusal(client, settings.Parent, connection.Settings.User);
     }
 
     /// <summary>Requests in flight are completed after the stop.</summary>
-    public Task RunAsync(CancellationToken stop)
+    public async Task RunAsync(CancellationToken stop)
     {
-        var pause = TimeSpan.FromSeconds((RegisterClients + LockClients + (2.0 * _servers.Length)) / settings.Rate);
-        return Task.WhenAll(
+        using var metrics = new MetricsStatus(connection);
+        var pause = TimeSpan.FromSeconds((double)(RegisterClients + LockClients + LeaseClients + (ClientsPerMember * Servers.Length)) / settings.Rate);
+        TimeSpan leasePause = TimeSpan.FromSeconds(Math.Max(0.25, 4 * pause.TotalSeconds));
+        await Task.WhenAll(
         [
             .. Enumerable.Range(0, RegisterClients).Select(i => RepeatAsync(Client($"client{i + 1}", From(i)), UseRegisters(), pause, stop)),
-            .. Enumerable.Range(0, LockClients).Select(i =>
-                RepeatAsync(Client($"locker{i + 1}", From(i)), client => client.HoldLockAsync(settings.Prefix + "lock"), RequestsPerLock * pause, stop)),
-            .. _servers.Select(server =>
-                RepeatAsync(Client($"writer{server.Number + 1}", server), client => AppendAsync(client, settings.WriteConcern), pause, stop)),
-            .. _servers.Select(server => RepeatAsync(Client($"reader{server.Number + 1}", server), client => client.ReadAsync(_lastEntry!.Key), pause, stop)),
-            .. members.Index().Where(static member => member.Item.Endpoint != "-")
-                .Select(member => RepeatAsync(Client("monitor", (member.Index, member.Item.Endpoint)), SampleAsync, PollInterval, stop)),
-        ]);
+            .. Enumerable.Range(0, LockClients)
+                .Select(i => RepeatAsync(Client($"locker{i + 1}", From(i)), _leases.ContendAsync, RequestsPerLock * pause, stop)),
+            _leases.KeepAsync(Client("keeper", Servers), leasePause, () => IsFull, stop),
+            RepeatAsync(Client("rival", From(1)), _leases.ChallengeAsync, 4 * leasePause, stop),
+            RepeatAsync(Client("abandoner", From(2)), _leases.AbandonAsync, 4 * leasePause, stop),
+            .. Servers.Select(server => RepeatAsync(Client($"writer{server.Number + 1}", server), AppendAsync, pause, stop)),
+            .. Servers.Select(server => RepeatAsync(Client($"reader{server.Number + 1}", server), client => client.ReadAsync(_lastEntry!.Key), pause, stop)),
+            .. Servers.Select(server => RepeatAsync(Client($"mixed{server.Number + 1}", server), UseRegisters(), pause, stop)),
+            .. recording.Targets.Where(static target => target is { HasEndpoint: true, Kind: not TargetKind.Route })
+                .Select(member => RepeatAsync(Client("monitor", member), client => SampleAsync(client, metrics), PollInterval, stop)),
+        ]).ConfigureAwait(false);
     }
 
     public Task WatchAsync(long fromRevision, CancellationToken stop)
     {
-        Watchers = [.. _servers.Select((server, i) =>
-            new LedgerWatcher(Client("watcher", server), Client("watcher", From(i + 1)), settings.LedgerPrefix, fromRevision, recording))];
+        Watchers = [.. Servers.Select(server => new RecordingWatcher(Client("watcher", server), settings.Prefix, fromRevision, recording))];
         return Task.WhenAll(Watchers.Select(watcher => watcher.RunAsync(stop)));
     }
 
-    /// <summary>Reads all keys once more, into the history and the ledger. False when that has failed.</summary>
-    public async Task<bool> ReadBackAsync()
+    /// <summary>
+    /// Sends a member one request of each kind. Returns the first call that got no answer, or null. Its commits follow all early acknowledgements.
+    /// </summary>
+    public async Task<Call?> TourAsync(Target server)
     {
-        // A committed write through each member comes after the writes that this member has acknowledged early.
-        await Task.WhenAll(_servers.Select(server => AppendAsync(Patient($"last{server.Number + 1}", server), "majority"))).ConfigureAwait(false);
-        RecordingClient client = Patient("last", _servers);
-        var request = new RangeRequest { Key = Bytes(settings.Prefix), RangeEnd = EndOf(settings.Prefix), Limit = 5000 };
-        Dictionary<string, KeyValue> stored = [];
-        long startNs = Recording.NowNs;
-        long revision = long.MaxValue;
-        async Task<bool> ReadPagesAsync()
+        string key = $"{settings.Prefix}tour{Interlocked.Increment(ref _tours)}";
+        RecordingClient client = Patient($"tour{server.Number + 1}", server);
+        Call? put = null, grant = null, locked = null;
+        Func<Task<Call>>[] requests =
+        [
+            async () => put = NoteCommit(await client.PutAsync(key, client.NextValue(), "majority").ConfigureAwait(false)),
+            () => client.CompareAndSetAsync(key, put!.Value!),
+            () => client.CompareAndSetAsync(key, put!.Value!),
+            () => client.PutAsync(key, client.NextValue(), "majority", wantsPrevious: true),
+            () => client.ListAsync(key, new Query(key + ".", Revision: put!.Revision)),
+            () => client.ReadAsync(key),
+            () => client.DeleteAsync(key),
+            () => client.DeleteAsync(key),
+            () => client.ReadAsync(key),
+            async () => grant = await client.GrantAsync(settings.HeldLeaseSeconds).ConfigureAwait(false),
+            async () => locked = await client.LockAsync(key + "-lock", grant!.Lease).ConfigureAwait(false),
+            () => client.RenewAsync(grant!.Lease),
+            () => client.TimeToLiveAsync(grant!.Lease),
+            () => client.UnlockAsync(locked!),
+            () => client.PutAsync(key + "-leased", client.NextValue(), "majority", lease: grant!.Lease),
+            () => client.RevokeAsync(grant!.Lease),
+        ];
+        foreach (Func<Task<Call>> request in requests)
         {
-            while (await client.SendAsync(
-                (member, options) => new KV.KVClient(member).RangeAsync(request, options),
-                (MetadataNames.ReadConcern, "linearizable")).ConfigureAwait(false) is { } page)
+            if (await request().ConfigureAwait(false) is { IsAnswered: false } failed)
             {
-                revision = Math.Min(revision, page.Header.Revision);
-                page.Kvs.ToList().ForEach(item => stored[item.Key.ToStringUtf8()] = item);
-                if (!page.More)
-                {
-                    return true;
-                }
-
-                request.Key = ByteString.CopyFrom([.. page.Kvs[^1].Key, 0]);
+                return failed with { Error = client.FailureText };
             }
-
-            return false;
         }
 
-        if (!await UntilAsync(ReadPagesAsync, settings.RecoveryTimeout).ConfigureAwait(false))
-        {
-            return false;
-        }
-
-        long endNs = Recording.NowNs;
-        foreach ((int number, string key) in recording.Calls.Select(static call => call.Key).Distinct().Index())
-        {
-            KeyValue? item = stored.GetValueOrDefault(key);
-            recording.Calls.Enqueue(
-                new Call($"final{number}", -1, "read", key, item?.Value.ToStringUtf8(), startNs, endNs, Outcome.Ok) { Revision = item?.ModRevision ?? 0 });
-        }
-
-        recording.Ledger = [.. stored.Where(pair => pair.Key.StartsWith(settings.LedgerPrefix, StringComparison.Ordinal) && pair.Value.ModRevision <= revision)
-            .Select(static pair => new TrueEvent(pair.Value.ModRevision, pair.Key, pair.Value.Value.ToStringUtf8())).OrderBy(static entry => entry.Revision)];
-        return true;
+        return null;
     }
 
+    /// <summary>Waits while the watches make progress, and returns those that have not reached a revision.</summary>
+    public async Task<RecordingWatcher[]> AwaitWatchesAsync(IEnumerable<Target> members, long revision, CancellationToken cancellationToken)
+    {
+        RecordingWatcher[] Behind() => [.. Watchers.Where(watcher => members.Contains(watcher.Member) && !watcher.HasReached(revision))];
+        (long seen, long seenNs) = (-1, 0);
+        await UntilAsync(
+            () =>
+            {
+                RecordingWatcher[] behind = Behind();
+                long sum = behind.Aggregate(0L, static (total, watcher) => unchecked(total + watcher.Seen));
+                (seen, seenNs) = (sum, sum == seen ? seenNs : Recording.NowNs);
+                return Task.FromResult(behind.Length == 0 || Recording.NowNs - seenNs > settings.Patience.TotalNanoseconds);
+            },
+            settings.RecoveryTimeout,
+            cancellationToken).ConfigureAwait(false);
+        return Behind();
+    }
+
+    /// <summary>True when a read finds the keys gone.</summary>
     public Task<bool> RemoveKeysAsync(TimeSpan timeout)
     {
-        RecordingClient client = Patient("last", _servers);
-        var request = new DeleteRangeRequest { Key = Bytes(settings.Prefix), RangeEnd = EndOf(settings.Prefix) };
+        RecordingClient client = Patient("last", Servers);
+        var delete = new DeleteRangeRequest { Key = Bytes(settings.Prefix), RangeEnd = Bytes(DrillSettings.EndOf(settings.Prefix)) };
+        var count = new RangeRequest { Key = delete.Key, RangeEnd = delete.RangeEnd, CountOnly = true };
         return UntilAsync(
-            async () => await client.SendAsync((member, options) => new KV.KVClient(member).DeleteRangeAsync(request, options))
-                .ConfigureAwait(false) is not null,
+            async () =>
+            {
+                client.TurnToNextMember();
+                return await client.AtAnyAsync(() => client.SendAsync((member, options) => new KV.KVClient(member).DeleteRangeAsync(delete, options)))
+                    .ConfigureAwait(false) is not null
+                    && await client.RangeAsync(count, "linearizable").ConfigureAwait(false) is { Count: 0 };
+            },
             timeout);
     }
 
-    /// <summary>The end of the range of a prefix that ends with a slash.</summary>
-    public static ByteString EndOf(string prefix) => Bytes(prefix[..^1] + "0");
+    public RecordingClient Client(string name, params Target[] at) => new(name, at, connection, settings, recording);
+
+    /// <summary>With the timeout of ordinary commands, for the work before and after the faults.</summary>
+    public RecordingClient Patient(string name, params Target[] at) => Waiting(connection.Settings.Timeout, name, at);
+
+    public RecordingClient Waiting(TimeSpan timeout, string name, params Target[] at) =>
+        new(name, at, connection, settings with { RequestTimeout = timeout }, recording);
+
+    private bool IsFull => recording.Calls.Count >= Recording.MaxCalls || space.Shortage is not null;
 
     private async Task RepeatAsync(RecordingClient client, Func<RecordingClient, Task> operation, TimeSpan pause, CancellationToken stop)
     {
         // Spreads the clients over time, so that a pause in their writes is the cluster's.
         await Task.Delay(pause * RandomNumberGenerator.GetInt32(100) / 100, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        while (!stop.IsCancellationRequested && recording.Calls.Count < Recording.MaxCalls)
+        while (!stop.IsCancellationRequested && !IsFull)
         {
             await operation(client).ConfigureAwait(false);
             await Task.Delay(pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -169,52 +210,73 @@ internal sealed class DrillLoad(EndpointStatus[] members, Connection connection,
 
     private Func<RecordingClient, Task> UseRegisters()
     {
+        static bool Coin() => RandomNumberGenerator.GetInt32(2) == 0;
         Call? last = null;
         return async client =>
         {
             string key = Register(RandomNumberGenerator.GetInt32(Registers));
-            last = NoteCommit(await (RandomNumberGenerator.GetInt32(3) switch
+            last = NoteCommit(await (RandomNumberGenerator.GetInt32(10) switch
             {
-                0 => client.PutAsync(key, client.NextValue(), settings.WriteConcern),
-                1 when last is { Outcome: Outcome.Ok, Value: { } seen } => client.CompareAndSetAsync(last.Key, seen),
+                // A put that asks for the previous value cannot be answered early, so it would not try a weak concern.
+                < 3 => client.PutAsync(key, client.NextValue(), settings.WriteConcern, wantsPrevious: settings.WriteConcern is null && Coin()),
+                < 6 when last is { Outcome: Outcome.Ok, Value: { } seen } => client.CompareAndSetAsync(last.Key, seen),
+                6 => client.DeleteAsync(key),
+
+                // The colon follows the digits.
+                7 => client.ListAsync(Register(0), new Query(
+                    settings.Prefix + ":", Coin() ? last?.Revision ?? 0 : 0, Coin() ? 5 : 0, Coin(), KeysOnly: Coin() && Coin(), CountOnly: Coin() && Coin())),
                 _ => client.ReadAsync(key),
             }).ConfigureAwait(false));
         };
     }
 
-    private async Task<Call> AppendAsync(RecordingClient client, string? concern)
+    private async Task<Call> AppendAsync(RecordingClient client)
     {
         string value = client.NextValue();
-        Call call = NoteCommit(await client.PutAsync(settings.LedgerPrefix + value, value, concern).ConfigureAwait(false));
+        space.CountKey();
+        Call call = NoteCommit(await client.PutAsync(settings.LedgerPrefix + value, value, settings.WriteConcern).ConfigureAwait(false));
         return call.IsAcknowledgedWrite ? _lastEntry = call : call;
     }
 
-    private Call NoteCommit(Call call) => call is { IsAcknowledgedWrite: true, Revision: > 0 } ? _lastCommit = call : call;
-
-    private async Task SampleAsync(RecordingClient client)
+    private Call NoteCommit(Call call)
     {
-        if (await client.SendAsync(static (member, options) => new Maintenance.MaintenanceClient(member).StatusAsync(new StatusRequest(), options))
-            .ConfigureAwait(false) is { } status)
+        if (call is { IsAcknowledgedWrite: true, Revision: > 0 })
         {
-            MemberState state = status.Leader == 0 ? MemberState.Leaderless
-                : status.Leader == status.Header.MemberId ? MemberState.Leader
-                : MemberState.Follower;
+            Volatile.Write(ref _lastCommits[call.Member], _lastCommit = call);
+        }
+
+        return call;
+    }
+
+    private async Task SampleAsync(RecordingClient client, MetricsStatus metrics)
+    {
+        Target member = client.Member;
+        StatusResponse? status = await client.SendAsync(
+            static (member, options) => new Maintenance.MaintenanceClient(member).StatusAsync(new StatusRequest(), options)).ConfigureAwait(false);
+        if (status is null && MetricsStatus.IsDenied(client.Failure))
+        {
+            // Metrics cost a member much more than a status.
+            await Task.Delay(3 * PollInterval).ConfigureAwait(false);
+            status = await metrics.AskAsync(member.Endpoint, settings.RequestTimeout, CancellationToken.None).ConfigureAwait(false);
+        }
+
+        if (status is not null)
+        {
+            MemberState state =
+                status.Leader == 0 ? MemberState.Leaderless : status.Leader == status.Header?.MemberId ? MemberState.Leader : MemberState.Follower;
             recording.Samples.Enqueue(
-                new Sample(Recording.NowNs, client.Member.Number, state, (long)status.RaftTerm, (long)status.RaftIndex, (long)status.RaftAppliedIndex));
+                new Sample(Recording.NowNs, member.Number, state, (long)status.RaftTerm, (long)status.RaftIndex, (long)status.RaftAppliedIndex));
+            Volatile.Write(ref _silentPolls[member.Number], 0);
+            space.Note(member, status);
         }
         else if (client.Failure is RpcException failure && CallFailure.HasNoAnswer(failure))
         {
-            recording.Samples.Enqueue(new Sample(Recording.NowNs, client.Member.Number, MemberState.Silent));
+            recording.Samples.Enqueue(new Sample(Recording.NowNs, member.Number, MemberState.Silent));
+            Interlocked.Increment(ref _silentPolls[member.Number]);
         }
     }
 
     private string Register(int number) => settings.Prefix + Texts.Number(number);
 
-    private (int, string)[] From(int first) => [.. _servers[(first % _servers.Length)..], .. _servers[..(first % _servers.Length)]];
-
-    private RecordingClient Client(string name, params (int, string)[] at) => new(name, at, connection, settings, recording);
-
-    /// <summary>With the timeout of ordinary commands, for the work before and after the faults.</summary>
-    private RecordingClient Patient(string name, params (int, string)[] at) =>
-        new(name, at, connection, settings with { RequestTimeout = connection.Settings.Timeout }, recording);
+    private Target[] From(int first) => [.. Servers[(first % Servers.Length)..], .. Servers[..(first % Servers.Length)]];
 }

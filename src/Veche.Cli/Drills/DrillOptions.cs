@@ -26,7 +26,9 @@ internal sealed class DrillOptions
     private readonly Option<string?> _prefix = Text("--prefix", "The drill's keys go below a new, random name under this prefix. Default: /veche-drill/.");
     private readonly Option<string?> _duration = Text("--duration", "How long each fault, or the plan record, lasts. Default: the plan's; at most 1h.");
     private readonly Option<string?> _requestTimeout = Text("--request-timeout", "How long the drill's clients wait for a reply. Default: 1s.");
-    private readonly Option<string?> _maxPause = Text("--max-pause", "Undo the fault and fail when no write commits for so long. Default: 10s.");
+    private readonly Option<string?> _maxPause =
+        Text("--max-pause", "Undo the fault and fail when no write commits for so long. Default: ten election timeouts, at least 10s.");
+    private readonly Option<string?> _zone = Text("--zone", "The zone that zone-loss kills, or its members, as in m1,m2. Default: the leader's zone.");
     private readonly Option<string?> _recovery = Text("--recovery-timeout", "How long to wait for a command, and for members to be healthy. Default: 2m.");
     private readonly Option<int?> _rate = new("--rate") { Description = $"At most so many requests a second, from {MinRate} to {MaxRate}. Default: 200." };
     private readonly Option<bool> _allowOutage = new("--allow-outage") { Description = "Allow faults that leave no quorum." };
@@ -35,7 +37,7 @@ internal sealed class DrillOptions
     {
         [Fault.Kill] = (Shell("--kill", "kills the member in $MEMBER_NAME, $MEMBER_ID, $MEMBER_HOST and $MEMBER_PEER_PORT"), Shell("--start", "undoes --kill")),
         [Fault.Freeze] = (Shell("--freeze", "suspends the member's process"), Shell("--resume", "undoes --freeze")),
-        [Fault.Cut] = (Shell("--cut", "cuts the member off from its peers"), Shell("--heal", "undoes --cut")),
+        [Fault.Cut] = (Shell("--cut", "cuts the member off from the peers in $OTHER_HOSTS"), Shell("--heal", "undoes --cut")),
         [Fault.Slow] = (Shell("--slow", "slows the member's network, disk or CPU"), Shell("--restore", "undoes --slow")),
     };
 
@@ -51,7 +53,7 @@ internal sealed class DrillOptions
 
     public Option<string?> Out { get; } = Text("--out", "A new directory for the history, the result and the report. Default: drill-DATE-TIME-ID.");
 
-    private Option[] Shown => [_writeConcern, _readConcern, _prefix, _rate, _duration, _requestTimeout, _maxPause, _recovery, _allowOutage, _keepKeys];
+    private Option[] Shown => [_writeConcern, _readConcern, _prefix, _rate, _duration, _requestTimeout, _maxPause, _recovery, _zone, _allowOutage, _keepKeys];
 
     private IEnumerable<Option> Commands => _commands.Values.SelectMany(static pair => new[] { pair.Cause, pair.Undo });
 
@@ -63,8 +65,12 @@ internal sealed class DrillOptions
         TimeSpan? Time(Option<string?> option) => parsed.GetValue(option) is not { } text ? null
             : Timeouts.Parse(text, option.Name) is var time && time <= MaxTime ? time
             : throw Refusal($"{option.Name} {text}: must be at most 1h");
-        string CommandOf(DrillPlan plan, Option<string?> option) => parsed.GetValue(option)?.Trim() is { Length: > 0 } text ? text : throw Refusal(
-            $"{plan.Name} needs the commands {_commands[plan.Fault].Cause.Name} and {_commands[plan.Fault].Undo.Name}: docs/drills.md has examples");
+        string CommandOf(DrillPlan plan, Option<string?> option) => parsed.GetValue(option)?.Trim() is { Length: > 0 } text ? text : throw LacksCommands(plan);
+        bool mayUseDev = parsed.GetResult(_commands[Fault.Kill].Cause) is null && parsed.GetResult(_commands[Fault.Kill].Undo) is null;
+        if (parsed.GetResult(_zone) is not null && plans.All(static plan => plan.Victims != Victims.Zone))
+        {
+            throw Refusal("only the plan zone-loss uses --zone");
+        }
 
         if (plans is [{ Fault: Fault.None or Fault.Transfer }] && Commands.FirstOrDefault(option => parsed.GetResult(option) is not null) is { } unused)
         {
@@ -75,22 +81,27 @@ internal sealed class DrillOptions
         return new DrillSettings
         {
             Plans = plans,
-            Commands = plans.Where(plan => _commands.ContainsKey(plan.Fault)).DistinctBy(static plan => plan.Fault).ToDictionary(
-                static plan => plan.Fault, plan => (CommandOf(plan, _commands[plan.Fault].Cause), CommandOf(plan, _commands[plan.Fault].Undo))),
-            Prefix = $"{(parsed.GetValue(_prefix) ?? "/veche-drill").TrimEnd('/')}/{run}/",
+            Commands = plans.Where(plan => _commands.ContainsKey(plan.Fault) && !(plan.Fault == Fault.Kill && mayUseDev))
+                .DistinctBy(static plan => plan.Fault)
+                .ToDictionary(static plan => plan.Fault, plan => (CommandOf(plan, _commands[plan.Fault].Cause), CommandOf(plan, _commands[plan.Fault].Undo))),
+            Prefix = $"{(parsed.GetValue(_prefix) ?? DrillSettings.DefaultParent).TrimEnd('/')}/{run}/",
             Rate = (parsed.GetValue(_rate) ?? 200) is >= MinRate and <= MaxRate and int rate
                 ? rate
                 : throw Refusal($"--rate must be from {MinRate} to {MaxRate}"),
             Duration = Time(_duration),
             RequestTimeout = Time(_requestTimeout) ?? TimeSpan.FromSeconds(1),
-            MaxPause = Time(_maxPause) ?? TimeSpan.FromSeconds(10),
-            RecoveryTimeout = Time(_recovery) ?? TimeSpan.FromMinutes(2),
+            GivenMaxPause = Time(_maxPause),
+            GivenRecoveryTimeout = Time(_recovery),
+            Zone = parsed.GetValue(_zone),
             WriteConcern = ConcernOf(parsed, _writeConcern, static text => WriteConcern.Parse(text)),
             ReadConcern = ConcernOf(parsed, _readConcern, static text => ReadConcern.Parse(text == "serializable" ? "stale" : text)),
             AllowsOutage = parsed.GetValue(_allowOutage),
             KeepsKeys = parsed.GetValue(_keepKeys),
         };
     }
+
+    public CommandFailedException LacksCommands(DrillPlan plan) =>
+        Refusal($"{plan.Name} needs the commands {_commands[plan.Fault].Cause.Name} and {_commands[plan.Fault].Undo.Name}: docs/drills.md has examples");
 
     /// <summary>For the report, without the user and the operator's commands, which may hold secrets.</summary>
     public string Show(ParseResult parsed) => string.Join(' ', (IEnumerable<string>)

@@ -14,28 +14,55 @@ internal static class DrillReport
 {
     private const int MaxOperationsShown = 100_000;
 
-    public static IEnumerable<string> Lines(DrillResult result) => [.. Disturbances(result), .. Findings(result), $"verdict: {result.Verdict}"];
+    public static IEnumerable<string> Lines(DrillResult result) =>
+        [Heading(result), .. Disturbances(result), .. Table(result), .. Findings(result), $"verdict: {result.Verdict}"];
 
     public static string Json(DrillResult result) => JsonSerializer.Serialize(result, OutputJson.Indented.DrillResult);
 
-    public static void Write(string directory, Recording recording, DrillResult result, string system, string command)
+    public static void Write(string directory, Recording recording, DrillResult result)
     {
         Directory.CreateDirectory(directory);
         using FileStream history = File.Create(Path.Combine(directory, "history.jsonl"));
-        Recording.WriteHistory(history, recording.Calls);
+        Recording.WriteHistory(history, recording.History());
         using FileStream locks = File.Create(Path.Combine(directory, "locks.jsonl"));
         Recording.WriteHistory(locks, recording.Holds.SelectMany(static hold =>
             new[] { hold with { Function = "acquire", EndNs = hold.StartNs }, hold with { Function = "release", StartNs = hold.EndNs } }));
         File.WriteAllLines(
-            Path.Combine(directory, "watches.jsonl"), recording.Watches.Select(static watch => JsonSerializer.Serialize(watch, OutputJson.Lines.WatchRecord)));
+            Path.Combine(directory, "watches.jsonl"),
+            recording.Watches.Select(
+                watch => JsonSerializer.Serialize(watch.ToRecord(recording.Members[watch.Member], result.Prefix), OutputJson.Lines.WatchRecord)));
         File.WriteAllText(Path.Combine(directory, "result.json"), Json(result) + "\n");
-        File.WriteAllText(Path.Combine(directory, "report.html"), Page(recording, result, system, command));
+        File.WriteAllText(Path.Combine(directory, "report.html"), Page(recording, result));
     }
+
+    private static string Heading(DrillResult result) =>
+        Invariant($"drill of {result.System} {string.Join(", ", result.Members.Select(static member => member.Version).OfType<string>().Distinct())}, ")
+        + Invariant($"cluster {result.ClusterId}, at {result.StartedAt:yyyy-MM-dd HH:mm:ss} UTC");
+
+    private static IEnumerable<string> Table(DrillResult result)
+    {
+        string[][] rows =
+        [
+            ["member", "requests", "errors", "outside faults", "watch delay, median", "max", "keys", "hash"],
+            .. result.Members.Select(static member => (string[])
+            [
+                member.Name, $"{member.Operations}", $"{member.Errors}", $"{member.ErrorsOutsideFaults}", Ms(member.MedianWatchDelayMs),
+                    Ms(member.MaxWatchDelayMs),
+                member.Keys is { } keys ? $"{keys}" : "-", member.Hash is { } hash ? $"{hash}" : "-",
+            ]),
+        ];
+        return rows.Select(row => string.Join("  ", row.Select((cell, i) => cell.PadRight(rows.Max(other => other[i].Length)))).TrimEnd());
+    }
+
+    private static string Ms(double? delay) => delay is null ? "-" : Invariant($"{delay:0} ms");
+
+    private static string Decided(bool? holds) => holds switch { true => "yes", false => "no", null => "unknown" };
 
     private static IEnumerable<string> Disturbances(DrillResult result) =>
     [
         .. result.Faults.Select(static fault => Invariant($"{fault.Plan} at {fault.AtSeconds:0.0} s: {fault.Action}, ")
-            + Invariant($"{(fault.Observed ? "observed" : "not observed")}; longest pause of writes {fault.PauseSeconds:0.00} s")),
+            + Invariant($"{(fault.Observed ? "observed" : "not observed")}; longest pause of writes {fault.PauseSeconds:0.00} s")
+            + (fault.LockHeld ? "; a lease and its lock were kept" : null)),
         .. result.Failovers.Select(static change =>
             Invariant($"election at {change.AtSeconds:0.0} s: {change.From} led, now {change.To}; writes paused for {change.PauseSeconds:0.00} s")),
     ];
@@ -43,6 +70,8 @@ internal static class DrillReport
     private static IEnumerable<string> Findings(DrillResult result) =>
     [
         .. Counts(result).Select(static count => $"{count.Name + ":",-26}{count.Value}"),
+        .. result.NotTested.Select(static gap => $"not tested: {gap}"),
+        .. result.Leftovers.Select(static leftover => $"left over: {leftover}"),
         .. result.Anomalies.Select(static anomaly => $"{anomaly.Kind}: {anomaly.Example}"),
         .. result.Unknowns.Select(static cause => $"unknown: {cause}"),
     ];
@@ -50,13 +79,16 @@ internal static class DrillReport
     private static (string Name, string Value)[] Counts(DrillResult result) =>
     [
         ("acknowledged writes lost", result.LostWrites is { } lost ? $"{lost} of {result.CheckedWrites}" : "unknown"),
+        ("phantom writes", $"{result.PhantomWrites}"),
+        ("members agree", Decided(result.MembersAgree)),
+        ("wrong answers", $"{result.WrongAnswers} of {result.Answers}"),
         ("stale reads", $"{result.StaleReads} of {result.Reads}"),
         ("missed events", result.MissedEvents is { } missed ? $"{missed} of {result.Events + missed}" : "unknown"),
         ("overlapping lock holders", $"{result.OverlappingLocks} of {result.Locks}"),
-        ("linearizable", result.Linearizable switch { true => "yes", false => "no", null => "unknown" }),
+        ("linearizable", Decided(result.Linearizable)),
     ];
 
-    private static string Page(Recording recording, DrillResult result, string system, string command)
+    private static string Page(Recording recording, DrillResult result)
     {
         Call[] calls = [.. recording.Calls.Concat(recording.Holds).Where(call => call.StartNs < recording.EndNs).OrderBy(static call => call.EndNs)];
         int dropped = Math.Max(0, calls.Length - MaxOperationsShown);
@@ -67,7 +99,7 @@ internal static class DrillReport
             .. recording.Steps.SelectMany(step => step.Members.Select(member => EventOf(step, member, recording.StartNs))),
             .. calls.Skip(dropped).Select(call => EventOf(call, Array.IndexOf(clients, call.Client), recording)),
         ];
-        var cast = new Cast(system, recording.Members, new Dictionary<TraceRole, string>
+        var cast = new Cast(result.System!, recording.Members, new Dictionary<TraceRole, string>
         {
             [TraceRole.Candidate] = "no leader",
             [TraceRole.PreCandidate] = "no leader",
@@ -79,15 +111,21 @@ internal static class DrillReport
 
         void WriteHead(Utf8JsonWriter json)
         {
-            json.WriteString("name", $"drill of {system}");
+            json.WriteString("name", $"drill of {result.System}");
             json.WriteString("verdict", result.Verdict);
             json.WriteString("faultLane", "faults");
-            json.WriteString("command", command);
+            json.WriteString("command", result.Command);
             json.WriteNumber("endNs", recording.EndNs - recording.StartNs);
             json.WriteNumber("nodes", recording.Members.Count);
             json.WriteNumber("clients", clients.Length);
             EventRows.WriteTexts(json, "clientNames", clients);
-            EventRows.WriteTexts(json, "summary", [.. Findings(result), .. Disturbances(result)]);
+            EventRows.WriteTexts(json, "summary",
+            [
+                Heading(result), .. Findings(result), .. Disturbances(result),
+                .. result.Members.Select(static member => $"{member.Name} at {member.Endpoint}: {member.Errors} errors in {member.Operations} requests, "
+                    + $"{member.ErrorsOutsideFaults} outside faults; watch delay up to {Ms(member.MaxWatchDelayMs)}"),
+            ]);
+            EventRows.WriteTexts(json, "faultNames", ["cut off", "slowed, or leadership moved", "killed or frozen"]);
             if (result.Anomalies is [var first, ..])
             {
                 json.WriteStartObject("violation");
@@ -131,7 +169,13 @@ internal static class DrillReport
         TimeNs = step.StartNs - startNs,
         EndNs = step.EndNs - startNs,
         Kind = TraceKind.Fault,
-        Fault = step.Plan.Fault is Fault.Slow or Fault.Transfer ? FaultKind.SlowLink : FaultKind.Partition,
+        Fault = step.Plan.Fault switch
+        {
+            Fault.Cut => FaultKind.Partition,
+            Fault.Kill => FaultKind.Kill,
+            Fault.Freeze => FaultKind.Pause,
+            _ => FaultKind.SlowLink,
+        },
         Member = member,
         Members = [member],
         Text = step.WasObserved ? step.Action : $"{step.Action} (not observed)",
@@ -145,7 +189,7 @@ internal static class DrillReport
         Member = call.Member,
         Client = client,
         Outcome = call.Outcome switch { Outcome.Ok => Shown.Outcome.Done, Outcome.Fail => Shown.Outcome.Refused, _ => Shown.Outcome.Unknown },
-        Operation = call.Function == "read" ? Shown.OperationKind.Get : Shown.OperationKind.Put,
+        Operation = call.Function is "read" or "list" or "ttl" or "watch" ? Shown.OperationKind.Get : Shown.OperationKind.Put,
         Text = $"{call.Function} {call.Key[(call.Key.LastIndexOf('/') + 1)..]}{(call.Value is null ? null : " = ")}{call.Value} "
             + $"at {recording.Members[call.Member]}: {call.Outcome switch { Outcome.Ok => "done", Outcome.Fail => "failed", _ => "outcome unknown" }}",
     };

@@ -34,12 +34,6 @@ internal static class FaultEvidence
                     .Any(i => IsSlow(recording, samples.Key, fromNs + (i * stepNs), fromNs + ((i + 1) * stepNs))));
     }
 
-    /// <summary>Members that answered before a time, and have stopped answering since.</summary>
-    public static IEnumerable<int> Silenced(Recording recording, long sinceNs) => recording.Samples.GroupBy(static sample => sample.Member)
-        .Where(samples => samples.LastOrDefault(sample => sample.TimeNs < sinceNs) is { State: not MemberState.Silent }
-            && samples.TakeLast(2).All(static sample => sample.State == MemberState.Silent))
-        .Select(static samples => samples.Key);
-
     private static bool IsAway(Sample sample) => sample.State <= MemberState.Leaderless;
 
     private static bool IsSlow(Recording recording, int member, long fromNs, long toNs)

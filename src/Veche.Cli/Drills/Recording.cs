@@ -2,21 +2,8 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
 using Veche.Checking.Histories;
-using Veche.Checking.Watching;
 
 namespace Veche.Cli.Drills;
-
-/// <summary>One operation of a client. Its start is taken before the request leaves, and its end after the reply has come.</summary>
-internal sealed record Call(string Client, int Member, string Function, string Key, string? Value, long StartNs, long EndNs, Outcome Outcome)
-{
-    /// <summary>What a compare-and-set expected.</summary>
-    public string? Expected { get; init; }
-
-    /// <summary>Of the value that was written or read. 0 for an absent key, and for a write that was acknowledged before its commit.</summary>
-    public long Revision { get; init; }
-
-    public bool IsAcknowledgedWrite => Outcome == Outcome.Ok && Function is "write" or "cas";
-}
 
 /// <summary>A member's answer to a status request.</summary>
 internal sealed record Sample(long TimeNs, int Member, MemberState State, long Term = 0, long Commit = 0, long Applied = 0);
@@ -32,14 +19,23 @@ internal enum MemberState
 /// <summary>One fault, from the start of its command to the start of its undo.</summary>
 internal sealed record Step(DrillPlan Plan, string Action, int[] Members, long StartNs, long EndNs, bool WasObserved);
 
-/// <summary>All that a drill has seen. Members are numbered by their place in <see cref="Members"/>. Thread-safe.</summary>
-internal sealed class Recording(IReadOnlyList<string> members)
+/// <summary>A member's answer to <c>HashKV</c>. Hashes are comparable when both revisions are equal.</summary>
+internal sealed record StoreHash(int Member, long Revision, long CompactRevision, uint Hash);
+
+/// <summary>All that a drill has seen. Members are numbered by their place in <see cref="Targets"/>. Thread-safe.</summary>
+internal sealed class Recording(IReadOnlyList<Target> targets)
 {
     public const int MaxCalls = 1_000_000;
 
     public static long NowNs => (long)(Stopwatch.GetTimestamp() * (1e9 / Stopwatch.Frequency));
 
-    public IReadOnlyList<string> Members => members;
+    public IReadOnlyList<Target> Targets => targets;
+
+    public IReadOnlyList<string> Members { get; } = [.. targets.Select(static target => target.Name)];
+
+    public ulong ClusterId { get; init; }
+
+    public DateTime StartedAt { get; } = DateTime.UtcNow;
 
     public long StartNs { get; init; } = NowNs;
 
@@ -48,17 +44,31 @@ internal sealed class Recording(IReadOnlyList<string> members)
 
     public ConcurrentQueue<Call> Calls { get; } = [];
 
-    /// <summary>The times in which a client held the lock and its lease was certainly valid.</summary>
+    /// <summary>When each client began the call that it is waiting for.</summary>
+    public ConcurrentDictionary<RecordingClient, long> Pending { get; } = [];
+
+    /// <summary>The times in which a client held a lock and its lease was certainly valid.</summary>
     public ConcurrentQueue<Call> Holds { get; } = [];
 
-    public ConcurrentQueue<WatchRecord> Watches { get; } = [];
+    public ConcurrentQueue<Watched> Watches { get; } = [];
 
     public ConcurrentQueue<Sample> Samples { get; } = [];
 
     public ConcurrentQueue<Step> Steps { get; } = [];
 
-    /// <summary>The ledger at the end, by revision; null when it could not be read.</summary>
-    public IReadOnlyList<TrueEvent>? Ledger { get; set; }
+    /// <summary>A call that began in one of these periods has ended, and its event was awaited, before the next fault.</summary>
+    public ConcurrentQueue<(long FromNs, long ToNs)> Calms { get; } = [];
+
+    /// <summary>The revision of the drill's last write, which every watch has to reach; null when that write has failed.</summary>
+    public long? LastRevision { get; set; }
+
+    /// <summary>Some of the drill's revisions were compacted before its end.</summary>
+    public bool WasCompacted { get; set; }
+
+    public ConcurrentQueue<StoreHash> Hashes { get; } = [];
+
+    /// <summary>Members that left the cluster during the drill.</summary>
+    public IReadOnlyList<int> Removed { get; set; } = [];
 
     /// <summary>Faults under which the cluster stopped although it had a quorum.</summary>
     public ConcurrentQueue<string> Outages { get; } = [];
@@ -66,9 +76,26 @@ internal sealed class Recording(IReadOnlyList<string> members)
     /// <summary>What keeps the verdict from being "passed" without showing a fault of the cluster.</summary>
     public ConcurrentQueue<string> Unknowns { get; } = [];
 
+    /// <summary>Checks that do not apply to this user or cluster.</summary>
+    public ConcurrentQueue<string> NotTested { get; } = [];
+
     public double Seconds(long timeNs) => Math.Round((timeNs - StartNs) / 1e9, 3);
 
-    /// <summary>In the format of <c>veche check</c>.</summary>
+    /// <summary>The operations on single keys, and a last read of each key from the closing test.</summary>
+    public IEnumerable<Call> History()
+    {
+        Call[] calls = [.. Calls.Where(static call => call.Function is "read" or "write" or "cas" or "delete")];
+        if (Calls.FirstOrDefault(static call => call is { Function: "copy", IsAnswered: true, MayBeStale: false }) is not { } copy)
+        {
+            return calls;
+        }
+
+        ILookup<string, Item> stored = copy.Found.ToLookup(static item => item.Key);
+        return calls.Concat(calls.Select(static call => call.Key).Distinct().Select((key, number) =>
+            new Call($"final{number}", -1, "read", key, stored[key].FirstOrDefault()?.Value, copy.StartNs, copy.EndNs, Outcome.Ok)));
+    }
+
+    /// <summary>In the format of <c>veche check</c>, where a deletion is a write of null.</summary>
     public static void WriteHistory(Stream stream, IEnumerable<Call> calls)
     {
         using var json = new Utf8JsonWriter(stream);
@@ -78,7 +105,7 @@ internal sealed class Recording(IReadOnlyList<string> members)
             json.WriteStartObject();
             json.WriteString("process", call.Client);
             json.WriteString("type", isStart ? "invoke" : call.Outcome.ToString().ToLowerInvariant());
-            json.WriteString("f", call.Function);
+            json.WriteString("f", call.Function == "delete" ? "write" : call.Function);
             json.WriteString("key", call.Key);
             if (call.Expected is null)
             {

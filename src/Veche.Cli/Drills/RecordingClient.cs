@@ -6,82 +6,147 @@ using Veche.Cli.Client;
 
 namespace Veche.Cli.Drills;
 
-/// <summary>One process of the history. It never retries, since each attempt is an operation. After a failure it goes to the next of its members.</summary>
-internal sealed class RecordingClient(string name, (int Number, string Endpoint)[] members, Connection connection, DrillSettings settings, Recording recording)
+/// <summary>
+/// One process of the history. It never retries, since each attempt is an operation. After a failure it goes to the next of its members. It records
+/// replies as they are and trusts nothing in them.
+/// </summary>
+internal sealed partial class RecordingClient(string name, Target[] members, Connection connection, DrillSettings settings, Recording recording)
 {
-    private const int LockSeconds = 5;
-    private static readonly TimeSpan HoldTime = TimeSpan.FromMilliseconds(100);
+    private const int PageKeys = 5000;
 
-    private int _failures;
+    private int _turns;
     private int _values;
     private string? _token;
+    private string? _reached;
 
-    public (int Number, string Endpoint) Member => members[_failures % members.Length];
+    public Target Member => members[_turns % members.Length];
+
+    public int MemberCount => members.Length;
 
     /// <summary>Why the last request failed.</summary>
     public Exception? Failure { get; private set; }
 
+    public string FailureText => Failure is RpcException failure ? CallFailure.Describe(failure) : Failure?.Message ?? "no reply";
+
+    private bool ReadsMayBeStale => settings.ReadConcern is not (null or "linearizable" or "lease");
+
+    public static ByteString Bytes(string text) => ByteString.CopyFromUtf8(text);
+
     public string NextValue() => $"{name}-{++_values}";
+
+    public void TurnToNextMember() => _turns++;
 
     public async Task<Call> ReadAsync(string key)
     {
-        Call call = Begin("read", key, null);
-        var request = new RangeRequest { Key = Bytes(key), Serializable = settings.ReadConcern == "stale" };
-        RangeResponse? reply = await SendAsync(
-            (member, options) => new KV.KVClient(member).RangeAsync(request, options),
-            (MetadataNames.ReadConcern, settings.ReadConcern),
-            (MetadataNames.After, _token)).ConfigureAwait(false);
-        KeyValue? found = reply?.Kvs.FirstOrDefault();
-        return End(call with { Value = found?.Value.ToStringUtf8() }, reply is null ? Outcome.Fail : Outcome.Ok, found?.ModRevision);
+        Call call = Begin("read", key, null) with { MayBeStale = ReadsMayBeStale };
+        RangeResponse? reply = await RangeAsync(new RangeRequest { Key = Bytes(key) }, settings.ReadConcern).ConfigureAwait(false);
+        return reply is null
+            ? Failed(call, Outcome.Fail) : Answered(With(call, reply) with { Value = reply.Kvs.FirstOrDefault()?.Value.ToStringUtf8() }, reply.Header);
     }
 
-    public async Task<Call> PutAsync(string key, string value, string? concern)
+    public async Task<Call> ListAsync(string key, Query query)
     {
-        Call call = Begin("write", key, value);
-        PutResponse? reply = await SendAsync(
-            (member, options) => new KV.KVClient(member).PutAsync(new PutRequest { Key = Bytes(key), Value = Bytes(value) }, options),
-            (MetadataNames.WriteConcern, concern)).ConfigureAwait(false);
-        return End(call, reply is null ? OutcomeOfFailure() : Outcome.Ok, reply?.Header?.Revision);
+        Call call = Begin("list", key, null) with { Query = query, MayBeStale = ReadsMayBeStale };
+        var request = new RangeRequest
+        {
+            Key = Bytes(key),
+            RangeEnd = Bytes(query.End),
+            Revision = query.Revision,
+            Limit = query.Limit,
+            SortOrder = query.IsDescending ? RangeRequest.Types.SortOrder.Descend : RangeRequest.Types.SortOrder.None,
+            KeysOnly = query.KeysOnly,
+            CountOnly = query.CountOnly,
+        };
+        return await RangeAsync(request, settings.ReadConcern).ConfigureAwait(false) is { } reply
+            ? Answered(With(call, reply), reply.Header)
+            : Failed(call, Outcome.Fail, isNormal: query.Revision > 0 && Failure is RpcException { StatusCode: StatusCode.OutOfRange });
     }
 
-    /// <summary>Without the write concern, since a transaction cannot be answered before its commit.</summary>
+    /// <summary>Reads all of the drill's keys, in pages at one revision. A learner serves only its own state, which has to have reached a revision.</summary>
+    public async Task<Call> CopyAsync(long reached)
+    {
+        var query = new Query(DrillSettings.EndOf(settings.Prefix));
+        Call call = Begin("copy", settings.Prefix, null) with { Query = query, MayBeStale = Member.Kind == TargetKind.Learner };
+        var request =
+            new RangeRequest { Key = Bytes(settings.Prefix), RangeEnd = Bytes(query.End), Limit = PageKeys, Revision = call.MayBeStale ? reached : 0 };
+        List<Item> found = [];
+        RangeResponse? first = null;
+        while (await RangeAsync(request, call.MayBeStale ? "stale" : "linearizable").ConfigureAwait(false) is { } page)
+        {
+            first ??= page;
+            found.AddRange(page.Kvs.Select(Item.Of));
+            if (!page.More || page.Kvs.Count == 0 || found.Count >= Math.Min(first.Count, Recording.MaxCalls))
+            {
+                query = query with { Revision = call.MayBeStale ? reached : 0 };
+                return Answered(call with { Query = query, Found = found, Count = first.Count, More = page.More }, first.Header);
+            }
+
+            request.Key = ByteString.CopyFrom([.. page.Kvs[^1].Key, 0]);
+            request.Revision = request.Revision > 0 ? request.Revision : first.Header?.Revision ?? 0;
+        }
+
+        return Failed(call, Outcome.Fail);
+    }
+
+    public async Task<Call> PutAsync(string key, string value, string? concern, bool wantsPrevious = false, long lease = 0)
+    {
+        Call call = Begin(lease == 0 ? "write" : "attach", key, value) with { WantsPrevious = wantsPrevious, Lease = lease };
+        var request = new PutRequest { Key = Bytes(key), Value = Bytes(value), PrevKv = wantsPrevious, Lease = lease };
+        if (await SendAsync((member, options) => new KV.KVClient(member).PutAsync(request, options), (MetadataNames.WriteConcern, concern))
+            .ConfigureAwait(false) is not { } reply)
+        {
+            return Failed(call, OutcomeOfFailure());
+        }
+
+        bool isEarly = reply.Header is not { Revision: not 0 } && _reached is not (null or "majority");
+        return Answered(call with { Found = reply.PrevKv is { } previous ? [Item.Of(previous)] : [], IsEarly = isEarly }, reply.Header);
+    }
+
+    /// <summary>Without the write concern, since a transaction cannot be answered before its commit. Either branch ends with a read of the key.</summary>
     public async Task<Call> CompareAndSetAsync(string key, string expected)
     {
         Call call = Begin("cas", key, NextValue()) with { Expected = expected };
+        var read = new RequestOp { RequestRange = new RangeRequest { Key = Bytes(key) } };
         var request = new TxnRequest
         {
             Compare = { new Compare { Key = Bytes(key), Target = Compare.Types.CompareTarget.Value, Value = Bytes(expected) } },
-            Success = { new RequestOp { RequestPut = new PutRequest { Key = Bytes(key), Value = Bytes(call.Value!) } } },
+            Success =
+                { call.Puts.Select(static put => new RequestOp { RequestPut = new PutRequest { Key = Bytes(put.Key), Value = Bytes(put.Value) } }), read },
+            Failure = { read },
         };
-        TxnResponse? reply = await SendAsync((member, options) => new KV.KVClient(member).TxnAsync(request, options)).ConfigureAwait(false);
-        return End(call, reply is null ? OutcomeOfFailure() : reply.Succeeded ? Outcome.Ok : Outcome.Fail, reply?.Header.Revision);
+        if (await SendAsync((member, options) => new KV.KVClient(member).TxnAsync(request, options)).ConfigureAwait(false) is not { } reply)
+        {
+            return Failed(call, OutcomeOfFailure());
+        }
+
+        // No key has the count -1, so a reply of another shape is judged wrong.
+        RangeResponse range = (reply.Succeeded, reply.Responses) switch
+        {
+            (true, [{ ResponsePut: not null }, { ResponsePut: not null }, { ResponseRange: { } last }]) => last,
+            (false, [{ ResponseRange: { } only }]) => only,
+            _ => new RangeResponse { Count = -1 },
+        };
+        return Answered(With(call, range), reply.Header, reply.Succeeded ? Outcome.Ok : Outcome.Fail);
     }
 
-    public async Task HoldLockAsync(string key)
+    public async Task<Call> DeleteAsync(string key)
     {
-        // The lease cannot begin before it is requested. A second is left for the drift of clocks.
-        long validUntilNs = Recording.NowNs + ((LockSeconds - 1) * 1_000_000_000L);
-        if (await SendAsync(static (member, options) => new Lease.LeaseClient(member).LeaseGrantAsync(new LeaseGrantRequest { TTL = LockSeconds }, options))
-            .ConfigureAwait(false) is not { } lease)
-        {
-            return;
-        }
+        Call call = Begin("delete", key, null);
+        var request = new DeleteRangeRequest { Key = Bytes(key), PrevKv = true };
+        return await SendAsync((member, options) => new KV.KVClient(member).DeleteRangeAsync(request, options)).ConfigureAwait(false) is { } reply
+            ? Answered(call with { Found = [.. reply.PrevKvs.Select(Item.Of)], Count = reply.Deleted }, reply.Header)
+            : Failed(call, OutcomeOfFailure());
+    }
 
-        var request = new LockRequest { Name = Bytes(key), Lease = lease.ID };
-        if (await SendAsync((member, options) => new Api.Lock.LockClient(member).LockAsync(request, options)).ConfigureAwait(false) is not null
-            && Begin("hold", key, null) is var hold && hold.StartNs < validUntilNs)
-        {
-            await Task.Delay(HoldTime).ConfigureAwait(false);
-            recording.Holds.Enqueue(hold with { EndNs = Math.Min(Recording.NowNs, validUntilNs), Outcome = Outcome.Ok });
-        }
+    /// <summary>Records that a stream has just failed.</summary>
+    public void RecordFailure(string function, string key) => Failed(Begin(function, key, null), Outcome.Fail);
 
-        // A lease that stayed would keep the lock from all clients for much of a fault.
-        LeaseRevokeResponse? revoked = null;
-        for (int attempt = 0; attempt < members.Length && revoked is null; attempt++)
-        {
-            revoked = await SendAsync((member, options) => new Lease.LeaseClient(member).LeaseRevokeAsync(new LeaseRevokeRequest { ID = lease.ID }, options))
-                .ConfigureAwait(false);
-        }
+    /// <summary>A read that is not recorded. Null when it fails.</summary>
+    public Task<RangeResponse?> RangeAsync(RangeRequest request, string? concern)
+    {
+        request.Serializable = concern == "stale";
+        return SendAsync(
+            (member, options) => new KV.KVClient(member).RangeAsync(request, options), (MetadataNames.ReadConcern, concern), (MetadataNames.After, _token));
     }
 
     /// <summary>A request that is not recorded. Null when it fails.</summary>
@@ -92,6 +157,7 @@ internal sealed class RecordingClient(string name, (int Number, string Endpoint)
                 using AsyncUnaryCall<T> sent = call(member, new CallOptions(headers, DateTime.UtcNow + settings.RequestTimeout));
                 T reply = await sent.ConfigureAwait(false);
                 _token = settings.ReadConcern is "session" or "causal" ? sent.GetTrailers().GetValue(MetadataNames.Token) ?? _token : null;
+                _reached = sent.GetTrailers().GetValue(MetadataNames.Reached);
                 return reply;
             },
             metadata);
@@ -108,22 +174,53 @@ internal sealed class RecordingClient(string name, (int Number, string Endpoint)
         catch (Exception exception) when (exception is RpcException or CommandFailedException)
         {
             Failure = exception;
-            _failures++;
+            _turns++;
             return null;
         }
     }
 
-    public static ByteString Bytes(string text) => ByteString.CopyFromUtf8(text);
+    /// <summary>Tries each member once, for a request that is safe to repeat. Null when all fail.</summary>
+    public async Task<T?> AtAnyAsync<T>(Func<Task<T?>> attempt)
+        where T : class
+    {
+        T? reply = null;
+        for (int tried = 0; tried < members.Length && reply is null; tried++)
+        {
+            reply = await attempt().ConfigureAwait(false);
+        }
+
+        return reply;
+    }
+
+    private static Call With(Call call, RangeResponse reply) => call with { Found = [.. reply.Kvs.Select(Item.Of)], Count = reply.Count, More = reply.More };
 
     /// <summary>etcd may store a put and still answer that it has no space, so few refusals prove that nothing happened.</summary>
     private Outcome OutcomeOfFailure() => Failure is RpcException failure && !CallFailure.WasNotBegun(failure) ? Outcome.Info : Outcome.Fail;
 
-    private Call Begin(string function, string key, string? value) => new(name, Member.Number, function, key, value, Recording.NowNs, 0, Outcome.Info);
+    private Call Begin(string function, string key, string? value) =>
+        new(name, Member.Number, function, key, value, recording.Pending[this] = Recording.NowNs, 0, Outcome.Info);
 
-    private Call End(Call call, Outcome outcome, long? revision)
+    private Call Answered(Call call, ResponseHeader? header, Outcome outcome = Outcome.Ok) => End(call with
     {
-        call = call with { EndNs = Recording.NowNs, Outcome = outcome, Revision = revision ?? 0 };
+        Outcome = outcome,
+        IsAnswered = true,
+        Revision = header?.Revision ?? 0,
+        Term = header?.RaftTerm ?? 0,
+        From = (header?.ClusterId ?? 0, header?.MemberId ?? 0),
+    });
+
+    /// <summary>A token that has expired is normal too: the next call logs in again.</summary>
+    private Call Failed(Call call, Outcome outcome, bool isNormal = false) => End(call with
+    {
+        Outcome = outcome,
+        Error = isNormal || (Failure is RpcException failure && CallFailure.AsksForNewLogin(failure)) ? null : FailureText,
+    });
+
+    private Call End(Call call)
+    {
+        call = call with { EndNs = Recording.NowNs };
         recording.Calls.Enqueue(call);
+        recording.Pending.TryRemove(this, out _);
         return call;
     }
 }

@@ -1,4 +1,5 @@
 using Veche.Api;
+using Veche.Cli.Client;
 using Veche.Cli.Drills;
 using Veche.Cli.Status;
 using Veche.Cli.Tests.Client;
@@ -15,6 +16,7 @@ public sealed class DrillCommandTests : IDisposable
     [Theory]
     [InlineData("failover --kill x", "needs the commands --kill and --start")]
     [InlineData("--kill x --start y", "move-leader does not use --kill")]
+    [InlineData("--zone a", "only the plan zone-loss")]
     [InlineData("--rate 0", "--rate must be from")]
     [InlineData("--duration 2h", "at most 1h")]
     [InlineData("--read-concern fresh", "--read-concern")]
@@ -39,7 +41,7 @@ public sealed class DrillCommandTests : IDisposable
     public void Only_a_plain_name_reaches_a_command(string name, string passed)
     {
         var member = new EndpointStatus("-", null, new Member { ID = 0xab, Name = name, PeerURLs = { "https://[::1]:2380" } }, null, TimeSpan.Zero);
-        Assert.Equal($"MEMBER_NAME={passed} MEMBER_ID=ab MEMBER_HOST=::1 MEMBER_PEER_PORT=2380", FaultCommand.Show(member));
+        Assert.Equal($"MEMBER_NAME={passed} MEMBER_ID=ab MEMBER_HOST=::1 MEMBER_PEER_PORT=2380", FaultCommand.Show(FaultCommand.VariablesOf(member)));
     }
 
     [Fact]
@@ -55,6 +57,90 @@ public sealed class DrillCommandTests : IDisposable
         Assert.Contains("it would leave 1 of the 2", (await DryRunAsync("failover")).Error, StringComparison.Ordinal);
         Assert.Contains("writes will stop", (await DryRunAsync("failover", "--allow-outage")).Output, StringComparison.Ordinal);
         Assert.Equal(2, (await cluster.Client.PutAsync("first", "write")).Info.Revision);
+    }
+
+    [Theory]
+    [InlineData("split", null, "cut off m3, m1", "10.0.0.2,10.0.0.4,10.0.0.5")]
+    [InlineData("partition", null, "cut off m3", "10.0.0.1,10.0.0.2,10.0.0.4,10.0.0.5")]
+    [InlineData("zone-loss", null, "kill m2, m3", null)]
+    [InlineData("zone-loss", "z2", "kill m4, m5", null)]
+    [InlineData("zone-loss", "m5,m1", "kill m5, m1", null)]
+    public void A_plan_may_hit_several_members(string name, string? zone, string action, string? otherHosts)
+    {
+        EndpointStatus[] members = [.. Enumerable.Range(1, 5).Select(static id => new EndpointStatus(
+            "-",
+            new StatusResponse { Header = new ResponseHeader { MemberId = (ulong)id }, Leader = 3 },
+            new Member { ID = (ulong)id, Name = $"m{id}", PeerURLs = { $"http://10.0.0.{id}:2380" } },
+            null,
+            TimeSpan.Zero)
+        {
+            More = new() { Self = (ulong)id, Members = { new Api.Members.MemberView { Id = (ulong)id, Priority = 1, Zone = $"z{id / 2}" } } },
+        })];
+        DrillPlan plan = DrillPlan.All.Single(plan => plan.Name == name);
+        EndpointStatus[] victims = Assert.Single(plan.Steps(members, zone));
+        Assert.Equal((action, otherHosts), (plan.Describe(victims), plan.VariablesOf(victims[0], victims, members).GetValueOrDefault("OTHER_HOSTS")));
+        Assert.True(plan.RequireSpare(victims, members, allowsOutage: false));
+    }
+
+    [Theory]
+    [InlineData(1, 10, 10)]
+    [InlineData(12, 120, 48)]
+    public void The_times_follow_the_election_timeout(int timeout, int maxPause, int failover)
+    {
+        var settings = new DrillSettings { Plans = [], Prefix = "/d/run/", ElectionTimeout = TimeSpan.FromSeconds(timeout) };
+        Assert.Equal((maxPause, failover), (settings.MaxPause.TotalSeconds, settings.DurationOf(DrillPlan.All[1]).TotalSeconds));
+    }
+
+    [Theory]
+    [InlineData(50, false, false)]
+    [InlineData(80, true, false)]
+    [InlineData(91, true, true)]
+    public void A_drill_keeps_below_the_quota(int percent, bool isRefused, bool stops)
+    {
+        var member = new Target(0, "m1", "-", TargetKind.Voter);
+        var status = new StatusResponse { DbSizeInUse = percent * 20_000 };
+        var guard =
+            new SpaceGuard(new DrillSettings { Plans = [], Prefix = "/d/run/" }, new Dictionary<int, Quota> { [0] = new(2_000_000, CountsFile: false) });
+        guard.Note(member, status);
+        Assert.Equal((isRefused, stops), (guard.Refusal(member, status, seconds: 60) is not null, guard.Shortage is not null));
+    }
+
+    [Fact]
+    public async Task A_drill_is_refused_while_another_runs_and_names_what_a_killed_one_left()
+    {
+        await using TestCluster cluster = await Clusters.StartAsync();
+        TestMember member = cluster.Members[0];
+        using var connection = new Connection(new ConnectionSettings { Endpoints = [member.Endpoint], Timeout = TimeSpan.FromHours(1) });
+        Target[] targets = [new(0, member.Name, member.Endpoint, TargetKind.Voter)];
+        DrillLock LockOf(string prefix)
+        {
+            var settings = new DrillSettings { Plans = [], Prefix = prefix, RequestTimeout = TimeSpan.FromHours(1) };
+            return new DrillLock(() => new RecordingClient("lock", targets, connection, settings, new Recording(targets)), settings, user: null);
+        }
+
+        DrillLock killed = LockOf("/one/first/");
+        await killed.AcquireAsync();
+        Assert.Null(await killed.NoteAsync("kill m7"));
+        await Assert.ThrowsAsync<CommandFailedException>(LockOf("/other/second/").AcquireAsync);
+        Ended refused = await DrillAsync(member, "record");
+        Assert.Equal(3, refused.Code);
+        Assert.Contains("another drill is running: first", refused.Error, StringComparison.Ordinal);
+
+        await member.AdvanceUntilAsync(async () => (await killed.LookAsync(hasQuorum: true)).Holder is null);
+        Assert.Equal("the drill has lost its lock", await killed.NoteAsync(fault: null));
+        Ended next = await DrillAsync(member, "record", "--dry-run");
+        Assert.Equal(0, next.Code);
+        Assert.Contains("may be in place: kill m7. Remove its keys with `veche del --prefix /one/first/`", next.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_command_can_write_although_its_log_cannot_be_kept()
+    {
+        Platform.NeedsUnix("/bin/sh");
+        Dictionary<string, string> variables = new() { ["MEMBER_NAME"] = "m1" };
+        File.CreateSymbolicLink(Path.Combine(_directory, "commands-m1.log"), _directory);
+        var command = new FaultCommand(_directory, static _ => { });
+        Assert.Equal("exited with status 7", await command.RunAsync("set -e; seq 100000; exit 7", variables, TimeSpan.FromHours(1), outlivesSignal: false));
     }
 
     [Fact]

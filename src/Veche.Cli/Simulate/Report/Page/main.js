@@ -130,7 +130,7 @@ function makeLegend() {
   const entries = [
     ...["Leader", "Follower", "Candidate", "PreCandidate", ...run.data.cast ? [] : ["Learner"], "Paused"].map(role => [`role-${role.toLowerCase()}`, run.nameOfRole(role)]),
     ["done", "done"], ["refused", "refused"], ["unknown", "outcome unknown"],
-    ["fault-cut", "cut"], ["fault-path", "slow path"], ["fault-disk", "disk or clock"],
+    ...["fault-cut", "fault-path", "fault-disk"].map((colour, i) => [colour, (run.data.faultNames ?? ["cut", "slow path", "disk or clock"])[i]]),
     ["commit", "commit index"], ["applied", "applied index"], ["bad", "✕ lost, crash"],
   ];
   // A system may have one word for several roles.

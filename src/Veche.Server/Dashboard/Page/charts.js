@@ -34,12 +34,20 @@ function lagAlong(history, times, member) {
   if (!leader?.now || leader === member) return null;
   const points = leader.samples.map(sample => [sample.at_ms + leader.clockOffMs, sample.committed]);
   let end = 0;
-  return history.along(times, member, sample => {
+  const sampled = history.along(times, member, sample => {
     const moment = sample.at_ms + member.clockOffMs;
     while (end < points.length && points[end][0] <= moment) end++;
     if (end === 0) return null;
     const [newest, committed] = points[end - 1];
     return sample.applied >= committed ? 0 : newest - endedAt(points.slice(Math.max(0, end - 60), end), sample.applied);
+  });
+
+  // A member that is cut off sends no samples. On its own page, the leader tells for how long that member has lacked an entry.
+  if (!member.view.lag) return sampled;
+  const toldMs = Number(member.view.lag.seconds ?? 0) * 1000;
+  return sampled.map((ms, i) => {
+    const then = i === times.length - 1 ? toldMs : toldMs - (history.nowMs - times[i]);
+    return then > (ms ?? 0) ? then : ms;
   });
 }
 
@@ -95,7 +103,8 @@ class Chart {
     const lines = this.kind.series.map(([, value, several]) =>
       merge(members.map(member => this.kind.isLag ? lagAlong(history, times, member) : history.along(times, member, value)), several));
     this.data = [times.map(moment => moment / 1000), ...lines.map(line => line.length > 0 ? line : times.map(() => null))];
-    say(this.note, members.length > 1 ? this.kind.several ?? "" : "");
+    const isPartial = this.kind.isLag && members.some(member => !member.now && !member.view.lag);
+    say(this.note, members.length > 1 ? `${this.kind.several ?? ""}${isPartial ? " that answers" : ""}` : "");
     if (this.plot) this.plot.setData(this.data);
     else this.build();
     this.tell();

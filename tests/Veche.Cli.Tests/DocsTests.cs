@@ -75,12 +75,17 @@ public sealed partial class DocsTests
     {
         string[] commands = [.. File.ReadLines(Path.Combine(Repository.Root, "docs", "concepts.md"))
             .Where(static line => line.StartsWith("veche ", StringComparison.Ordinal))];
-        Assert.Equal(6, commands.Length);
-        foreach (string command in commands)
+        string[] shown =
+        [
+            "no write was acknowledged(?s:.*)changes of leader: none", @"first write after the fault that is not lost: 2\.",
+            .. Enumerable.Repeat("(?s)It happens.*It does not happen", 5),
+        ];
+        Assert.Equal(shown.Length, commands.Length);
+        foreach ((string command, string pattern) in commands.Zip(shown))
         {
             Ended ended = await Run.CommandAsync(command.Split(' ')[1..]);
             Assert.Equal(0, ended.Code);
-            Assert.Matches("(?s)It happens.*It does not happen", ended.Output);
+            Assert.Matches(pattern, ended.Output);
         }
     }
 

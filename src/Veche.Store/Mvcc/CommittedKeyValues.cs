@@ -49,6 +49,11 @@ internal sealed class CommittedKeyValues(IEngineView view, long currentRevision,
             return MvccReader.VersionAt(view, range.Key.Span, revision) is null ? 0 : 1;
         }
 
+        if (revision < currentRevision && !range.IsEmpty && GrowthSince(range, revision) is { } growth)
+        {
+            return Count(range, currentRevision) - growth;
+        }
+
         long count = 0;
         while (!range.IsEmpty && counts.NextToCount(range, revision, ref count, out bool isUnchanged) is { } part)
         {
@@ -102,6 +107,30 @@ internal sealed class CommittedKeyValues(IEngineView view, long currentRevision,
 
         counts.Learn(GapUntil(range.End), currentRevision, count: 0, maySplit: iterator.SkippedDeletions - skipped >= counts.MinDeletedKeys);
         return true;
+    }
+
+    /// <summary>Keys created minus keys deleted in a range after a revision, from the history. Null when a walk over the changed spans costs less.</summary>
+    private long? GrowthSince(KeyRange range, long revision)
+    {
+        long steps = counts.KeysInChangedSpans(range, revision);
+        if (steps < currentRevision - revision)
+        {
+            return null;
+        }
+
+        long growth = 0;
+        MvccReader.ForEachChange(view, revision + 1, currentRevision, (_, isDeletion, keyValue) =>
+        {
+            var fields = new KeyValueFields(keyValue);
+            if (range.Contains(fields.Key) && (isDeletion || fields.Version == 1))
+            {
+                growth += isDeletion ? -1 : 1;
+            }
+
+            steps -= MvccReader.StepsOf(keyValue);
+            return steps >= 0;
+        });
+        return steps >= 0 ? growth : null;
     }
 
     private long CountPast(KeyRange range, long revision)

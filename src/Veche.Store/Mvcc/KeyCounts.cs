@@ -99,6 +99,22 @@ internal sealed class KeyCounts(long firstRevision)
         }
     }
 
+    /// <summary>About how many keys a count of the past walks over: those of the spans within a range that have changed since a revision.</summary>
+    public long KeysInChangedSpans(KeyRange range, long revision)
+    {
+        lock (_lock)
+        {
+            Extent extent = ExtentOf(range);
+            long keys = 0;
+            for (int i = extent.First; i <= extent.Last; i++)
+            {
+                keys += extent.Covers(i) && _spans[i].ChangedAt > revision ? KeysPerSpan : 0;
+            }
+
+            return keys;
+        }
+    }
+
     /// <summary>A part at the end of a range that has so many keys or more; all of it when none is known.</summary>
     public KeyRange Tail(KeyRange range, long revision, long keys)
     {

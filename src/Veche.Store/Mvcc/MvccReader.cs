@@ -125,6 +125,9 @@ internal static class MvccReader
     /// <summary>Gets a change, and answers whether it wants the next. The bytes are a key-value in etcd's encoding, and only valid during the call.</summary>
     public delegate bool ChangeVisitor(Revision revision, bool tombstone, ReadOnlySpan<byte> keyValue);
 
+    /// <summary>What reading a change costs, in steps of an iterator over small records.</summary>
+    public static int StepsOf(ReadOnlySpan<byte> keyValue) => 1 + (keyValue.Length / 256);
+
     /// <summary>Calls for each change from one revision through another, in order, until it answers false.</summary>
     public static void ForEachChange(IEngineView view, long fromRevision, long throughRevision, ChangeVisitor visit)
     {

@@ -12,9 +12,6 @@ internal static class ChangeScan
 {
     private const int MaxChanges = 1024;
 
-    /// <summary>Reading so many bytes of history costs about as much as one step of an iterator.</summary>
-    private const int BytesPerStep = 256;
-
     /// <summary>What a seek costs, in steps. The search begins after so many.</summary>
     private const int MinWastedSteps = 32;
 
@@ -69,7 +66,7 @@ internal static class ChangeScan
                     continue;
                 }
 
-                int steps = 1 + (keyValue.Length / BytesPerStep);
+                int steps = MvccReader.StepsOf(keyValue);
                 wasted += steps;
                 if (wasted >= MinWastedSteps && (search ??= new IndexSearch(state.View, range, from, until, MaxChanges)).Advance(steps))
                 {

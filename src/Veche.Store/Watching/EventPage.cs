@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Veche.Api;
 using Veche.Store.Engine;
 using Veche.Store.Mvcc;
@@ -68,7 +69,21 @@ internal sealed class EventPage(Watcher watcher, int maxEvents, long maxRevision
         var until = new Revision(Math.Min(throughRevision, state.Revision) + 1, 0);
         using IEngineIterator? index = watcher.WantsPrevious ? IndexWalk.Open(state.View, range) : null;
         byte[] buffer = [];
+        Dictionary<ByteString, KeyValue> lastPuts = [];
         long begun = from.Main;
+        KeyValue? Previous(ByteString key, long revision)
+        {
+            if (lastPuts.TryGetValue(key, out KeyValue? last) && last.ModRevision < revision)
+            {
+                return last;
+            }
+
+            ReadOnlySpan<byte> previous = MvccReader.VersionAt(index!, key.Span, revision - 1) is { } version
+                ? state.View.Get(KeyLayout.WriteHistory(stackalloc byte[KeyLayout.MaxHistoryLength], version, tombstone: false), ref buffer)
+                : [];
+            return previous.IsEmpty ? null : UsualMessages.ParseKeyValue(previous);
+        }
+
         bool Take(Revision at, bool isDeletion, ReadOnlySpan<byte> keyValue)
         {
             if (!watcher.Wants(isDeletion ? Event.Types.EventType.Delete : Event.Types.EventType.Put))
@@ -78,10 +93,13 @@ internal sealed class EventPage(Watcher watcher, int maxEvents, long maxRevision
 
             Event found = ToEvent(at, isDeletion, keyValue);
             bool hasPrevious = found.Kv.CreateRevision != at.Main && at.Main > state.CompactRevision;
-            if (index is not null && hasPrevious && MvccReader.VersionAt(index, found.Kv.Key.Span, at.Main - 1) is { } version)
+            if (index is not null)
             {
-                ReadOnlySpan<byte> previous = state.View.Get(KeyLayout.WriteHistory(stackalloc byte[KeyLayout.MaxHistoryLength], version, tombstone: false), ref buffer);
-                found.PrevKv = previous.IsEmpty ? null : UsualMessages.ParseKeyValue(previous);
+                found.PrevKv = hasPrevious ? Previous(found.Kv.Key, at.Main) : null;
+                if (!isDeletion)
+                {
+                    lastPuts[found.Kv.Key] = found.Kv;
+                }
             }
 
             begun = at.Main;

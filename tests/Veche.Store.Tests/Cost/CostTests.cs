@@ -111,6 +111,7 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
         ["watch, resume, fragments"] = new(s => s.WatchFew(r => r.Fragment = true), Records: 80, Values: 20, IsCold: true),
         ["watch, resume, filtered"] = new(s => s.WatchFew(r => r.Filters.Add(WatchCreateRequest.Types.FilterType.Noput)), Records: 80, IsCold: true),
         ["watch, resume, many versions"] = new(s => Assert.Equal(1, s.Watch("hot", s.Late)), Records: 30, IsCold: true),
+        ["watch, resume, many versions, previous"] = new(s => Assert.Equal(100, s.Watch("hot", s.Late - 99, r => r.PrevKv = true)), Records: 250, IsCold: true),
         ["watch, resume a large prefix after another"] = new(s => Assert.Equal(0, s.Watch("many/", s.Middle + 1)), Records: 5),
     };
 
@@ -152,6 +153,27 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
         Assert.InRange(store.Home.Measure(GetAll, keepsCache: true).Blocks, Large / 10, Large / 5);
         List();
         Assert.Equal(0, store.Home.Measure(List, keepsCache: true).Blocks);
+    }
+
+    [Theory]
+    [InlineData(Small)]
+    [InlineData(Large)]
+    public void A_count_of_the_past_costs_what_has_changed_since(int size)
+    {
+        using var store = new GrownStore(size);
+        long before = store.Store.CurrentRevision;
+        void Count() => Assert.Equal(size, store.Get("many/", r => r.MergeFrom(new RangeRequest { CountOnly = true, Revision = before })).Count);
+        Count();
+        for (int i = 0; i < size; i += size / 20)
+        {
+            store.Do(PutOf($"many/{i:D6}a", "x"));
+            store.Do(PutOf($"many/{i:D6}b", "x"));
+            store.Do(PutOf($"many/{i:D6}b", "y"));
+            store.Do(PutOf($"other/{i:D6}", "x"));
+            store.Do(new Command { DeleteRange = new() { Key = B($"many/{i:D6}") } });
+        }
+
+        Assert.InRange(store.Home.Measure(Count).Records, 1, 100 + (2 * Edges));
     }
 
     [Fact]

@@ -5,6 +5,9 @@ internal sealed class MergedIterator(WritesCursor recent, RocksIterator older, I
 {
     /// <summary>The walk stands at a recent write.</summary>
     private bool _isRecent;
+
+    /// <summary>The last move was backwards, so the other of the two walks stands anywhere.</summary>
+    private bool _isBackward;
     private long _skipped;
 
     public bool IsValid => _isRecent || older.IsValid;
@@ -17,6 +20,7 @@ internal sealed class MergedIterator(WritesCursor recent, RocksIterator older, I
 
     public void Seek(ReadOnlySpan<byte> key)
     {
+        _isBackward = false;
         recent.Seek(key);
         older.Seek(key);
         Settle();
@@ -24,31 +28,28 @@ internal sealed class MergedIterator(WritesCursor recent, RocksIterator older, I
 
     public void SeekForPrevious(ReadOnlySpan<byte> key)
     {
-        bool isIncluded = true;
-        while (true)
+        _isBackward = true;
+        for (bool isIncluded = true; ; isIncluded = false)
         {
             recent.SeekForPrevious(key, isIncluded);
             older.SeekForPrevious(key, isIncluded);
             _isRecent = recent.IsValid && bounds?.IsBeforeStart(recent.Key) != true && (!older.IsValid || recent.Key.SequenceCompareTo(older.Key) >= 0);
-            if (!IsValid)
-            {
-                return;
-            }
-
-            // Both go on from here, wherever the other one stands now.
-            key = Key.ToArray();
             if (!_isRecent || !recent.IsDeleted)
             {
-                Seek(key);
                 return;
             }
 
-            isIncluded = false;
+            key = recent.Key;
         }
     }
 
     public void Next()
     {
+        if (_isBackward)
+        {
+            Seek(Key.ToArray());
+        }
+
         if (_isRecent)
         {
             recent.Next();

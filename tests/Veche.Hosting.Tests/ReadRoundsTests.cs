@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using Veche.Raft;
 using Veche.Replica;
 
@@ -10,7 +11,9 @@ public sealed class ReadRoundsTests
     private static readonly MemberId Leader = new(1);
     private static readonly MemberId Self = new(2);
 
-    private readonly ReadRounds _rounds = new(MemberClock.System);
+    private readonly FakeTimeProvider _time = new();
+    private readonly MemberClock _clock;
+    private readonly ReadRounds _rounds;
     private readonly ReplicaOutput _output = new();
     private readonly List<ReadIndexRequest> _sent = [];
     private readonly Veche.Replica.Replica _replica = new(
@@ -18,7 +21,32 @@ public sealed class ReadRoundsTests
         new RaftStart { Base = new SnapshotPoint(LogPosition.Zero, Configuration.Of([Leader, Self])), HardState = new HardState(1, Leader) },
         LogPosition.Zero,
         forwardEpoch: 1,
-        MonotonicClock.Read());
+        nowNs: 0);
+
+    public ReadRoundsTests()
+    {
+        _clock = new MemberClock(_time);
+        _rounds = new ReadRounds(_clock);
+    }
+
+    [Theory]
+    [InlineData(0, 2)]
+    [InlineData(1, 21)]
+    [InlineData(5, 64)]
+    public void While_the_leader_has_not_answered_further_questions_leave_at_a_pace_and_up_to_a_limit(int apartMs, int questions)
+    {
+        Turn(new Heartbeat(Leader, Self, 1, 0, 1));
+        for (int i = 0; i < 100; i++)
+        {
+            int before = _sent.Count;
+            bool wakesLoop = _rounds.Add(ReadWaiter.Rent(long.MaxValue), new ReadBarrier());
+            Turn(null);
+            Assert.Equal(wakesLoop, _sent.Count > before);
+            _time.Advance(TimeSpan.FromMilliseconds(apartMs));
+        }
+
+        Assert.Equal(questions, _sent.Count);
+    }
 
     /// <summary>Arrivals, turns and the leader's replies in random order.</summary>
     [Theory]
@@ -35,6 +63,7 @@ public sealed class ReadRoundsTests
         {
             Assert.True(step < 1000, $"{waiting.Count} reads are never served");
             ReadIndexRequest? reply = null;
+            _time.Advance(TimeSpan.FromMilliseconds(random.Next(3)));
             if (step < 500 && random.Next(2) == 0)
             {
                 var barrier = new ReadBarrier(AllowLease: random.Next(3) == 0, MaxEntriesBehind: random.Next(2));
@@ -63,7 +92,7 @@ public sealed class ReadRoundsTests
     {
         if (received is not null)
         {
-            _replica.Step(new ReplicaInput.Received(PeerMessage.Of(received)), MonotonicClock.Read(), _output);
+            _replica.Step(new ReplicaInput.Received(PeerMessage.Of(received)), _clock.NowNs, _output);
         }
 
         _rounds.Begin(_replica, _output);

@@ -3,6 +3,15 @@ namespace Veche.Hosting;
 /// <summary>Reads that may share a confirmation, because they ask for the same, or for no more than the strictest of them.</summary>
 internal sealed class ReadGroup(bool allowLease)
 {
+    /// <summary>Confirmations that begin without a pause: one to be confirmed by the leader, one to be reached by the state machine.</summary>
+    private const int Unpaced = 2;
+
+    /// <summary>Further ones begin so far apart. Between distant members, a read would otherwise wait for an earlier round trip to end.</summary>
+    private const long PaceNs = 5_000_000;
+    private const int MaxUnderWay = 64;
+
+    private long _lastBeganNs;
+
     public bool AllowLease => allowLease;
 
     /// <summary>Those that wait for the next confirmation.</summary>
@@ -14,6 +23,8 @@ internal sealed class ReadGroup(bool allowLease)
     /// <summary>Confirmations under way.</summary>
     public int UnderWay { get; set; }
 
+    public bool MayBegin(MemberClock clock) => UnderWay < Unpaced || (UnderWay < MaxUnderWay && clock.NowNs - _lastBeganNs >= PaceNs);
+
     public void Add(ReadWaiter waiter, long maxEntriesBehind)
     {
         Gathering.Add(waiter);
@@ -21,8 +32,9 @@ internal sealed class ReadGroup(bool allowLease)
     }
 
     /// <summary>Those that gathered, who leave with the next confirmation.</summary>
-    public List<ReadWaiter> Take(List<ReadWaiter> next)
+    public List<ReadWaiter> Take(List<ReadWaiter> next, long nowNs)
     {
+        _lastBeganNs = nowNs;
         List<ReadWaiter> taken = Gathering;
         Gathering = next;
         MaxEntriesBehind = long.MaxValue;

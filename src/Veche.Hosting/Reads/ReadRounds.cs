@@ -8,9 +8,6 @@ namespace Veche.Hosting;
 /// </summary>
 internal sealed class ReadRounds
 {
-    /// <summary>Confirmations under way at once: one to be confirmed by the leader, one to be reached by the state machine.</summary>
-    private const int MaxUnderWay = 2;
-
     private readonly MemberClock _clock;
     private readonly Lock _lock = new();
     private readonly Dictionary<long, (ReadGroup Group, List<ReadWaiter> Waiters)> _underWay = [];
@@ -47,7 +44,7 @@ internal sealed class ReadRounds
         lock (_lock)
         {
             group.Add(waiter, barrier.MaxEntriesBehind);
-            return group.UnderWay < MaxUnderWay;
+            return group.MayBegin(_clock);
         }
     }
 
@@ -78,14 +75,14 @@ internal sealed class ReadRounds
         long maxEntriesBehind;
         lock (_lock)
         {
-            if (group.Gathering.Count == 0 || group.UnderWay >= MaxUnderWay)
+            if (group.Gathering.Count == 0 || !group.MayBegin(_clock))
             {
                 return;
             }
 
             readId = ++_lastRead;
             maxEntriesBehind = group.MaxEntriesBehind;
-            _underWay.Add(readId, (group, group.Take(_spare.TryPop(out List<ReadWaiter>? spare) ? spare : [])));
+            _underWay.Add(readId, (group, group.Take(_spare.TryPop(out List<ReadWaiter>? spare) ? spare : [], _clock.NowNs)));
         }
 
         // Some may have come after the turn had begun, and a lease must hold when a read is asked for, not only before.

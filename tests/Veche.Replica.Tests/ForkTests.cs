@@ -33,6 +33,16 @@ public sealed class ForkTests
     }
 
     [Fact]
+    public void A_member_that_both_sides_call_in_one_term_follows_the_first_and_keeps_running()
+    {
+        var second = new MemberId(3);
+        Replica replica = Start("2a", committed: 1, Three);
+        Hear(replica, new Heartbeat(Other, Self, 8, 0, 1), "2a 8b");
+        Assert.Empty(Hear(replica, new Heartbeat(second, Self, 8, 0, 1), "2a 8c").Sends);
+        Assert.Equal((Other, second), (replica.Core.Leader, replica.ForkedLeader));
+    }
+
+    [Fact]
     public void A_snapshot_is_declined_before_the_lineage_of_its_sender_is_known() => Assert.False(TakesSnapshot(Start("2a 2a", 2, Three)));
 
     [Theory]

@@ -26,8 +26,8 @@ public sealed partial class Replica
 
     private bool Admits(PeerMessage message, ReplicaOutput output) => !IsSuspended && message.Body switch
     {
-        AppendRequest append => append.Term < _core.Term || AdmitsLeader(message),
-        Heartbeat heartbeat => heartbeat.Term < _core.Term || (AdmitsLeader(message) && HasAcknowledgedEntries(heartbeat, output)),
+        AppendRequest append => append.Term < _core.Term || AdmitsLeader(message, append.Term),
+        Heartbeat heartbeat => heartbeat.Term < _core.Term || (AdmitsLeader(message, heartbeat.Term) && HasAcknowledgedEntries(heartbeat, output)),
 
         // Raft itself refuses a candidate that is behind.
         VoteRequest request => request.Last.CompareTo(_core.LastPosition) < 0 || !IsForked(message.Lineage),
@@ -38,11 +38,18 @@ public sealed partial class Replica
     private bool Admits(ReplicaInput.SnapshotReceived snapshot)
     {
         bool needsCheck = snapshot.Term != ReseedTerm && _options.SavedLineage is not null && Lineage.KnowsWriterOf(SettledIndex);
-        return !IsSuspended && snapshot.From != ForkedLeader && (!needsCheck || snapshot.From == _checkedLeader.Id);
+        return !IsSuspended && snapshot.From != ForkedLeader && !IsSecondLeader(snapshot.From, snapshot.Term)
+            && (!needsCheck || snapshot.From == _checkedLeader.Id);
     }
 
-    private bool AdmitsLeader(PeerMessage message)
+    private bool AdmitsLeader(PeerMessage message, long term)
     {
+        if (IsSecondLeader(message.From, term))
+        {
+            ForkedLeader = message.From;
+            return false;
+        }
+
         if (_checkedLeader == (message.From, message.Lineage))
         {
             return true;
@@ -59,6 +66,10 @@ public sealed partial class Replica
         _isLineageFromLeader = false;
         return true;
     }
+
+    /// <summary>Raft §5.2: one history has one leader a term. A log without an entry of that term, such as a new member's, contradicts neither side.</summary>
+    private bool IsSecondLeader(MemberId from, long term) =>
+        _options.SavedLineage is not null && term == _core.Term && !_core.Leader.IsNone && _core.Leader != from;
 
     /// <summary>Raft §5.4: in one history, a leader of this term or a later one has all that is committed.</summary>
     private bool IsForked(Lineage? other) => other is not null && (Lineage.Contradicts(other) || Lineage.Compare(other, SettledIndex) switch

@@ -29,6 +29,17 @@ def run(*command: str, stdin: str = "") -> str:
     return subprocess.run(command, input=stdin, capture_output=True, text=True, check=True, timeout=300).stdout
 
 
+def watch_once(program: str, endpoints: str, key: str) -> None:
+    command = ["timeout", "60", program, f"--endpoints={endpoints}", "--dial-timeout=60s", "watch", "--rev=1", key]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as watch:
+        assert watch.stdout
+        first = watch.stdout.readline()
+        watch.terminate()
+        errors = watch.communicate()[1]
+    if first != "PUT\n":
+        raise subprocess.CalledProcessError(watch.returncode, command, stderr=f"no event: {errors}")
+
+
 def use_etcdctl(program: str, endpoints: str, prefix: str) -> None:
     etcdctl = partial(run, program, f"--endpoints={endpoints}", "--dial-timeout=60s", "--command-timeout=60s")
     for number in range(WRITES // 2):
@@ -38,6 +49,7 @@ def use_etcdctl(program: str, endpoints: str, prefix: str) -> None:
         etcdctl("get", prefix, "--prefix")
         etcdctl("del", f"{prefix}absent")
         etcdctl("lease", "keep-alive", "--once", lease)
+        watch_once(program, endpoints, f"{prefix}put{number}")
 
 
 def use_vault(endpoints: str, prefix: str) -> None:

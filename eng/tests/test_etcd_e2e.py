@@ -11,7 +11,7 @@ from unittest import mock
 from suites.etcd_e2e import command as script
 from suites.etcd_e2e.reasons import KNOWN
 from suites.etcd_e2e.suite import result_of
-from suites.etcd_e2e.verdict import Known
+from suites.etcd_e2e.verdict import Known, deviation
 
 NO_V2, NO_FILE, CRASH = (f"    a_test.go:1: {text}\n" for text in ("failed: no v2", "error: no such file", "error: connection refused"))
 SUBTEST = "    --- PASS: TestOld/v3 (0.01s)\n"
@@ -41,6 +41,11 @@ class VerdictTests(unittest.TestCase):
     def test_known_failures_pass_and_the_page_counts_them(self):
         self.assertEqual(self.status(), 0)
         self.assertIn("## Unexpected results\n\nNone.\n\n## Known failures: 1\n\n**TestOld**: the v2 API.", self.page)
+
+    def test_a_failure_by_chance_may_pass_but_not_fail_in_another_way(self):
+        listed = [Known("TestOld", "chance.", ["no v2"], may_pass=True)]
+        endings = [("passed", ""), ("failed", NO_V2), ("failed", CRASH)]
+        self.assertEqual([False, False, True], [bool(deviation(result_of("TestOld", *ending, 0), listed)) for ending in endings])
 
     def test_every_other_ending_fails_the_run(self):
         for name, ending, message in [

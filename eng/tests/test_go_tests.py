@@ -20,7 +20,7 @@ class GoResultTests(unittest.TestCase):
         self.assertEqual(("got 1, want 2", "panic: test timed out"), result_of("kv.TestPut", 2, output, STARTED + "panic: test timed out\n", 1).errors)
 
     def test_a_skipped_test_has_not_passed(self):
-        result = result_of("kv.TestPut", 0, "    a_test.go:1: later\n\x16--- SKIP: TestPut (0.00s)\n", STARTED, 1)
+        result = result_of("kv.TestPut", 0, "    a_test.go:1: later\n    logger.go:2: stopped\n\x16--- SKIP: TestPut (0.00s)\n", STARTED, 1)
         self.assertEqual(("skipped", "later"), (result.outcome, result.said))
 
     def test_an_edit_that_misses_stops_the_build(self):

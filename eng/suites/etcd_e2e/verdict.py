@@ -18,6 +18,8 @@ class Known:
     error_count: int | None = None
     """For a test in which a new failure would have the text of a known one."""
     passed_subtests: int = 0
+    may_pass: bool = False
+    """For a test whose outcome is a matter of chance. The reason says of which."""
 
 
 def known_for(name: str, known: list[Known]) -> Known | None:
@@ -27,7 +29,7 @@ def known_for(name: str, known: list[Known]) -> Known | None:
 def deviation(result: Result, known: list[Known]) -> str | None:
     """How the result differs from what is expected; None when it does not."""
     expected = known_for(result.name, known)
-    if expected is None:
+    if expected is None or (expected.may_pass and result.outcome == "passed"):
         return None if result.outcome == "passed" else f"{result.outcome}: {result.said}"
     if result.outcome != expected.outcome:
         return f"{result.outcome}, but reasons.py lists it as {expected.outcome}: {result.said or 'remove it there'}"

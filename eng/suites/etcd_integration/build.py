@@ -24,6 +24,7 @@ EDITS = {
         # Processes that share a few cores miss an election timeout of 100 ms.
         "= 10 * time.Millisecond\n\trequestTimeout": "= 50 * time.Millisecond\n\trequestTimeout",
     },
+    "bridge.go": {"b.dialer.Dial()": "b.dialWhenListening()"},
     "clientv3/kv_test.go": {"tickDuration  = 10": "tickDuration  = 50"},
     "clientv3/watch_test.go": {"tickDuration := 10": "tickDuration := 50"},
     # Three tests set themselves up twice.

@@ -3,7 +3,8 @@
     eng/conformance/etcd-integration [--binary FILE] [--only REGEX] [--store Veche|etcd] [--jobs N] [--logs DIR] [--out FILE]
 
 The tests, Go and etcd come from a newer Debian release, and are kept in a cache. Each test runs in namespaces of its own, which needs root.
-Use the native program and a quiet machine: many tests allow a second or less.
+Use the native program and a quiet machine: many tests allow a second or less. No test is retried. To tell load from a real difference, run a failed one
+alone, with --only and --jobs 1.
 
 A run passes when each test in eng/suites/etcd_integration/reasons.py ends as recorded there, and every other test passes. The last line is the sum.
 """
@@ -30,8 +31,9 @@ def page(version: str, results: dict[str, list[Result]]) -> str:
         "The tests were written for members inside the test program. Here each member is a process, with its data in memory and an election timeout of "
         "500 ms. The suite's helpers call v3 where they called v2. The packages for etcd's embedding and its v2 API, and the examples, are left out.", "",
         *report.table(results, KNOWN),
-        "A run fails when a listed test passes or ends with another error than in `eng/suites/etcd_integration/reasons.py`.", ""]
-    for heading, known in (("Fails only on Veche", ONLY_VECHE), ("Passes on neither", BOTH), ("Fails only on etcd", ONLY_ETCD)):
+        "No test is retried. A run fails when a listed test ends in another way than `eng/suites/etcd_integration/reasons.py` records, "
+        "or passes although no chance is named for it.", ""]
+    for heading, known in (("Listed for Veche", ONLY_VECHE), ("Listed for both", BOTH), ("Listed for etcd", ONLY_ETCD)):
         if known:
             lines += [f"## {heading}", *report.causes(known), ""]
     lines += ["## Not run", *(f"- **{', '.join(names.split())}**: {reason}" for names, reason in NOT_RUN.items()), ""]

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"net"
 	"os"
 	"strings"
 	"sync"
@@ -133,6 +134,21 @@ func (m *member) Close() {
 		// A killed member leaves this file, and the next cluster of the test uses the same name.
 		_, host, port := m.grpcAddr()
 		os.Remove(host + ":" + port)
+	}
+}
+
+// dialWhenListening waits for a process that is starting. The bridge would close for good after one refusal.
+func (b *bridge) dialWhenListening() (net.Conn, error) {
+	for {
+		connection, err := b.dialer.Dial()
+		if err == nil {
+			return connection, nil
+		}
+		select {
+		case <-b.stopc:
+			return nil, err
+		case <-time.After(10 * time.Millisecond):
+		}
 	}
 }
 

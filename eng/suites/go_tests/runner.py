@@ -55,7 +55,7 @@ def result_of(name: str, status: int, output: str, log: str, seconds: float) -> 
     """Reads the output of -test.v=test2json, in which Go puts each error between the characters SI and SO."""
     function = name.partition(".")[2]
     if status == 0 and f"--- SKIP: {function} " in output:
-        return Result(name, "skipped", "".join(re.findall(r"\w+\.go:\d+: (.*)", output)[-1:]), seconds)
+        return Result(name, "skipped", "".join(re.findall(r"_test\.go:\d+: (.*)", output)[-1:]), seconds)
     errors = [" ".join(error.split()) for error in re.findall(r"(?s)(?<!\x1b)\x0f\s*\S+:\d+: (.*?)(?<!\x1b)\x0e", output)]
     if status == 0 and f"--- PASS: {function} " in output:
         if "starting a store process:" in log:

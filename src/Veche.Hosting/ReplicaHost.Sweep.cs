@@ -45,6 +45,11 @@ public sealed partial class ReplicaHost
         Roster.Sweep(_removal);
         Activator?.Sweep();
         _agreement?.Sweep();
+        if (_agreement?.IsRecordDue == true)
+        {
+            _state.Record();
+        }
+
         ArmSweeper();
     }
 

@@ -25,6 +25,7 @@ public sealed partial class ReleaseTests : IAsyncDisposable
     private readonly ManualHosts _hosts = new();
     private ReplicaHost _host = null!;
     private bool _holds;
+    private TimeSpan _checkInterval;
 
     private enum Tier { Basic, Gold }
 
@@ -222,7 +223,7 @@ public sealed partial class ReleaseTests : IAsyncDisposable
             HoldsActivation = _holds,
             VerifiesReplay = verifies,
         };
-        _host = ReplicaHost.Start(_hosts.Include(options), code);
+        _host = ReplicaHost.Start(_hosts.Include(options) with { StateCheckInterval = _checkInterval }, code);
         return code;
     }
 
@@ -245,6 +246,8 @@ public sealed partial class ReleaseTests : IAsyncDisposable
     }
 
     private sealed record Credit(long Amount) : ICommand<bool>;
+
+    private sealed record Noted(long Amount, string Note) : ICommand<bool>;
 
     private sealed record Fraction(decimal Amount) : ICommand<bool>;
 
@@ -282,6 +285,6 @@ public sealed partial class ReleaseTests : IAsyncDisposable
     [JsonSerializable(typeof(ImmutableDictionary<string, Account>)), JsonSerializable(typeof(ImmutableDictionary<string, Renamed>))]
     [JsonSerializable(typeof(ImmutableDictionary<string, Both>)), JsonSerializable(typeof(ImmutableDictionary<string, Shifted>))]
     [JsonSerializable(typeof(ImmutableDictionary<string, Flagged>)), JsonSerializable(typeof(ImmutableDictionary<string, Capped>))]
-    [JsonSerializable(typeof(Credit)), JsonSerializable(typeof(Fraction)), JsonSerializable(typeof(Repeated))]
+    [JsonSerializable(typeof(Credit)), JsonSerializable(typeof(Fraction)), JsonSerializable(typeof(Repeated)), JsonSerializable(typeof(Noted))]
     private sealed partial class BookFormats : JsonSerializerContext;
 }

@@ -10,6 +10,9 @@ internal sealed class ReplayGuard : IDisposable
     /// <summary>Among the types. Another build may read the same types differently.</summary>
     private const string Build = "@build";
 
+    /// <summary>Among the types: the code has a <c>Save</c> of its own that is compared. A record without it may be of a <c>Save</c> that never was.</summary>
+    private const string ComparesSave = "@save";
+
     /// <summary>Other members and backups read the record while it is written.</summary>
     private readonly Lock _lock = new();
     private readonly TypedStateMachine _code;
@@ -28,10 +31,21 @@ internal sealed class ReplayGuard : IDisposable
         _types = code.Types;
         Type[] involved = [code.GetType(), .. code.StateShape?.Shapes.Select(static shape => shape.Info.Type) ?? []];
         _types[Build] = $"{code.GetType()} {string.Join(' ', involved.Select(static type => type.Module.ModuleVersionId).Distinct())}";
-        _hasRecordedTypes = _types.SequenceEqual(_record.ReadTypes());
+        if (code is { StateShape: null, IsDurable: false } && options.StateComparison != StateComparison.ResultsOnly)
+        {
+            _types[ComparesSave] = string.Empty;
+        }
+
+        Dictionary<string, string> recorded = _record.ReadTypes();
+        _hasRecordedTypes = _types.SequenceEqual(recorded);
         _verifies = options.VerifiesReplay;
         code.VerifiesLoad = _verifies && !_hasRecordedTypes;
-        _isNewcomer = _verifies && options.Join && _record.ReadTypes().Count == 0;
+        if (_verifies && !options.StateIsLost && !_hasRecordedTypes && _types.ContainsKey(ComparesSave) && recorded.ContainsKey(ComparesSave))
+        {
+            code.SaveProof = new SaveProof(code, storage.Snapshots.OpenScratch, static () => Pause.ForAsync(ms: 1100).GetAwaiter().GetResult());
+        }
+
+        _isNewcomer = _verifies && options.Join && recorded.Count == 0;
         if (!_verifies || options.StateIsLost || storage.Disk.Exists(StateAgreement.FileName))
         {
             _record.Forget();
@@ -83,12 +97,18 @@ internal sealed class ReplayGuard : IDisposable
         }
         catch (StateMachineFailedException failed)
         {
-            throw Refusal($"entry {failed.At.Index} was applied before, and now throws: {failed.InnerException!.Message.TrimEnd('.')}", failed);
+            // A command that cannot be read any more is better explained by its types. A store that has failed cannot be asked.
+            string? change = _code.IsBroken ? null : CodeChanges.Find(_code, _record.ReadTypes());
+            throw Refusal(change ?? $"entry {failed.At.Index} was applied before, and now throws: {failed.InnerException!.Message.TrimEnd('.')}", failed);
         }
         catch (StateDamagedException damaged)
         {
             _code.IsOnTrial = false;
             return _code.ActiveVersion < _code.OldestCodeVersion ? throw Refusal(damaged.Message) : false;
+        }
+        finally
+        {
+            _code.SaveProof = null;
         }
     }
 
@@ -105,7 +125,7 @@ internal sealed class ReplayGuard : IDisposable
         }
     });
 
-    /// <summary>One call at a time. Null parts are those of a state that is not compared by path.</summary>
+    /// <summary>One call at a time. Null parts are those of a state that is not compared.</summary>
     public void Hashed(long index, IReadOnlyDictionary<string, ulong>? parts, HostLog log)
     {
         if (parts is not null)

@@ -12,6 +12,9 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
     /// <summary>An empty file. A member that restarts before its repair must not serve the state either.</summary>
     public const string FileName = Veche.Replica.Recovery.StartCheck.StateDiffersFile;
 
+    /// <summary>For a state that is pinned or committed at once, so that commands hardly wait.</summary>
+    private const long ShortRecordIntervalNs = 100_000_000;
+
     private readonly Lock _lock = new();
     private readonly PeerChecks _checks = new(
         host.Id,
@@ -21,6 +24,8 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
 
     private volatile AgreementStatus _status = new() { IsPending = host.Options.StateCheckInterval > TimeSpan.Zero };
     private volatile Task _hashing = Task.CompletedTask;
+    private volatile Task _recording = Task.CompletedTask;
+    private (long Index, long AtNs) _recorded = (0, host.Clock.NowNs);
     private long _comparedIndex;
 
     public AgreementStatus Status => _status is { IsPending: true } pending && host.Context.Others.Length == 0 ? pending with { IsPending = false } : _status;
@@ -29,6 +34,28 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
     public StateHasher Hasher { get; } = new(stateMachine, host.Options.StateComparison);
 
     public ReadOnlySpan<byte> Magic => "\0veche.agreement.1\0"u8;
+
+    /// <summary>A single member has no checks, so it is to record its state only for the code that starts next.</summary>
+    public bool IsRecordDue
+    {
+        get
+        {
+            if (RecordedCode is not { } code || host.Options.StateCheckInterval <= TimeSpan.Zero || host.Context is not { Others.Length: 0 } context)
+            {
+                return false;
+            }
+
+            long intervalNs = code is { StateShape: null, Journal: null } ? (long)host.Options.StateCheckInterval.TotalNanoseconds : ShortRecordIntervalNs;
+            using Lock.Scope locked = _lock.EnterScope();
+            return _recording.IsCompleted && host.Status.AppliedIndex > _recorded.Index && context.NowNs - _recorded.AtNs >= intervalNs
+                && _checks.Driver.Budget.AllowsPeriodic(context.NowNs);
+        }
+    }
+
+    /// <summary>Null unless this state is to be kept for the code that starts next.</summary>
+    private TypedStateMachine? RecordedCode =>
+        storage.Replay?.Code is { IsBroken: false, Applied.Index: > 0 } code && (code.IsDurable || host.Options.StateComparison != StateComparison.ResultsOnly)
+        && _checks.Driver.Reason is null && storage.Failures?.IsHalfChanged != true ? code : null;
 
     public void Begin()
     {
@@ -45,12 +72,28 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
     /// <summary>The state machine may be disposed of after this. A clean shutdown records the state, for the code that starts next.</summary>
     public async Task EndAsync(bool isClean)
     {
-        await _hashing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (isClean && life.Failure is null && _checks.Driver.Reason is null && stateMachine.Unwrapped is TypedStateMachine typed
-            && host.Options.StateComparison != StateComparison.ResultsOnly)
+        await Task.WhenAll(_hashing, _recording).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (isClean && life.Failure is null && RecordedCode is { } code)
         {
-            storage.Replay?.Hashed(typed.Applied.Index, TrySave(() => StateHasher.PartsOf(typed)), log);
+            PinRecord(code, CancellationToken.None)();
         }
+    }
+
+    /// <summary>Called by the thread that applies, when <see cref="IsRecordDue"/>.</summary>
+    public void Record()
+    {
+        long index = stateMachine.Applied.Index;
+        long beganNs = MonotonicClock.Read();
+        Action write = PinRecord(storage.Replay!.Code, life.Stopping);
+        _recording = LongWork.RunAsync(() =>
+        {
+            write();
+            Step(context =>
+            {
+                _recorded = (index, context.NowNs);
+                _checks.Driver.Budget.Spend(Since(beganNs), context.NowNs);
+            });
+        });
     }
 
     public void ThrowIfDiffers()
@@ -96,7 +139,7 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
                 log.StateNotCompared("Save writes the same state differently each time, as with a timestamp. Only the results of typed commands are compared");
             }
 
-            storage.Replay?.Hashed(index, report?.Parts, log);
+            storage.Replay?.Hashed(index, report?.Recorded, log);
             Step(context => _checks.Hashed(report, Since(beganNs), context));
         });
     }
@@ -115,6 +158,16 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
         return bytes;
     }
 
+    /// <summary>What it returns hashes the state, on any thread. A state on disk is committed instead, so that no other code builds it again from the log.</summary>
+    private Action PinRecord(TypedStateMachine code, CancellationToken cancellationToken)
+    {
+        long index = code.Applied.Index;
+        Func<Dictionary<string, ulong>?>? hash = TrySave(() => code is DurableStateMachine durable
+            ? durable.WhileCommitted<Func<Dictionary<string, ulong>?>?>(static () => null)
+            : StateHasher.PinParts(code, storage.Snapshots.OpenScratch, cancellationToken));
+        return () => storage.Replay!.Hashed(index, hash is null ? null : TrySave(hash), log);
+    }
+
     private long Since(long beganNs) => host.Clock.IsSystem ? MonotonicClock.Read() - beganNs : 0;
 
     /// <summary>Save may throw anything. The next snapshot decides whether that stops the member.</summary>
@@ -125,7 +178,7 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
         {
             return save();
         }
-        catch (Exception exception) when (stateMachine.Unwrapped is not TypedStateMachine { IsBroken: true })
+        catch (Exception exception) when (life.IsStopping || stateMachine.Unwrapped is not TypedStateMachine { IsBroken: true })
         {
             if (!life.IsStopping)
             {

@@ -119,6 +119,7 @@ internal sealed class StateThread : IAsyncDisposable
         TaskCompletionSource<CapturedState>? Capture = null,
         bool ForWitness = false,
         bool Tidy = false,
+        bool Record = false,
         long CopiedIndex = 0);
 
     /// <summary>Told when callers are answered; null when commands are not held back.</summary>
@@ -149,6 +150,9 @@ internal sealed class StateThread : IAsyncDisposable
 
     /// <summary>Has the thread look whether there is something to tidy, or a waiting entry can go on.</summary>
     public void Wake() => _queue.Post(default);
+
+    /// <summary>Has a single member's state recorded, if that is still due when the thread comes to it.</summary>
+    public void Record() => _queue.Post(new Work(Record: true));
 
     /// <summary>Captures the state as it is when the thread comes to it.</summary>
     public Task<CapturedState> CaptureAsync(bool forWitness = false, CancellationToken cancellationToken = default)
@@ -196,6 +200,10 @@ internal sealed class StateThread : IAsyncDisposable
             else if (item.Capture is { Task.IsCompleted: false } capture)
             {
                 WhileCapturing(() => Capture(capture, item.ForWitness));
+            }
+            else if (item.Record && !_isDamaged && Agreement!.IsRecordDue)
+            {
+                WhileCapturing(Agreement.Record);
             }
             else if (item.Tidy)
             {

@@ -29,6 +29,9 @@ internal sealed record HashReport<TCursor>(
 {
     /// <summary>See <see cref="StateDigest.Parts"/>. They only name what differs; null when the member gives none.</summary>
     public IReadOnlyDictionary<string, ulong>? Parts { get; init; }
+
+    /// <summary>See <see cref="StateDigest.Recorded"/>. It is not sent.</summary>
+    public IReadOnlyDictionary<string, ulong>? Recorded { get; init; }
 }
 
 /// <summary>A verdict on the check at an index, whose slice began at a cursor.</summary>

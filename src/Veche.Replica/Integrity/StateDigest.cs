@@ -17,6 +17,9 @@ internal sealed class StateDigest(bool isExact, JsonShape? shape, CancellationTo
 {
     public const int MaxParts = 4096;
 
+    /// <summary>The only part that is <see cref="Recorded"/> of a state without a shape.</summary>
+    public const string Whole = "@whole";
+
     private const ulong Seed = 0xCBF29CE484222325;
 
     private static readonly ulong[] OfByte = [.. Enumerable.Range(1, 256).Select(static value => Mix((ulong)value))];
@@ -30,6 +33,7 @@ internal sealed class StateDigest(bool isExact, JsonShape? shape, CancellationTo
     private JsonReaderState _reader = new(new JsonReaderOptions { AllowMultipleValues = true, MaxDepth = 1024 });
     private Container _current = new() { Inner = shape, Path = shape?.Path };
     private ulong _bytes = Seed;
+    private ulong _values;
     private bool _isJson = !isExact;
     private bool? _isContainer;
 
@@ -41,6 +45,9 @@ internal sealed class StateDigest(bool isExact, JsonShape? shape, CancellationTo
 
     /// <summary>By path, a hash of the values and the dictionary keys that lead to them. Null, 0 and false count as missing. Empty without a shape.</summary>
     public Dictionary<string, ulong> Parts { get; } = [];
+
+    /// <summary>What later code is compared with; null for nothing. A new property of JSON does not show while it is null, 0 or false.</summary>
+    public Dictionary<string, ulong>? Recorded => isExact || !IsComparable ? null : shape is null ? new() { [Whole] = _isJson ? _values : _bytes } : Parts;
 
     /// <summary>The first path of <paramref name="expected"/> with another hash, as messages name it; null when there is none.</summary>
     public static string? FirstDifference(
@@ -194,7 +201,9 @@ internal sealed class StateDigest(bool isExact, JsonShape? shape, CancellationTo
             default:
                 ulong value = InOrder(reader.ValueSpan) + (ulong)reader.TokenType;
                 _current.Add(value);
-                AddPart(reader.TokenType is JsonTokenType.Null or JsonTokenType.False || reader.ValueSpan is [(byte)'0'] ? 0 : value);
+                ulong counted = reader.TokenType is JsonTokenType.Null or JsonTokenType.False || reader.ValueSpan is [(byte)'0'] ? 0 : value;
+                AddPart(counted);
+                _values += shape is null ? Placed(counted) : 0;
                 if (_current.IsDiscriminator)
                 {
                     _current.Variant = _current.Shape!.Variants.GetValueOrDefault(Encoding.UTF8.GetString(reader.ValueSpan)).Value;
@@ -221,9 +230,11 @@ internal sealed class StateDigest(bool isExact, JsonShape? shape, CancellationTo
     {
         if (_current.Path is { } path && (Parts.Count < MaxParts || Parts.ContainsKey(path)))
         {
-            CollectionsMarshal.GetValueRefOrAddDefault(Parts, path, out _) += value == 0 ? 0 : Mix(value ^ Mix(_current.Keys + _current.Key));
+            CollectionsMarshal.GetValueRefOrAddDefault(Parts, path, out _) += Placed(value);
         }
     }
+
+    private ulong Placed(ulong value) => value == 0 ? 0 : Mix(value ^ Mix(_current.Keys + _current.Key));
 
     /// <summary>An object or an array that is being read, or the whole text.</summary>
     private struct Container

@@ -33,19 +33,21 @@ internal sealed class StateHasher
     /// <summary><c>Save</c> has written one state in two ways, as with a timestamp. Only results are compared from then on.</summary>
     public bool IsSaveUnstable => _isSaveUnstable;
 
-    /// <summary>Null for a state without a shape.</summary>
-    public static Dictionary<string, ulong>? PartsOf(TypedStateMachine code)
+    /// <summary>Pins a state in memory. What it returns gives the <see cref="StateDigest.Recorded"/>, once, on any thread.</summary>
+    public static Func<Dictionary<string, ulong>?> PinParts(TypedStateMachine code, Func<Stream>? spillTo, CancellationToken cancellationToken)
     {
-        if (code.StateShape is null)
+        Func<string, bool> isShared = code.SharedPaths();
+        IStateImage image = code.CaptureValues(spillTo);
+        return () =>
         {
-            return null;
-        }
-
-        using var digest = new StateDigest(isExact: false, code.StateShape, CancellationToken.None, code.SharedPaths());
-        using IStateImage image = code.CaptureValues(spillTo: null);
-        image.WriteTo(digest);
-        digest.Complete();
-        return digest.Parts;
+            using (image)
+            {
+                using var digest = new StateDigest(isExact: false, code.StateShape, cancellationToken, isShared);
+                image.WriteTo(digest);
+                digest.Complete();
+                return digest.Recorded;
+            }
+        };
     }
 
     public static bool IsCheck(in Entry entry) => entry.Kind == EntryKind.Command && entry.Data.Span.SequenceEqual(Check.Span);
@@ -99,7 +101,9 @@ internal sealed class StateHasher
             using var digest = new StateDigest(_comparison == StateComparison.Exact, _typed?.StateShape, cancellationToken, isShared);
             image.WriteTo(digest);
             ulong hash = digest.Complete();
-            return digest.IsComparable ? report with { Format = StateFormat(isShared), Stored = hash, Parts = digest.Parts.Count > 0 ? digest.Parts : null } : report;
+            return digest.IsComparable
+                ? report with { Format = StateFormat(isShared), Stored = hash, Parts = digest.Parts.Count > 0 ? digest.Parts : null, Recorded = digest.Recorded }
+                : report;
         }
 
         IStateImage first = Pin();

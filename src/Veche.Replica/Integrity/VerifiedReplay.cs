@@ -45,10 +45,9 @@ internal static class VerifiedReplay
                 return CodeChanges.Find(code, record.ReadTypes()) ?? difference;
             }
 
-            if (code.Applied.Index == hashedAt && StateHasher.PartsOf(code) is { } replayed
-                && StateDigest.FirstDifference(parts, replayed, code.SharedPaths()) is { } path)
+            if (code.Applied.Index == hashedAt && StateDifference(code, parts) is { } changed)
             {
-                return CodeChanges.Find(code, record.ReadTypes()) ?? $"{path} has other values at index {hashedAt} than it had. {Advice}";
+                return CodeChanges.Find(code, record.ReadTypes()) ?? changed;
             }
         }
 
@@ -84,6 +83,18 @@ internal static class VerifiedReplay
         }
 
         return null;
+    }
+
+    private static string? StateDifference(TypedStateMachine code, Dictionary<string, ulong> parts)
+    {
+        if (code.StateShape is null || parts.ContainsKey(StateDigest.Whole))
+        {
+            return code.SaveProof?.Differs(parts) == true ? $"Save writes other values at index {code.Applied.Index} than it did. {SaveProof.Advice}" : null;
+        }
+
+        return StateDigest.FirstDifference(parts, StateHasher.PinParts(code, spillTo: null, CancellationToken.None)()!, code.SharedPaths()) is { } path
+            ? $"{path} has other values at index {code.Applied.Index} than it had. {Advice}"
+            : null;
     }
 
     private static ApplyBatch Prepare(List<Entry> entries, Func<LogPosition, ulong?> resultAt, FailureDriver? failures)

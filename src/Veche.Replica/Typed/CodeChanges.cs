@@ -1,8 +1,16 @@
+using System.Globalization;
+
 namespace Veche.Replica;
 
 /// <summary>Finds the changes of code that would lose or reinterpret what is stored or proposed, before any value shows it.</summary>
 internal static class CodeChanges
 {
+    /// <summary>Among the types: the version of the code that they are of.</summary>
+    public const string Version = "@version";
+
+    /// <summary>Among the types, it begins the subject of a <see cref="JsonMeaning"/>.</summary>
+    public const string MeaningOf = "@meaning ";
+
     /// <summary>The first such change, and what to do; null when there is none.</summary>
     /// <param name="code">Has applied all that its member had.</param>
     /// <param name="before">The <see cref="TypedStateMachine.Types"/> of the code that is active; empty when they are not known.</param>
@@ -23,9 +31,16 @@ internal static class CodeChanges
             return null;
         }
 
+        // A member may stop between an activation and its note of the new types. What that version has declared still holds then.
+        int since = Math.Min(code.ActiveVersion, before.TryGetValue(Version, out string? noted) ? int.Parse(noted, CultureInfo.InvariantCulture) : int.MaxValue);
         SortedDictionary<string, string> types = code.Types;
-        foreach (string path in active.Names.Where(path => !code.IsChangeAllowed(path)))
+        foreach (string path in active.Names.Where(path => !code.IsChangeAllowed(path, since)))
         {
+            if (!code.Own.Names.Contains(path) && code.IsWithinCommand(path))
+            {
+                return $"it lacks {path}, which the log may hold and members with the previous build still propose. {Advice(path)}";
+            }
+
             string? was = before.GetValueOrDefault(path);
             if (was == JsonShape.Computed)
             {
@@ -43,14 +58,32 @@ internal static class CodeChanges
             }
         }
 
-        foreach ((string prefix, JsonShape root) in code.Shapes.Where(each => each.Prefix != Capabilities.State || !code.HasPendingMigration))
+        foreach ((string subject, string path, string now) in code.Meanings.Where(meaning => !code.IsChangeAllowed(meaning.Path, since)))
+        {
+            // A migration fills a new path of the state, which may take over the name that another had in the code.
+            bool isFilled = subject != path && !before.ContainsKey(path) && !code.IsWithinCommand(path) && code.MigratesAfter(since);
+            if (before.GetValueOrDefault(MeaningOf + subject, now) is var was && was != now && !isFilled)
+            {
+                return $"{subject} was {was} and is {now} now, so its values would be misread. {Advice(path)}";
+            }
+        }
+
+        foreach ((string prefix, JsonShape root) in code.Shapes.Where(each => each.Prefix != Capabilities.State || !code.MigratesAfter(code.ActiveVersion)))
         {
             foreach (JsonShape shape in root.Shapes.Where(shape => Exists(prefix + shape.Path)))
             {
-                if (shape.Properties.Values.FirstOrDefault(each => !Exists(prefix + each.Path) && JsonLosses.LosesInitializer(each.Info, shape.Info)) is { } added)
+                JsonShape.Property[] added = [.. shape.Properties.Values.Where(each => !Exists(prefix + each.Path))];
+                if (Array.Find(added, each => JsonLosses.LosesInitializer(each.Info, shape.Info)) is { } overwritten)
                 {
-                    return $"{prefix}{added.Path} is new, and generated JSON code ignores the initial value of an 'init' property. "
+                    return $"{prefix}{overwritten.Path} is new, and generated JSON code ignores the initial value of an 'init' property. "
                         + "Make it a parameter of the constructor with a default, or use 'set'";
+                }
+
+                if ((prefix != Capabilities.State || code.HasActivePaths)
+                    && Array.Find(added, each => !code.IsChangeAllowed(prefix + each.Path, since) && JsonLosses.IsLeftNull(each.Info, shape.Info)) is { } unset)
+                {
+                    return $"{prefix}{unset.Path} is new, and would be null in what is stored. Make it nullable, give it an initial value with 'set', "
+                        + "or fill it with MigrateTo";
                 }
             }
         }

@@ -32,7 +32,7 @@ internal abstract class CommandHandler(string name)
     public abstract byte[] Restrict(byte[] command, Capabilities active);
 
     /// <summary>Runs the handler and serializes its result, which therefore never refers to the state.</summary>
-    public abstract byte[] Apply(ReadOnlySpan<byte> command);
+    public abstract byte[] Apply(ReadOnlySpan<byte> command, bool dropsUnknown);
 
     public abstract object? ReadResult(ReadOnlySpan<byte> result);
 }
@@ -67,7 +67,8 @@ internal sealed class CommandHandler<TCommand, TResult>(string name, ICommandSer
     public override byte[] Restrict(byte[] command, Capabilities active) =>
         active.Names.Contains(Name) ? _json?.Restrict<TCommand>(command, Name, active) ?? command : throw new NotActiveException(Name);
 
-    public override byte[] Apply(ReadOnlySpan<byte> command) => serializer.Serialize(apply(Read(command)));
+    public override byte[] Apply(ReadOnlySpan<byte> command, bool dropsUnknown) =>
+        serializer.Serialize(apply(dropsUnknown ? serializer.Deserialize<TCommand>(command) : Read(command)));
 
     public override object? ReadResult(ReadOnlySpan<byte> result) => serializer.Deserialize<TResult>(result);
 

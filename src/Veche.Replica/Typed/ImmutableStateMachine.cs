@@ -51,7 +51,10 @@ public abstract class ImmutableStateMachine<TState> : TypedStateMachine
             JsonSerializer.Serialize(kept, loaded, _format);
             stored.Complete();
             kept.Complete();
-            if (StateDigest.FirstDifference(stored.Parts, kept.Parts) is { } path)
+
+            // The JSON may have left out a value that was the default, and is not any more.
+            string? invented = HasActivePaths ? StateDigest.FirstDifference(kept.Parts, stored.Parts) : null;
+            if ((StateDigest.FirstDifference(stored.Parts, kept.Parts) ?? invented) is { } path)
             {
                 throw new InvalidDataException($"{GetType().Name} would lose or change the stored values of {path}. {CodeChanges.Advice(path)}.");
             }

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
@@ -73,6 +74,22 @@ internal static class JsonLosses
         {
             // The constructor refuses empty arguments, so an initial value cannot be ruled out.
             return true;
+        }
+    }
+
+    /// <summary>Where the JSON lacks this property it is null, which its declaration rules out.</summary>
+    public static bool IsLeftNull(JsonPropertyInfo property, JsonTypeInfo owner)
+    {
+        try
+        {
+            return !property.IsGetNullable && !property.PropertyType.IsValueType && IsCarried(property, owner)
+                && property.Get!(JsonSerializer.Deserialize("{}"u8, owner)!) is null;
+        }
+#pragma warning disable CA1031 // The type has required properties, or its constructor refuses empty arguments. Nothing can be told then.
+        catch (Exception)
+#pragma warning restore CA1031
+        {
+            return false;
         }
     }
 

@@ -16,6 +16,8 @@ internal sealed class JsonShape
     /// <summary>Bounds the paths of types that refer to each other.</summary>
     private const int MaxDepth = 10;
 
+    private JsonMeaning[]? _meanings;
+
     private JsonShape(string path, JsonTypeInfo info)
     {
         Path = path;
@@ -55,6 +57,11 @@ internal sealed class JsonShape
 
     /// <summary>This shape and all below it; filled at the root only.</summary>
     public List<JsonShape> Shapes { get; } = [];
+
+    /// <summary>Of this shape and all below it; for the root only.</summary>
+    public JsonMeaning[] Meanings => _meanings ??= JsonMeanings.Of(this);
+
+    public static bool IsSetType(Type type) => type.Name.Contains("Set`", StringComparison.Ordinal) || type.Name == "ConcurrentBag`1";
 
     public static JsonShape Of(JsonTypeInfo type)
     {
@@ -138,7 +145,7 @@ internal sealed class JsonShape
 
         if (info.ElementType is { } element)
         {
-            IsSet = info.Type.Name.Contains("Set`", StringComparison.Ordinal) || info.Type.Name == "ConcurrentBag`1";
+            IsSet = IsSetType(info.Type);
             Element = Within($"{Path}[]", element, owner: null, isStored);
         }
 

@@ -39,7 +39,7 @@ public abstract partial class TypedStateMachine
     {
         BeginChange(isMigration: false);
         _isChanging = true;
-        byte[] result = handler.Apply(command);
+        byte[] result = handler.Apply(command, DropsPropertiesOf(handler));
         EndChange();
         _isChanging = false;
         return result;

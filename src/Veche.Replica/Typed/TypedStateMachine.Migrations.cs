@@ -1,3 +1,6 @@
+using System.Globalization;
+using Veche.Replica.Integrity;
+
 namespace Veche.Replica;
 
 /// <summary>What a release declares about the data of the releases before it.</summary>
@@ -15,13 +18,17 @@ public abstract partial class TypedStateMachine
     /// <summary>Whether <c>Load</c> checks that it has kept every stored value. Null, the default, for only while this code is not all active.</summary>
     internal bool? VerifiesLoad { get; set; }
 
+    /// <summary>Null unless a new build with a <c>Save</c> of its own is proving itself.</summary>
+    internal SaveProof? SaveProof { get; set; }
+
     /// <summary>The code is proving itself, so its store must not commit.</summary>
     internal bool IsOnTrial { get; set; }
 
     /// <summary>New rules were activated since the host last reset this. A snapshot is due, so that no restart needs the old ones.</summary>
     internal bool WantsSnapshot { get; set; }
 
-    internal bool HasPendingMigration => _migrations.Keys.Any(version => version > ActiveVersion);
+    /// <summary>The paths of the state have been activated, so it is known which of them the stored values have.</summary>
+    internal bool HasActivePaths => _active?.Names.Any(static name => name.StartsWith(Capabilities.State, StringComparison.Ordinal)) == true;
 
     /// <summary>The JSON of the state and of each command, and how their paths begin.</summary>
     internal IEnumerable<(string Prefix, JsonShape Shape)> Shapes => _handlers
@@ -29,13 +36,18 @@ public abstract partial class TypedStateMachine
         .Append((Name: Capabilities.State, Shape: StateShape))
         .Where(static each => each.Shape is not null)!;
 
+    internal IEnumerable<JsonMeaning> Meanings => Shapes.SelectMany(static each => each.Shape.Meanings.Select(
+        meaning => new JsonMeaning(each.Prefix + meaning.Subject, each.Prefix + meaning.Path, meaning.Value)));
+
     /// <summary>A name and a hash for each script that builds the store. A new member runs them too, so one that has run must not change.</summary>
     internal List<(string Path, string Value)> Scripts { get; } = [];
 
-    /// <summary>By path: the type of each property, the name of each enum value, and the scripts.</summary>
+    /// <summary>By path: the type of each property, the name of each enum value, the scripts, the meanings and the version.</summary>
     internal SortedDictionary<string, string> Types => new(
         Shapes.SelectMany(static each => each.Shape.Types.Select(type => (Path: each.Prefix + type.Key, type.Value)))
             .Concat(Scripts)
+            .Concat(Meanings.Select(static meaning => (Path: CodeChanges.MeaningOf + meaning.Subject, meaning.Value)))
+            .Append((Path: CodeChanges.Version, Value: CodeVersion.ToString(CultureInfo.InvariantCulture)))
             .DistinctBy(static each => each.Path)
             .ToDictionary(),
         StringComparer.Ordinal);
@@ -53,7 +65,7 @@ public abstract partial class TypedStateMachine
 
     /// <summary>Declares that a version drops the values at a path, or reads them as another type. Call it in the constructor.</summary>
     /// <param name="version">From 2 to <see cref="CodeVersion"/>. Once it is active, the declaration allows nothing more.</param>
-    /// <param name="path">As the refusal names it, such as <c>$state.Accounts[].Balance</c>. It covers the paths below it.</param>
+    /// <param name="path">As the refusal names it, such as <c>$state.Accounts[].Balance</c> or <c>deposit.Note</c>. It covers the paths below it.</param>
     protected void AllowChange(int version, string path)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(version, 2);
@@ -72,7 +84,12 @@ public abstract partial class TypedStateMachine
     /// <summary>How the store's schema differs from the one that this code makes, and what to do; null when it does not.</summary>
     internal virtual string? FindSchemaChange() => null;
 
-    internal bool IsChangeAllowed(string path) => _allowedChanges.Exists(allowed => allowed.Version > ActiveVersion && Covers(allowed.Path, path));
+    internal bool MigratesAfter(int version) => _migrations.Keys.Any(migration => migration > version);
+
+    internal bool IsChangeAllowed(string path, int since) => _allowedChanges.Exists(allowed => allowed.Version > since && Covers(allowed.Path, path));
+
+    /// <summary>The path is a part of the JSON of a command that this code has.</summary>
+    internal bool IsWithinCommand(string path) => _handlers.Exists(handler => handler.Shape is not null && handler.Name != path && Covers(handler.Name, path));
 
     /// <summary>Tells which paths of the state all members have, and read alike, at this entry. It may be used later, on any thread.</summary>
     internal Func<string, bool> SharedPaths()
@@ -98,6 +115,20 @@ public abstract partial class TypedStateMachine
 
     private static bool Covers(string allowed, string path) =>
         path.StartsWith(allowed, StringComparison.Ordinal) && (path.Length == allowed.Length || path[allowed.Length] is '.' or '[' or ':' or '=');
+
+    /// <summary>Until its version is active, the log has the properties that this code has removed from a command.</summary>
+    private bool DropsPropertiesOf(CommandHandler handler)
+    {
+        foreach ((int version, string path) in _allowedChanges)
+        {
+            if (version > ActiveVersion && Covers(handler.Name, path))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
 
     private void RequireDeclaredVersions()
     {

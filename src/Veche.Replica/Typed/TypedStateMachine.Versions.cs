@@ -87,11 +87,14 @@ public abstract partial class TypedStateMachine
         using var bytes = new MemoryStream(payload.ToArray());
         var activation = Capabilities.Read(bytes);
         Require(activation);
-        if (activation.Version > ActiveVersion)
+        bool isNewVersion = activation.Version > ActiveVersion;
+        if (isNewVersion)
         {
             Migrate(activation.Version);
-            WantsSnapshot |= !IsUnused;
         }
+
+        // Also for a new property: what was stored without it would follow its default in every later release.
+        WantsSnapshot |= isNewVersion ? !IsUnused : _active?.Includes(activation) == false;
 
         // Only now: a migration may be rolled back, and until then no command of the new version may be proposed.
         _active = _active?.After(activation) ?? activation;

@@ -145,8 +145,18 @@ public abstract partial class TypedStateMachine : IStateMachine
                     $"the snapshot is of version {ActiveVersion}, and {nameof(OldestCodeVersion)} is {OldestCodeVersion}. Run a release in between first");
             }
 
-            using var state = new PrefixedStream(format > 0 ? default : start.AsMemory(0, read), image);
+            using StateDigest? stored = SaveProof is null ? null : new StateDigest(isExact: false, shape: null, CancellationToken.None);
+            using var state = new PrefixedStream(format > 0 ? default : start.AsMemory(0, read), image) { Copy = stored };
             Load(state);
+            if (stored is not null)
+            {
+                state.CopyTo(Stream.Null);
+                stored.Complete();
+                if (SaveProof!.Differs(stored.Recorded))
+                {
+                    throw new InvalidDataException($"{GetType().Name} saves other values than it has loaded from the snapshot. {SaveProof.Advice}.");
+                }
+            }
         }
         catch
         {

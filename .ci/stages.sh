@@ -303,6 +303,9 @@ stage_windows() { check_sum "Windows under Wine" eng/check-platform windows; }
 stage arm64 root "build" "the same on the runtime for ARM64, under QEMU"
 stage_arm64() { check_sum "ARM64 under QEMU" eng/check-platform arm64; }
 
+stage tutorials root "build" "the commands of the tutorials print what their pages show"
+stage_tutorials() { check_sum "tutorials" eng/check-tutorials --no-build; }
+
 stage api-reference any "build" "the API reference renders without a warning or a broken link"
 stage_api_reference() { check "the API reference" eng/api-reference "$results/api"; }
 

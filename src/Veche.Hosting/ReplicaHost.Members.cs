@@ -1,6 +1,7 @@
 using Veche.Hosting.Peers;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Autopilot;
 using Veche.Replica.Peers;
 
 namespace Veche.Hosting;
@@ -8,6 +9,8 @@ namespace Veche.Hosting;
 /// <summary>Who may speak with whom.</summary>
 public sealed partial class ReplicaHost
 {
+    private const string RemovedMessage = "the member has been permanently removed from the cluster";
+
     internal IPeerRoster Roster => _storage.Roster;
 
     /// <summary>A number that was made together with this member's log, and is lost together with it. In memory it is another one in every process.</summary>
@@ -70,10 +73,43 @@ public sealed partial class ReplicaHost
     }
 
     internal void Leave(PeerVerdict verdict) => _life.Fail(new MemberExpelledException(
-        verdict,
-        verdict == PeerVerdict.Removed
-            ? "the member has been permanently removed from the cluster; the data-dir used by this member must be removed."
-            : Roster.LostLogMessage));
+        verdict, verdict == PeerVerdict.Removed ? $"{RemovedMessage}; the data-dir used by this member must be removed." : Roster.LostLogMessage));
+
+    /// <summary>True when the connection to a member goes to the address that is tried first, which is the stored one in a server.</summary>
+    internal bool IsConnectedAtFirstAddress(MemberId member) =>
+        _links.Find(member) is { IsConnected: true, Address: { } address } && address.Equals(_addresses.CandidatesOf(member).FirstOrDefault());
+
+    private byte[] DescribeHistory() => PeerRefusal.Write(View(Expulsion.None));
+
+    /// <summary>Autopilot looks for its own proof. Without it an operator decides, and must not be told to delete what may be the last copy.</summary>
+    private void OnRefused(PeerRefusal refusal)
+    {
+        if (_options.Autopilot is null && refusal.WhyKeep(View(Expulsion.None)) is { } warning)
+        {
+            string reason = refusal.Verdict == PeerVerdict.Removed ? $"{RemovedMessage}." : Roster.LostLogMessage;
+            _life.Fail(new MemberExpelledException(refusal.Verdict, $"{warning} As the other side sees it, {reason}"));
+        }
+        else
+        {
+            Expel(refusal.Verdict);
+        }
+    }
+
+    /// <summary>Only this leader knows what the member has acknowledged. After an election, nothing else would keep it from voting.</summary>
+    private void OnOlderCopy()
+    {
+        try
+        {
+            if (HasEntries())
+            {
+                _storage.Incarnation.Renounce();
+            }
+        }
+        finally
+        {
+            Expel(PeerVerdict.LostItsDisk);
+        }
+    }
 
     private bool HasEntries() => Status.LastIndex > 0;
 

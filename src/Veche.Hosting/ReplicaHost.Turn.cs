@@ -108,7 +108,7 @@ public sealed partial class ReplicaHost
 
         if (_output.HasLostEntries)
         {
-            Expel(PeerVerdict.LostItsDisk);
+            OnOlderCopy();
         }
 
         if (_output.SaveState)

@@ -103,16 +103,16 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _batcher = options.ProposalLingerMs > 0 ? new ProposalBatcher(_loop, options.ProposalLingerMs) : null;
         _administration = new AdministrationTable(_loop, _life, Clock, options.RequestTimeoutMs);
         var dialer = new PeerDialer(
-            options.Id, options.ClusterId, () => storage.Incarnation.Value, options.Tls, Math.Max(2 * options.ElectionTimeoutMs, 1000), Clock, _log, Expel)
+            options.Id, options.ClusterId, () => storage.Incarnation.Value, options.Tls, Math.Max(2 * options.ElectionTimeoutMs, 1000), Clock, _log, OnRefused)
         {
             Identities = () => Roster.Tell(HasEntries()),
         };
         _addresses = new AddressBook<DnsEndPoint>(Roster.AddressesOf);
         _links = new PeerLinks(options, Roster, _addresses, dialer, _loop, _metrics, HasEntries);
         _probes = new MemberProbes(this, options, Roster, dialer);
-        _removal = new RemovalWatch(this, options, _probes, _life, () => Expel(PeerVerdict.Removed));
+        _removal = new RemovalWatch(this, options, _probes, _life, OnRefused);
         var peerCalls = new PeerCalls(calls);
-        peerCalls.Add(new MembershipCallHandler(this, _probes, _links, Roster, _life).Call);
+        peerCalls.Add(new MembershipCallHandler(this, _probes, _links, Roster, _life, DescribeHistory).Call);
         Activator = stateMachine.Unwrapped is TypedStateMachine typed && !options.IsWitness ? new CodeActivator(this, typed, options, _log) : null;
         _agreement = options.IsWitness || stateMachine.HashesItself ? null : new StateAgreement(this, stateMachine, storage, _log, _life);
         peerCalls.Add([Activator?.ToPeerCall(), _agreement?.ToPeerCall(), options.Autopilot?.ToPeerCall(), .. options.Calls]);
@@ -147,6 +147,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
             OtherFounders = OnOtherFounders,
             Admit = Roster.Admit,
             Introduce = Introduce,
+            History = DescribeHistory,
         };
     }
 

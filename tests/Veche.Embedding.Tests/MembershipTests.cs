@@ -152,6 +152,7 @@ public sealed class MembershipTests
         await cluster[1].RemoveMemberAsync(2);
         Assert.Contains("needs a new id", await RefusalAsync(() => cluster[1].AddMemberAsync(2, cluster.AddressOf(2))), StringComparison.Ordinal);
         await ManualHosts.AdvanceUntilAsync(cluster[2].Host, () => cluster[2].Failure is MemberExpelledException);
+        Assert.DoesNotContain("two-histories", cluster[2].Failure!.Message, StringComparison.Ordinal);
 
         await cluster.CrashAsync(1);
         await cluster.StartAsync(1);

@@ -101,6 +101,30 @@ public sealed class RecoveryTests : IAsyncDisposable
         await Bank.AssertBalanceAsync(_cluster, 101, 1, 4);
     }
 
+    [Fact]
+    public async Task A_member_that_returns_after_a_forced_start_is_told_to_keep_what_that_lacks()
+    {
+        await Bank.StartAsync(_cluster);
+        await _cluster.CrashAsync(1);
+        await _cluster.LeaderAsync();
+        await _cluster[2].ProposeAsync(new Deposit(1));
+        await _cluster.CrashAsync(2, 3);
+        _cluster.BeforeStart = static replica => Task.Run(replica.ForceNewCluster);
+        await _cluster.StartAsync(1);
+        await Bank.AssertBalanceAsync(_cluster, 100, 1);
+
+        _cluster.BeforeStart = static _ => Task.CompletedTask;
+        await _cluster.StartAsync(2);
+        while (_cluster[1].Host.Status.CommitIndex <= _cluster[2].Host.Status.LastIndex)
+        {
+            // A member takes the word only of one that is further ahead.
+            await _cluster[1].ProposeAsync(new Deposit(1));
+        }
+
+        await ManualHosts.AdvanceUntilAsync(_cluster[2].Host, () => _cluster[2].Failure is not null);
+        Assert.Matches("Do not delete .* This member has the state of entry .* The other has the state of entry", _cluster[2].Failure!.Message);
+    }
+
     private static async Task AssertFailsAsync<TException>(string reason, Func<Task> call)
         where TException : Exception => Assert.Contains(reason, (await Assert.ThrowsAsync<TException>(call)).Message, StringComparison.Ordinal);
 

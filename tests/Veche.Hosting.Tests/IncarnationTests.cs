@@ -57,6 +57,34 @@ public sealed class IncarnationTests : IDisposable
     }
 
     [Fact]
+    public async Task An_older_copy_that_a_leader_has_recognized_is_refused_after_that_leader_too()
+    {
+        await using var cluster = new HostCluster(2, _directory);
+        (string own, string copy) = (Path.Combine(_directory, "2"), Path.Combine(_directory, "copy"));
+        cluster.Start(1);
+        cluster.Start(2);
+        await cluster.ElectAsync();
+        await cluster.StopAsync(2);
+        Directory.CreateDirectory(copy);
+        Array.ForEach(Directory.GetFiles(own), file => File.Copy(file, Path.Combine(copy, Path.GetFileName(file))));
+        cluster.Start(2);
+        await cluster[1].ProposeAsync(Adder.Add(1));
+        await cluster.StopAsync(2);
+        Directory.Delete(own, recursive: true);
+        Directory.Move(copy, own);
+        ReplicaHost older = cluster.Start(2);
+        await UntilAsync(() => older.Failure is not null);
+
+        await cluster.StopAsync(2);
+        await cluster.StopAsync(1);
+        cluster.Start(1);
+        ReplicaHost again = cluster.Start(2);
+        Assert.NotEqual(older.Incarnation, again.Incarnation);
+        await UntilAsync(() => again.Failure is not null);
+        Assert.Equal(PeerVerdict.LostItsDisk, Assert.IsType<MemberExpelledException>(again.Failure).Verdict);
+    }
+
+    [Fact]
     public void A_process_numbers_on_above_the_one_before_though_the_clock_was_set_back()
     {
         var disk = new MemoryDisk(canCrash: true);

@@ -62,7 +62,9 @@ internal sealed class AutopilotFiles(string? directory, IReadOnlyCollection<stri
         byte[] bytes = File.ReadAllBytes(path);
         if (bytes.Length < sizeof(uint) || BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(^4..)) != Checksum.Crc32C(bytes.AsSpan(..^4)))
         {
-            throw new IOException($"{path} is damaged. Start this process with an empty data directory while the other members run: they replace it.");
+            throw new IOException(
+                $"{path} is damaged. If the other members have a leader, move the data directory away and start again: they replace this process. "
+                + "Otherwise it may hold the last copy: start it without autopilot.");
         }
 
         using var reader = new BinaryReader(new MemoryStream(bytes));

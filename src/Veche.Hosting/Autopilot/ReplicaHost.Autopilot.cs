@@ -58,7 +58,8 @@ public sealed partial class ReplicaHost
 
     private string Summarize(MemberStatus status, MemberAddress[] members)
     {
-        string revision = _options.Revision is { } read ? $"revision {read()}" : $"the state of entry {status.AppliedIndex}";
+        // A restore may skip a billion revisions, and would look like the side that has more. Its log begins at entry 1.
+        string revision = _options.Revision is { } read ? $"revision {read()} at log entry {status.AppliedIndex}" : $"the state of entry {status.AppliedIndex}";
         string later = status.LastIndex > status.AppliedIndex ? $" plus {status.LastIndex - status.AppliedIndex} log entries that may be later writes" : string.Empty;
         string voters = AutopilotStep.List(members.Where(member => status.Configuration.IsVoter(member.Id)).Select(static member => member.Address));
         string data = _storage.LastWritten is { } time ? string.Create(CultureInfo.InvariantCulture, $"on a log last written {time:u}") : "without a log";

@@ -51,8 +51,7 @@ internal sealed class Incarnation
             }
         }
 
-        RandomNumberGenerator.Fill(bytes.AsSpan(0, 8));
-        ulong value = LogIncarnation.New(BinaryPrimitives.ReadUInt64LittleEndian(bytes)).Value;
+        ulong value = Draw();
         Write(disk, value, established: false);
         return new Incarnation(disk, value, numbersByClock);
     }
@@ -69,6 +68,11 @@ internal sealed class Incarnation
 
     /// <summary>From now on the member never again counts as one that has not begun.</summary>
     public void MarkEstablished() => Write(_disk, Value, established: true);
+
+    /// <summary>The log is an older copy. From its next start it has another number, so every peer refuses it like one that has lost its disk.</summary>
+    public void Renounce() => Write(_disk, Draw(), established: true);
+
+    private static ulong Draw() => LogIncarnation.New(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)))).Value;
 
     private static void Write(IDisk disk, ulong value, bool established)
     {

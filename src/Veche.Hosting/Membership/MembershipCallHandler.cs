@@ -5,7 +5,7 @@ using Veche.Replica;
 namespace Veche.Hosting;
 
 /// <summary>Answers <see cref="MembershipCalls"/>. At the leader it takes one step for each request.</summary>
-internal sealed class MembershipCallHandler(IReplicaHost host, MemberProbes probes, PeerLinks links, IPeerRoster roster, Lifetime life)
+internal sealed class MembershipCallHandler(IReplicaHost host, MemberProbes probes, PeerLinks links, IPeerRoster roster, Lifetime life, Func<byte[]> history)
 {
     public PeerCall Call => new(MembershipCalls.ViewRequest, HandleAsync);
 
@@ -23,7 +23,7 @@ internal sealed class MembershipCallHandler(IReplicaHost host, MemberProbes prob
         // A member on an older copy of its directory may never have known the caller.
         MemberStatus status = host.Status;
         bool excludesCaller = status.IsConfigurationCommitted && !status.Configuration.Contains(from) && roster.IsRemoved(from);
-        return MembershipCalls.Write(new MembershipView(status.CommitIndex, status.AppliedIndex, excludesCaller));
+        return MembershipCalls.Write(new MembershipView(status.CommitIndex, status.AppliedIndex, excludesCaller) { History = excludesCaller ? history() : [] });
     }
 
     private async Task<StepResult> TryStepAsync(MembershipGoal goal, bool mayHaveBegun, CancellationToken cancellationToken)

@@ -31,7 +31,11 @@ internal sealed record StepResult(StepStatus Status, string Detail = "");
 /// <param name="CommitIndex">Its commit index.</param>
 /// <param name="AppliedIndex">Its applied index.</param>
 /// <param name="ExcludesCaller">Its configuration is committed, and the caller was removed from it.</param>
-internal sealed record MembershipView(long CommitIndex, long AppliedIndex, bool ExcludesCaller);
+internal sealed record MembershipView(long CommitIndex, long AppliedIndex, bool ExcludesCaller)
+{
+    /// <summary>For a caller that is excluded: see <see cref="Peers.PeerRefusal"/>. Empty from an earlier release.</summary>
+    public ReadOnlyMemory<byte> History { get; init; }
+}
 
 /// <summary>
 /// The calls between members about membership. They travel as ordinary calls, which every version carries, and begin with a magic number that sets them apart
@@ -74,10 +78,11 @@ internal static class MembershipCalls
         writer.Write(view.CommitIndex);
         writer.Write(view.AppliedIndex);
         writer.Write(view.ExcludesCaller);
+        writer.Write(view.History.Span);
     });
 
-    public static MembershipView ReadView(ReadOnlyMemory<byte> answer) =>
-        Read(BodyOf(answer), static reader => new MembershipView(reader.ReadInt64(), reader.ReadInt64(), reader.ReadBoolean()));
+    public static MembershipView ReadView(ReadOnlyMemory<byte> answer) => Read(BodyOf(answer), reader =>
+        new MembershipView(reader.ReadInt64(), reader.ReadInt64(), reader.ReadBoolean()) { History = reader.ReadBytes(answer.Length) });
 
     /// <summary>At an older version the application's own handler answers, with anything; it may also echo the request.</summary>
     private static ReadOnlyMemory<byte> BodyOf(ReadOnlyMemory<byte> answer) => answer.Span.StartsWith(Magic) && answer.Length > Magic.Length

@@ -1,3 +1,4 @@
+using Veche.Hosting.Peers;
 using Veche.Raft;
 
 namespace Veche.Hosting;
@@ -6,7 +7,7 @@ namespace Veche.Hosting;
 /// A leader stops sending to a member that it removes, so that member only sees that it has no leader. It then asks the others whether it is still one of
 /// them. This also works for a member that was down when it was removed.
 /// </summary>
-internal sealed class RemovalWatch(IReplicaHost host, ReplicaHostOptions options, MemberProbes probes, Lifetime life, Action removed)
+internal sealed class RemovalWatch(IReplicaHost host, ReplicaHostOptions options, MemberProbes probes, Lifetime life, Action<PeerRefusal> removed)
 {
     private long _askedAtNs = MonotonicClock.Read();
 
@@ -29,7 +30,7 @@ internal sealed class RemovalWatch(IReplicaHost host, ReplicaHostOptions options
         // A member that is further behind may just not know yet that this one was added.
         if (await probes.ViewOfAsync(other, CancellationToken.None).ConfigureAwait(false) is { ExcludesCaller: true } view && view.CommitIndex > memberAtIndex)
         {
-            removed();
+            removed(new PeerRefusal(PeerVerdict.Removed, $"member {other.Value}").WithHistory(view.History));
         }
     }
 }

@@ -10,7 +10,7 @@ namespace Veche.Hosting.Peers;
 
 /// <summary>Opens connections to other members and greets them.</summary>
 internal sealed class PeerDialer(
-    MemberId self, ulong clusterId, Func<ulong> incarnation, PeerTls? tls, int stuckAfterMs, MemberClock clock, IPeerLog log, Action<PeerVerdict> expelled)
+    MemberId self, ulong clusterId, Func<ulong> incarnation, PeerTls? tls, int stuckAfterMs, MemberClock clock, IPeerLog log, Action<PeerRefusal> expelled)
 {
     private const int SnapshotStuckAfterMs = 30_000;
 
@@ -53,7 +53,9 @@ internal sealed class PeerDialer(
             {
                 if (answer is HandshakeStatus.Removed or HandshakeStatus.LostItsDisk)
                 {
-                    expelled(answer == HandshakeStatus.Removed ? PeerVerdict.Removed : PeerVerdict.LostItsDisk);
+                    var refusal = new PeerRefusal(
+                        answer == HandshakeStatus.Removed ? PeerVerdict.Removed : PeerVerdict.LostItsDisk, SocketFileEndPoint.NameOf(address));
+                    expelled(await refusal.ReadHistoryAsync(stream, address, timeout.Token).ConfigureAwait(false));
                 }
 
                 throw new PeerRefusedException(answer, $"{SocketFileEndPoint.NameOf(address)} refused the connection: {Handshake.Explain(answer)}");

@@ -56,6 +56,9 @@ internal sealed class PeerListener : IAsyncDisposable
     /// <summary>What this member tells a leader that wants to add it.</summary>
     public Func<Handshake, ReadOnlyMemory<byte>>? Introduce { get; init; }
 
+    /// <summary>What this member tells a peer whose id it refuses: see <see cref="PeerRefusal"/>.</summary>
+    public Func<byte[]>? History { get; init; }
+
     /// <summary>What a process tells autopilot's peers before its own autopilot runs.</summary>
     public Func<byte[]>? WaitingReport { get; init; }
 
@@ -337,6 +340,11 @@ internal sealed class PeerListener : IAsyncDisposable
         if (status != HandshakeStatus.Welcome)
         {
             _log.PeerRefused(remote, $"its handshake was answered with {status}");
+            if (status is HandshakeStatus.Removed or HandshakeStatus.LostItsDisk && History is not null)
+            {
+                await DescribeAsync(stream, History()).ConfigureAwait(false);
+            }
+
             return null;
         }
 

@@ -118,12 +118,13 @@ internal static class AutopilotStart
         // The log goes aside with the id if autopilot made both. Any other log is not autopilot's to touch.
         if (!options.Memory && DataDirectory.HasLog(options) && known.Phase != AutopilotPhase.Member)
         {
-            throw new ServerStartException($"{options.DataDirectory} has a log and no identity.json. Start it without autopilot, or empty it");
+            throw new ServerStartException($"{options.DataDirectory} has a log and no identity.json. Start it without autopilot, or move it away");
         }
 
         MemberIdentification.CheckFlags(options);
         return options.ForceNewCluster
-            ? throw new ServerStartException($"--force-new-cluster continues from a member's data, and {options.DataDirectory} has none. Use a member that has")
+            ? throw new ServerStartException($"--force-new-cluster continues from a member's data, and {options.DataDirectory} has none. "
+                + "Use a member that has, or remove that setting to let this process join a cluster")
             : null;
     }
 

@@ -57,7 +57,9 @@ internal static class TwinCheck
         bool isBeside = options.InitialCluster.Any(listed => listed.Name == self.Name && self.PeerUrls.Contains(Urls.Plain(listed.PeerUrl)));
         if (isAnothers || isBeside)
         {
-            throw new ServerStartException($"{options.DataDirectory} holds the data of member {self.Name} ({id}), and this one is started as {options.Name}, which is another member. Each member needs its own directory: start {options.Name} with its own, or, if that is lost, remove it, add it again and start with an empty one (etcdctl member remove, etcdctl member add)");
+            throw new ServerStartException($"{options.DataDirectory} holds the data of member {self.Name} ({id}), and this one is started as {options.Name}, which is another member. "
+                + $"Each member needs its own directory. If directories were swapped, swap them back; do not delete this one unless {self.Name} runs on its own. "
+                + $"If that of {options.Name} is lost, remove {options.Name}, add it again and start with an empty one (etcdctl member remove, etcdctl member add)");
         }
     }
 

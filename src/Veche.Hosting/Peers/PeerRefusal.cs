@@ -1,0 +1,71 @@
+using System.Net;
+using Veche.Replica.Autopilot;
+using Veche.Replica.Forks;
+
+namespace Veche.Hosting.Peers;
+
+/// <summary>
+/// A peer does not accept this member's id. It may be of another history, so it describes its own: after the handshake's answer, or in a
+/// <see cref="MembershipView"/>. Earlier releases neither send nor read that, and later ones may append fields.
+/// </summary>
+/// <param name="Verdict">Why.</param>
+/// <param name="Peer">Its address or id, for an operator.</param>
+internal sealed record PeerRefusal(PeerVerdict Verdict, string Peer)
+{
+    private Lineage Lineage { get; init; } = Lineage.Empty;
+
+    private long CommitIndex { get; init; }
+
+    private string Summary { get; init; } = "a state that it does not describe";
+
+    public static byte[] Write(MemberView own)
+    {
+        using var bytes = new MemoryStream();
+        using var writer = new BinaryWriter(bytes);
+        byte[] lineage = own.Lineage.Write();
+        writer.Write((ushort)lineage.Length);
+        writer.Write(lineage);
+        writer.Write(own.CommitIndex);
+        writer.Write(own.Summary);
+        return bytes.ToArray();
+    }
+
+    /// <summary>Adds what the peer has written. When that is empty or cut short, nothing is proved of its history.</summary>
+    public PeerRefusal WithHistory(ReadOnlyMemory<byte> bytes)
+    {
+        using var reader = new BinaryReader(new MemoryStream(bytes.ToArray()));
+        try
+        {
+            return this with
+            {
+                Lineage = Lineage.TryRead(reader.ReadBytes(reader.ReadUInt16())) ?? Lineage.Empty,
+                CommitIndex = reader.ReadInt64(),
+                Summary = reader.ReadString(),
+            };
+        }
+        catch (Exception exception) when (exception is IOException or FormatException)
+        {
+            return this;
+        }
+    }
+
+    public async Task<PeerRefusal> ReadHistoryAsync(Stream stream, DnsEndPoint address, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return WithHistory(await ClusterQuery.ReadAsync(stream, address, cancellationToken).ConfigureAwait(false));
+        }
+        catch (IOException)
+        {
+            // An earlier release closes the connection.
+            return this;
+        }
+    }
+
+    /// <summary>Shows both sides, and advises neither. Null when the peer has committed every entry of this member.</summary>
+    public string? WhyKeep(MemberView own) => new StoppedLog(own.Lineage, own.LastIndex).IsContainedIn(Lineage, CommitIndex)
+        ? null
+        : $"{Peer} refuses this member, and may lack writes that this member has, as after a forced start or a restore. Do not delete this member's data. "
+            + $"This member has {own.Summary}. The other has {Summary}. To keep this side, stop the other and start this member again. To keep the other, "
+            + "move this member's directory away, and write back what is missing. See docs/runbooks.md#two-histories.";
+}

@@ -30,7 +30,7 @@ internal static class Checkup
             OfAll(Elections), OfAnswers(Versions), OfAll(Clocks), OfAll(RoundTrips), OfAll(DiskLatency), OfAll(DiskSpace), OfAll(Quota), OfAll(History),
             OfAll(OpenFiles), OfAll(Overload), SecurityChecks.ClientEncryption(patient), SecurityChecks.PeerEncryption(patient),
             SecurityChecks.Certificates(patient), SecurityChecks.Users(patient), BackupCheck.Of(patient), OfAll(WeakWrites), OfAll(ForceSetting),
-            .. StandbyCheck.Of(patient), .. Autopilot(patient), .. KeptCopies(patient),
+            .. StandbyCheck.Of(patient), .. Autopilot(patient), .. KeptCopies(patient), .. Addresses(patient),
         ];
     }
 
@@ -85,6 +85,8 @@ internal static class Checkup
                 resize ?? "add two more with `veche member add`"),
             _ when failed > 0 => new Finding(
                 "size", Verdict.Look, $"{voters.Length} members vote; {ClusterSummary.Of(statuses).Text}", "see the line on members"),
+            _ when MovedMembers.MissingLink(voters) is not null => new Finding(
+                "size", Verdict.Wrong, $"{voters.Length} members vote; {ClusterSummary.Of(statuses).Text}", "see the lines on addresses"),
             _ when mayFail < voters.Length - Math.Max(commit, election) =>
                 new Finding("size", Verdict.Look, $"{tolerance}: too few of them may lead", "give more of them a priority above 0"),
             _ when voters.Length % 2 == 0 && commit == election =>
@@ -115,6 +117,9 @@ internal static class Checkup
         from path in member.Status.More?.Autopilot?.KeptCopies ?? []
         select new Finding(
             "copies", Verdict.Look, $"{member.Status.Name} keeps {path}, which may hold writes that the cluster lacks", "see docs/runbooks.md#a-copy-is-kept");
+
+    private static IEnumerable<Finding> Addresses(Patient patient) => MovedMembers.Of([.. patient.Members.Select(static member => member.Status)])
+        .Select(static moved => new Finding("addresses", Verdict.Look, MovedMembers.Describe(moved), MovedMembers.Advise(moved)));
 
     private static Finding Zones(Patient patient)
     {

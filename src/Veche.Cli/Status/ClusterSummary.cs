@@ -33,6 +33,7 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
             : healthy < commit || voters.Any(static status => status is { IsLeader: true, More.Condition.Length: > 0 }) ? (false, WhatIsWrong(voters))
             : healthy < elect ? (true, "writes continue only while this leader lives: no other member can be elected")
             : healthy == Math.Max(commit, elect) ? (true, "not one more may fail")
+            : MovedMembers.MissingLink(voters) is { } missing ? (true, $"it is unknown whether one more may fail, because {missing}")
             : mayFail <= 0 ? (true, "the leader must not fail: the other members have priority 0, or lack writes of which a witness knows")
             : (true, $"{mayFail} more may fail");
         string quorums = elect == commit ? $"quorum {commit}" : $"quorum {commit}, {elect} to elect a leader";
@@ -106,7 +107,8 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
         IEnumerable<string> sides = statuses.Where(static status => status.More is { History.Length: > 0 })
             .Select(static status => $"  {status.Endpoint} has {Server.SafeText.Escape(status.More!.History)}");
         return string.Join('\n', sides.Prepend("these members have two histories, and each may have writes that the other lacks:")
-            .Append("To keep either, see docs/runbooks.md#two-histories"));
+            .Append("To keep either, stop each member of the other and keep its directory, or with autopilot run `veche autopilot leave --data-dir DIR` there. "
+                + "See docs/runbooks.md#two-histories"));
     }
 
     private static string? WhyUnknown(IReadOnlyList<EndpointStatus> statuses) =>

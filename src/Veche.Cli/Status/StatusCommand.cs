@@ -37,9 +37,18 @@ internal static class StatusCommand
             default:
                 context.Output.Write(StatusRows.ToTable(StatusRows.ToRows(found), context.Output.Width));
                 ClusterSummary.CertificateWarningsOf(found).ToList().ForEach(context.Output.WriteLine);
-                foreach (StatusRow row in StatusRows.ToRows(EndpointStatus.MembersOf(found)).Where(static row => row.ReplicationLag is { Seconds: > 0 }))
+
+                // A member of another history is not behind this leader: it may have more.
+                bool isOneCluster = !EndpointStatus.AreOfSeveralClusters(found);
+                EndpointStatus[] members = EndpointStatus.MembersOf(found);
+                foreach (StatusRow row in StatusRows.ToRows(members).Where(row => isOneCluster && row.ReplicationLag is { Seconds: > 0 }))
                 {
                     context.Output.WriteLine($"{(row.Name == "-" ? row.Id : row.Name)} is behind the leader by {row.ReplicationLag}");
+                }
+
+                foreach (EndpointStatus moved in MovedMembers.Of(isOneCluster ? members : []))
+                {
+                    context.Output.WriteLine($"{MovedMembers.Describe(moved)}: {MovedMembers.Advise(moved)}");
                 }
 
                 context.Output.WriteLine(summary.Text);

@@ -39,8 +39,12 @@ internal sealed class MembershipFollower(MemberContext member, MemberDirectory d
     {
         IEnumerable<DnsEndPoint> known = member.Roster.PeerUrlsOf(id, member.Identity.InitialUrlOf(id)).Select(PeerUrls.EndpointOf);
 
-        // A member that was moved while it was down has its new address in its flags alone.
-        return id == member.Identity.Self ? known.Concat(member.Options.AdvertisePeerUrls.Take(1).Select(Urls.ToPeer)) : known;
+        // Members that were moved while they were down have their new addresses in the flags alone. When all have moved, no leader can store them.
+        string? name = member.Roster.Find(id)?.Name ?? member.Identity.Members.FirstOrDefault(founder => founder.Id == id)?.Name;
+        IEnumerable<Uri> flagged = id == member.Identity.Self
+            ? member.Options.AdvertisePeerUrls
+            : member.Options.InitialCluster.Where(listed => listed.Name == name).Select(static listed => listed.PeerUrl);
+        return known.Concat(flagged.Take(1).Select(Urls.ToPeer));
     }
 
     /// <summary>The store keeps the addresses, so they move from the configuration into the entry's context.</summary>

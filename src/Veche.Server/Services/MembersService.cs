@@ -108,6 +108,17 @@ internal sealed class MembersService(
         };
     }
 
+    private void DescribeLinks(Configuration configuration, DescribeReply reply)
+    {
+        if (member.Host is ReplicaHost host)
+        {
+            MemberId[] others = [.. configuration.AllMembers.Where(id => id != host.Id)];
+            reply.AdvertisedPeerUrls.AddRange(member.Options.AdvertisePeerUrls.Select(Urls.Plain));
+            reply.Disconnected.AddRange(others.Where(id => !host.IsConnected(id)).Select(static id => id.Value));
+            reply.NotAtPeerUrl.AddRange(others.Where(id => !host.IsConnectedAtFirstAddress(id)).Select(static id => id.Value));
+        }
+    }
+
     private DescribeReply DescribeHere()
     {
         MemberStatus status = member.Host.Status;
@@ -131,6 +142,7 @@ internal sealed class MembersService(
         }
 
         MemberHistory.Describe(member, reply);
+        DescribeLinks(configuration, reply);
         MemberExposure.Describe(member.Options, reply);
         reply.Ailments.AddRange(Enum.GetValues<Ailments>()
             .Where(ailment => ailment != Ailments.None && status.Ailments.HasFlag(ailment))

@@ -37,6 +37,8 @@ public sealed class KeptCopyTests : IDisposable
         Assert.Contains("a member runs on", (await Run.CommandAsync(extract)).Error, StringComparison.Ordinal);
         Assert.True(Server.Membership.MemberHistory.AreForked(HistoryOf(given), HistoryOf(live)));
         Assert.False(Server.Membership.MemberHistory.AreForked(HistoryOf(given), shared));
+        Ended status = await Run.CommandAsync("status", $"--endpoints={given.ClientAddresses[0]},{live.ClientAddresses[0]}");
+        Assert.Contains("several processes answer under one member id", status.Output, StringComparison.Ordinal);
         await given.DisposeAsync();
 
         // As after a crash, its writes are only in its log.

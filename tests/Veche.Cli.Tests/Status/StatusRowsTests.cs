@@ -46,6 +46,26 @@ public sealed class StatusRowsTests
         Assert.Equal("0 of 3 healthy, quorum 2: there is a leader, but writes make no progress: the column health says why", summary.Text);
     }
 
+    [Theory]
+    [InlineData("http://new:2380", true, true, 1, "it is unknown whether one more may fail, because m2 does not reach m3")]
+    [InlineData("http://new:2380", true, false, 1, "1 more may fail")]
+    [InlineData("http://localhost:2380", false, false, 0, "1 more may fail")]
+    [InlineData("http://m3:2380", true, false, 0, "1 more may fail")]
+    public void A_moved_member_is_named_and_may_cost_the_tolerance(string advertised, bool isFoundElsewhere, bool isCutOff, int named, string verdict)
+    {
+        EndpointStatus[] statuses = [.. ((ulong[])[1, 2, 3]).Select(id =>
+        {
+            EndpointStatus status = Healthy($"http://m{id}");
+            status.Response!.Header.MemberId = id;
+            var more = new DescribeReply { Self = id, AdvertisedPeerUrls = { id == 3 ? advertised : $"http://m{id}:2380" } };
+            more.NotAtPeerUrl.AddRange(id == 2 && isFoundElsewhere ? [3] : []);
+            more.Disconnected.AddRange(id == 2 && isCutOff ? [3] : []);
+            return status with { Member = new Member { ID = id, Name = $"m{id}", PeerURLs = { $"http://m{id}:2380" } }, More = more };
+        })];
+        Assert.Equal($"3 of 3 healthy, quorum 2: {verdict}", ClusterSummary.Of(statuses).Text);
+        Assert.Equal(named, MovedMembers.Of(statuses).Count());
+    }
+
     [Fact]
     public void Members_that_are_behind_in_an_upgrade_are_named()
     {

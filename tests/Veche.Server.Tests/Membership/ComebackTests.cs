@@ -109,15 +109,59 @@ public sealed class ComebackTests : SocketClusterTests
     }
 
     [Fact]
-    public async Task A_member_from_before_a_forced_start_is_told_to_stop()
+    public async Task A_member_from_before_a_forced_start_is_told_to_stop_and_to_keep_its_data()
     {
         await FoundAsync(3);
-        await CrashAsync("m0", "m1", "m2");
+        await StopAsync("m0");
+        await PutAsync("m1", "only the others have this");
+        await CrashAsync("m1", "m2");
         await RestartAsync("m0", static options => options with { ForceNewCluster = true });
         VecheServer old = await RestartAsync("m1");
-        Assert.Equal(PeerVerdict.Removed, Assert.IsType<MemberExpelledException>(await old.Failure).Verdict);
+        var reason = Assert.IsType<MemberExpelledException>(await old.Failure);
+        Assert.Equal(PeerVerdict.Removed, reason.Verdict);
+        Assert.Matches("Do not delete .* This member has revision .* the voters .* The other has revision 1 .* the voters .*#two-histories", reason.Message);
+        Assert.DoesNotContain("must be removed", reason.Message, StringComparison.Ordinal);
         await PutAsync("m0", "after");
         Assert.Single(Servers["m0"].Status.Configuration.AllMembers);
+    }
+
+    [Fact]
+    public async Task A_removed_member_may_delete_its_data_when_the_peer_that_refuses_it_has_all_of_it()
+    {
+        await FoundAsync(3);
+        await PutAsync("m2", "before");
+        ulong id = Servers["m2"].MemberId.Value;
+        await StopAsync("m2");
+        await PutAsync("m0", "after");
+        await ChangeAsync("m0", members => members.MemberRemoveAsync(new MemberRemoveRequest { ID = id }).ResponseAsync);
+        await UntilAsync(() => Servers.Values.All(server => server.Member.Store.RemovedMembers.Contains(id)));
+        VecheServer removed = await RestartAsync("m2");
+        Assert.EndsWith("the data-dir used by this member must be removed.", (await removed.Failure).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Members_that_all_return_at_new_addresses_find_each_other_by_their_flags_and_say_so()
+    {
+        await FoundAsync(2);
+        await PutAsync("m0", "before");
+        await StopAsync("m0");
+        await StopAsync("m1");
+        (string Name, Uri Url)[] moved = [("m0", Places(4)[2].Url), ("m1", Places(4)[3].Url)];
+        await StartAsync("m0", moved);
+        await StartAsync("m1", moved);
+        await PutAsync("m0", "after");
+        Assert.Equal(["after", "before"], await KeysAsync("m1"));
+
+        var tool = new Api.Members.Members.MembersClient(ChannelTo("m0"));
+        ulong other = Servers["m1"].MemberId.Value;
+        Api.Members.DescribeReply described = await tool.DescribeAsync(new Api.Members.DescribeRequest());
+        Assert.Equal([Urls.Plain(moved[0].Url)], described.AdvertisedPeerUrls);
+        Assert.Equal([other], described.NotAtPeerUrl);
+        Assert.Empty(described.Disconnected);
+
+        await ChangeAsync("m0", members => members.MemberUpdateAsync(new MemberUpdateRequest { ID = other, PeerURLs = { Urls.Plain(moved[1].Url) } }).ResponseAsync);
+        await KeysAsync("m0");
+        Assert.Empty((await tool.DescribeAsync(new Api.Members.DescribeRequest())).NotAtPeerUrl);
     }
 
     [Fact]

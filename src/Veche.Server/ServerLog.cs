@@ -168,7 +168,7 @@ internal sealed partial class ServerLog(ILogger logger)
     [LoggerMessage(
         EventId = 830,
         Level = LogLevel.Warning,
-        Message = "revisions {First} to {Last} are rolled back, since the new primary lacks them; kept in {File} (veche rollback show)")]
+        Message = "revisions {First} to {Last} are rolled back, since the primary may lack them; kept in {File} (veche rollback show)")]
     private static partial void Superseded(ILogger logger, long first, long last, string file);
 
     public void Superseded(long first, long last, string file) => Superseded(logger, first, last, file);

@@ -74,6 +74,11 @@ public sealed partial class KeyValueStore
         {
             RollingBack?.Invoke(_standby.RollbackAfter);
         }
+        else if (_standby is { Role: ClusterRole.Standby, Source.MayReplace: true } && CurrentRevision > FirstRevision)
+        {
+            // An operator has asked for this copy. Nothing proves that the source has any of these revisions: a restored one may look merely compacted.
+            RollingBack?.Invoke(FirstRevision);
+        }
 
         using MemoryStream image = _standbyWriter.ImageWithoutData(_standby, at);
         Restore(image, at);

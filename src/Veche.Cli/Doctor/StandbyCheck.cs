@@ -24,7 +24,7 @@ internal static class StandbyCheck
             yield return new Finding(
                 "rollback files",
                 Verdict.Look,
-                $"writes that the new primary lacks are kept at {string.Join(", ", keepers)}",
+                $"writes that the primary may lack are kept at {string.Join(", ", keepers)}",
                 "`veche rollback list` shows them there; reapply what is needed, and delete the files");
         }
     }

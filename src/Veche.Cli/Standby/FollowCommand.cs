@@ -33,7 +33,7 @@ internal static class FollowCommand
     private static readonly Option<string?> ClusterId = new("--source-cluster-id") { Description = "Refuse a source with another cluster id (hexadecimal)." };
     private static readonly Option<bool> CopyAgain = new("--copy-again")
     {
-        Description = "Replace this standby's data with a new copy. Without --source or --archive, from its present source.",
+        Description = "Replace this standby's data with a new copy, after saving it in rollback files. Without --source or --archive, from its present source.",
     };
 
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Run the checks, and change nothing." };

@@ -50,7 +50,14 @@ internal sealed class SiteMember(StandbyScenario world, Site site, MemberHost ho
             }
         }
 
-        _store.RollingBack = forkRevision => world.Judge.RollsBack(this, forkRevision);
+        _store.RollingBack = forkRevision =>
+        {
+            // The judge knows the files of a superseded cluster. A standby that is copied again by hand saves all that it has, without a fork.
+            if (Store.Standby.RollbackAfter > 0)
+            {
+                world.Judge.RollsBack(this, forkRevision);
+            }
+        };
         return _store;
     }
 

@@ -8,7 +8,7 @@ public static class SourceChecks
 {
     /// <summary>What to do when the two clusters differ. The standby may have the only good copy.</summary>
     public const string ChooseASide = "If the source has lost data, 'veche standby promote --force' keeps this cluster's. "
-        + "If it was restored on purpose, 'veche standby follow --copy-again' discards this cluster's";
+        + "If it was restored on purpose, 'veche standby follow --copy-again' moves this cluster's to rollback files";
 
     internal const string HistoryDiffers = $"the source's history differs from this cluster's. {ChooseASide}";
 
@@ -120,7 +120,7 @@ public static class SourceChecks
     };
 
     private static string IfRestored(SourceReport report) => "If it is the restored source, 'veche standby promote --force' keeps this cluster's data, and "
-        + $"'veche standby follow --copy-again --source-cluster-id {report.ClusterId:x}', with --source if that has changed, discards it";
+        + $"'veche standby follow --copy-again --source-cluster-id {report.ClusterId:x}', with --source if that has changed, moves it to rollback files";
 
     /// <summary>Why the source's next revision does not follow this cluster's; null when it does.</summary>
     internal static string? CannotContinue(SourceReport own, SourceReport report) =>

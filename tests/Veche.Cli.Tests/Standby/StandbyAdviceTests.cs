@@ -14,7 +14,8 @@ public sealed class StandbyAdviceTests
     [InlineData(true)]
     public async Task A_restored_source_stops_its_standby_until_it_is_copied_again(bool hasNewToken)
     {
-        await using var sites = new Sites(await Clusters.StartAsync(new TestClusterOptions { OnDisk = true }), await Clusters.StartAsync());
+        var onDisk = new TestClusterOptions { OnDisk = true };
+        await using var sites = new Sites(await Clusters.StartAsync(onDisk), await Clusters.StartAsync(onDisk));
         await MustAsync(sites.A, "put k v");
         await sites.FollowAsync();
         var watches = new Watch.WatchClient(sites.B.Members[0].Connect());
@@ -43,6 +44,8 @@ public sealed class StandbyAdviceTests
         Assert.Contains($"\nveche_cluster_standby_broken {(hasNewToken ? 0 : 1)}", (await GetAsync(sites.A, "/metrics")).Body, StringComparison.Ordinal);
         await MustAsync(sites.B, await AdviceOfAsync(sites.B, "standby status", "standby follow --copy-again"));
         await ExpectAsync(sites.B, "get k --serializable", 0, "restored");
+        string saved = Assert.Single(Directory.GetFiles(sites.B.Directory, "*-superseded-*", SearchOption.AllDirectories));
+        Assert.Equal([("k", "v")], Server.Semantics.RollbackRecord.ReadFile(saved).Select(static record => (record.Key, record.Value)));
         await UntilAsync(async () => (await RunAsync(sites.A, "status")).Code == 0);
     }
 

@@ -144,6 +144,21 @@ tests:
           - exp_labels: {severity: warning, job: veche}
             exp_annotations: {summary: "veche: 2 voters answer and know a leader. One more that fails stops all writes.", runbook: "docs/runbooks.md#a-member-is-down"}
 
+  - name: autopilot has removed one of three, and finds no spare
+    interval: 30s
+    input_series:
+      - {series: 'etcd_server_has_leader{job="veche", instance="a"}', values: '1x40'}
+      - {series: 'etcd_server_has_leader{job="veche", instance="b"}', values: '1x40'}
+      - {series: 'veche_cluster_voters{job="veche", instance="a"}', values: '2x40'}
+      - {series: 'veche_cluster_quorum{job="veche", instance="a"}', values: '2x40'}
+      - {series: 'veche_autopilot_wanted_voters{job="veche", instance="a"}', values: '3x40'}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: VecheNoFailureToSpare
+        exp_alerts:
+          - exp_labels: {severity: warning, job: veche}
+            exp_annotations: {summary: "veche: 2 voters answer and know a leader. One more that fails stops all writes.", runbook: "docs/runbooks.md#a-member-is-down"}
+
   - name: a learner does not stand in for a voter
     interval: 30s
     input_series:
@@ -444,7 +459,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: veche-b}
             exp_annotations:
-              summary: "veche-b: this former primary keeps writes in rollback files that the new primary lacks."
+              summary: "veche-b: this cluster keeps writes in rollback files that the primary may lack."
               runbook: docs/runbooks.md#a-site-is-lost
 
   - name: one cluster is just beyond each threshold, and another within it

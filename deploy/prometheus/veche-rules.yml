@@ -17,7 +17,8 @@ groups:
         expr: >-
           count by (job) (etcd_server_has_leader{job=~"veche.*"} == 1 unless etcd_server_is_learner{job=~"veche.*"} == 1)
           == (max by (job) (veche_cluster_quorum{job=~"veche.*"}) or floor(count by (job) (up{job=~"veche.*"}) / 2) + 1)
-          < (max by (job) (veche_cluster_voters{job=~"veche.*"}) or count by (job) (up{job=~"veche.*"}))
+          < (max by (job) (veche_autopilot_wanted_voters{job=~"veche.*"} > 0)
+            or max by (job) (veche_cluster_voters{job=~"veche.*"}) or count by (job) (up{job=~"veche.*"}))
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -334,5 +335,5 @@ groups:
         expr: max by (job) (veche_standby_rollback_files{job=~"veche.*"}) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: this former primary keeps writes in rollback files that the new primary lacks."
+          summary: "{{ $labels.job }}: this cluster keeps writes in rollback files that the primary may lack."
           runbook: docs/runbooks.md#a-site-is-lost

@@ -102,6 +102,8 @@ class Run:
     def _wipe(self, member: Member) -> None:
         member.kill()
         shutil.rmtree(member.data_dir, ignore_errors=True)
+        # A power cut soon after would bring the data back.
+        member.disks[0].sync()
         self._cluster.start(member)
 
     def _settle(self, after: str) -> None:

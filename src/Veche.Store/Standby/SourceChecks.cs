@@ -8,7 +8,7 @@ public static class SourceChecks
 {
     /// <summary>What to do when the two clusters differ. The standby may have the only good copy.</summary>
     public const string ChooseASide = "If the source has lost data, 'veche standby promote --force' keeps this cluster's. "
-        + "If it was restored on purpose, 'veche standby follow --copy-again' moves this cluster's to rollback files";
+        + "If it was restored on purpose, 'veche standby follow --copy-again' discards this cluster's";
 
     internal const string HistoryDiffers = $"the source's history differs from this cluster's. {ChooseASide}";
 

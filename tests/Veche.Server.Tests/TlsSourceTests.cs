@@ -29,12 +29,12 @@ public sealed class TlsSourceTests : IDisposable
         var source = new TlsSource(files, string.Empty, troubles.Add);
         TlsMaterial first = source.Current;
         File.Delete(files.CertificateFile);
-        Assert.Same(first, source.Current);
-        Assert.Same(first, source.Current);
+        Assert.Same(first.Context, source.Current.Context);
+        Assert.Same(first.Context, source.Current.Context);
         Assert.Contains(files.CertificateFile, Assert.Single(troubles), StringComparison.Ordinal);
 
         Make();
-        Assert.NotSame(first, source.Current);
+        Assert.NotSame(first.Context, source.Current.Context);
     }
 
     [Fact]

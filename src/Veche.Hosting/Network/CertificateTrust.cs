@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
 #if VECHE_CLIENT
@@ -14,6 +15,10 @@ namespace Veche.Hosting.Network;
 internal static class CertificateTrust
 {
     private const X509ChainStatusFlags EndsElsewhere = X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain;
+    private const string AnyPurpose = "2.5.29.37.0";
+
+    /// <summary>Bounds the chains that are built for the certificates that the other side sends.</summary>
+    private const int MaxAlternatives = 4;
 
     /// <summary>A policy that fetches nothing.</summary>
     /// <param name="authorities">The only CAs to trust; null for the system's.</param>
@@ -42,25 +47,50 @@ internal static class CertificateTrust
     }
 
     /// <summary>Whether a valid chain leads from a certificate to any in the policy's custom trust store, through no revoked CA.</summary>
-    public static bool Accepts(X509ChainPolicy policy, X509Certificate2 shown, Func<X509Certificate2, bool> isRevokedCa) =>
-        Apart(policy.CustomTrustStore).Exists(authorities => Accepts(policy, authorities, shown, isRevokedCa));
+    public static bool Accepts(X509ChainPolicy policy, X509Certificate2 shown, Func<X509Certificate2, bool> isRevokedCa)
+    {
+        bool LeadsTo(X509Certificate2Collection authorities) => Apart(policy.ExtraStore).DefaultIfEmpty([]).Take(MaxAlternatives)
+            .Any(preferred => Accepts(policy, authorities, preferred, shown, isRevokedCa));
+
+        bool LeadsToRenewed(X509Certificate2 child, X509Certificate2 authority)
+        {
+            using X509Certificate2? standIn = isRevokedCa(authority) ? null : StandInFor(authority, child);
+            return standIn is not null && LeadsTo([standIn]);
+        }
+
+        try
+        {
+            return Apart(policy.CustomTrustStore).Exists(LeadsTo)
+                || policy.ExtraStore.Prepend(shown).Take(MaxAlternatives).Any(child => policy.CustomTrustStore.Any(ca => LeadsToRenewed(child, ca)));
+        }
+        catch (CryptographicException)
+        {
+            // An extension is malformed.
+            return false;
+        }
+    }
 
     private static bool Accepts(
-        X509ChainPolicy policy, X509Certificate2Collection authorities, X509Certificate2 shown, Func<X509Certificate2, bool> isRevokedCa)
+        X509ChainPolicy policy,
+        X509Certificate2Collection authorities,
+        X509Certificate2Collection preferred,
+        X509Certificate2 shown,
+        Func<X509Certificate2, bool> isRevokedCa)
     {
-        using var chain = new X509Chain { ChainPolicy = policy.Clone() };
-        chain.ChainPolicy.CustomTrustStore.Clear();
+        using var chain = new X509Chain { ChainPolicy = WithoutPurposeAndStores(policy) };
         chain.ChainPolicy.CustomTrustStore.AddRange(authorities);
 
-        // A configured CA comes before another issue of it that the other side has sent.
-        chain.ChainPolicy.ExtraStore.Clear();
+        // The framework takes the first issuer that fits. A configured CA comes before another issue of it that the other side has sent.
         chain.ChainPolicy.ExtraStore.AddRange(authorities);
+        chain.ChainPolicy.ExtraStore.AddRange(preferred);
         chain.ChainPolicy.ExtraStore.AddRange(policy.ExtraStore);
         chain.Build(shown);
         for (int i = 0; i < chain.ChainElements.Count; i++)
         {
             X509ChainElement element = chain.ChainElements[i];
-            if (element.ChainElementStatus.Any(static found => (found.Status & ~EndsElsewhere) != 0) || (i > 0 && isRevokedCa(element.Certificate)))
+            if (element.ChainElementStatus.Any(static found => (found.Status & ~EndsElsewhere) != 0)
+                || !Allows(element.Certificate, policy.ApplicationPolicy)
+                || (i > 0 && isRevokedCa(element.Certificate)))
             {
                 return false;
             }
@@ -77,9 +107,70 @@ internal static class CertificateTrust
         return false;
     }
 
+    /// <summary>Unlike the framework, this knows anyExtendedKeyUsage, and ignores Microsoft's application policies.</summary>
+    private static bool Allows(X509Certificate2 certificate, OidCollection purposes) =>
+        certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().All(usage =>
+            purposes.Cast<Oid>().All(purpose => usage.EnhancedKeyUsages.Cast<Oid>().Any(given => given.Value == purpose.Value || given.Value == AnyPurpose)));
+
+    private static X509ChainPolicy WithoutPurposeAndStores(X509ChainPolicy given)
+    {
+        var policy = new X509ChainPolicy
+        {
+            DisableCertificateDownloads = given.DisableCertificateDownloads,
+            RevocationFlag = given.RevocationFlag,
+            RevocationMode = given.RevocationMode,
+            TrustMode = given.TrustMode,
+            UrlRetrievalTimeout = given.UrlRetrievalTimeout,
+            VerificationFlags = given.VerificationFlags,
+            VerificationTime = given.VerificationTime,
+            VerificationTimeIgnored = given.VerificationTimeIgnored,
+        };
+        foreach (Oid required in given.CertificatePolicy)
+        {
+            policy.CertificatePolicy.Add(required);
+        }
+
+        return policy;
+    }
+
     /// <summary>
-    /// Authorities in sets in which each has a name of its own. An authority that was made anew under its old name is usually listed beside the old one,
-    /// and the framework tries only one of two that both may have signed.
+    /// A CA that was renewed with its key has a new serial number, and may have a new key identifier. OpenSSL then no longer takes it for the issuer of a
+    /// certificate that names the old ones. The stand-in has the CA's name, key, dates and limits, and fits what the child names.
+    /// </summary>
+    /// <returns>Null when the child names another issuer, or has no authority key identifier.</returns>
+    private static X509Certificate2? StandInFor(X509Certificate2 authority, X509Certificate2 child)
+    {
+        if (!child.IssuerName.RawData.AsSpan().SequenceEqual(authority.SubjectName.RawData)
+            || child.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault() is not { KeyIdentifier: not { IsEmpty: true } } named)
+        {
+            return null;
+        }
+
+        var request = new CertificateRequest(authority.SubjectName, authority.PublicKey, HashAlgorithmName.SHA256);
+        foreach (X509Extension extension in authority.Extensions)
+        {
+            if (extension is not (X509SubjectKeyIdentifierExtension or X509AuthorityKeyIdentifierExtension))
+            {
+                request.CertificateExtensions.Add(extension);
+            }
+        }
+
+        // With an issuer of another key identifier it is not taken for self-signed, so the chain ends at it and its own signature is never checked.
+        ReadOnlySpan<byte> keyId = (named.KeyIdentifier ?? authority.SerialNumberBytes).Span;
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(keyId, critical: false));
+        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(SHA256.HashData(keyId)));
+        using var anyKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        return request.Create(
+            named.NamedIssuer ?? authority.IssuerName,
+            X509SignatureGenerator.CreateForECDsa(anyKey),
+            authority.NotBefore,
+            authority.NotAfter,
+            (named.SerialNumber ?? authority.SerialNumberBytes).Span);
+    }
+
+    /// <summary>
+    /// CAs in sets in which each has a name of its own. One that was made anew or cross-signed is usually listed beside its other issue, and the
+    /// framework tries only one of two that both may have signed.
     /// </summary>
     private static List<X509Certificate2Collection> Apart(X509Certificate2Collection authorities)
     {

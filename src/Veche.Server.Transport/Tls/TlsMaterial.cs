@@ -6,7 +6,7 @@ using Veche.Server.Options;
 
 namespace Veche.Server.Tls;
 
-/// <summary>What the files held when they were read together.</summary>
+/// <summary>The certificates, CAs and revocation lists that are in force together.</summary>
 internal sealed class TlsMaterial
 {
     private readonly string _side;
@@ -14,15 +14,10 @@ internal sealed class TlsMaterial
     private readonly RevocationList? _revoked;
 
     private TlsMaterial(
-        string side,
-        SslStreamCertificateContext context,
-        SslStreamCertificateContext clientContext,
-        X509Certificate2Collection? trusted,
-        RevocationList? revoked)
+        string side, (SslStreamCertificateContext, SslStreamCertificateContext) own, X509Certificate2Collection? trusted, RevocationList? revoked)
     {
         _side = side;
-        Context = context;
-        ClientContext = clientContext;
+        (Context, ClientContext) = own;
         _trusted = trusted;
         _revoked = revoked;
     }
@@ -36,24 +31,28 @@ internal sealed class TlsMaterial
     /// <param name="files">Which files.</param>
     /// <param name="side">What the names of their settings begin with: nothing, or <c>peer-</c>.</param>
     /// <exception cref="ServerStartException">A file cannot be read, or is not what it should be.</exception>
-    public static TlsMaterial Load(TlsFiles files, string side)
+    public static TlsMaterial Load(TlsFiles files, string side) =>
+        new(side, LoadOwn(files, side), LoadTrusted(files, side), LoadRevoked(files, side));
+
+    /// <summary>Only the part that cannot be used stays as it is here: a renewal that is half done must not hold back a revocation.</summary>
+    /// <param name="files">Which files.</param>
+    /// <param name="problems">Gets the reason for each such part.</param>
+    public TlsMaterial Reload(TlsFiles files, List<string> problems)
     {
-        SslStreamCertificateContext context = LoadCertificate(files.CertificateFile, files.KeyFile, side);
-        SslStreamCertificateContext clientContext = files is { ClientCertificateFile: { } certificate, ClientKeyFile: { } key }
-            ? LoadCertificate(certificate, key, side + "client-")
-            : context;
-        X509Certificate2Collection? trusted = files.TrustedCaFile is not { } path ? null : Try(
-            () =>
+        return new(_side, OrKeep(LoadOwn, (Context, ClientContext)), OrKeep(LoadTrusted, _trusted), OrKeep(LoadRevoked, _revoked));
+
+        T OrKeep<T>(Func<TlsFiles, string, T> load, T kept)
+        {
+            try
             {
-                var collection = new X509Certificate2Collection();
-                collection.ImportFromPemFile(path);
-                return collection.Count > 0 ? collection : throw new CryptographicException("it has no certificate in it");
-            },
-            $"--{side}trusted-ca-file {path}");
-        RevocationList? revoked = files.RevocationFile is not { } list
-            ? null
-            : Try(() => RevocationList.Parse(File.ReadAllBytes(list)), $"--{(side.Length > 0 ? side : "client-")}crl-file {list}");
-        return new TlsMaterial(side, context, clientContext, trusted, revoked);
+                return load(files, _side);
+            }
+            catch (ServerStartException exception)
+            {
+                problems.Add(exception.Message);
+                return kept;
+            }
+        }
     }
 
     /// <summary>How long each file is valid. The member's own certificate comes first.</summary>
@@ -90,6 +89,27 @@ internal sealed class TlsMaterial
 
     /// <summary>A certificate, or one of the CAs after it, is on a revocation list.</summary>
     public bool IsRevoked(params CertificateSerial[] chain) => _revoked is not null && (_revoked.Revokes(chain[0]) || chain.Skip(1).Any(_revoked.RevokesCa));
+
+    private static (SslStreamCertificateContext AsServer, SslStreamCertificateContext AsClient) LoadOwn(TlsFiles files, string side)
+    {
+        SslStreamCertificateContext context = LoadCertificate(files.CertificateFile, files.KeyFile, side);
+        return files is { ClientCertificateFile: { } certificate, ClientKeyFile: { } key }
+            ? (context, LoadCertificate(certificate, key, side + "client-"))
+            : (context, context);
+    }
+
+    private static X509Certificate2Collection? LoadTrusted(TlsFiles files, string side) => files.TrustedCaFile is not { } path ? null : Try(
+        () =>
+        {
+            var collection = new X509Certificate2Collection();
+            collection.ImportFromPemFile(path);
+            return collection.Count > 0 ? collection : throw new CryptographicException("it has no certificate in it");
+        },
+        $"--{side}trusted-ca-file {path}");
+
+    private static RevocationList? LoadRevoked(TlsFiles files, string side) => files.RevocationFile is not { } list
+        ? null
+        : Try(() => RevocationList.Parse(File.ReadAllBytes(list)), $"--{(side.Length > 0 ? side : "client-")}crl-file {list}");
 
     private static SslStreamCertificateContext LoadCertificate(string certificateFile, string keyFile, string side) => Try(
         () =>

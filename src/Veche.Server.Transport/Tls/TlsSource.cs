@@ -48,16 +48,10 @@ internal sealed class TlsSource
                 {
                     // Told once per change, not once per connection.
                     _stamp = stamp;
-                    try
-                    {
-                        _current = TlsMaterial.Load(_files, _side);
-                        _reloadHasFailed = false;
-                    }
-                    catch (ServerStartException exception)
-                    {
-                        _reloadHasFailed = true;
-                        _trouble?.Invoke(exception.Message);
-                    }
+                    List<string> problems = [];
+                    _current = _current.Reload(_files, problems);
+                    _reloadHasFailed = problems.Count > 0;
+                    problems.ForEach(problem => _trouble?.Invoke(problem));
                 }
 
                 return _current;

@@ -77,8 +77,8 @@ internal sealed class Company : IAsyncDisposable
     public static AsymmetricAlgorithm KeyOf(X509Certificate2 certificate) =>
         (AsymmetricAlgorithm?)certificate.GetRSAPrivateKey() ?? certificate.GetECDsaPrivateKey()!;
 
-    public X509Certificate2 Ca(string name, X509Certificate2? issuer, AsymmetricAlgorithm? key = null, int days = 90) =>
-        Sign($"O={name}", issuer, key, days, [X509BasicConstraintsExtension.CreateForCertificateAuthority()]);
+    public X509Certificate2 Ca(string name, X509Certificate2? issuer, AsymmetricAlgorithm? key = null, int days = 90, params X509Extension[] with) =>
+        Sign($"O={name}", issuer, key, days, [X509BasicConstraintsExtension.CreateForCertificateAuthority(), .. with]);
 
     public X509Certificate2 Issue(
         X509Certificate2? issuer, AsymmetricAlgorithm? key = null, string? host = null, int days = 90, string subject = "O=leaf", X509Extension? with = null)

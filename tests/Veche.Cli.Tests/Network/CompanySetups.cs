@@ -33,6 +33,17 @@ internal static class CompanySetups
         ["the root is cross-signed by an expired one"] = static it =>
             it.Sent = [it.Issuing, it.Ca("root", it.Ca("old", null, days: -1), KeyOf(it.Root), days: -1)],
         ["another issue of the trusted intermediate is sent"] = static it => it.Trusted = [it.Ca("issuing", it.Root, KeyOf(it.Issuing))],
+        ["the root was renewed with its key, under another number and key identifier"] = static it =>
+        {
+            X509Certificate2 old = it.Ca("root", null, KeyOf(it.Root), with: KeyId(1));
+            it.Sent = [it.Ca("issuing", old, KeyOf(it.Issuing), with: Naming(old))];
+            it.Trusted = [it.Ca("root", null, KeyOf(it.Root), with: KeyId(2))];
+        },
+        ["for any purpose"] = static it =>
+        {
+            it.Sent = [it.Ca("issuing", it.Root, KeyOf(it.Issuing), with: For("2.5.29.37.0"))];
+            it.Leaf = it.Issue(it.Issuing, with: For("2.5.29.37.0"));
+        },
         ["RSA in PKCS #1, signed with PSS"] = static it =>
         {
             X509Certificate2 ca = it.Ca("rsa", it.Root, RSA.Create(2048));
@@ -110,9 +121,18 @@ internal static class CompanySetups
         },
         ["only for signing code"] = static it =>
         {
-            it.Leaf = it.Issue(it.Issuing, with: new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.3")], false));
+            it.Leaf = it.Issue(it.Issuing, with: For("1.3.6.1.5.5.7.3.3"));
             it.Trusted = [it.Issuing];
         },
+        ["its CA is only for signing code"] = static it =>
+        {
+            X509Certificate2 team = it.Ca("team", it.Root, with: For("1.3.6.1.5.5.7.3.3"));
+            Show(it, it.Issue(team), team);
+        },
+        ["it names the root's number, and another key has signed it"] = static it => Show(it, it.Issue(it.Ca("root", null), with: Naming(it.Root))),
+        ["its renewed CA has expired"] = static it => Renew(it, static (company, key) => company.Ca("team", null, key, days: -1)),
+        ["its renewed CA is no CA"] = static it => Renew(it, static (company, key) => company.Issue(null, key, subject: "O=team")),
+        ["a malformed authority key identifier"] = static it => Show(it, it.Issue(it.Root, with: new X509Extension("2.5.29.35", [5, 0], false))),
     };
 
     public static readonly Dictionary<string, Func<Company, byte[]>> Revoking = new()
@@ -124,6 +144,20 @@ internal static class CompanySetups
         ["its CA is revoked"] = static it => Pem(Crl(it.Issuing), Crl(it.Root, it.Issuing)),
         ["only another CA has a list"] = static it => Crl(it.Root, it.Leaf),
     };
+
+    private static X509EnhancedKeyUsageExtension For(string purpose) => new([new Oid(purpose)], false);
+
+    private static X509SubjectKeyIdentifierExtension KeyId(byte id) => new([id], false);
+
+    private static X509AuthorityKeyIdentifierExtension Naming(X509Certificate2 issuer) => X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
+        issuer, includeKeyIdentifier: issuer.Extensions.OfType<X509SubjectKeyIdentifierExtension>().Any(), includeIssuerAndSerial: true);
+
+    private static void Renew(Company company, Func<Company, AsymmetricAlgorithm, X509Certificate2> renewed)
+    {
+        X509Certificate2 old = company.Ca("team", null);
+        company.Trusted = [company.Root, renewed(company, KeyOf(old))];
+        Show(company, company.Issue(old, with: Naming(old)));
+    }
 
     private static void Show(Company company, X509Certificate2 leaf, params X509Certificate2[] sent)
     {

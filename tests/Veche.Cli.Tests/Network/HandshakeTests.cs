@@ -66,6 +66,38 @@ public sealed class HandshakeTests : IAsyncDisposable
         Assert.IsType<AuthenticationException>((await ShakeAsync(plain.Server(), checking.Client(_company.Host))).Client);
     }
 
+    [Theory]
+    [InlineData("key", true)]
+    [InlineData("key", false)]
+    [InlineData("ca", true)]
+    [InlineData("crl", false)]
+    public async Task A_file_that_is_half_written_holds_back_no_revocation_in_another(string broken, bool isByList)
+    {
+        Hosting.PeerTls caller = TlsSetup.ForPeers(_company.Write("caller"));
+        _company.RevocationFile = Company.Crl(_company.Issuing);
+        Hosting.PeerTls checking = TlsSetup.ForPeers(_company.Write());
+        Assert.Null((await ShakeAsync(checking.Server(), caller.Client(_company.Host))).Server);
+
+        _company.RevocationFile = Company.Crl(_company.Issuing, isByList ? [_company.Leaf] : []);
+        _company.Trusted = [isByList ? _company.Root : _company.Ca("other", null)];
+        await File.WriteAllTextAsync(Path.ChangeExtension(_company.Write().KeyFile, broken), "-----BEGIN");
+        Assert.IsType<AuthenticationException>((await ShakeAsync(checking.Server(), caller.Client(_company.Host))).Server);
+    }
+
+    /// <summary>Not a row of the table, because only a program in Go sends both: .NET sends one chain.</summary>
+    [Fact]
+    public void Either_issue_of_a_cross_signed_intermediate_leads_to_its_root()
+    {
+        X509Certificate2 merged = _company.Ca("merged", null);
+        Assert.All([_company.Root, merged], root =>
+        {
+            X509ChainPolicy policy = CertificateTrust.PolicyFor([root]);
+            policy.ExtraStore.Add(_company.Issuing);
+            policy.ExtraStore.Add(_company.Ca("issuing", merged, Company.KeyOf(_company.Issuing)));
+            Assert.True(CertificateTrust.Accepts(policy, _company.Leaf, static _ => false));
+        });
+    }
+
     [Fact]
     public void A_file_with_a_list_that_cannot_be_read_is_refused()
     {

@@ -16,6 +16,7 @@ internal static class Channels
         ConnectTimeout = settings.Timeout < MostToConnect ? settings.Timeout : Stretch(MostToConnect, settings),
         AllowAutoRedirect = false,
         ConnectCallback = TcpDialer.ConnectHttpAsync,
+        Proxy = new ClusterProxy(HttpClient.DefaultProxy),
 
         // A watch may be silent for hours: this is how it learns that the other side is gone.
         KeepAlivePingDelay = TimeSpan.FromSeconds(10),

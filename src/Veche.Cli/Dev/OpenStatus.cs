@@ -15,7 +15,7 @@ internal sealed class OpenStatus(IEnumerable<string> endpoints) : IDisposable
     private const ulong Self = 1;
     private const ulong Another = 2;
 
-    private readonly HttpClient _http = new();
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly Connection _connection = new(new ConnectionSettings { Endpoints = [.. endpoints] });
 
     /// <summary>Asks a member that has not given its status.</summary>

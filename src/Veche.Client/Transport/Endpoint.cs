@@ -85,6 +85,7 @@ internal sealed class Endpoint : IDisposable
             ConnectTimeout = options.ConnectTimeout,
             AllowAutoRedirect = false,
             ConnectCallback = TcpDialer.ConnectHttpAsync,
+            Proxy = new ClusterProxy(HttpClient.DefaultProxy),
 
             // Each watch and each held lock takes a stream. Keep-alives must not queue behind them at the server's limit of streams.
             EnableMultipleHttp2Connections = true,

@@ -170,6 +170,24 @@ public sealed class CompanyNetworkTests : IAsyncDisposable
     public void Address_families_take_turns(string answer, string order) =>
         Assert.Equal(order, string.Join(' ', Hosting.Network.TcpDialer.Interleave(answer.Split(' ').Select(IPAddress.Parse))));
 
+    [Theory]
+    [InlineData("http", "http://member.test:2379", true)]
+    [InlineData("http", "https://localhost:2379", true)]
+    [InlineData("http", "https://127.0.0.2:2379", true)]
+    [InlineData("http", "https://exempt.test:2379", true)]
+    [InlineData("http", "https://member.test:2379", false)]
+    [InlineData("socks5", "http://member.test:2379", false)]
+    public void The_companys_proxy_gets_only_the_calls_that_it_can_carry(string kind, string endpoint, bool isDirect)
+    {
+        var system = new WebProxy($"{kind}://proxy.test:3128", BypassOnLocal: false, ["exempt"]);
+        Assert.Equal(isDirect, new Hosting.Network.ClusterProxy(system).IsBypassed(new Uri(endpoint)));
+
+        using SocketsHttpHandler ofCommands = Channels.NewHandler(new ConnectionSettings { Endpoints = [] });
+        using SocketsHttpHandler ofClient = Veche.Client.Transport.Endpoint.NewHandler(new VecheClientOptions { Endpoints = [endpoint] });
+        Assert.IsType<Hosting.Network.ClusterProxy>(ofCommands.Proxy);
+        Assert.IsType<Veche.Client.Network.ClusterProxy>(ofClient.Proxy);
+    }
+
     private static string[] FlagsOf(TlsFiles files) => ["--cacert", files.TrustedCaFile!, "--cert", files.CertificateFile, "--key", files.KeyFile];
 
     private string Named(string address) => $"https://{_company.Host}:{address.Split(':')[^1]}";

@@ -22,6 +22,11 @@ internal sealed record TokenSettings(string Kind, IReadOnlyDictionary<string, st
             }
         }
 
+        if (parts[0] == Simple && settings.Count > 0)
+        {
+            throw new OptionException("--auth-token=simple takes no settings; --auth-token-ttl says how long its tokens last");
+        }
+
         return parts[0] is Simple or Jwt ? new TokenSettings(parts[0], settings) : throw new OptionException($"--auth-token is simple or jwt, not '{parts[0]}'");
     }
 }

@@ -12,6 +12,7 @@ internal static class OptionsChecks
         CheckTimes(options);
         CheckAudit(options);
         CheckArchive(options);
+        CheckBrowserRules(options);
         CheckLocal("--data-dir", options.DataDirectory);
         CheckLocal("--wal-dir", options.WalDirectory);
         CheckLocal("--veche-audit-dir", options.AuditDirectory);
@@ -136,6 +137,20 @@ internal static class OptionsChecks
         if (options.ArchiveKeyFile is not null && options.Archive is null)
         {
             throw new OptionException("--veche-archive-key-file needs --veche-archive: the key encrypts the archive");
+        }
+    }
+
+    /// <summary>Both are compared with a header as text, so another form would match no request.</summary>
+    private static void CheckBrowserRules(ServerOptions options)
+    {
+        if (options.Cors.FirstOrDefault(static origin => origin is not ("*" or "null") && origin.Split('/') is not [[_, .., ':'], "", [_, ..]]) is { } url)
+        {
+            throw new OptionException($"--cors has '{url}'; an origin looks like https://app.example.com, without a path or a final slash");
+        }
+
+        if (options.HostWhitelist.FirstOrDefault(static host => host != "*" && Uri.CheckHostName(host) == UriHostNameType.Unknown) is { } name)
+        {
+            throw new OptionException($"--host-whitelist has '{name}'; give host names or addresses, without scheme, port or pattern");
         }
     }
 

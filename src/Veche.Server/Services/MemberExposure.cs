@@ -17,8 +17,8 @@ internal static class MemberExposure
         reply.VerifiesPeers = options.PeerTls is { RequireClientCertificate: true };
         if (options.Archive is { } archive && !options.Witness)
         {
-            reply.Archive = ArchiveLocation.IsS3(archive) ? archive : Path.GetFullPath(archive);
-            string data = Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.DataDirectory)) + Path.DirectorySeparatorChar;
+            reply.Archive = ArchiveLocation.IsS3(archive) ? archive : Paths.Resolve(archive);
+            string data = Path.TrimEndingDirectorySeparator(Paths.Resolve(options.DataDirectory)) + Path.DirectorySeparatorChar;
             reply.ArchiveIsInDataDirectory = !options.Memory && (reply.Archive + Path.DirectorySeparatorChar).StartsWith(data, StringComparison.Ordinal);
         }
     }

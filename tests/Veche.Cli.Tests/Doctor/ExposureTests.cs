@@ -47,12 +47,51 @@ public sealed class ExposureTests
     }
 
     [Theory]
+    [InlineData("data", "link/archive", true)]
+    [InlineData("link", "data/archive", true)]
+    [InlineData("data", "data/out/archive", false)]
+    [InlineData("data", "loop/archive", false)]
+    public void Links_are_followed_to_where_the_archive_is(string data, string archive, bool isInside)
+    {
+        Platform.NeedsLinux("Windows lets only administrators make links");
+        DirectoryInfo home = Directory.CreateTempSubdirectory("veche-links-");
+        home.CreateSubdirectory("data");
+        home.CreateSubdirectory("other");
+        Directory.CreateSymbolicLink($"{home}/link", "data");
+        Directory.CreateSymbolicLink($"{home}/data/out", "../other");
+        Directory.CreateSymbolicLink($"{home}/loop", "loop");
+        var reply = new Api.Members.DescribeReply();
+        MemberExposure.Describe(new ServerOptions { DataDirectory = $"{home}/{data}", Archive = $"{home}/{archive}" }, reply);
+        home.Delete(recursive: true);
+        Assert.Equal(isInside, reply.ArchiveIsInDataDirectory);
+    }
+
+    [Theory]
+    [InlineData("--client-crl-file=list", "needs --trusted-ca-file")]
+    [InlineData("--peer-crl-file=list", "needs --peer-trusted-ca-file")]
+    [InlineData("--peer-cert-allowed-cn=a", "needs --peer-trusted-ca-file")]
+    [InlineData("--client-cert-allowed-hostname=a", "needs --trusted-ca-file")]
+    [InlineData("--tls-min-version=TLS1.0", "must be one of")]
+    [InlineData("--auto-tls --tls-min-version=TLS1.3 --cipher-suites=TLS_AES_256_GCM_SHA384", "restricts only TLS 1.2")]
+    [InlineData("--cors=app.test", "an origin looks like")]
+    [InlineData("--cors=https://a.test:1,https://app.test/", "'https://app.test/'")]
+    [InlineData("--host-whitelist=::1,etcd_1,a.test:2379", "'a.test:2379'")]
+    [InlineData("--host-whitelist=*.test", "without scheme, port or pattern")]
+    [InlineData("--auth-token=simple,ttl=1m", "takes no settings")]
+    public void A_restriction_that_would_have_no_effect_is_refused(string flags, string message) => Assert.Contains(
+        message,
+        Assert.Throws<OptionException>(() => Server.Auth.TokenSettings.Parse(ServerOptionsParser.Parse(flags.Split(' '), static _ => null).AuthToken)).Message,
+        StringComparison.Ordinal);
+
+    [Theory]
     [InlineData("gs://bucket/veche")]
     [InlineData("S3://bucket")]
     [InlineData("s3:/bucket")]
     [InlineData("s3:bucket")]
     [InlineData("file:///backups")]
     [InlineData("nas.test:/export")]
+    [InlineData("192.0.2.1:/export")]
+    [InlineData("backup@nas.test:veche")]
     [InlineData("arn:aws:s3:::bucket")]
     public void A_url_is_not_taken_for_a_local_folder(string url)
     {

@@ -30,10 +30,14 @@ internal sealed class TlsBinder(SettingValues values)
         if (certificate is null && key is null && !automatic)
         {
             // Whoever asks for certificates must not find the door open.
-            return ca is null && !values.Switch(prefix + "client-cert-auth")
-                ? null
-                : throw new OptionException($"--{prefix}client-cert-auth and --{prefix}trusted-ca-file need --{prefix}cert-file and --{prefix}key-file: "
+            if (ca is not null || values.Switch(prefix + "client-cert-auth"))
+            {
+                throw new OptionException($"--{prefix}client-cert-auth and --{prefix}trusted-ca-file need --{prefix}cert-file and --{prefix}key-file: "
                     + "without TLS no client is asked for a certificate");
+            }
+
+            _ = WhoMayConnect(prefix, new TlsFiles(string.Empty, string.Empty, null, RequireClientCertificate: false) { Protocols = Versions() });
+            return null;
         }
 
         if (!automatic && (certificate is null || key is null))
@@ -91,6 +95,8 @@ internal sealed class TlsBinder(SettingValues values)
         return (least, most) switch
         {
             ("TLS1.2", "TLS1.2") => SslProtocols.Tls12,
+            ("TLS1.3", "TLS1.3") when values.List("cipher-suites", []).Count > 0 =>
+                throw new OptionException("--cipher-suites restricts only TLS 1.2, which --tls-min-version=TLS1.3 turns off; leave one of them out"),
             ("TLS1.3", "TLS1.3") => SslProtocols.Tls13,
             ("TLS1.2", "TLS1.3") => SslProtocols.Tls12 | SslProtocols.Tls13,
             _ => throw new OptionException("--tls-min-version is later than --tls-max-version"),

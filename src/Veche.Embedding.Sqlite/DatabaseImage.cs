@@ -1,6 +1,7 @@
 using System.Text;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
+using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Integrity;
@@ -126,7 +127,8 @@ internal sealed class DatabaseImage(ReaderPool readers, string scratchDirectory,
 
     private static void WithScratchFile(string directory, Action<string> use)
     {
-        string path = Path.Combine(Directory.CreateDirectory(directory).FullName, Path.GetRandomFileName());
+        DurablePath.CreateDirectory(directory);
+        string path = Path.Combine(directory, Path.GetRandomFileName());
         try
         {
             use(path);

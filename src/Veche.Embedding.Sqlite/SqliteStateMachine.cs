@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Microsoft.Data.Sqlite;
+using Veche.Log;
 using Veche.Replica;
 using Veche.Replica.Integrity;
 
@@ -32,7 +33,14 @@ public abstract partial class SqliteStateMachine : DurableStateMachine, IDisposa
     {
         ArgumentNullException.ThrowIfNull(directory);
         ArgumentNullException.ThrowIfNull(schema);
-        string path = Path.Combine(Directory.CreateDirectory(directory.Path).FullName, "state.db");
+        string path = Path.Combine(directory.Path, "state.db");
+        if (!File.Exists(path))
+        {
+            // SQLite takes an empty file for a new database, and gives its other files the same mode.
+            DurablePath.CreateDirectory(directory.Path);
+            AtomicFile.Write(path, [], ownerOnly: true);
+        }
+
         _schema = schema;
         _scratchDirectory = $"{path}-images";
         _readers = new ReaderPool(path);

@@ -75,6 +75,21 @@ public sealed class CheckpointTests : IDisposable
     }
 
     [Fact]
+    public void The_database_and_its_images_are_private_in_a_folder_that_is_open()
+    {
+        DirectoryInfo open = Directory.CreateDirectory(Path.Combine(_directory, "open"));
+        using var shop = new Shop(open.FullName, new ShopRelease());
+        using (IStateImage image = shop.Capture())
+        {
+            image.WriteTo(Stream.Null);
+        }
+
+        Assert.Equal(["state.db", "state.db-images", "state.db-shm", "state.db-wal"], open.GetFileSystemInfos().Select(static one => one.Name).Order());
+        const UnixFileMode Others = UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+        Assert.All(open.GetFileSystemInfos(), static one => Assert.True(OperatingSystem.IsWindows() || (one.UnixFileMode & Others) == 0, one.Name));
+    }
+
+    [Fact]
     public void A_file_that_no_member_wrote_is_refused_and_kept()
     {
         string path = Path.Combine(_directory, "state.db");

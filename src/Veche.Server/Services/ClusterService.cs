@@ -18,7 +18,20 @@ internal sealed class ClusterService(MemberContext member, MembershipChanges cha
         }
 
         var response = new MemberListResponse { Header = NewHeader() };
-        response.Members.AddRange(directory.List());
+        foreach (Member listed in directory.List())
+        {
+            // Clients read the first peer URL without a check. Until an addition is applied, only the log has it. A voter that is leaving may have none.
+            if (listed.PeerURLs.Count == 0)
+            {
+                listed.PeerURLs.AddRange(member.Roster.PeerUrlsOf(new Raft.MemberId(listed.ID), initialUrl: null).Take(1));
+            }
+
+            if (listed.PeerURLs.Count > 0)
+            {
+                response.Members.Add(listed);
+            }
+        }
+
         return response;
     }
 

@@ -91,7 +91,7 @@ internal sealed class ClosingTest(DrillLoad load, DrillSettings settings, Record
             }
             else
             {
-                (IsOptional(store) ? recording.NotTested : recording.Unknowns).Enqueue($"the hash of {store.Name}, which is not known: {client.FailureText}");
+                (IsOptional(store) ? recording.NotTested : recording.Unknowns).Enqueue($"the hash of {store.Name}: {client.FailureText}");
             }
         }
 

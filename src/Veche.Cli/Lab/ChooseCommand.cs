@@ -3,6 +3,8 @@ using Veche.Cli.Client;
 using Veche.Lab;
 using Veche.Lab.Comparing;
 using Veche.Lab.Incidents;
+using Veche.Lab.Settings;
+using Veche.Lab.Systems;
 
 namespace Veche.Cli.Lab;
 
@@ -30,23 +32,25 @@ internal static class ChooseCommand
         };
         var search = new Option<bool>("--search") { Description = "Search now, which takes minutes, instead of answering from the published result." };
         var only = new Option<string?>("--only") { Description = "Only these systems, separated by commas." };
+        Option<string[]> set = RunCommand.SetOption();
+        set.Description = "Also search these settings of the one system in --only, as NAME=VALUE or as in a configuration file; may be given several times.";
         var markdown = new Option<bool>("--markdown") { Description = "Print tables in Markdown." };
         var command = new Command("choose", "Recommend the cheapest settings that a search could not break, for critical, normal and disposable data.")
         {
-            search, seeds, depth, only, markdown
+            search, seeds, depth, only, set, markdown
         };
         var shared = new LabOptions(command);
         command.Does((parsed, cancellationToken) =>
         {
             ulong[] chosen = LabOptions.Seeds(parsed.GetRequiredValue(seeds));
-            IReadOnlyList<ComparedSystem> compared = shared.Rows(parsed, parsed.GetValue(only), detectionMs: null);
+            IReadOnlyList<ComparedSystem> compared = WithOwn(shared.Rows(parsed, parsed.GetValue(only), detectionMs: null), parsed.GetRequiredValue(set));
             int bound = parsed.GetValue(depth) is >= 1 and <= MaxDepth and int given ? given : throw new LabException($"--depth is 1 to {MaxDepth}");
             bool searches = parsed.GetValue(search) || parsed.GetResult(seeds) is { Implicit: false } || parsed.GetResult(depth) is { Implicit: false };
             AdviceRow[]? rows = searches ? null : AdviceRow.Published(compared);
             if (!searches)
             {
                 parsed.InvocationConfiguration.Error.WriteLine(rows is null
-                    ? "No result is published for these servers. Searching takes minutes; --only narrows it."
+                    ? "No result is published for these servers or settings. Searching takes minutes; --only narrows it."
                     : "This is the published result; --search repeats the search.");
             }
 
@@ -83,6 +87,19 @@ internal static class ChooseCommand
             }
         });
         return command;
+    }
+
+    /// <summary>Adds the user's settings to the candidates, unless they are among them.</summary>
+    private static IReadOnlyList<ComparedSystem> WithOwn(IReadOnlyList<ComparedSystem> rows, string[] settings)
+    {
+        if (settings.Length == 0)
+        {
+            return rows;
+        }
+
+        ComparedSystem any = rows.All(row => row.System == rows[0].System) ? rows[0] : throw new LabException("--set needs one system in --only");
+        ComparedSystem own = any with { Variation = Variation.Of("as given with --set"), Settings = any.System.With(settings.SelectMany(SettingText.Read)) };
+        return [.. rows.Append(own).DistinctBy(static row => row.Label)];
     }
 
     private static void WriteMarkdown(TextWriter output, AdviceRow[] rows)

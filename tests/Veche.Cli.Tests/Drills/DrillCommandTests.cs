@@ -126,7 +126,8 @@ public sealed class DrillCommandTests : IDisposable
         Assert.Equal(3, refused.Code);
         Assert.Contains("another drill is running: first", refused.Error, StringComparison.Ordinal);
 
-        await member.AdvanceUntilAsync(async () => (await killed.LookAsync(hasQuorum: true)).Holder is null);
+        // Only its lease ends.
+        await killed.ReleaseAsync(keepsNote: true);
         Assert.Equal("the drill has lost its lock", await killed.NoteAsync(fault: null));
         Ended next = await DrillAsync(member, "record", "--dry-run");
         Assert.Equal(0, next.Code);

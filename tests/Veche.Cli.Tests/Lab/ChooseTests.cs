@@ -24,6 +24,16 @@ public sealed class ChooseTests
         Assert.Equal(first, ended.Output.Split('\n').First(line => line.StartsWith($"| {need} |", StringComparison.Ordinal)).Split(" | ")[2]);
     }
 
+    [Theory]
+    [InlineData("postgresql", 0, "This is the published result")]
+    [InlineData("postgresql,kafka", 2, "--set needs one system")]
+    public async Task A_setting_can_be_given_for_one_system(string only, int code, string said)
+    {
+        Ended ended = await Run.CommandAsync("lab", "choose", "--only", only, "--set", "synchronous_standby_names = 'ANY 1 (a, b)'");
+        Assert.Equal(code, ended.Code);
+        Assert.Contains(said, ended.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task The_best_available_setting_comes_with_a_command_that_breaks_it()
     {

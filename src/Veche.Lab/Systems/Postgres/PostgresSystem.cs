@@ -112,6 +112,7 @@ public sealed class PostgresSystem : LabSystem
         Variation.Of("synchronous_commit=off", ("synchronous_commit", "off")),
         Variation.Of("one synchronous standby", ("synchronous_mode", "true")),
         Variation.Of("the same, strict", ("synchronous_mode", "true"), ("synchronous_mode_strict", "true")),
+        Variation.Of("ANY 1 of the standbys", ("synchronous_standby_names", "ANY-1")),
     ];
 
     /// <inheritdoc/>

@@ -21,7 +21,8 @@ internal sealed class DrillResult
     private readonly Recording _recording;
     private readonly (long FromNs, long ToNs)[] _pauses;
 
-    public DrillResult(Recording recording, DrillSettings settings)
+    /// <summary>Not public, or the JSON generator would take in all that a recording holds.</summary>
+    internal DrillResult(Recording recording, DrillSettings settings)
     {
         _recording = recording;
         var seen = new Evidence(recording, settings);

@@ -10,7 +10,8 @@ internal sealed class MemberResult
 
     private readonly List<string> _unknowns = [];
 
-    public MemberResult(Evidence seen, Target target)
+    /// <summary>Not public, or the JSON generator would take in all that a recording holds.</summary>
+    internal MemberResult(Evidence seen, Target target)
     {
         (Name, Endpoint, Version) = (target.Name, target.Endpoint, target.Version);
         (Id, Kind) = (target.Id is { } id ? Texts.Id(id) : null, target.Kind.ToString().ToLowerInvariant());

@@ -64,6 +64,38 @@ public sealed class AutopilotDriverTests
         Assert.Equal(isLeaderless, Departure.Of(joined, ViewOf(Members) with { HasEntries = false }, new Survey([other])) is null);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_founder_keeps_its_id_while_a_seed_may_have_the_directory_of_another(bool isSeedSilent)
+    {
+        AutopilotReport spare = ReportOf(Members[1], 0) with { State = new AutopilotState(new MemberId(4)), HasEntries = false };
+        var survey = new Survey([spare]) { SilentSeeds = isSeedSilent ? ["c"] : [] };
+        Assert.Equal(isSeedSilent, Departure.Of(ReportOf(Members[0], Cluster).State, ViewOf(Members[..2]) with { HasEntries = false }, survey) is null);
+    }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("the log is missing")]
+    public void A_spare_that_was_removed_before_it_joined_is_added_only_under_a_new_id(string? missing)
+    {
+        ulong ids = 3;
+        var spare = new AutopilotDriver(new Folder(), () => new MemberId(++ids + 10), static (_, failure) => throw failure);
+        spare.Open(_ => missing is null ? null : new StoredMember(Members[2].Id, Cluster, missing));
+        MemberId removed = spare.State.Id;
+        AutopilotOptions spares = Options with { Address = "c" };
+        MemberView view = ViewOf(Members[..2]) with { Leader = Members[0].Id, HasRemoved = id => id == removed };
+        AutopilotReport[] voters = [.. Members[..2].Select(static voter => ReportOf(voter, Cluster) with { AppliedIndex = 10 })];
+        _driver.Open(static _ => new StoredMember(Members[0].Id, Cluster));
+        AutopilotStep Lead() =>
+            _driver.Next(Options, view, new Survey([.. voters, spare.Report(spares, null, voters[0].Status)]) { Seeded = ["c"] }, pauses: null, nowNs: 0);
+
+        Assert.Null(Lead().Change);
+        AutopilotReport told = AutopilotReport.Read(new MemoryStream(_driver.Report(Options, view, voters[0].Status).Write()));
+        spare.Next(spares, view: null, new Survey([told]), pauses: null, nowNs: 0);
+        Assert.Equal(spare.State.Id, Assert.Single(Lead().Change!.Operations).Member);
+    }
+
     private static MemberView ViewOf(MemberAddress[] members) =>
         new(Configuration.Of(members.Select(static member => member.Id)), members, MemberId.None, 2, 10) { IsCommitted = true, HasEntries = true };
 

@@ -26,6 +26,7 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
 
     /// <summary>Where members have returned without data. A seed that names only ready members does not lead there.</summary>
     private MemberAddress[] _emptied = [];
+    private MemberId[] _removedSpares = [];
 
     /// <summary>A member that has applied what was committed a round ago keeps up, however many writes have come since.</summary>
     private long? _lastCommitIndex;
@@ -85,6 +86,7 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
             Members = view is { IsCommitted: true, HasEntries: true } ? view.Members : [],
             Lineage = view?.Lineage ?? Forks.Lineage.Empty,
             IsLeaderless = view is null || view.Leader.IsNone || view.Expulsion != Expulsion.None,
+            RemovedSpares = _removedSpares,
         };
 
     /// <summary>False when the members' own reports are enough.</summary>
@@ -147,6 +149,11 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
     private AutopilotStep NextOfIncomplete(StoredMember stored, AutopilotOptions options, Survey survey)
     {
         AutopilotStep step = Bootstrap.OfSpare(State, options, survey);
+        if (step.State is { Phase: AutopilotPhase.Removed })
+        {
+            State = State.Renewed(newId());
+        }
+
         if (step.State is not { } joined || !joined.IsMemberOf(stored.ClusterId))
         {
             return Wait($"{stored.Missing}. If that volume is not mounted, mount it and restart. Nothing is changed until a majority of cluster "
@@ -166,6 +173,10 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
         if (all.Seeded.Count > 0)
         {
             _seedsDueNs = nowNs + SeedIntervalNs;
+            _removedSpares = [.. all.Reports
+                .Where(report => report.State.Phase == AutopilotPhase.Spare && view.HasRemoved(report.Id))
+                .Select(static report => report.Id)
+                .Take(AutopilotOptions.MaxSeeds)];
         }
 
         // A member that has another history counts as silent.

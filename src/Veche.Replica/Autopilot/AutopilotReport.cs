@@ -38,6 +38,9 @@ internal sealed record AutopilotReport(AutopilotState State, string Token, strin
     /// <summary>Null unless it waits for a recovery.</summary>
     public RecoveryReport? Recovery { get; init; }
 
+    /// <summary>Spares that still have an id which its cluster has removed. Peers would refuse them, so they are added only under a new one.</summary>
+    public IReadOnlyList<MemberId> RemovedSpares { get; init; } = [];
+
     public MemberId Id => State.Id;
 
     /// <exception cref="IOException">The bytes are no report.</exception>
@@ -66,6 +69,7 @@ internal sealed record AutopilotReport(AutopilotState State, string Token, strin
                 Zone = reader.ReadString(),
                 Summary = reader.ReadString(),
                 Recovery = reader.ReadBoolean() ? RecoveryReport.Read(reader) : null,
+                RemovedSpares = stream.Position == stream.Length ? [] : [.. Enumerable.Range(0, reader.ReadByte()).Select(_ => new MemberId(reader.ReadUInt64()))],
             };
         }
         catch (FormatException exception)
@@ -97,6 +101,12 @@ internal sealed record AutopilotReport(AutopilotState State, string Token, strin
         writer.Write(Summary);
         writer.Write(Recovery is not null);
         Recovery?.Write(writer);
+        writer.Write((byte)RemovedSpares.Count);
+        foreach (MemberId spare in RemovedSpares)
+        {
+            writer.Write(spare.Value);
+        }
+
         return bytes.ToArray();
     }
 }

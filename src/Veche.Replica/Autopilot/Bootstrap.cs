@@ -12,6 +12,11 @@ internal static class Bootstrap
     public static AutopilotStep OfSpare(AutopilotState state, AutopilotOptions options, Survey survey)
     {
         List<AutopilotReport> ours = [.. survey.Reports.Where(report => report.Token == options.Token)];
+        if (ours.Exists(report => report.RemovedSpares.Contains(state.Id)))
+        {
+            return Leave(state, "this process was added and removed again before it joined");
+        }
+
         if (ours.Find(report => report.Members.Any(member => member.Id == state.Id)) is { } host)
         {
             return Work($"joining the cluster of {host.Address}") with
@@ -71,9 +76,13 @@ internal static class Bootstrap
         return missing.Exists(CannotAgree) ? Leave(state, $"{names} will not found the same cluster") : Wait($"the founders {names} have not agreed yet");
     }
 
-    /// <summary>A founder without entries whose cluster can never elect a leader loses nothing by leaving it.</summary>
+    /// <summary>
+    /// A founder without entries whose cluster can never elect a leader loses nothing by leaving it. While a seed is silent, a founder's directory may
+    /// only have moved there, and no other cluster could be founded anyway.
+    /// </summary>
     public static bool HasFailed(AutopilotState state, MemberView view, Survey survey) =>
-        !state.Joins && !view.HasEntries && !survey.Reports.Any(report => report.HasEntries && report.State.ClusterId == state.ClusterId)
+        !state.Joins && !view.HasEntries && survey.SilentSeeds.Count == 0
+        && !survey.Reports.Any(report => report.HasEntries && report.State.ClusterId == state.ClusterId)
         && view.Configuration.IsLost(id => view.Members.Any(member => member.Id == id && survey.IsEmptied(member)));
 
     private static BootstrapObstacle? FindObstacle(AutopilotState state, AutopilotOptions options, Survey survey)

@@ -125,7 +125,7 @@ internal sealed class Reconciler(
     }
 
     private AutopilotReport? BestSpare(bool needsVoter) => survey.Reports
-        .Where(report => report.State.Phase == AutopilotPhase.Spare && report.Token == options.Token)
+        .Where(report => report.State.Phase == AutopilotPhase.Spare && report.Token == options.Token && !view.HasRemoved(report.Id))
         .Where(report => !view.Members.Any(member => member.Id == report.Id || member.Address == report.Address))
         .Where(report => needsVoter || (Spreads(report.Zone) && progress.FailuresAt(report.Address) == 0))
         .OrderBy(report => progress.FailuresAt(report.Address))

@@ -41,6 +41,30 @@ public sealed class MembershipTests : SocketClusterTests
     }
 
     [Fact]
+    public async Task The_only_old_member_can_be_removed_as_soon_as_the_new_one_is_listed_as_started()
+    {
+        (string Name, Uri Url)[] cluster = Places(2);
+        VecheServer old = await StartAsync("m0", [cluster[0]], static options => options with { StrictReconfigCheck = false });
+        Cluster.ClusterClient members = new(ChannelTo("m0"));
+        await members.MemberAddAsync(new MemberAddRequest { PeerURLs = { Urls.Plain(cluster[1].Url) } });
+        VecheServer joined = await StartAsync("m1", cluster, static options => options with { JoinExisting = true });
+        await joined.Published;
+
+        MemberRemoveResponse removed = await members.MemberRemoveAsync(new MemberRemoveRequest { ID = old.MemberId.Value });
+        Assert.Equal("m1", Assert.Single(removed.Members).Name);
+    }
+
+    [Theory]
+    [InlineData("log")]
+    [InlineData("log/lost+found")]
+    public async Task A_new_volume_at_the_place_of_the_log_is_no_data(string made)
+    {
+        Directory.CreateDirectory(Path.Combine(DataDirectory, "m0", made));
+        VecheServer server = await StartAsync("m0", Places(1));
+        Assert.Equal(server.MemberId, Veche.Server.Membership.MemberIdentityFile.Read(Path.Combine(DataDirectory, "m0"))?.Self);
+    }
+
+    [Fact]
     public async Task A_member_joins_although_the_first_peer_has_not_heard_of_it()
     {
         await using TestCluster cluster = await Clusters.StartAsync(

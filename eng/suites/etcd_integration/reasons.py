@@ -45,6 +45,8 @@ ONLY_VECHE = [
     Known(of("integration", "V3WatchFromCurrentRevision"), "it expects a response for each revision. A late Veche sends those that wait in one.",
           [r"^#\d\.\d: resp.Header.Revision got = \d, want = \d$", r"^#\d\.\d: resp.Events got = ", r"^#\d\.\d: wStream.Recv error: .*DeadlineExceeded",
            "^panic: runtime error: invalid memory address"], may_pass=True),
+    Known(of("clientv3", "WatchMultiWatcher"), "it waits for a response for each revision. A late Veche sends those that wait in one.",
+          ["^panic: test timed out"], may_pass=True),
     Known(of("clientv3", "WatchFragmentDisable WatchFragmentEnable WatchFragmentEnableWithGRPCLimit"), SPLIT,
           ["^expected 10 events with watch fragmentation, got 1$"]),
     Known(of("clientv3", "WatchFragmentDisableWithGRPCLimit"), SPLIT, ["^expected 0 events with watch fragmentation, got 1$"]),

@@ -27,6 +27,7 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
 
     private const int LookIntervalMs = 100;
     private const int LookIntervalWithoutLearnersMs = 1000;
+    private const int LooksBeforeRemoval = 20;
     private const long CaughtUpBytes = 1 << 20;
 
     /// <summary>A learner is in sync when it has this part of the leader's log, as etcd has it.</summary>
@@ -117,6 +118,11 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
             if (member.Host.Status.Role != Raft.Role.Leader)
             {
                 return new MembershipReply { NotLeader = true };
+            }
+
+            if (request.HasRemove)
+            {
+                await PromoteBeforeRemovalAsync(request.Remove, linked.Token).ConfigureAwait(false);
             }
 
             await CarryOutAsync(request, linked.Token).ConfigureAwait(false);
@@ -222,7 +228,15 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
                     : LookIntervalWithoutLearnersMs);
                 if (status.Role == Raft.Role.Leader && member.Store.Members.FirstOrDefault(waiting => IsReady(waiting, status)) is { } ready)
                 {
-                    await TryPromoteAsync(ready.Id).ConfigureAwait(false);
+                    await _one.WaitAsync(_stop.Token).ConfigureAwait(false);
+                    try
+                    {
+                        await TryPromoteAsync(ready.Id, _stop.Token).ConfigureAwait(false);
+                    }
+                    finally
+                    {
+                        _one.Release();
+                    }
                 }
             }
         }
@@ -232,26 +246,41 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
         }
     }
 
+    /// <summary>A client that has seen a new voter start may remove another member at once, and the new one must count by then.</summary>
+    private async Task PromoteBeforeRemovalAsync(ulong leaving, CancellationToken cancellationToken)
+    {
+        bool IsAwaited(MemberAttributes other) =>
+            other.Id != leaving && HasStarted(other, member.Host.Status) && member.Host.ConnectedFor(new MemberId(other.Id)) is not null;
+        for (int looks = 0; looks < LooksBeforeRemoval && member.Store.Members.FirstOrDefault(IsAwaited) is { } waiting; looks++)
+        {
+            if (!IsReady(waiting, member.Host.Status) || !await TryPromoteAsync(waiting.Id, cancellationToken).ConfigureAwait(false))
+            {
+                await Pause.ForAsync(LookIntervalMs, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Clients see it as a running voter, and it is still a learner.</summary>
+    private static bool HasStarted(MemberAttributes waiting, MemberStatus status) =>
+        waiting.PromoteWhenReady && waiting.Name.Length > 0 && status.Configuration.IsLearner(new MemberId(waiting.Id));
+
     /// <summary>It has started, answers, and lacks next to nothing.</summary>
     private static bool IsReady(MemberAttributes waiting, MemberStatus status) =>
-        waiting.PromoteWhenReady && waiting.Name.Length > 0 && status.Configuration.IsLearner(new MemberId(waiting.Id))
+        HasStarted(waiting, status)
         && status.Followers.FirstOrDefault(follower => follower.Id.Value == waiting.Id) is { RecentlyActive: true, State: "replicate" } progress
         && progress.LagBytes <= CaughtUpBytes;
 
-    private async Task TryPromoteAsync(ulong id)
+    private async Task<bool> TryPromoteAsync(ulong id, CancellationToken cancellationToken)
     {
-        await _one.WaitAsync(_stop.Token).ConfigureAwait(false);
         try
         {
-            await PromoteAsync(id, policy: null, _stop.Token).ConfigureAwait(false);
+            await PromoteAsync(id, policy: null, cancellationToken).ConfigureAwait(false);
+            return true;
         }
         catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException)
         {
             // It is not safe yet, another change is under way, or another member leads now. The leader looks again.
-        }
-        finally
-        {
-            _one.Release();
+            return false;
         }
     }
 

@@ -41,9 +41,10 @@ internal static class DataDirectory
     public static long MinFreeBytesApart(ServerOptions options) =>
         options.Memory || LogOf(options) == LogIn(options.DataDirectory) ? 0 : VolumeLimits.Of(options.DataDirectory).MinFreeBytes;
 
-    /// <summary>A directory for logs may have been there before, with other files in it.</summary>
+    /// <summary>A directory for logs may have been there before, with other files in it. The usual one may be a new volume's mount point.</summary>
     public static bool HasLog(ServerOptions options) =>
-        Directory.Exists(LogIn(options.DataDirectory))
+        (LogIn(options.DataDirectory) is var usual && Directory.Exists(usual)
+            && Directory.EnumerateFileSystemEntries(usual).Any(static entry => Path.GetFileName(entry) != "lost+found"))
         || (options.WalDirectory is { } other && Directory.Exists(other) && Directory.EnumerateFiles(other, "wal-*").Any());
 
     /// <summary>Makes the directory when there is none, and looks whether the member may write there.</summary>

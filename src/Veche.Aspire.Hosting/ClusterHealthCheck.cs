@@ -7,7 +7,7 @@ namespace Veche.Aspire.Hosting;
 /// <summary>A cluster is healthy while one member says so: that takes a leader and a majority, whoever else is down.</summary>
 internal sealed class ClusterHealthCheck(VecheResource cluster) : IHealthCheck
 {
-    private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(5) };
+    private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(5) };
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {

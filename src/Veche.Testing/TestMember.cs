@@ -150,7 +150,12 @@ public sealed class TestMember
     /// <summary>A new connection to it without TLS, which is closed with the cluster.</summary>
     internal GrpcChannel Connect()
     {
-        var channel = GrpcChannel.ForAddress(Endpoint, new GrpcChannelOptions { MaxReceiveMessageSize = null });
+        var channel = GrpcChannel.ForAddress(Endpoint, new GrpcChannelOptions
+        {
+            HttpHandler = new SocketsHttpHandler { UseProxy = false, EnableMultipleHttp2Connections = true },
+            DisposeHttpClient = true,
+            MaxReceiveMessageSize = null,
+        });
         lock (_channels)
         {
             _channels.Add(channel);

@@ -51,7 +51,8 @@ public sealed class TlsIntermediateTests : IDisposable
         Assert.False(Trusts(files with { RevocationFile = PathOf("root.crl") }, leaf, sent));
     }
 
-    private static bool Trusts(TlsFiles files, X509Certificate2 shown, X509Chain sent) => TlsMaterial.Load(files, string.Empty).Trusts(shown, sent, new Oid("1.3.6.1.5.5.7.3.2"));
+    private static bool Trusts(TlsFiles files, X509Certificate2 shown, X509Chain sent) =>
+        TlsMaterial.Load(files, string.Empty).Trusts(shown, sent.ChainPolicy.ExtraStore, new Oid("1.3.6.1.5.5.7.3.2"));
 
     private static GrpcChannel Connect(VecheServer server, X509Certificate2 certificate, params X509Certificate2[] between)
     {

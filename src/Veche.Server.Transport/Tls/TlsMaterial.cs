@@ -74,15 +74,19 @@ internal sealed class TlsMaterial
 
     /// <summary>Signed by whom we trust, in time, and meant for this purpose.</summary>
     /// <param name="shown">The certificate.</param>
-    /// <param name="sent">With what the other side has sent beside it: those between its own and the authority that is trusted.</param>
+    /// <param name="sent">What the other side has sent beside it: those between its own and the authority that is trusted.</param>
     /// <param name="purpose">What it must be for.</param>
-    public bool Trusts(X509Certificate2 shown, X509Chain? sent, Oid purpose)
+    public bool Trusts(X509Certificate2 shown, X509Certificate2Collection? sent, Oid purpose)
     {
         X509ChainPolicy policy = NewPolicy();
-        policy.ExtraStore.AddRange(sent?.ChainPolicy.ExtraStore ?? []);
+        policy.ExtraStore.AddRange(sent ?? []);
         policy.ApplicationPolicy.Add(purpose);
         return CertificateTrust.Accepts(policy, shown, authority => _revoked?.RevokesCa(CertificateSerial.Of(authority)) == true);
     }
+
+    /// <summary>A CA that was trusted before is not in the file any more.</summary>
+    public bool LacksCaOf(TlsMaterial before) =>
+        before._trusted?.Any(earlier => !_trusted!.Any(now => now.RawDataMemory.Span.SequenceEqual(earlier.RawDataMemory.Span))) == true;
 
     /// <summary>Without a policy, the framework fetches the URLs in the other side's certificate before it calls back.</summary>
     public X509ChainPolicy NewPolicy() => CertificateTrust.PolicyFor(_trusted);

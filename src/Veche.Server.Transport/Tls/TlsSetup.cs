@@ -34,7 +34,7 @@ internal static class TlsSetup
                 {
                     options.RemoteCertificateValidationCallback = Then(
                         options.RemoteCertificateValidationCallback!,
-                        (_, chain) => connections.Add(chain, material, () => !closed.IsCancellationRequested, connection.Abort));
+                        (_, chain) => connections.Add(chain, material, PurposeOfClients(files), () => !closed.IsCancellationRequested, connection.Abort));
                 }
 
                 options.ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
@@ -61,7 +61,7 @@ internal static class TlsSetup
         {
             TlsMaterial material = source.Current;
             SslServerAuthenticationOptions options = ServerSide(files, material, ciphers);
-            options.RemoteCertificateValidationCallback = Tracked(options.RemoteCertificateValidationCallback!, material);
+            options.RemoteCertificateValidationCallback = Tracked(options.RemoteCertificateValidationCallback!, material, PurposeOfClients(files));
             return options;
         }
 
@@ -69,18 +69,21 @@ internal static class TlsSetup
         {
             TlsMaterial material = source.Current;
             SslClientAuthenticationOptions options = ClientSide(files, material, ciphers, host);
-            options.RemoteCertificateValidationCallback = Tracked(options.RemoteCertificateValidationCallback!, material);
+            Oid? purpose = files is { IsSelfSigned: false, TrustedCaFile: not null } ? ServerAuthentication : null;
+            options.RemoteCertificateValidationCallback = Tracked(options.RemoteCertificateValidationCallback!, material, purpose);
             return options;
         }
 
-        RemoteCertificateValidationCallback Tracked(RemoteCertificateValidationCallback validate, TlsMaterial material) => Then(validate, (sender, chain) =>
+        RemoteCertificateValidationCallback Tracked(RemoteCertificateValidationCallback validate, TlsMaterial material, Oid? purpose) => Then(validate, (sender, chain) =>
         {
             if (sender is PeerTlsStream stream)
             {
-                connections.Add(chain, material, () => stream.IsOpen, stream.Abort);
+                connections.Add(chain, material, purpose, () => stream.IsOpen, stream.Abort);
             }
         });
     }
+
+    private static Oid? PurposeOfClients(TlsFiles files) => files is { RequireClientCertificate: true, TrustedCaFile: not null } ? ClientAuthentication : null;
 
     private static RemoteCertificateValidationCallback Then(RemoteCertificateValidationCallback validate, Action<object, X509Chain?> accepted) =>
         (sender, certificate, chain, errors) =>
@@ -108,7 +111,7 @@ internal static class TlsSetup
             !files.RequireClientCertificate
             || IsFine(
                 "client certificate authentication failed",
-                WhyNot(files, material, certificate as X509Certificate2, shown => material.Trusts(shown, chain, ClientAuthentication))),
+                WhyNot(files, material, certificate as X509Certificate2, shown => material.Trusts(shown, chain?.ChainPolicy.ExtraStore, ClientAuthentication))),
     };
 
     private static SslClientAuthenticationOptions ClientSide(TlsFiles files, TlsMaterial material, CipherSuitesPolicy? ciphers, string host) => new()
@@ -126,7 +129,7 @@ internal static class TlsSetup
             || IsFine("the member's certificate is refused", errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
                 ? $"it is not for {host}"
                 : WhyNot(files, material, certificate as X509Certificate2, shown =>
-                    files.TrustedCaFile is null ? errors == SslPolicyErrors.None : material.Trusts(shown, chain, ServerAuthentication))),
+                    files.TrustedCaFile is null ? errors == SslPolicyErrors.None : material.Trusts(shown, chain?.ChainPolicy.ExtraStore, ServerAuthentication))),
     };
 
     /// <summary>What is wrong with a certificate; null when nothing is.</summary>

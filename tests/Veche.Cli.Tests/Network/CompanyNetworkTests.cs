@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Cli.Client;
@@ -114,7 +115,7 @@ public sealed class CompanyNetworkTests : IAsyncDisposable
         _company.RevocationFile = Company.Crl(_company.Issuing);
         TlsFiles files = _company.Write();
         await using TestCluster cluster = await StartAsync(files, members: 2);
-        Task ofGuest = await WatchAsync(guest), ofMember = await WatchAsync(files);
+        Task ofGuest = await WatchAsync(cluster, guest), ofMember = await WatchAsync(cluster, files);
 
         _company.RevocationFile = revokingGuest;
         _company.Write();
@@ -125,17 +126,28 @@ public sealed class CompanyNetworkTests : IAsyncDisposable
         _company.Write();
         await Assert.ThrowsAsync<RpcException>(() => ofMember);
         await UntilAsync(() => !cluster.Members[0].Server.Host.IsConnected(cluster.Members[1].Server.MemberId));
+    }
 
-        async Task<Task> WatchAsync(TlsFiles caller)
-        {
-            VecheClientOptions options = Clusters.ClientOptions(Named(cluster.Endpoints[0])) with { Tls = Company.InCode(caller).Client(_company.Host) };
-            var channel = Grpc.Net.Client.GrpcChannel.ForAddress(
-                options.Endpoints[0], new() { HttpHandler = Veche.Client.Transport.Endpoint.NewHandler(options) });
-            AsyncDuplexStreamingCall<Api.WatchRequest, Api.WatchResponse> watch = new Api.Watch.WatchClient(channel).Watch();
-            await watch.RequestStream.WriteAsync(new() { CreateRequest = new() });
-            await watch.ResponseStream.MoveNext();
-            return watch.ResponseStream.MoveNext();
-        }
+    [Fact]
+    public async Task Taking_a_CA_out_of_the_file_closes_the_open_connections_of_its_certificates_and_no_others()
+    {
+        X509Certificate2 old = _company.Ca("old", issuer: null), own = _company.Leaf;
+        (_company.Trusted, _company.Leaf) = ([_company.Root, old], _company.Issue(old));
+        TlsFiles guest = _company.Write("guest");
+        _company.Leaf = own;
+        TlsFiles files = _company.Write();
+        await using TestCluster cluster = await StartAsync(files, members: 2);
+        Task ofGuest = await WatchAsync(cluster, guest), ofMember = await WatchAsync(cluster, files);
+
+        _company.Trusted = [_company.Root];
+        _company.Write();
+        await Assert.ThrowsAsync<RpcException>(() => ofGuest);
+        Assert.False(ofMember.IsCompleted);
+
+        _company.Trusted = [old];
+        _company.Write();
+        await Assert.ThrowsAsync<RpcException>(() => ofMember);
+        await UntilAsync(() => !cluster.Members[0].Server.Host.IsConnected(cluster.Members[1].Server.MemberId));
     }
 
     [Fact]
@@ -186,6 +198,17 @@ public sealed class CompanyNetworkTests : IAsyncDisposable
         using SocketsHttpHandler ofClient = Veche.Client.Transport.Endpoint.NewHandler(new VecheClientOptions { Endpoints = [endpoint] });
         Assert.IsType<Hosting.Network.ClusterProxy>(ofCommands.Proxy);
         Assert.IsType<Veche.Client.Network.ClusterProxy>(ofClient.Proxy);
+    }
+
+    /// <summary>Returns the wait for a watch's first event.</summary>
+    private async Task<Task> WatchAsync(TestCluster cluster, TlsFiles caller)
+    {
+        VecheClientOptions options = Clusters.ClientOptions(Named(cluster.Endpoints[0])) with { Tls = Company.InCode(caller).Client(_company.Host) };
+        var channel = Grpc.Net.Client.GrpcChannel.ForAddress(options.Endpoints[0], new() { HttpHandler = Veche.Client.Transport.Endpoint.NewHandler(options) });
+        AsyncDuplexStreamingCall<Api.WatchRequest, Api.WatchResponse> watch = new Api.Watch.WatchClient(channel).Watch();
+        await watch.RequestStream.WriteAsync(new() { CreateRequest = new() });
+        await watch.ResponseStream.MoveNext();
+        return watch.ResponseStream.MoveNext();
     }
 
     private static string[] FlagsOf(TlsFiles files) => ["--cacert", files.TrustedCaFile!, "--cert", files.CertificateFile, "--key", files.KeyFile];

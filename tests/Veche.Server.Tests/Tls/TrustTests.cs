@@ -123,9 +123,7 @@ public sealed class TrustTests : IDisposable
     {
         (string certificate, string key) = Write(_directory, "server", _root);
         (string trusted, _) = Write(_directory, "trusted", authorities[0], authorities[1..]);
-        using var chain = new X509Chain();
-        chain.ChainPolicy.ExtraStore.AddRange(sent);
         return TlsMaterial.Load(new TlsFiles(certificate, key, trusted, RequireClientCertificate: true), string.Empty)
-            .Trusts(shown, chain, new Oid(ForClients));
+            .Trusts(shown, [.. sent], new Oid(ForClients));
     }
 }

@@ -279,7 +279,7 @@ stage_archive() { check_sum "archives" eng/check-archive --binary "$native"; }
 stage standby root "native-build" "two clusters: copy, switch over, fail over, and bad input"
 stage_standby() { check_sum "a standby" eng/check-standby --binary "$native" --logs "$results/standby"; }
 
-stage memory root "native-build" "a member and its standby in 256 MiB each: large reads, a deletion of everything, and a kill"
+stage memory root "native-build etcd-tools" "a member and its standby in 256 MiB each: large reads, a deletion of everything, and a kill"
 stage_memory() { check_sum "bounded memory" eng/check-memory --binary "$native" --logs "$results/memory"; }
 
 stage drill root "native-build etcd-tools" "veche drill finds what weak concerns lose, and nothing with the defaults, on Veche and etcd"

@@ -56,14 +56,14 @@ public sealed partial class KeyValueStore
         return page.Fill(state, from, throughRevision);
     }
 
-    RevisionMessage? IEventHistory.OpenRevision(Watcher watcher, long revision)
+    RevisionMessage? IEventHistory.OpenRevision(Watcher watcher, long revision, long maxWholeBytes)
     {
         OpenState state = OpenReading();
         RevisionMessage? message = null;
         try
         {
             Refuse(revision < state.CompactRevision ? StoreErrors.Compacted : null);
-            return message = RevisionMessage.TryOpen(state, watcher, revision);
+            return message = RevisionMessage.TryOpen(state, watcher, revision, maxWholeBytes);
         }
         finally
         {

@@ -39,7 +39,10 @@ public sealed partial class KeyValueStore
     /// <param name="request">What is asked.</param>
     /// <param name="caller">The caller. While authentication is on, a call without a caller is refused. Default: none.</param>
     /// <exception cref="StoreException">It is refused.</exception>
-    public RangeResponse? RangeWithin(long maxBytes, RangeRequest request, Caller? caller = null)
+    public RangeResponse? RangeWithin(long maxBytes, RangeRequest request, Caller? caller = null) => RangeWithin(maxBytes, long.MaxValue, request, caller);
+
+    /// <summary>The same; also null when the answer takes more than <paramref name="memoryBytes"/>, in any order.</summary>
+    internal RangeResponse? RangeWithin(long maxBytes, long memoryBytes, RangeRequest request, Caller? caller)
     {
         if (RequestValidator.Check(request) is { } senseless)
         {
@@ -58,11 +61,12 @@ public sealed partial class KeyValueStore
         CommittedKeyValues source = state.KeyValues();
         Refuse(RangeQuery.Check(request, source));
         long bound = RangeQuery.IsInOrder(request) ? maxBytes : long.MaxValue;
-        var budget = new AnswerBudget(MaxAnswerBytes) { MaxPayloadBytes = bound };
-        return Within(budget, RangeQuery.Run(request, source, budget, state.Caches.Pages));
+        var budget = new AnswerBudget(Math.Min(memoryBytes, MaxAnswerBytes)) { MaxPayloadBytes = bound };
+        RangeResponse response = RangeQuery.Run(request, source, budget, state.Caches.Pages);
+        return Fits(budget, memoryBytes) ? response : null;
     }
 
-    /// <summary>Begins the answer to a range that <see cref="RangeWithin"/> found too large, in bytes, however large it is.</summary>
+    /// <summary>Begins the answer to a range that <see cref="RangeWithin(long, RangeRequest, Caller)"/> found too large, however large it is.</summary>
     /// <param name="request">What is asked.</param>
     /// <param name="caller">The caller. While authentication is on, a call without a caller is refused. Default: none.</param>
     /// <exception cref="StoreException">It is refused.</exception>
@@ -129,7 +133,11 @@ public sealed partial class KeyValueStore
     /// <param name="caller">The caller. While authentication is on, a call without a caller is refused. Default: none.</param>
     /// <exception cref="StoreException">It is refused.</exception>
     /// <exception cref="ArgumentException">It would change something.</exception>
-    public TxnResponse? ReadTransactionWithin(long maxBytes, TxnRequest request, Caller? caller = null)
+    public TxnResponse? ReadTransactionWithin(long maxBytes, TxnRequest request, Caller? caller = null) =>
+        ReadTransactionWithin(maxBytes, long.MaxValue, request, caller);
+
+    /// <summary>The same; also null when the answer takes more than <paramref name="memoryBytes"/>.</summary>
+    internal TxnResponse? ReadTransactionWithin(long maxBytes, long memoryBytes, TxnRequest request, Caller? caller)
     {
         Counters.CountTransaction();
         if (!RequestValidator.IsReadOnly(request))
@@ -142,11 +150,12 @@ public sealed partial class KeyValueStore
         CommittedKeyValues source = state.KeyValues();
         Transaction transaction = Transaction.Choose(request, source);
         Refuse(transaction.Check(source));
-        var budget = new AnswerBudget(MaxAnswerBytes) { MaxPayloadBytes = maxBytes };
-        return Within(budget, transaction.ReadWithin(budget, source));
+        var budget = new AnswerBudget(Math.Min(memoryBytes, MaxAnswerBytes)) { MaxPayloadBytes = maxBytes };
+        TxnResponse? response = transaction.ReadWithin(budget, source);
+        return Fits(budget, memoryBytes) ? response : null;
     }
 
-    /// <summary>Begins the answer to a transaction that <see cref="ReadTransactionWithin"/> found too large, in bytes, however large it is.</summary>
+    /// <summary>Begins the answer to a transaction that <see cref="ReadTransactionWithin(long, TxnRequest, Caller)"/> found too large, however large it is.</summary>
     /// <param name="request">What is asked.</param>
     /// <param name="caller">The caller. While authentication is on, a call without a caller is refused. Default: none.</param>
     /// <exception cref="StoreException">It is refused.</exception>
@@ -169,10 +178,11 @@ public sealed partial class KeyValueStore
     }
 
     /// <summary>
-    /// The bytes of memory that the answer to a transaction or a deletion would take if it were applied now; 0 for one that the caller may not make.
+    /// The bytes of memory that the answer to a transaction or a deletion would take if it were applied now; 0 for one that the caller may not make;
+    /// null when they are more than <paramref name="memoryBytes"/>.
     /// </summary>
     /// <exception cref="StoreException">They are more than <see cref="StoreOptions.MaxAnswerBytes"/>.</exception>
-    internal long EstimateAnswerBytes(Command command)
+    internal long? EstimateAnswerBytes(Command command, long memoryBytes = long.MaxValue)
     {
         using OpenState state = OpenReading();
         if ((CheckRecent(state.Auth, command.Caller) ?? RequestPermissions.Check(state.Auth, command, static (_, _) => [])) is not null)
@@ -187,7 +197,7 @@ public sealed partial class KeyValueStore
         }
 
         CommittedKeyValues source = state.KeyValues();
-        var budget = new AnswerBudget(MaxAnswerBytes) { OnlyMeasures = true };
+        var budget = new AnswerBudget(Math.Min(memoryBytes, MaxAnswerBytes)) { OnlyMeasures = true };
         var estimate = new AnswerEstimate(source, budget);
         if (command.Txn is { } transaction)
         {
@@ -198,7 +208,7 @@ public sealed partial class KeyValueStore
             estimate.Add(deletion);
         }
 
-        return budget.IsExceeded ? throw new StoreException(StoreErrors.AnswerTooLarge(MaxAnswerBytes)) : budget.UsedBytes;
+        return Fits(budget, memoryBytes) ? budget.UsedBytes : null;
     }
 
     /// <summary>A lease, or null.</summary>
@@ -212,24 +222,23 @@ public sealed partial class KeyValueStore
 
     /// <summary>The keys attached to a lease, in order.</summary>
     /// <exception cref="StoreException">They take more than <see cref="StoreOptions.MaxAnswerBytes"/>.</exception>
-    public IReadOnlyList<ByteString> KeysOf(long leaseId)
+    public IReadOnlyList<ByteString> KeysOf(long leaseId) => KeysWithin(long.MaxValue, leaseId)!;
+
+    /// <summary>The same; null when they take more than so many bytes of memory.</summary>
+    internal IReadOnlyList<ByteString>? KeysWithin(long memoryBytes, long leaseId)
     {
         using OpenState state = OpenReading();
-        var budget = new AnswerBudget(MaxAnswerBytes);
+        var budget = new AnswerBudget(Math.Min(memoryBytes, MaxAnswerBytes));
         List<ByteString> keys = [.. LeaseKeys.Read(state.View, leaseId, KeyRange.All).TakeWhile(key => budget.TryTake(key.Length))];
-        return Within(budget, keys)!;
+        return Fits(budget, memoryBytes) ? keys : null;
     }
 
-    /// <summary>The answer if it fits; else null when the caller has set a bound, and so can take it piece by piece.</summary>
-    private T? Within<T>(AnswerBudget budget, T? answer)
-        where T : class
+    /// <summary>A caller that has set a bound asks again in another way when the answer does not fit. Any other is refused.</summary>
+    private bool Fits(AnswerBudget budget, long memoryBytes)
     {
-        if (!budget.IsExceeded)
-        {
-            return answer;
-        }
-
-        return budget.MaxPayloadBytes < long.MaxValue ? null : throw new StoreException(StoreErrors.AnswerTooLarge(MaxAnswerBytes));
+        bool hasBound = Math.Min(budget.MaxPayloadBytes, memoryBytes) < long.MaxValue;
+        Refuse(budget.IsExceeded && !hasBound ? StoreErrors.AnswerTooLarge(MaxAnswerBytes) : null);
+        return !budget.IsExceeded;
     }
 
     /// <summary>A state whose keys may be shown: not half of a copy, nor what a superseded primary has left.</summary>

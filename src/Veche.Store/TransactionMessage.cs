@@ -43,6 +43,9 @@ public sealed class TransactionMessage : IAnswerMessage
     /// <inheritdoc/>
     public ResponseHeader Header { get; }
 
+    /// <summary>It has a sorted range, so each of its steps may hold as much as the largest answer.</summary>
+    internal bool MakesWholeRanges => _transaction.Sorts();
+
     /// <inheritdoc/>
     public long Measure()
     {

@@ -8,10 +8,15 @@ namespace Veche.Server.Gateway;
 internal sealed class HttpWire(HttpContext http, GatewayLimits limits)
     : GatewayWire(http, new JsonMessages(http.Request.BodyReader, limits.MaxBodyBytes), http.RequestAborted)
 {
-    protected override Task SendWholeAsync(ReadOnlyMemory<byte> text)
+    protected override async Task SendWholeAsync(ReadOnlyMemory<byte> text)
     {
         Http.Response.ContentLength = text.Length;
-        return WriteAsync(text, Aborted);
+        for (; text.Length > SliceBytes; text = text[SliceBytes..])
+        {
+            await WriteAsync(text[..SliceBytes], Aborted).ConfigureAwait(false);
+        }
+
+        await WriteAsync(text, Aborted).ConfigureAwait(false);
     }
 
     /// <summary>One write is one chunk, however long it is; what is written bit by bit is cut where a buffer ends.</summary>

@@ -1,12 +1,14 @@
 using System.Buffers;
+using Veche.Server.Limits;
 
 namespace Veche.Server.Gateway;
 
 /// <summary>Room for one answer, which others use before and after.</summary>
-internal sealed class PooledText : IBufferWriter<byte>, IDisposable
+/// <param name="expectedBytes">A large text that has to grow is in memory three times.</param>
+internal sealed class PooledText(int expectedBytes = 0) : IBufferWriter<byte>, IDisposable
 {
     private const int LeastBytes = 4 << 10;
-    private byte[] _room = ArrayPool<byte>.Shared.Rent(LeastBytes);
+    private byte[] _room = ResponseBuffers.Rent(Math.Max(LeastBytes, expectedBytes));
     private int _length;
 
     public ReadOnlyMemory<byte> Written => _room.AsMemory(0, _length);
@@ -18,9 +20,9 @@ internal sealed class PooledText : IBufferWriter<byte>, IDisposable
         int needed = _length + Math.Max(1, sizeHint);
         if (needed > _room.Length)
         {
-            byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(needed, (int)Math.Min(2L * _room.Length, Array.MaxLength)));
+            byte[] larger = ResponseBuffers.Rent(Math.Max(needed, (int)Math.Min(2L * _room.Length, Array.MaxLength)));
             Written.CopyTo(larger);
-            ArrayPool<byte>.Shared.Return(_room);
+            ResponseBuffers.Return(_room);
             _room = larger;
         }
 
@@ -31,7 +33,7 @@ internal sealed class PooledText : IBufferWriter<byte>, IDisposable
 
     public void Dispose()
     {
-        ArrayPool<byte>.Shared.Return(_room);
+        ResponseBuffers.Return(_room);
         _room = [];
         _length = 0;
     }

@@ -115,6 +115,11 @@ internal sealed class SocketWire : GatewayWire
         using Deadline limit = MemberClock.System.Limit(Timeout.InfiniteTimeSpan);
         using CancellationTokenRegistration registration =
             cancellationToken.UnsafeRegister(static source => ((Deadline)source!).Restart(LastSendLimit), limit);
+        for (; text.Length > SliceBytes; text = text[SliceBytes..])
+        {
+            await _socket.SendAsync(text[..SliceBytes], WebSocketMessageType.Text, endOfMessage: false, limit.Token).ConfigureAwait(false);
+        }
+
         await _socket.SendAsync(text, WebSocketMessageType.Text, endOfMessage: true, limit.Token).ConfigureAwait(false);
     }
 }

@@ -1,4 +1,4 @@
-using System.Buffers;
+using Veche.Server.Limits;
 
 namespace Veche.Server.Http2;
 
@@ -244,10 +244,10 @@ internal sealed partial class ClientStreams
             return;
         }
 
-        byte[] message = ArrayPool<byte>.Shared.Rent(length);
+        byte[] message = ResponseBuffers.Rent(length);
         write(state, message.AsSpan(0, length));
         SendData(stream, message.AsSpan(0, length), isLast: false);
-        ArrayPool<byte>.Shared.Return(message);
+        ResponseBuffers.Return(message);
     }
 
     private void Enqueue(ClientStream stream, ReadOnlySpan<byte> bytes, bool isData, bool isLast)

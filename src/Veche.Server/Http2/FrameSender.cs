@@ -1,5 +1,5 @@
-using System.Buffers;
 using System.IO.Pipelines;
+using Veche.Server.Limits;
 
 namespace Veche.Server.Http2;
 
@@ -38,9 +38,9 @@ internal sealed class FrameSender(PipeWriter transport, Lock shared, Action prog
     {
         if (_frames.Length - _length < bytes)
         {
-            byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(InitialBytes, Math.Max(_length + bytes, 2 * _length)));
+            byte[] larger = ResponseBuffers.Rent(Math.Max(InitialBytes, Math.Max(_length + bytes, 2 * _length)));
             _frames.AsSpan(0, _length).CopyTo(larger);
-            GiveBack(_frames);
+            ResponseBuffers.Return(_frames);
             _frames = larger;
         }
     }
@@ -94,14 +94,6 @@ internal sealed class FrameSender(PipeWriter transport, Lock shared, Action prog
         return sent;
     }
 
-    private static void GiveBack(byte[] bytes)
-    {
-        if (bytes.Length > 0)
-        {
-            ArrayPool<byte>.Shared.Return(bytes);
-        }
-    }
-
     private async Task SendAsync()
     {
         while (Take() is (byte[] frames, int length))
@@ -115,7 +107,7 @@ internal sealed class FrameSender(PipeWriter transport, Lock shared, Action prog
                     transport.Advance(length);
                 }
 
-                GiveBack(frames);
+                ResponseBuffers.Return(frames);
                 _isBroken = _isBroken || (await transport.FlushAsync().ConfigureAwait(false)).IsCompleted;
             }
 #pragma warning disable CA1031 // Each transport has its own exception for a client that is gone. The connection's reader finds out, and ends the connection.

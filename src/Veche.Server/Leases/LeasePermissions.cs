@@ -8,14 +8,14 @@ namespace Veche.Server.Leases;
 /// <summary>A lease belongs to nobody; what somebody may do with it follows from the keys that hang on it.</summary>
 internal static class LeasePermissions
 {
-    /// <summary>The names of keys are only told to those who may read the keys.</summary>
+    /// <summary>The names of keys are only told to those who may read the keys. Null when they take more than so many bytes of memory.</summary>
     /// <exception cref="Grpc.Core.RpcException">They may not, or the keys are too many for a response.</exception>
-    public static IReadOnlyList<ByteString> ReadKeys(KeyValueStore store, Caller? caller, long lease)
+    public static IReadOnlyList<ByteString>? ReadKeys(KeyValueStore store, Caller? caller, long lease, long memoryBytes)
     {
-        IReadOnlyList<ByteString> keys;
+        IReadOnlyList<ByteString>? keys;
         try
         {
-            keys = store.KeysOf(lease);
+            keys = store.KeysWithin(memoryBytes, lease);
         }
         catch (StoreException exception)
         {
@@ -23,7 +23,7 @@ internal static class LeasePermissions
         }
 
         AuthView auth = store.Auth;
-        Refuse(auth.CheckAdministrator(caller) is null ? null : First(keys, key => auth.CheckRead(caller, key, ByteString.Empty)));
+        Refuse(auth.CheckAdministrator(caller) is null ? null : First(keys ?? [], key => auth.CheckRead(caller, key, ByteString.Empty)));
         return keys;
     }
 

@@ -18,6 +18,7 @@ internal sealed class CallMemory(ConnectionMemory connection, int fixedBytes) : 
     private long _unconsumedBytes;
     private long _stateBytes;
     private long _reservedBytes;
+    private LargeResponses.Turn? _turn;
 
     public ConnectionMemory Connection => connection;
 
@@ -94,6 +95,7 @@ internal sealed class CallMemory(ConnectionMemory connection, int fixedBytes) : 
     {
         // A call that waits with a reservation could wait for itself.
         SetResponseBytes(0);
+        EndTurn();
         await connection.ReserveAsync(bytes, cancellationToken).ConfigureAwait(false);
         _reservedBytes = bytes;
     }
@@ -106,11 +108,40 @@ internal sealed class CallMemory(ConnectionMemory connection, int fixedBytes) : 
         connection.AddResponseBytes(more);
     }
 
+    /// <summary>Runs a scan that may make a large whole response, in the member's turn for these. The turn lasts until the call ends or waits again.</summary>
+    /// <exception cref="OperationCanceledException">The call or the connection has ended.</exception>
+    public async Task<T> MakeLargeAsync<T>(Func<T> scan, CancellationToken cancellationToken)
+    {
+        long reservedBytes = _reservedBytes;
+
+        // It must not hold the turn while it waits for its own client.
+        do
+        {
+            await ReserveResponseAsync(0, cancellationToken).ConfigureAwait(false);
+            _turn = await connection.LargeResponses.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        while (connection.IsFull);
+
+        SetResponseBytes(reservedBytes);
+        try
+        {
+            return await connection.Scans.RunAsync(scan, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            _turn.BeginSending();
+        }
+    }
+
+    /// <summary>The large response has been sent.</summary>
+    public void EndTurn() => _turn?.Dispose();
+
     /// <summary>Gives up a reference.</summary>
     public void Dispose()
     {
         if (Interlocked.Decrement(ref _references) == 0)
         {
+            EndTurn();
             connection.EndCall(fixedBytes + _requestBytes - FreeRequestBytes + _stateBytes, _reservedBytes);
         }
     }

@@ -21,6 +21,7 @@ internal sealed record ClientLimits(long MemberBytes, long ConnectionBytes)
 
     private const long MaxConnectionBytes = 256 << 20;
     private const long MaxUnreadBytes = 32 << 20;
+    private const long MinParallelResponseBytes = 256 << 10;
 
     /// <summary>About what an idle connection takes. It is not charged: it sets the number of connections.</summary>
     private const int IdleConnectionBytes = 32 << 10;
@@ -30,6 +31,9 @@ internal sealed record ClientLimits(long MemberBytes, long ConnectionBytes)
 
     /// <summary>A range that cannot be sent as it is read is in memory twice, and once of those perhaps as Base64.</summary>
     public long MaxWholeResponseBytes => MemberBytes / 3;
+
+    /// <summary>Every scan thread may make a response of this size at the same time. Larger ones take turns: see <see cref="LargeResponses"/>.</summary>
+    public long MaxParallelResponseBytes => Math.Max(MinParallelResponseBytes, MaxWholeResponseBytes / (2 * ScanThreads.MaxThreads));
 
     public long MaxConnections => MemberBytes / IdleConnectionBytes;
 

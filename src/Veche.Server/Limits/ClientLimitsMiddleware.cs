@@ -20,10 +20,13 @@ internal static class ClientLimitsMiddleware
     public static ClientMemory CreateMemory(MemberContext member, ServerLog log)
     {
         MetricRegistry metrics = member.Meters.Registry;
-        var memory = new ClientMemory(ClientLimits.Of(member.Options, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes), new LimitReport(metrics, log));
+        var limits = ClientLimits.Of(member.Options, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        var memory = new ClientMemory(limits, new LimitReport(metrics, log), member.Clock.Time);
         metrics.CreateGauge("veche_client_memory_limit_bytes", "Bytes that all client connections together may hold.").Set(memory.Limits.MemberBytes);
         Gauge held = metrics.CreateGauge("veche_client_memory_bytes", "Bytes that client connections hold in calls, requests and unread responses.");
-        member.Meters.Registry.AddBeforeCollectCallback(() => held.Set(memory.Bytes));
+        Gauge waiting = metrics.CreateGauge("veche_large_responses_waiting", "Calls that wait for their turn to make a large whole response.");
+        metrics.AddBeforeCollectCallback(() => held.Set(memory.Bytes));
+        metrics.AddBeforeCollectCallback(() => waiting.Set(memory.LargeResponses.Waiters));
         return memory;
     }
 

@@ -3,7 +3,7 @@ using System.Net;
 namespace Veche.Server.Limits;
 
 /// <summary>The memory that all client connections of a member hold. When it is used up, the connection that holds the most is closed.</summary>
-internal sealed class ClientMemory(ClientLimits limits, LimitReport report)
+internal sealed class ClientMemory(ClientLimits limits, LimitReport report, TimeProvider time)
 {
     private readonly Lock _lock = new();
     private readonly HashSet<ConnectionMemory> _connections = [];
@@ -12,6 +12,8 @@ internal sealed class ClientMemory(ClientLimits limits, LimitReport report)
     public ClientLimits Limits => limits;
 
     public LimitReport Report => report;
+
+    public LargeResponses LargeResponses { get; } = new(time);
 
     public long Bytes => Volatile.Read(ref _bytes);
 

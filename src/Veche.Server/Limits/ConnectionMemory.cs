@@ -36,7 +36,10 @@ internal sealed class ConnectionMemory(ClientMemory member, EndPoint? client, Ac
     /// <summary>Takes turns among the reads of many keys.</summary>
     public ScanQueue Scans { get; } = new();
 
-    private bool IsFull => Volatile.Read(ref _responseBytes) is var bytes and >= ScarceUnreadBytes && (bytes >= member.Limits.UnreadBytes || member.IsScarce);
+    public LargeResponses LargeResponses => member.LargeResponses;
+
+    /// <summary>The client has so much to read that reads and watches wait.</summary>
+    public bool IsFull => Volatile.Read(ref _responseBytes) is var bytes and >= ScarceUnreadBytes && (bytes >= member.Limits.UnreadBytes || member.IsScarce);
 
     /// <summary>Counts that the client has reached a limit, and tells the operator.</summary>
     public void Report(Limit limit) => member.Report.Reached(limit, client);

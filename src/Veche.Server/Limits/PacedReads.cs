@@ -38,6 +38,30 @@ internal static class PacedReads
         return response;
     }
 
+    /// <summary>Makes a response that cannot be sent as it is read.</summary>
+    /// <param name="context">The call.</param>
+    /// <param name="read">Returns null for a response that takes more than so many bytes of memory.</param>
+    public static async ValueTask<T> RunWholeAsync<T>(ServerCallContext context, Func<long, T?> read)
+        where T : class, IMessage
+    {
+        if (CallMemory.Of(context) is not { } call)
+        {
+            return read(long.MaxValue)!;
+        }
+
+        return await RunAsync(call, () => read(call.Connection.Limits.MaxParallelResponseBytes), context.CancellationToken).ConfigureAwait(false)
+            ?? await RunLargeAsync(call, () => read(long.MaxValue)!, context.CancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Makes a response that has more than <see cref="ClientLimits.MaxParallelResponseBytes"/>.</summary>
+    public static async ValueTask<T> RunLargeAsync<T>(CallMemory call, Func<T> read, CancellationToken cancellationToken)
+        where T : class, IMessage
+    {
+        T response = await call.MakeLargeAsync(read, cancellationToken).ConfigureAwait(false);
+        call.SetResponseBytes(SizeOf(call, response));
+        return response;
+    }
+
     /// <summary>Whether a response that has been made may be sent.</summary>
     public static bool TryKeep(CallMemory call, IMessage? response)
     {

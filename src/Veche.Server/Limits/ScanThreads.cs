@@ -10,7 +10,8 @@ namespace Veche.Server.Limits;
 internal static class ScanThreads
 {
     /// <summary>Enough for the scans of four connections.</summary>
-    private static readonly int MaxThreads = 4 * ScanQueue.MaxRunning;
+    public static readonly int MaxThreads = 4 * ScanQueue.MaxRunning;
+
     private static readonly TimeSpan MaxIdleTime = TimeSpan.FromSeconds(20);
     private static readonly BlockingCollection<Task> Waiting = [];
     private static readonly Lock CountsLock = new();

@@ -59,34 +59,37 @@ internal sealed class WriteAnswers(MemberContext member, ReadConfirmation confir
     {
         SessionTerms.Attach(command, context);
         command.Caller = context.Caller();
-        long bytes;
+        long? EstimateIfSmall() => member.Store.EstimateAnswerBytes(command, call.Connection.Limits.MaxParallelResponseBytes);
         try
         {
-            bytes = await EstimateAsync(command, call, context.CancellationToken).ConfigureAwait(false);
+            if (await call.Connection.Scans.RunAsync(EstimateIfSmall, context.CancellationToken).ConfigureAwait(false) is not { } bytes)
+            {
+                call.SetResponseBytes(await EstimateLargeAsync(command, call, context.CancellationToken).ConfigureAwait(false));
+            }
+            else if (bytes >= MinReservedBytes)
+            {
+                await call.ReserveResponseAsync(bytes, context.CancellationToken).ConfigureAwait(false);
+            }
         }
         catch (StoreException exception)
         {
             throw Errors.Of(exception.Error);
         }
-
-        if (bytes >= MinReservedBytes)
-        {
-            await call.ReserveResponseAsync(bytes, context.CancellationToken).ConfigureAwait(false);
-        }
     }
 
-    private async Task<long> EstimateAsync(Command command, CallMemory call, CancellationToken cancellationToken)
+    private async Task<long> EstimateLargeAsync(Command command, CallMemory call, CancellationToken cancellationToken)
     {
-        long Estimate() => member.Store.EstimateAnswerBytes(command);
+        long Estimate() => member.Store.EstimateAnswerBytes(command)!.Value;
         try
         {
-            return await call.Connection.Scans.RunAsync(Estimate, cancellationToken).ConfigureAwait(false);
+            return await call.MakeLargeAsync(Estimate, cancellationToken).ConfigureAwait(false);
         }
         catch (StoreException)
         {
             // This member may be behind a deletion, or behind the first attempt of a retry.
+            call.EndTurn();
             await confirmation.ConfirmAsync(cancellationToken).ConfigureAwait(false);
-            return await call.Connection.Scans.RunAsync(Estimate, cancellationToken).ConfigureAwait(false);
+            return await call.MakeLargeAsync(Estimate, cancellationToken).ConfigureAwait(false);
         }
     }
 }

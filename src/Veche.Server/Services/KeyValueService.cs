@@ -9,6 +9,7 @@ using Veche.Server.Reads;
 using Veche.Server.Upkeep;
 using Veche.Server.Writes;
 using Veche.Store;
+using Veche.Store.Mvcc;
 using Veche.Store.Standby;
 
 namespace Veche.Server.Services;
@@ -46,10 +47,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
             pass = await reads.AdmitAsync(request, context).ConfigureAwait(false);
             started = Stopwatch.GetTimestamp();
             response = await ReadWithinAsync(maxBytes, request, call, context).ConfigureAwait(false);
-            if (response is null)
-            {
-                await SendLargeAsync(request, pass, context).ConfigureAwait(false);
-            }
+            response ??= await AnswerLargeAsync(request, call!, pass, context).ConfigureAwait(false);
 
             succeeded = true;
         }
@@ -79,21 +77,30 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
     {
         if (call is not null && !(request.RangeEnd.IsEmpty && PacedReads.MayTry(call)))
         {
-            return PacedReads.RunAsync(call, Reader(maxBytes, request, context), context.CancellationToken);
+            return PacedReads.RunAsync(call, Reader(maxBytes, request, call, context), context.CancellationToken);
         }
 
         RangeResponse? response = member.Store.RangeWithin(maxBytes, request, context.Caller());
         return call is null || PacedReads.TryKeep(call, response)
             ? new(response)
-            : PacedReads.RunAgainAsync(call, response!.CalculateSize(), Reader(maxBytes, request, context), context.CancellationToken);
+            : PacedReads.RunAgainAsync(call, response!.CalculateSize(), Reader(maxBytes, request, call, context), context.CancellationToken);
     }
 
     /// <summary>A method of its own, so that a read of one key allocates no closure.</summary>
-    private Func<RangeResponse?> Reader(long maxBytes, RangeRequest request, ServerCallContext context) =>
-        () => member.Store.RangeWithin(maxBytes, request, context.Caller());
+    private Func<RangeResponse?> Reader(long maxBytes, RangeRequest request, CallMemory call, ServerCallContext context) => () =>
+        member.Store.RangeWithin(maxBytes, request.RangeEnd.IsEmpty ? long.MaxValue : call.Connection.Limits.MaxParallelResponseBytes, request, context.Caller());
 
-    private Task SendLargeAsync(RangeRequest request, ReadGate.Pass pass, ServerCallContext context) =>
-        SendLargeAsync(() => member.Store.OpenRangeMessage(request, context.Caller()), pass, context);
+    /// <summary>Null when the answer was sent as it was read.</summary>
+    private async Task<RangeResponse?> AnswerLargeAsync(RangeRequest request, CallMemory call, ReadGate.Pass pass, ServerCallContext context)
+    {
+        if (context is GatewayCallContext || !RangeQuery.IsInOrder(request))
+        {
+            return await PacedReads.RunLargeAsync(call, () => member.Store.Range(request, context.Caller()), context.CancellationToken).ConfigureAwait(false);
+        }
+
+        await SendLargeAsync(() => member.Store.OpenRangeMessage(request, context.Caller()), pass, context).ConfigureAwait(false);
+        return null;
+    }
 
     private Task SendLargeAsync(Func<IAnswerMessage> open, ReadGate.Pass pass, ServerCallContext context) =>
         LargeAnswer.SendAsync(member, open, header => reads.Say(pass, member.Complete(header), context), context);
@@ -201,9 +208,18 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
         bool succeeded = false;
         try
         {
-            long maxBytes = context is GatewayCallContext ? long.MaxValue : LargeAnswerBytes;
-            TxnResponse? Read() => member.Store.ReadTransactionWithin(maxBytes, request, context.Caller());
-            response = CallMemory.Of(context) is { } call ? await PacedReads.RunAsync(call, Read, context.CancellationToken).ConfigureAwait(false) : Read();
+            if (context is not GatewayCallContext && CallMemory.Of(context) is { } call)
+            {
+                TxnResponse? Read() =>
+                    member.Store.ReadTransactionWithin(LargeAnswerBytes, call.Connection.Limits.MaxParallelResponseBytes, request, context.Caller());
+                response = await PacedReads.RunAsync(call, Read, context.CancellationToken).ConfigureAwait(false);
+            }
+            else
+            {
+                TxnResponse? Read(long memoryBytes) => member.Store.ReadTransactionWithin(long.MaxValue, memoryBytes, request, context.Caller());
+                response = await PacedReads.RunWholeAsync(context, Read).ConfigureAwait(false);
+            }
+
             if (response is null)
             {
                 await SendLargeAsync(() => member.Store.OpenTransactionMessage(request, context.Caller()), pass, context).ConfigureAwait(false);

@@ -42,7 +42,7 @@ internal static class LargeAnswer
             await call.ReserveResponseAsync(MinBufferBytes, ended.Token).ConfigureAwait(false);
             using IAnswerMessage message = open();
             complete(message.Header);
-            long length = await call.Connection.Scans.RunAsync(() => Measure(message, call), ended.Token).ConfigureAwait(false);
+            long length = await ScanAsync(message, () => Measure(message, call), context, ended.Token).ConfigureAwait(false);
             await WriteAsync(
                 message, length, context, write => StallTimeout.WaitAsync(write, member.Options.ResponseStallTimeout, member.Clock.Time, ended, call), ended.Token)
                 .ConfigureAwait(false);
@@ -65,6 +65,11 @@ internal static class LargeAnswer
         member.Complete(message.Header);
         await WriteAsync(message, message.Measure(), context, WaitAsync, ended.Token).ConfigureAwait(false);
     }
+
+    private static ValueTask<T> ScanAsync<T>(IAnswerMessage message, Func<T> step, ServerCallContext context, CancellationToken cancellationToken) =>
+        message is TransactionMessage { MakesWholeRanges: true }
+            ? new(CallMemory.Of(context)!.MakeLargeAsync(step, cancellationToken))
+            : ScanQueue.RunAsync(context, step, cancellationToken);
 
     /// <summary>A message keeps what it reads while it is measured. When memory is short it keeps little, and reads the rest twice.</summary>
     private static long Measure(IAnswerMessage message, CallMemory call)
@@ -97,7 +102,7 @@ internal static class LargeAnswer
         {
             more = message is RangeMessage { NextPieceIsRead: true }
                 ? WriteNext()
-                : await ScanQueue.RunAsync(context, WriteNext, cancellationToken).ConfigureAwait(false);
+                : await ScanAsync(message, WriteNext, context, cancellationToken).ConfigureAwait(false);
             Task<FlushResult> flush = body.FlushAsync(cancellationToken).AsTask();
             await wait(flush).ConfigureAwait(false);
             if ((await flush.ConfigureAwait(false)).IsCompleted)

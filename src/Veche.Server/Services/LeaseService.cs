@@ -22,6 +22,9 @@ internal sealed class LeaseService(MemberContext member, LeaseKeeper keeper, Aut
     /// <summary>Keep-alives of one stream that are under way at once; the next ones wait where they are.</summary>
     private const int MostKeepAlivesAtOnce = 256;
 
+    /// <summary>About what a lease takes in a list, as an object and as JSON.</summary>
+    private const int ListedLeaseBytes = 100;
+
     public override async Task<LeaseGrantResponse> LeaseGrant(LeaseGrantRequest request, ServerCallContext context)
     {
         if (RequestValidator.Check(request) is { } error)
@@ -103,8 +106,9 @@ internal sealed class LeaseService(MemberContext member, LeaseKeeper keeper, Aut
             response.TTL = await keeper.RemainingAsync(request.ID, context.CancellationToken).ConfigureAwait(false);
             if (request.Keys)
             {
-                IReadOnlyList<Google.Protobuf.ByteString> ReadKeys() => LeasePermissions.ReadKeys(member.Store, context.Caller(), request.ID);
-                response.Keys.AddRange(await ScanQueue.RunAsync(context, ReadKeys, context.CancellationToken).ConfigureAwait(false));
+                LeaseTimeToLiveResponse? WithKeys(long memoryBytes) =>
+                    LeasePermissions.ReadKeys(member.Store, context.Caller(), request.ID, memoryBytes) is { } keys ? new(response) { Keys = { keys } } : null;
+                response = await PacedReads.RunWholeAsync(context, WithKeys).ConfigureAwait(false);
             }
         }
 
@@ -115,7 +119,8 @@ internal sealed class LeaseService(MemberContext member, LeaseKeeper keeper, Aut
     public override async Task<LeaseLeasesResponse> LeaseLeases(LeaseLeasesRequest request, ServerCallContext context)
     {
         await confirmation.ConfirmAsync(context.CancellationToken).ConfigureAwait(false);
-        return await ScanQueue.RunAsync(context, () => ListLeases(context), context.CancellationToken).ConfigureAwait(false);
+        LeaseLeasesResponse? List(long memoryBytes) => member.Store.LeaseCount <= memoryBytes / ListedLeaseBytes ? ListLeases(context) : null;
+        return await PacedReads.RunWholeAsync(context, List).ConfigureAwait(false);
     }
 
     private LeaseLeasesResponse ListLeases(ServerCallContext context)

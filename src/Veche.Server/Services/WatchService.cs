@@ -198,7 +198,8 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
     {
         List<WatchResponse> batch = [];
         RevisionMessage? large = null;
-        bool Pump() => access.Pump(batch, takesMessage: call is not null && context is not GatewayCallContext, out large);
+        access.Stream.ReadsMessagesWhole = context is GatewayCallContext;
+        bool Pump() => access.Pump(batch, takesMessage: call is not null, out large);
         while (await signal.WaitToReadAsync(cancellationToken).ConfigureAwait(false))
         {
             signal.TryRead(out _);
@@ -217,7 +218,11 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
                     // Nothing that was taken after the end may leave: the state may have been found wrong.
                     cancellationToken.ThrowIfCancellationRequested();
                     await WriteAsync(batch, responses, call, writeCancellation).ConfigureAwait(false);
-                    if (large is not null)
+                    if (large is not null && access.Stream.ReadsMessagesWhole)
+                    {
+                        await WriteWholeAsync(large, responses, call!, writeCancellation).ConfigureAwait(false);
+                    }
+                    else if (large is not null)
                     {
                         member.Meters.EventsSent.Inc(large.Events);
                         await LargeAnswer.SendInStreamAsync(member, large, context, writeCancellation).ConfigureAwait(false);
@@ -234,6 +239,18 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
             }
             while (more);
         }
+    }
+
+    private async Task WriteWholeAsync(RevisionMessage large, IServerStreamWriter<WatchResponse> responses, CallMemory call, CancellationToken cancellationToken)
+    {
+        WatchResponse whole = large.WholeBytes > call.Connection.Limits.MaxParallelResponseBytes
+            ? await call.MakeLargeAsync(large.ReadWhole, cancellationToken).ConfigureAwait(false)
+            : await call.Connection.Scans.RunAsync(large.ReadWhole, cancellationToken).ConfigureAwait(false);
+        await WriteAsync([whole], responses, call, cancellationToken).ConfigureAwait(false);
+
+        // The stream's loop still refers to the message.
+        whole.Events.Clear();
+        call.EndTurn();
     }
 
     /// <summary>The reservation is corrected to the batch's size only when the batch has to wait for the client.</summary>

@@ -6,9 +6,10 @@ internal sealed class AnswerBudget(long maxBytes)
     /// <summary>What the objects of a key-value take beside its bytes.</summary>
     public const int OverheadBytes = 160;
 
-    private long _maxBytes = maxBytes;
     private long _encodedBytes;
     private long _payloadBytes;
+
+    public long MaxBytes { get; private set; } = maxBytes;
 
     /// <summary>A second limit, on the bytes of keys and values alone. Default: none.</summary>
     public long MaxPayloadBytes { get; init; } = long.MaxValue;
@@ -26,7 +27,7 @@ internal sealed class AnswerBudget(long maxBytes)
 
     /// <summary>Whether so many more key-values would fit.</summary>
     public bool Fits(long count, long encodedBytes) =>
-        _encodedBytes + encodedBytes <= MinEncodedBytes || UsedBytes + encodedBytes + (count * OverheadBytes) <= _maxBytes;
+        _encodedBytes + encodedBytes <= MinEncodedBytes || UsedBytes + encodedBytes + (count * OverheadBytes) <= MaxBytes;
 
     public bool TryTake(CurrentRecord record)
     {
@@ -48,7 +49,7 @@ internal sealed class AnswerBudget(long maxBytes)
     /// <summary>Begins another answer.</summary>
     public void Reset(long bytes)
     {
-        _maxBytes = bytes;
+        MaxBytes = bytes;
         _encodedBytes = 0;
         _payloadBytes = 0;
         UsedBytes = 0;

@@ -181,7 +181,7 @@ internal static class RangeQuery
     public static bool Passes(RangeRequest request, ReadOnlySpan<byte> record) => !IsFiltered(request) || Passes(request, new KeyValueFields(record));
 
     // etcd: a target other than the key sorts ascending even when no order is asked for.
-    private static bool IsSorted(RangeRequest request) =>
+    public static bool IsSorted(RangeRequest request) =>
         request.SortTarget != RangeRequest.Types.SortTarget.Key || request.SortOrder == RangeRequest.Types.SortOrder.Descend;
 
     private static bool IsFiltered(RangeRequest request) =>

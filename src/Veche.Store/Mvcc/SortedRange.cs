@@ -56,7 +56,7 @@ internal sealed class SortedRange : IComparer<SortedRange.Candidate>
         }
 
         CurrentRecord result = RangeQuery.ResultOf(_request, record);
-        bool isWhole = value.Length <= ValuePrefixBytes || _valueBytes + value.Length <= MaxValueBytes;
+        bool isWhole = value.Length <= ValuePrefixBytes || _valueBytes + value.Length <= Math.Min(MaxValueBytes, _budget.MaxBytes);
         var candidate = new Candidate(result.Kv!.Key, Added, number, (isWhole ? value : value[..ValuePrefixBytes]).ToArray(), isWhole);
         if (_cutoff is { } cutoff && Order(candidate, cutoff) > 0)
         {

@@ -78,6 +78,10 @@ internal sealed class Transaction
     private static StoreError? CheckLease(PutRequest request, IKeyValues source) =>
         request.Lease != 0 && !source.HasLease(request.Lease) ? StoreErrors.LeaseNotFound : null;
 
+    /// <summary>Whether a chosen branch sorts a range of several keys.</summary>
+    public bool Sorts() => _operations.Any(static operation => operation.RequestRange is { RangeEnd.IsEmpty: false } range && RangeQuery.IsSorted(range))
+        || (_nested?.Any(static nested => nested?.Sorts() == true) ?? false);
+
     /// <summary>Runs the chosen branches of a transaction that only reads; null when the budget is exceeded.</summary>
     public TxnResponse? ReadWithin(AnswerBudget budget, IKeyValues source)
     {

@@ -37,7 +37,7 @@ public interface IEventHistory
 
     /// <summary>A watcher's events of one revision as a message that is made piece by piece; null when there can be none.</summary>
     /// <exception cref="StoreException">The history was compacted.</exception>
-    internal RevisionMessage? OpenRevision(Watcher watcher, long revision) => null;
+    internal RevisionMessage? OpenRevision(Watcher watcher, long revision, long maxWholeBytes) => null;
 
     /// <summary>Gives a page a watcher's next events, with a bounded effort. Returns where the next page begins.</summary>
     /// <exception cref="StoreException">The history was compacted.</exception>

@@ -34,18 +34,35 @@ internal sealed class RevisionMessage : IAnswerMessage
 
     public long Events { get; private set; }
 
-    /// <summary>The message, which then owns the state; null when it would be too long for gRPC.</summary>
-    public static RevisionMessage? TryOpen(OpenState state, Watcher watcher, long revision)
+    /// <summary>What <see cref="ReadWhole"/> takes.</summary>
+    public long WholeBytes { get; private set; }
+
+    /// <summary>The message, which then owns the state; null when it would be too long for gRPC, or take more than so many bytes as a whole.</summary>
+    public static RevisionMessage? TryOpen(OpenState state, Watcher watcher, long revision, long maxWholeBytes)
     {
         var message = new RevisionMessage(state, watcher, revision);
-        for (Revision next = message._next; next.Main == revision && message._eventBytes <= MaxEventBytes;)
+        bool Fits() => message._eventBytes <= MaxEventBytes && message.WholeBytes <= maxWholeBytes;
+        for (Revision next = message._next; next.Main == revision && Fits();)
         {
             WatchResponse page = message.ReadPage(ref next);
-            message._eventBytes += page.CalculateSize();
+            int bytes = page.CalculateSize();
+            message._eventBytes += bytes;
             message.Events += page.Events.Count;
+            message.WholeBytes += bytes + page.Events.Sum(static one => (one.PrevKv is null ? 1 : 2) * AnswerBudget.OverheadBytes);
         }
 
-        return message._eventBytes <= MaxEventBytes ? message : null;
+        return Fits() ? message : null;
+    }
+
+    /// <summary>For a caller that cannot send pieces. In place of <see cref="WriteNext"/>.</summary>
+    public WatchResponse ReadWhole()
+    {
+        while (_next.Main == Header.Revision)
+        {
+            _head.Events.AddRange(ReadPage(ref _next).Events);
+        }
+
+        return _head;
     }
 
     public long Measure() => _head.CalculateSize() + _eventBytes;

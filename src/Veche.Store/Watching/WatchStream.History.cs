@@ -15,6 +15,9 @@ public sealed partial class WatchStream
     /// </summary>
     private (Watcher Watcher, Revision Next)? _unfinished;
 
+    /// <summary>The caller reads each <see cref="RevisionMessage"/> whole, so the limit of a response holds for it. Default false.</summary>
+    internal bool ReadsMessagesWhole { get; set; }
+
     /// <param name="watcher">The watcher to serve.</param>
     /// <param name="from">Its next change.</param>
     /// <param name="through">The last revision to read.</param>
@@ -29,7 +32,8 @@ public sealed partial class WatchStream
         try
         {
             Revision next = from.Main <= through ? _hub.History.Fill(page, watcher, from, through) : from;
-            if (page.IsPartial && !watcher.WantsFragments && takesMessage && _hub.History.OpenRevision(watcher, next.Main) is { } message)
+            if (page.IsPartial && !watcher.WantsFragments && takesMessage
+                && _hub.History.OpenRevision(watcher, next.Main, ReadsMessagesWhole ? maxBytes : long.MaxValue) is { } message)
             {
                 lock (_hub.Lock)
                 {

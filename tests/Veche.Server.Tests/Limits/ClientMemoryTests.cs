@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Veche.Server.Limits;
 using Veche.Server.Monitoring;
 using Veche.Server.Options;
@@ -120,8 +121,44 @@ public sealed class ClientMemoryTests
         }
     }
 
-    internal static ClientMemory Create(long memberBytes, long connectionBytes) => new(
-        new ClientLimits(memberBytes, connectionBytes), new LimitReport(new MetricRegistry(), new ServerLog(NullLogger.Instance)));
+    [Fact]
+    public async Task A_large_response_is_made_when_the_last_was_sent_or_has_had_its_time()
+    {
+        var time = new FakeTimeProvider();
+        ClientMemory member = Create(16 * MiB, 4 * MiB, time);
+        CallMemory[] calls = [.. Enumerable.Range(0, 3).Select(_ => member.Open(client: null, static () => { }).TryBeginCall(1)!)];
+        await calls[0].MakeLargeAsync(static () => 0, CancellationToken.None);
+        Task<int> second = calls[1].MakeLargeAsync(static () => 1, CancellationToken.None);
+        Task<int> third = calls[2].MakeLargeAsync(static () => 2, CancellationToken.None);
+        Assert.Equal(2, member.LargeResponses.Waiters);
+
+        calls[0].Dispose();
+        await second;
+        time.Advance(LargeResponses.MaxSendTime - TimeSpan.FromTicks(1));
+        Assert.Equal(1, member.LargeResponses.Waiters);
+        time.Advance(TimeSpan.FromTicks(1));
+        Assert.Equal(2, await third);
+    }
+
+    [Fact]
+    public async Task A_call_that_waits_for_its_own_client_holds_up_no_large_response()
+    {
+        ConnectionMemory behind = Open();
+        CallMemory[] calls = [Open().TryBeginCall(1)!, behind.TryBeginCall(1)!, Open().TryBeginCall(1)!];
+        await calls[0].MakeLargeAsync(static () => 0, CancellationToken.None);
+        Task<int> stalled = calls[1].MakeLargeAsync(static () => 1, CancellationToken.None);
+        Task<int> other = calls[2].MakeLargeAsync(static () => 2, CancellationToken.None);
+        behind.AddResponseBytes(3 * MiB);
+        calls[0].Dispose();
+        await other;
+        calls[2].Dispose();
+        await UntilAsync(() => behind.Waiters == 1);
+        behind.AddResponseBytes(-3 * MiB);
+        Assert.Equal(1, await stalled);
+    }
+
+    internal static ClientMemory Create(long memberBytes, long connectionBytes, TimeProvider? time = null) => new(
+        new ClientLimits(memberBytes, connectionBytes), new LimitReport(new MetricRegistry(), new ServerLog(NullLogger.Instance)), time ?? TimeProvider.System);
 
     private ConnectionMemory Open() => _member.Open(client: null, static () => { });
 }

@@ -108,6 +108,64 @@ public sealed class LargeRequestTests
         await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext());
     }
 
+    [Theory]
+    [InlineData("kv/range", """{"key":"aw==","range_end":"bA==","limit":3}""")]
+    [InlineData("kv/txn", """{"success":[{"request_range":{"key":"aw==","range_end":"bA==","limit":3}}]}""")]
+    [InlineData("kv/deleterange", """{"key":"azE=","range_end":"azI=","prev_kv":true}""")]
+    [InlineData("lease/timetolive", """{"ID":1,"keys":true}""")]
+    [InlineData("watch", """{"create_request":{"key":"bA==","range_end":"bQ==","start_revision":1,"prev_kv":true,"filters":["NOPUT"]}}""")]
+    [InlineData("sorted range", null)]
+    [InlineData("sorted transaction", null)]
+    public async Task A_large_whole_response_waits_until_the_last_one_is_sent(string call, string? json)
+    {
+        await using VecheServer server = await QuickServer.StartAsync(Smallest);
+        using GrpcChannel channel = await FillAsync(server);
+        var keys = new KV.KVClient(channel);
+        await new Lease.LeaseClient(channel).LeaseGrantAsync(new LeaseGrantRequest { ID = 1, TTL = 1000 });
+        foreach (string key in (string[])["l1", "l2", "l3", "m1", "m2", "m3"])
+        {
+            await keys.PutAsync(new PutRequest { Key = B(key.PadRight(1_000_000)), Lease = 1 });
+        }
+
+        await keys.DeleteRangeAsync(new DeleteRangeRequest { Key = B("l"), RangeEnd = B("l3") });
+        using var http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
+        async Task<HttpResponseMessage> PostAsync(string path, string body)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(new Uri(server.ClientAddresses[0]), $"/v3/{path}"))
+            {
+                Content = new StringContent(body),
+                Version = HttpVersion.Version20,
+                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            };
+            return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        }
+
+        async Task<long> AskAsync()
+        {
+            var sorted = new RangeRequest(All()) { SortOrder = RangeRequest.Types.SortOrder.Descend, Limit = 3 };
+            if (json is null)
+            {
+                var transaction = new TxnRequest { Success = { new RequestOp { RequestRange = sorted } } };
+                return call == "sorted range" ? (await keys.RangeAsync(sorted)).CalculateSize() : (await keys.TxnAsync(transaction)).CalculateSize();
+            }
+
+            using var other = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
+            using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(new Uri(server.ClientAddresses[0]), $"/v3/{call}")) { Content = new StringContent(json) };
+            using HttpResponseMessage response = await other.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+            using var lines = new StreamReader(await response.Content.ReadAsStreamAsync());
+            string? first = await lines.ReadLineAsync();
+            return (call == "watch" ? await lines.ReadLineAsync() : first)!.Length;
+        }
+
+        // Its flow-control window keeps this response from being sent.
+        using HttpResponseMessage unread = await PostAsync("kv/range", """{"key":"aw==","range_end":"bA==","limit":1}""");
+        Task<long> asked = AskAsync();
+        await UntilAsync(async () => asked.IsCompleted || await MemberMetrics.SumAsync(server, "veche_large_responses_waiting") == 1);
+        Assert.False(asked.IsCompleted);
+        await unread.Content.LoadIntoBufferAsync();
+        Assert.InRange(await asked, 3_000_000, 6_000_000);
+    }
+
     [Fact]
     public async Task All_members_refuse_at_the_limit_of_the_one_with_the_least_memory()
     {

@@ -54,7 +54,7 @@ public sealed class LargeEntryTests : IDisposable
     public void A_large_answer_is_foreseen_and_a_write_that_is_committed_anyway_says_that_it_happened()
     {
         Fill(_store, 20, 4000);
-        Assert.InRange(_store.Store.EstimateAnswerBytes(PutAndRead(1)), 80_000, MaxAnswerBytes);
+        Assert.InRange(_store.Store.EstimateAnswerBytes(PutAndRead(1))!.Value, 80_000, MaxAnswerBytes);
         Assert.Equal(StoreErrorCode.ResourceExhausted, Assert.Throws<StoreException>(() => _store.Store.EstimateAnswerBytes(PutAndRead(2))).Error.Code);
 
         // The answers of a batch share one budget, and a small one always fits.

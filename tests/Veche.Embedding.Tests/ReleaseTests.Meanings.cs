@@ -36,6 +36,16 @@ public sealed partial class ReleaseTests
     [JsonDerivedType(typeof(Card), "cash"), JsonDerivedType(typeof(Cash), "card")]
     private interface ICrossedPayment;
 
+    private enum Grade
+    {
+        Gold,
+    }
+
+    private enum Rank
+    {
+        Premium,
+    }
+
     public static TheoryData<string> EachMisreading => [.. Misreadings.Keys];
 
     public static TheoryData<string> EachRewrite => [.. Rewrites.Keys];
@@ -55,6 +65,16 @@ public sealed partial class ReleaseTests
     {
         await SaveWithAsync(Rewrites[name].Old());
         Assert.True(Start(Rewrites[name].New()).Applied.Index > 0);
+    }
+
+    [Fact]
+    public async Task A_release_that_has_renamed_a_stored_enum_key_does_not_start()
+    {
+        (Func<TypedStateMachine> old, Func<TypedStateMachine> next) =
+            Boxes<One<ImmutableDictionary<Grade, long>>, One<ImmutableDictionary<Rank, long>>>(new(ImmutableDictionary<Grade, long>.Empty.Add(Grade.Gold, 1)));
+        await SaveWithAsync(old());
+        Assert.Contains("Gold", Assert.Throws<HostStartException>(() => Start(next())).Message, StringComparison.Ordinal);
+        Start(old());
     }
 
     [Fact]
@@ -205,6 +225,7 @@ public sealed partial class ReleaseTests
     [JsonSerializable(typeof(InUnits)), JsonSerializable(typeof(InCents)), JsonSerializable(typeof(InMills)), JsonSerializable(typeof(Extended))]
     [JsonSerializable(typeof(One<decimal>)), JsonSerializable(typeof(One<decimal?>)), JsonSerializable(typeof(One<long[]>))]
     [JsonSerializable(typeof(One<ImmutableSortedSet<long>>)), JsonSerializable(typeof(One<ImmutableList<long>>))]
+    [JsonSerializable(typeof(One<ImmutableDictionary<Grade, long>>)), JsonSerializable(typeof(One<ImmutableDictionary<Rank, long>>))]
     [JsonSerializable(typeof(Annotated)), JsonSerializable(typeof(Prepared))]
     [JsonSerializable(typeof(Unlimited)), JsonSerializable(typeof(Limited)), JsonSerializable(typeof(Credit)), JsonSerializable(typeof(bool))]
     private sealed partial class BoxFormats : JsonSerializerContext;

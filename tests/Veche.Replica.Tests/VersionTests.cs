@@ -17,6 +17,10 @@ public sealed partial class VersionTests
         ["order.Payment:voucher"] = new([], new Voucher("x")),
         ["order.Payment:card.Installments"] = new([], new Card("x", Installments: 0)),
         ["order.Notes[].Gift"] = new([], Notes: new() { ["k"] = new Line("a", Gift: true) }),
+        ["order.Lines[].Fees[Express]"] = new([new Line("a", Fees: new() { [Speed.Standard] = 1, [Speed.Express] = 2 })]),
+        ["order.Lines[].Counts[Cooled]"] = new([new Line("a", Counts: new() { [Care.Fragile | Care.Cooled] = 1 })]),
+        ["order.Lines[].Care=2"] = new([new Line("a", Care: Care.Fragile | Care.Cooled)]),
+        ["order.Lines[].Label=Cooled"] = new([new Line("a", Label: Label.Fragile | Label.Cooled)]),
         ["order.Priority"] = new([], Parent: new Order([], Priority: 2)),
     };
 
@@ -25,6 +29,20 @@ public sealed partial class VersionTests
     {
         Standard,
         Express,
+    }
+
+    [Flags]
+    private enum Care
+    {
+        Fragile = 1,
+        Cooled = 2,
+    }
+
+    [Flags, JsonConverter(typeof(JsonStringEnumConverter<Label>))]
+    private enum Label
+    {
+        Fragile = 1,
+        Cooled = 2,
     }
 
     public static TheoryData<string> NewNames => [.. Orders.Keys];
@@ -45,6 +63,15 @@ public sealed partial class VersionTests
 
         Activate(shop, shop.Own);
         Assert.Equal(Json(order), Apply(shop, shop.Encode(order, Id with { Sequence = 1 })));
+    }
+
+    [Fact]
+    public void Keys_are_not_held_back_beside_a_member_that_names_none()
+    {
+        var shop = new Shop();
+        Activate(shop, new Capabilities(1, shop.Own.Names.Except(["order.Lines[].Fees[Standard]", "order.Lines[].Fees[Express]"])));
+        Order order = Orders["order.Lines[].Fees[Express]"];
+        Assert.Equal(Json(order), Apply(shop, shop.Encode(order, Id)));
     }
 
     [Fact]
@@ -120,7 +147,14 @@ public sealed partial class VersionTests
     private sealed record Order(List<Line> Lines, Payment? Payment = null, Dictionary<string, Line>? Notes = null, Order? Parent = null, int Priority = 0)
         : ICommand<string>;
 
-    private sealed record Line(string Sku, bool Gift = false, Speed? Speed = null);
+    private sealed record Line(
+        string Sku,
+        bool Gift = false,
+        Speed? Speed = null,
+        Dictionary<Speed, int>? Fees = null,
+        Dictionary<Care, int>? Counts = null,
+        Care? Care = null,
+        Label? Label = null);
 
     [JsonDerivedType(typeof(Card), "card"), JsonDerivedType(typeof(Voucher), "voucher")]
     private abstract record Payment;

@@ -42,7 +42,7 @@ internal sealed class CommandHandler<TCommand, TResult>(string name, ICommandSer
 {
     private readonly JsonCommandSerializer? _json = serializer as JsonCommandSerializer;
 
-    public override IEnumerable<string> Names => NamesOf<TCommand>();
+    public override IEnumerable<string> Names => NamesOf<TCommand>().Concat((Shape?.KeyPaths ?? []).Select(path => Name + path));
 
     public override IEnumerable<string> ResultNames => NamesOf<TResult>();
 

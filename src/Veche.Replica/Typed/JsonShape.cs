@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
@@ -16,6 +17,8 @@ internal sealed class JsonShape
     /// <summary>Bounds the paths of types that refer to each other.</summary>
     private const int MaxDepth = 10;
 
+    /// <summary>Of a dictionary whose keys are an enum: the path of each, by the names that it may have in JSON.</summary>
+    private readonly Dictionary<string, string> _keys = new(StringComparer.OrdinalIgnoreCase);
     private JsonMeaning[]? _meanings;
 
     private JsonShape(string path, JsonTypeInfo info)
@@ -52,6 +55,9 @@ internal sealed class JsonShape
     /// <summary>All paths; filled at the root only.</summary>
     public List<string> Paths { get; } = [];
 
+    /// <summary>The paths of the enum values that are a dictionary's keys, such as <c>.Limits[Gold]</c>; filled at the root only.</summary>
+    public List<string> KeyPaths { get; } = [];
+
     /// <summary>The type at each path, or the name of the enum value; filled at the root only. Classes and collections may be renamed, and have no name.</summary>
     public Dictionary<string, string> Types { get; } = [];
 
@@ -77,6 +83,12 @@ internal sealed class JsonShape
     /// <returns>False when a value is not active, which cannot be left out.</returns>
     public bool Prune(JsonNode? value, Func<string, bool> isActive, List<string> inactive)
     {
+        if (CombinedIn(value, isActive).FirstOrDefault(path => !isActive(path)) is { } needed)
+        {
+            inactive.Insert(0, needed);
+            return false;
+        }
+
         JsonNode? tag = Discriminator is null ? value as JsonValue : (value as JsonObject)?[Discriminator];
         if (tag is not null && Variants.TryGetValue(tag.ToString(), out (string Path, JsonShape? Value) variant) && variant.Value != this)
         {
@@ -110,6 +122,23 @@ internal sealed class JsonShape
         return true;
     }
 
+    /// <summary>The paths of the enum values that are a value's flags, or its keys.</summary>
+    private IEnumerable<string> CombinedIn(JsonNode? value, Func<string, bool> isActive)
+    {
+        if (value is JsonValue flags && Info.Type.IsDefined(typeof(FlagsAttribute), inherit: false))
+        {
+            bool Has(string flag) => Int128.TryParse(flags.ToString(), CultureInfo.InvariantCulture, out Int128 bits)
+                ? Int128.TryParse(flag, CultureInfo.InvariantCulture, out Int128 bit) && Int128.IsPow2(bit) && (bits & bit) != 0
+                : flags.ToString().Split(", ").Contains(flag);
+            return Variants.Where(variant => Has(variant.Key)).Select(static variant => variant.Value.Path);
+        }
+
+        // Members of earlier releases name no keys, so nothing is known of theirs.
+        return value is JsonObject dictionary && _keys.Values.Any(isActive)
+            ? dictionary.SelectMany(static pair => pair.Key.Split(", ")).Select(key => _keys.GetValueOrDefault(key)).OfType<string>()
+            : [];
+    }
+
     private static string NameOf(Type declared, JsonSerializerOptions options, int depth = 0)
     {
         Type type = Nullable.GetUnderlyingType(declared) ?? declared;
@@ -140,6 +169,17 @@ internal sealed class JsonShape
             {
                 string json = JsonSerializer.SerializeToNode(Enum.ToObject(info.Type, number), info)!.ToString();
                 Variants[json] = Part($"{Path}={json}", type: null, $"{Enum.ToObject(info.Type, number)}");
+            }
+        }
+
+        if (info.KeyType is { IsEnum: true } keys && info.Options.TryGetTypeInfo(keys, out JsonTypeInfo? keyInfo))
+        {
+            foreach (object key in Enum.GetValuesAsUnderlyingType(keys).Cast<object>().Select(number => Enum.ToObject(keys, number)).Distinct())
+            {
+                // A key is written by its name, also where a value is written as a number.
+                JsonNode json = JsonSerializer.SerializeToNode(key, keyInfo)!;
+                string name = json.GetValueKind() == JsonValueKind.String ? json.ToString() : $"{key}";
+                root.KeyPaths.Add(_keys[name] = _keys[info.Options.DictionaryKeyPolicy?.ConvertName(name) ?? name] = $"{Path}[{name}]");
             }
         }
 

@@ -11,6 +11,17 @@
  *   MUTATE_COMMIT_UNCLAMPED  a follower takes the leader's commit index beyond what the message has verified
  *   MUTATE_ANY_LOG           votes are given whatever the candidate's log holds (Raft 5.4.1)
  *   MUTATE_SYNC_NOT_OWN      a leader counts its own entries before they are durable
+ *
+ * -DREADS=1 adds one linearizable read at any server, and these rules:
+ *   MUTATE_READ_OF_ANY_TERM  a follower's request confirms a leader of another term
+ *   MUTATE_READ_BEFORE_TERM  a leader grants reads before an entry of its term is committed
+ *   MUTATE_READ_ALONE        a leader grants a read that no other voter has confirmed, as its own or a learner's
+ *
+ * -DEARLY=1 lets the first leader append a second entry, leaders announce what they hold durably, and followers commit on that:
+ *   MUTATE_EARLY_LEADER_UNSYNCED    a leader announces entries that are not durable
+ *   MUTATE_EARLY_FOLLOWER_UNSYNCED  a follower counts its own entries before they are durable
+ *   MUTATE_EARLY_ANY_TERM           a follower commits an entry that is not of its leader's term
+ *   MUTATE_EARLY_READ_AT_COMMIT     a leader grants reads at its commit index, and not at what it has announced
  */
 #ifndef TERMS
 #define TERMS 2         /* 2 or 3 */
@@ -18,8 +29,14 @@
 #ifndef CRASHES
 #define CRASHES 1
 #endif
+#ifndef READS
+#define READS 0
+#endif
+#ifndef EARLY
+#define EARLY 0
+#endif
 #define N 3
-#define ROOM 5          /* a log of at most TERMS entries, counted from 1 */
+#define ROOM 5          /* a log of at most TERMS + EARLY entries, counted from 1 */
 #define NOBODY 3
 
 #define FOLLOWER 0
@@ -52,6 +69,7 @@ byte leaderOf[5] = NOBODY;
 byte leaderLen[5];
 byte leaderLog[25];     /* [term * ROOM + index] */
 byte leaderCommit[5];
+byte announced[5];      /* how far the leader of a term has said to hold its log durably */
 byte acknowledged[15];  /* [term * N + server] */
 
 /* What was committed: the term of each entry, and the term in which it was. Kept by nobody but the properties. */
@@ -59,6 +77,12 @@ byte committed[5];
 byte committedIn[5];
 byte crashes;
 bit someoneCampaigned;
+
+/* The read: where and in which term it began, the last index that was committed anywhere by then, and whether another voter has confirmed that term since. */
+byte reader = NOBODY;
+byte readTerm;
+byte readNeeds;
+bit readConfirmed;
 
 #define LOG(s, i) log[(s) * ROOM + (i)]
 #define DISK(s, i) durableLog[(s) * ROOM + (i)]
@@ -91,6 +115,41 @@ bit someoneCampaigned;
 #define OWN_AFTER_SYNC false
 #else
 #define OWN_AFTER_SYNC true
+#endif
+#ifdef MUTATE_READ_OF_ANY_TERM
+#define IN_READ_TERM(s) true
+#else
+#define IN_READ_TERM(s) (term[s] == readTerm)
+#endif
+#ifdef MUTATE_READ_BEFORE_TERM
+#define HAS_COMMITTED_IN_TERM(s) true
+#else
+#define HAS_COMMITTED_IN_TERM(s) (commit[s] > 0 && OF_THIS_TERM(s, commit[s]))
+#endif
+#ifdef MUTATE_READ_ALONE
+#define HAS_READ_QUORUM(s) true
+#else
+#define HAS_READ_QUORUM(s) (reader != s || readConfirmed)
+#endif
+#ifdef MUTATE_EARLY_LEADER_UNSYNCED
+#define ANNOUNCE_AFTER_SYNC false
+#else
+#define ANNOUNCE_AFTER_SYNC true
+#endif
+#ifdef MUTATE_EARLY_FOLLOWER_UNSYNCED
+#define EARLY_AFTER_SYNC false
+#else
+#define EARLY_AFTER_SYNC true
+#endif
+#ifdef MUTATE_EARLY_ANY_TERM
+#define IS_LEADERS(s, x) true
+#else
+#define IS_LEADERS(s, x) OF_THIS_TERM(s, x)
+#endif
+#ifdef MUTATE_EARLY_READ_AT_COMMIT
+#define READ_INDEX(s) commit[s]
+#else
+#define READ_INDEX(s) (announced[term[s]] > commit[s] -> announced[term[s]] : commit[s])
 #endif
 #define OF_THIS_TERM(s, x) (LOG(s, x) == term[s])      /* Raft 5.4.2 */
 
@@ -218,6 +277,38 @@ inline commitThrough(x, last)
         commitThrough(s, x); \
         leaderCommit[term[s]] = x
 
+/* A command, so that a leader that serves reads has an entry to announce. */
+#define PROPOSE(s) \
+    :: EARLY && role[s] == LEADER && term[s] == 1 && length[s] == 1 -> \
+        length[s] = 2; LOG(s, 2) = 1; leaderLen[1] = 2; LEADERLOG(1, 2) = 1
+
+#define ANNOUNCE(s) \
+    :: EARLY && role[s] == LEADER && announced[term[s]] < length[s] -> \
+        if :: ANNOUNCE_AFTER_SYNC -> persistLog(s) :: else fi; \
+        announced[term[s]] = length[s]
+
+/* A follower and its leader are a quorum. */
+#define COMMIT_EARLY(s, x) \
+    :: role[s] == FOLLOWER && commit[s] < x && x <= length[s] && x <= announced[term[s]] && IS_LEADERS(s, x) -> \
+        if :: EARLY_AFTER_SYNC -> persistLog(s) :: else fi; \
+        commitThrough(s, x)
+
+/* A read begins. A follower's request says its term, and may reach any leader at any later time. */
+#define BEGIN_READ(s) \
+    :: READS && reader == NOBODY && committed[1] != 0 && role[s] != CANDIDATE -> \
+        reader = s; readTerm = term[s]; \
+        do :: committed[readNeeds + 1] != 0 -> readNeeds++ :: else -> break od
+
+/* A leader's own read needs a heartbeat that another server answers in the same term, after the read began. */
+#define CONFIRM_READ(s) \
+    :: reader != NOBODY && reader != s && leaderOf[readTerm] == reader && !readConfirmed && term[s] <= readTerm -> \
+        enterTerm(s, readTerm); role[s] = FOLLOWER; readConfirmed = 1
+
+/* A follower's request needs no heartbeats: the follower and the leader are a quorum, and both were in this term after the read began. */
+#define GRANT_READ(s) \
+    :: reader != NOBODY && role[s] == LEADER && IN_READ_TERM(s) && HAS_READ_QUORUM(s) && HAS_COMMITTED_IN_TERM(s) -> \
+        assert(READ_INDEX(s) >= readNeeds)      /* linearizable reads */
+
 /* A server loses what it has not made durable, or happens to keep it, and starts again. */
 #define CRASH(s) \
     :: crashes < CRASHES && someoneCampaigned -> \
@@ -258,6 +349,9 @@ active proctype world()
         EACH_TERM(APPEND, 0) EACH_TERM(APPEND, 1) EACH_TERM(APPEND, 2)
         EACH(ACKNOWLEDGE)
         EACH_INDEX(ADVANCE, 0) EACH_INDEX(ADVANCE, 1) EACH_INDEX(ADVANCE, 2)
+        EACH(PROPOSE) EACH(ANNOUNCE)
+        EACH_INDEX(COMMIT_EARLY, 0) EACH_INDEX(COMMIT_EARLY, 1) EACH_INDEX(COMMIT_EARLY, 2)
+        EACH(BEGIN_READ) EACH(CONFIRM_READ) EACH(GRANT_READ)
         EACH(CRASH)
         fi;
         i = 0; m = 0; n = 0; k = 0

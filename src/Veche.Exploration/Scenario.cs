@@ -59,6 +59,12 @@ public sealed record Scenario
     /// <summary>What must be reached in some state; when it is not, the scenario does not show what it is there to show.</summary>
     public IReadOnlyList<Sometimes> Sometimes { get; init; } = [];
 
+    /// <summary>The joiners are learners from the start. Default false.</summary>
+    internal bool JoinersAreLearners { get; init; }
+
+    /// <summary>Followers commit by themselves, as between distant sites. Default false.</summary>
+    internal bool FollowersCommit { get; init; }
+
     /// <summary>Members of all kinds.</summary>
     internal int Members => Voters + Joiners;
 
@@ -78,10 +84,13 @@ public sealed record Scenario
         PreVote = PreVote,
         CheckQuorum = CheckQuorum,
         MaxEntriesPerAppend = MaxEntriesPerAppend,
+        ReadRequestsConfirm = true,
+        FollowerCommitRoundTripMs = FollowersCommit ? 0 : null,
     };
 
     internal Configuration Founders => Priorities.Aggregate(
-        Configuration.Of(Enumerable.Range(0, Voters).Select(IdOf)).WithWitnesses([.. Witnesses.Select(IdOf)]),
+        Configuration.Of(Enumerable.Range(0, Voters).Select(IdOf), Enumerable.Range(Voters, JoinersAreLearners ? Joiners : 0).Select(IdOf))
+            .WithWitnesses([.. Witnesses.Select(IdOf)]),
         static (founders, given) => founders.WithPriority(IdOf(given.Place), given.Priority));
 
     internal static MemberId IdOf(int place) => new((ulong)place + 1);

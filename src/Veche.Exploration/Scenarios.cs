@@ -15,6 +15,9 @@ public static class Scenarios
     private static readonly Sometimes LogsConflict = new("two logs conflict", static members =>
         members.Any(member => members.Any(other => member.LogTerms.Zip(other.LogTerms).Any(static terms => terms.First != terms.Second))));
 
+    private static readonly Sometimes AFollowerIsAhead = new("a follower has committed more than its leader", static members =>
+        members.Any(leader => leader.Role == Role.Leader && members.Any(other => other.Term == leader.Term && other.Commit > leader.Commit)));
+
     /// <summary>All of them, in the order in which they are explored.</summary>
     public static IReadOnlyList<Scenario> All { get; } =
     [
@@ -73,6 +76,57 @@ public static class Scenarios
             MaxAppends = 3,
             Limits = Bounds((MoveKind.TimeOut, 1), (MoveKind.Propose, 1), (MoveKind.Read, 1)),
             Sometimes = [TwoLeaders],
+        },
+        new()
+        {
+            Name = "read-learner",
+            Description = "reads at a learner, whose request confirms nothing, while the leader is replaced",
+            BeginsLed = true,
+            Joiners = 1,
+            JoinersAreLearners = true,
+            MaxTerm = 2,
+            MaxAppends = 2,
+            TimeOutsAt = [1],
+            Limits = Bounds((MoveKind.Read, 1)),
+            Sometimes = [TwoLeaders, ALeaderOfALaterTerm],
+        },
+        new()
+        {
+            Name = "follower-commit",
+            Description = "followers commit before their leader, between writes, syncs, a crash and an election",
+            BeginsLed = true,
+            FollowersCommit = true,
+            MaxTerm = 2,
+            MaxAppends = 2,
+            SlowDisks = true,
+            TimeOutsAt = [1],
+            Limits = Bounds((MoveKind.Propose, 1), (MoveKind.Crash, 1)),
+            Sometimes = [AFollowerIsAhead, LogsConflict],
+        },
+        new()
+        {
+            Name = "follower-commit-read",
+            Description = "reads at any member after a follower has committed before its leader",
+            BeginsLed = true,
+            FollowersCommit = true,
+            MaxTerm = 2,
+            MaxAppends = 2,
+            TimeOutsAt = [1],
+            Limits = Bounds((MoveKind.Propose, 1), (MoveKind.Read, 1)),
+            Sometimes = [AFollowerIsAhead, TwoLeaders],
+        },
+        new()
+        {
+            Name = "follower-commit-change",
+            Description = "followers commit before their leader while a fourth voter makes the quorum larger",
+            BeginsLed = true,
+            FollowersCommit = true,
+            Joiners = 1,
+            MaxTerm = 1,
+            MaxAppends = 4,
+            Limits = Bounds((MoveKind.Propose, 1), (MoveKind.Change, 1)),
+            Changes = [ConfigurationChange.Of(ConfigurationOperation.AddVoter, Scenario.IdOf(3))],
+            Sometimes = [AFollowerIsAhead],
         },
         new()
         {

@@ -163,6 +163,8 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
                 HeartbeatIntervalMs = options.HeartbeatIntervalMs,
                 LeaseClockDriftBoundMs = options.LeaseClockDriftBoundMs,
                 StallBoundMs = options.LeaderStallMs switch { null => 4 * options.ElectionTimeoutMs, 0 => null, int bound => bound },
+                ReadRequestsConfirm = true,
+                FollowerCommitRoundTripMs = 5,
             },
             IsForWitnesses = stateMachine.IsForWitnesses,
             ReportsDispatch = options.FailFastOnLeaderChange,

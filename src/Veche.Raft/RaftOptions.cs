@@ -63,6 +63,15 @@ public sealed record RaftOptions
     /// <summary>Most bytes of entries that a leader holds uncommitted before it refuses proposals. Default 64 MiB.</summary>
     public long MaxUncommittedBytes { get; init; } = 64 << 20;
 
+    /// <summary>A follower's request for a read counts as its reply to a heartbeat. Default false.</summary>
+    internal bool ReadRequestsConfirm { get; init; }
+
+    /// <summary>
+    /// A leader lets followers commit by themselves while no quorum has answered it faster than this. A read's index may then be beyond the commit index, and
+    /// must be asked for again after a change of leaders. Null, the default, for never.
+    /// </summary>
+    internal int? FollowerCommitRoundTripMs { get; init; }
+
     /// <summary>Checks every setting against its range.</summary>
     /// <exception cref="ArgumentException">Says which setting, and what it may be.</exception>
     public void Validate()

@@ -85,6 +85,12 @@ public sealed partial class Replica
     {
         foreach (PendingRead read in _reads)
         {
+            // An index that a leader has only announced may be in no later leader's log.
+            if (read.Index > _core.CommitIndex && _options.Raft.FollowerCommitRoundTripMs is not null)
+            {
+                (read.Index, read.RaftReadId) = (-1, 0);
+            }
+
             if (read.Index < 0)
             {
                 read.RetryAtNs = _nowNs;

@@ -74,6 +74,21 @@ public sealed class PeerAddressTests : IAsyncLifetime
         Assert.Null(Greeting.TryRead(body));
     }
 
+    [Fact]
+    public void A_notice_travels_as_the_reply_to_no_call()
+    {
+        var notice = new DurableNotice(Id(2), Id(1), 3, 7);
+        var buffer = new SendBuffer();
+        NoticeFrame.Write(buffer, Veche.Replica.PeerMessage.Of(notice));
+        ReadOnlySpan<byte> body = buffer.Written.Span[Frames.HeaderLength..];
+        Assert.Equal(-2, BitConverter.ToInt64(body));
+
+        List<Veche.Replica.ReplicaInput> received = [];
+        Veche.Replica.Forks.Lineage? lineage = null;
+        new PeerReceiver(Id(1), null!, null!, null!, null!, null!).ReceiveFrame(Id(2), FrameKind.CallReply, body, received, ref lineage);
+        Assert.Equal(notice, Assert.IsType<Veche.Replica.ReplicaInput.Received>(Assert.Single(received)).Message.Body);
+    }
+
     private static MemberId Id(int number) => new((ulong)number);
 
     private DnsEndPoint AddressOf(int number) => new("127.0.0.1", _ports[number]);

@@ -5,6 +5,20 @@ namespace Veche.Raft.Tests;
 /// <summary>thesis §6.4: reads without the log.</summary>
 public sealed class ReadTests
 {
+    private static readonly RaftOptions Confirming = DefaultOptions with { ReadRequestsConfirm = true };
+
+    /// <summary>With whether members 1 and 3 are a commit quorum.</summary>
+    internal static readonly Dictionary<string, (Configuration, bool)> Configurations = new()
+    {
+        ["three voters"] = (Voters(3), true),
+        ["four voters"] = (Voters(4), false),
+        ["five voters"] = (Voters(5), false),
+        ["a learner"] = (Configuration.Of([M(1), M(2)], learners: [M(3)]), false),
+        ["a witness"] = (Voters(3).WithWitnesses([M(3)]), true),
+        ["all commit"] = (Voters(3).WithQuorums(new QuorumSizes(2, 3)), false),
+        ["two of four commit"] = (Voters(4).WithQuorums(new QuorumSizes(3, 2)), true),
+    };
+
     [Fact]
     public void A_read_is_granted_once_a_quorum_has_answered_a_round_begun_after_it()
     {
@@ -74,6 +88,34 @@ public sealed class ReadTests
         Assert.Equal(new ReadIndexRequest(Self, M(2), 1, 2), Assert.Single(node.Sent<ReadIndexRequest>()));
         node.Receive(new ReadIndexReply(M(2), Self, 1, 2, 5, Refused: false));
         Assert.Equal([new ReadOutcome(2, 5, Refusal.None)], node.Out.Reads);
+    }
+
+    public static TheoryData<string> EachConfiguration => [.. Configurations.Keys];
+
+    [Theory]
+    [MemberData(nameof(EachConfiguration))]
+    public void A_followers_request_replaces_the_round_only_where_it_and_the_leader_are_a_commit_quorum(string name)
+    {
+        (Configuration members, bool isQuorum) = Configurations[name];
+        var node = new CoreHarness(options: Confirming, start: new RaftStart { Base = new SnapshotPoint(LogPosition.Zero, members) });
+        node.Lead();
+        node.Receive(new ReadIndexRequest(M(3), Self, 1, 9));
+        Assert.Equal(isQuorum ? [new ReadIndexReply(Self, M(3), 1, 9, 1, Refused: false)] : [], node.Sent<ReadIndexReply>());
+        Assert.Equal(isQuorum, node.Sent<Heartbeat>().Count == 0);
+    }
+
+    [Fact]
+    public void A_request_of_an_earlier_term_is_refused_and_one_of_this_term_waits_for_its_first_commit()
+    {
+        var node = new CoreHarness(options: Confirming, start: StartWith(3, new HardState(1, MemberId.None), 1));
+        node.BecomeLeader();
+        node.Receive(new ReadIndexRequest(M(3), Self, 1, 8));
+        Assert.True(Assert.Single(node.Sent<ReadIndexReply>()).Refused);
+        node.Receive(new ReadIndexRequest(M(3), Self, 2, 9));
+        Assert.Empty(node.Sent<ReadIndexReply>());
+        node.Persist();
+        node.Receive(new AppendAccepted(M(2), Self, 2, 2));
+        Assert.Equal([new ReadIndexReply(Self, M(3), 2, 9, 2, Refused: false)], node.Sent<ReadIndexReply>());
     }
 
     [Fact]

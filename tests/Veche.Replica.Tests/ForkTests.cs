@@ -42,6 +42,18 @@ public sealed class ForkTests
         Assert.Equal((Other, second), (replica.Core.Leader, replica.ForkedLeader));
     }
 
+    [Theory]
+    [InlineData("2a 3b 3b", 3)]
+    [InlineData("2a 3c 3c", 1)]
+    public void A_leader_of_another_history_commits_nothing_by_a_notice(string later, long committed)
+    {
+        Replica replica = Start("2a 3b 3b", committed: 1, Three);
+        Hear(replica, new Heartbeat(Other, Self, 3, 0, 1), "2a 3b 3b");
+        Hear(replica, new Heartbeat(Other, Self, 3, 0, 2), later);
+        Hear(replica, new DurableNotice(Other, Self, 3, 3), later);
+        Assert.Equal(committed, replica.Core.CommitIndex);
+    }
+
     [Fact]
     public void A_snapshot_is_declined_before_the_lineage_of_its_sender_is_known() => Assert.False(TakesSnapshot(Start("2a 2a", 2, Three)));
 

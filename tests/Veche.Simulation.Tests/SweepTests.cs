@@ -14,7 +14,7 @@ public sealed class SweepTests
         "leases reported as gone", "links clogged", "links slowed", "log repairs", "logs repaired", "members started", "members stopped by themselves",
         "messages repeated", "one-way partitions", "partitions", "pauses", "power losses", "priorities changed", "quorum sizes changed",
         "requests to removed members", "rolling restarts", "settings changed", "snapshots installed", "snapshots saved", "swizzles", "syncs failed",
-        "syncs stalled", "transfers asked for")]
+        "syncs stalled", "transfers asked for", "commits by a follower before its leader")]
     [InlineData(
         "states", 1, 60,
         "states changed", "states made unreadable", "states hashed", "states distrusted", "states put aside", "states reseeded", "states trusted again")]

@@ -86,6 +86,10 @@ internal static class Descriptions
                 writer.Number(reply.Index);
                 writer.Flag(reply.Refused);
                 break;
+            case DurableNotice notice:
+                writer.Number(11);
+                writer.Number(notice.Index);
+                break;
             default:
                 throw new ArgumentException($"Unknown message {message.GetType().Name}.", nameof(message));
         }

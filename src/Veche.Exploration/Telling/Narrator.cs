@@ -138,6 +138,7 @@ internal static class Narrator
             AppendRejected rejected => $"rejection of {rejected.RejectedIndex}, may match at {rejected.Hint}",
             Heartbeat heartbeat =>
                 heartbeat.Round == 0 ? $"notice that {heartbeat.Commit} is committed" : $"heartbeat {heartbeat.Round} with commit {heartbeat.Commit}",
+            DurableNotice notice => $"notice that {notice.Index} is durable",
             HeartbeatReply reply => $"reply to heartbeat {reply.Round}",
             VoteRequest request =>
                 $"{(request.PreVote ? "pre-vote" : "vote")} request with last {request.Last}{(request.LeaderTransfer ? " for a transfer" : string.Empty)}",

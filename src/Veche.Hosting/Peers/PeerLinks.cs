@@ -90,6 +90,12 @@ internal sealed class PeerLinks(
 
         if (link is not null && link.Write(message, static (buffer, sent) =>
         {
+            if (sent.Body is DurableNotice)
+            {
+                NoticeFrame.Write(buffer, sent);
+                return;
+            }
+
             int start = buffer.BeginFrame(FrameKind.Message);
             PeerCodec.Encode(sent, buffer);
             buffer.EndFrame(start);

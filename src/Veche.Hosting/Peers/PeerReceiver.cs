@@ -25,6 +25,9 @@ internal sealed class PeerReceiver(MemberId self, ReplicaLoop loop, PeerLinks li
             case FrameKind.CallReply when LineageFrame.TryRead(body) is { } told:
                 lineage = told;
                 break;
+            case FrameKind.CallReply when body.StartsWith(NoticeFrame.ReplyHeader):
+                batch.Add(new ReplicaInput.Received(PeerCodec.Decode(from, self, body[NoticeFrame.ReplyHeader.Length..])));
+                break;
             case FrameKind.CallReply:
                 calls.OnReply(from, body);
                 break;

@@ -53,6 +53,10 @@ public sealed partial class RaftCore
                 // It carries the term that was asked about, which nobody is in yet.
                 return true;
 
+            case DurableNotice:
+                // This member has no entry of that term.
+                return false;
+
             case AppendRequest or Heartbeat:
                 BecomeFollower(message.Term, message.From);
                 return true;
@@ -127,6 +131,9 @@ public sealed partial class RaftCore
                 break;
             case HeartbeatReply reply:
                 OnHeartbeatReply(reply);
+                break;
+            case DurableNotice notice:
+                OnDurableNotice(notice);
                 break;
             case VoteRequest request:
                 OnVoteRequest(request);

@@ -60,19 +60,24 @@ public sealed partial class RaftCore
             return;
         }
 
-        if (IsCommitQuorumAlone)
+        leader.Reads.Fresh.RemoveAll(GrantWithoutRound);
+        if (leader.Reads.Fresh.Count > 0)
         {
-            foreach ((MemberId from, long readId) in leader.Reads.Fresh)
-            {
-                GrantRead(from, readId, CommitIndex);
-            }
+            BeginRound(leader);
+            leader.Reads.JoinRound(ReadIndexOf(leader));
+        }
+    }
 
-            leader.Reads.Fresh.Clear();
-            return;
+    /// <summary>A request of this term shows what a heartbeat's reply would: its sender had voted for no later leader when the read began.</summary>
+    private bool GrantWithoutRound((MemberId From, long ReadId) read)
+    {
+        bool isConfirmed = IsCommitQuorum(Id, _options.ReadRequestsConfirm ? read.From : MemberId.None);
+        if (isConfirmed)
+        {
+            GrantRead(read.From, read.ReadId, ReadIndexOf((LeaderState)_state));
         }
 
-        BeginRound(leader);
-        leader.Reads.JoinRound(CommitIndex);
+        return isConfirmed;
     }
 
     private void ConfirmReads(LeaderState leader)
@@ -86,6 +91,7 @@ public sealed partial class RaftCore
         if (leader.Reads.Confirmed(round) is { } sentNs)
         {
             leader.ConfirmedAtNs = sentNs;
+            leader.ShortestRoundNs = Math.Min(leader.ShortestRoundNs ?? long.MaxValue, _own.NowNs - sentNs);
         }
 
         while (leader.Reads.TryTakeConfirmed(round, out ReadQueue.WaitingRead read))

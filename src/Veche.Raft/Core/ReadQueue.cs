@@ -35,12 +35,12 @@ internal sealed class ReadQueue
         return LastRound;
     }
 
-    /// <summary>The fresh reads join the round that was just begun, with the index that is committed now.</summary>
-    public void JoinRound(long commitIndex)
+    /// <summary>The fresh reads join the round that was just begun, with an index that covers all that is committed now.</summary>
+    public void JoinRound(long index)
     {
         foreach ((MemberId from, long readId) in Fresh)
         {
-            _confirming.Enqueue(new WaitingRead(from, readId, commitIndex, LastRound));
+            _confirming.Enqueue(new WaitingRead(from, readId, index, LastRound));
         }
 
         Fresh.Clear();

@@ -22,9 +22,12 @@ internal sealed class FollowerState(MemberId leader, long electionDeadlineNs) : 
     /// <summary>Reads asked of the leader and not answered yet.</summary>
     public List<long> ReadsAtLeader { get; } = [];
 
+    /// <summary>From the last <see cref="DurableNotice"/>.</summary>
+    public long LeaderDurableIndex { get; set; }
+
     public override RoleState Fork(RaftOptions options)
     {
-        var copy = new FollowerState(Leader, ElectionDeadlineNs);
+        var copy = new FollowerState(Leader, ElectionDeadlineNs) { LeaderDurableIndex = LeaderDurableIndex };
         copy.ReadsAtLeader.AddRange(ReadsAtLeader);
         return copy;
     }
@@ -32,6 +35,7 @@ internal sealed class FollowerState(MemberId leader, long electionDeadlineNs) : 
     public override void Describe(StateWriter writer)
     {
         writer.Member(Leader);
+        writer.Number(LeaderDurableIndex);
         writer.Number(ReadsAtLeader.Count);
         foreach (long readId in ReadsAtLeader)
         {
@@ -100,6 +104,12 @@ internal sealed class LeaderState(MemberId self, long termStartIndex) : RoleStat
     /// <summary>When the last round that a quorum has confirmed was sent.</summary>
     public long ConfirmedAtNs { get; set; } = long.MinValue;
 
+    /// <summary>The least that a quorum has taken to confirm a round of this term; null before the first.</summary>
+    public long? ShortestRoundNs { get; set; }
+
+    /// <summary>A follower may have committed through here: see <see cref="DurableNotice"/>.</summary>
+    public long AnnouncedIndex { get; set; }
+
     /// <summary>With witnesses: where the log ended at the last check of the quorum.</summary>
     public long LastIndexAtCheck { get; set; }
 
@@ -139,6 +149,8 @@ internal sealed class LeaderState(MemberId self, long termStartIndex) : RoleStat
             OverdueIndex = OverdueIndex,
             WitnessedIndex = WitnessedIndex,
             ConfirmedAtNs = ConfirmedAtNs,
+            ShortestRoundNs = ShortestRoundNs,
+            AnnouncedIndex = AnnouncedIndex,
         };
         copy.Reads.CopyFrom(Reads);
         foreach (Progress follower in Followers)
@@ -152,6 +164,7 @@ internal sealed class LeaderState(MemberId self, long termStartIndex) : RoleStat
     public override void Describe(StateWriter writer)
     {
         writer.Number(TermStartIndex);
+        writer.Number(AnnouncedIndex);
         Reads.Describe(writer);
         writer.Member(TransferTarget);
         writer.Flag(IsCaretaker);

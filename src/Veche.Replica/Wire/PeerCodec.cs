@@ -41,6 +41,9 @@ public static class PeerCodec
 
         // Only sent by a member whose state is not to be trusted.
         StateWanted = 55,
+
+        // Only sent in a frame that earlier releases ignore.
+        DurableNotice = 60,
     }
 
     /// <summary>Writes a message.</summary>
@@ -96,6 +99,10 @@ public static class PeerCodec
                     writer.Flag(true);
                 }
 
+                break;
+            case DurableNotice notice:
+                Begin(writer, Kind.DurableNotice, notice.Term);
+                writer.Int64(notice.Index);
                 break;
             case VoteRequest request:
                 Begin(writer, Kind.VoteRequest, request.Term);
@@ -218,6 +225,7 @@ public static class PeerCodec
             {
                 IsIll = reader.Remaining > 0 && (reader.Flag() ? true : throw new InvalidDataException("a flag that would not have been written"))
             },
+            Kind.DurableNotice => new DurableNotice(from, to, term, reader.Natural()),
             Kind.VoteRequest => new VoteRequest(from, to, term, reader.Position(), reader.Flag(), reader.Flag()),
             Kind.VoteReply => new VoteReply(from, to, term, reader.Flag(), reader.Flag()),
             Kind.TimeoutNow => new TimeoutNow(from, to, term),

@@ -93,6 +93,11 @@ internal sealed partial class Member
 
         if (core.CommitIndex != _commitSeen)
         {
+            if (core is { Role: Role.Follower, Leader.IsNone: false } && core.CommitIndex > _world.Judge.Canon.CommittedIndex)
+            {
+                _world.Count("commits by a follower before its leader");
+            }
+
             _world.Judge.Commits(core, _commitSeen, _world.Holds);
             _world.Judge.Copied(core, _world.Holds);
             _commitSeen = core.CommitIndex;

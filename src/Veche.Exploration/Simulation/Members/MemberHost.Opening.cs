@@ -181,6 +181,8 @@ internal sealed partial class MemberHost
             ProbeWithoutEntries = Plan.ProbeWithoutEntries,
             StallBoundMs = Plan.StallBoundMs,
             MaxInflightAppends = Plan.MaxInflightAppends,
+            ReadRequestsConfirm = Plan.FollowerCommitRoundTripMs is not null,
+            FollowerCommitRoundTripMs = Plan.FollowerCommitRoundTripMs,
         },
         IsForWitnesses = _state!.IsForWitnesses,
         MaxCommandsPerWrite = Plan.MaxCommandsPerWrite,

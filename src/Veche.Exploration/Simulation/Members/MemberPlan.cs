@@ -35,6 +35,11 @@ public sealed record MemberPlan
     /// <summary>Null in worlds that do not judge the use of disks.</summary>
     internal long? SnapshotBytes { get; init; }
 
+    /// <summary>
+    /// Followers confirm their own reads, and commit by themselves where a quorum is at least so many milliseconds away. Null for members of earlier releases.
+    /// </summary>
+    internal int? FollowerCommitRoundTripMs { get; init; }
+
     /// <summary>Bytes of recent entries kept in memory.</summary>
     public long EntryCacheBytes { get; init; } = 1 << 20;
 

@@ -106,6 +106,7 @@ public sealed class TraceRecorder(int maxDetails = 0)
             Described(TraceMessage.Append, rejected.Term, $"rejected after {rejected.RejectedIndex}, hint {rejected.Hint}", rejected.RejectedIndex),
         Heartbeat heartbeat =>
             Described(TraceMessage.Heartbeat, heartbeat.Term, $"heartbeat {heartbeat.Round}, commit {heartbeat.Commit}", 0, heartbeat.Commit),
+        DurableNotice notice => Described(TraceMessage.Heartbeat, notice.Term, $"durable through {notice.Index}", notice.Index),
         HeartbeatReply reply => Described(TraceMessage.Heartbeat, reply.Term, $"heartbeat reply {reply.Round}"),
         VoteRequest request =>
             Described(TraceMessage.Vote, request.Term, $"{(request.PreVote ? "pre-vote" : "vote")} request, log to {request.Last}", request.Last.Index),

@@ -48,6 +48,28 @@ public sealed class ReadRoundsTests
         Assert.Equal(questions, _sent.Count);
     }
 
+    [Theory]
+    [InlineData(60, true)]
+    [InlineData(1, false)]
+    public void Far_from_the_leader_the_last_read_of_a_burst_leaves_at_the_pace_and_not_after_a_round_trip(int roundTripMs, bool setsAlarm)
+    {
+        bool Add() => _rounds.Add(ReadWaiter.Rent(long.MaxValue), new ReadBarrier());
+        Turn(new Heartbeat(Leader, Self, 1, 0, 1));
+        Add();
+        Turn(null);
+        _time.Advance(TimeSpan.FromMilliseconds(roundTripMs));
+        Turn(new ReadIndexReply(Leader, Self, 1, _sent[0].ReadId, 0, Refused: false));
+        for (int i = 0; i < 2; i++)
+        {
+            Add();
+            Turn(null);
+        }
+
+        Assert.Equal(setsAlarm, Add());
+        _rounds.Begin(_replica, _output);
+        Assert.Equal(setsAlarm, _output.DeadlineNs == _clock.NowNs + 5_000_000);
+    }
+
     /// <summary>Arrivals, turns and the leader's replies in random order.</summary>
     [Theory]
     [InlineData(1)]

@@ -21,7 +21,19 @@ internal sealed class ReadGroup(bool allowLease)
     public long MaxEntriesBehind { get; private set; } = long.MaxValue;
 
     /// <summary>Confirmations under way.</summary>
-    public int UnderWay { get; set; }
+    public int UnderWay { get; private set; }
+
+    /// <summary>The last confirmation took longer than the pace. Otherwise the end of one comes soon enough to begin the next.</summary>
+    public bool IsSlow { get; private set; }
+
+    /// <summary>When the loop must take a turn for those that gather; <see cref="long.MaxValue"/> when it need not.</summary>
+    public long DueNs => IsSlow && Gathering.Count > 0 && UnderWay < MaxUnderWay ? _lastBeganNs + PaceNs : long.MaxValue;
+
+    public void End(long tookNs)
+    {
+        UnderWay--;
+        IsSlow = tookNs > PaceNs;
+    }
 
     public bool MayBegin(MemberClock clock) => UnderWay < Unpaced || (UnderWay < MaxUnderWay && clock.NowNs - _lastBeganNs >= PaceNs);
 

@@ -10,7 +10,7 @@ internal sealed class ReadRounds
 {
     private readonly MemberClock _clock;
     private readonly Lock _lock = new();
-    private readonly Dictionary<long, (ReadGroup Group, List<ReadWaiter> Waiters)> _underWay = [];
+    private readonly Dictionary<long, (ReadGroup Group, List<ReadWaiter> Waiters, long BeganNs)> _underWay = [];
     private readonly Stack<List<ReadWaiter>> _spare = [];
     private readonly ReadGroup _strict = new(allowLease: false);
     private readonly ReadGroup _lease = new(allowLease: true);
@@ -37,14 +37,14 @@ internal sealed class ReadRounds
     }
 
     /// <summary>Adds a read to the next confirmation.</summary>
-    /// <returns>True when that can begin at once: the caller wakes the loop.</returns>
+    /// <returns>True when that can begin at once, or needs the alarm: the caller wakes the loop.</returns>
     public bool Add(ReadWaiter waiter, ReadBarrier barrier)
     {
         ReadGroup group = barrier.AllowLease ? _lease : barrier.MaxEntriesBehind > 0 ? _lagging : _strict;
         lock (_lock)
         {
             group.Add(waiter, barrier.MaxEntriesBehind);
-            return group.MayBegin(_clock);
+            return group.MayBegin(_clock) || (group.Gathering.Count == 1 && group.DueNs != long.MaxValue);
         }
     }
 
@@ -67,6 +67,15 @@ internal sealed class ReadRounds
         {
             Begin(group, replica, output);
         }
+
+        // After the steps, each of which sets the deadline.
+        lock (_lock)
+        {
+            foreach (ReadGroup group in _groups)
+            {
+                output.DeadlineNs = Math.Min(output.DeadlineNs, group.DueNs);
+            }
+        }
     }
 
     private void Begin(ReadGroup group, Veche.Replica.Replica replica, ReplicaOutput output)
@@ -82,7 +91,8 @@ internal sealed class ReadRounds
 
             readId = ++_lastRead;
             maxEntriesBehind = group.MaxEntriesBehind;
-            _underWay.Add(readId, (group, group.Take(_spare.TryPop(out List<ReadWaiter>? spare) ? spare : [], _clock.NowNs)));
+            long nowNs = _clock.NowNs;
+            _underWay.Add(readId, (group, group.Take(_spare.TryPop(out List<ReadWaiter>? spare) ? spare : [], nowNs), nowNs));
         }
 
         // Some may have come after the turn had begun, and a lease must hold when a read is asked for, not only before.
@@ -101,12 +111,12 @@ internal sealed class ReadRounds
             List<ReadWaiter> waiters;
             lock (_lock)
             {
-                if (!_underWay.Remove(readId, out (ReadGroup Group, List<ReadWaiter> Waiters) round))
+                if (!_underWay.Remove(readId, out (ReadGroup Group, List<ReadWaiter> Waiters, long BeganNs) round))
                 {
                     continue;
                 }
 
-                round.Group.UnderWay--;
+                round.Group.End(_clock.NowNs - round.BeganNs);
                 more |= round.Group.Gathering.Count > 0;
                 waiters = round.Waiters;
             }
@@ -137,7 +147,7 @@ internal sealed class ReadRounds
                 TakeExpired(group.Gathering, nowNs, expired);
             }
 
-            foreach ((_, List<ReadWaiter> waiters) in _underWay.Values)
+            foreach ((_, List<ReadWaiter> waiters, _) in _underWay.Values)
             {
                 TakeExpired(waiters, nowNs, expired);
             }
@@ -181,7 +191,7 @@ internal sealed class ReadRounds
                 group.Gathering.Clear();
             }
 
-            foreach ((_, List<ReadWaiter> waiters) in _underWay.Values)
+            foreach ((_, List<ReadWaiter> waiters, _) in _underWay.Values)
             {
                 waiters.Clear();
             }

@@ -2,29 +2,47 @@ using System.Net.Sockets;
 
 namespace Veche.Hosting.Peers;
 
-/// <summary>An established connection: a stream, and for plain TCP the socket below it, on which a small message leaves without a detour.</summary>
+/// <summary>An established connection: a stream, and the socket below it. A small message leaves on the sender's thread.</summary>
 internal sealed class PeerConnection(Socket socket, Stream stream, bool plain) : IDisposable
 {
+    /// <summary>Fits one TLS record, so it is encrypted before the write returns.</summary>
+    private const int MaxTlsBytesAtOnce = 8 << 10;
+
+    /// <summary>A TLS record that the kernel has not taken whole, or has refused. The next write waits for it.</summary>
+    private Task _unfinished = Task.CompletedTask;
+
     public Stream Stream { get; } = stream;
 
-    /// <summary>Sends as much as the kernel takes without waiting; returns how many bytes, 0 also when this must go through the stream.</summary>
-    public int TrySendNow(ReadOnlySpan<byte> data)
+    /// <summary>Sends what it can without waiting, and returns how many bytes. The rest is for <see cref="SendAsync"/>. One call of either at a time.</summary>
+    public int TrySendNow(ReadOnlyMemory<byte> data)
     {
-        if (!plain)
-        {
-            return 0;
-        }
-
         try
         {
-            int sent = socket.Send(data, SocketFlags.None, out SocketError error);
-            return error == SocketError.Success ? sent : 0;
+            if (plain)
+            {
+                int sent = socket.Send(data.Span, SocketFlags.None, out SocketError error);
+                return error == SocketError.Success ? sent : 0;
+            }
+
+            if (data.Length > MaxTlsBytesAtOnce || !_unfinished.IsCompletedSuccessfully)
+            {
+                return 0;
+            }
+
+            _unfinished = Stream.WriteAsync(data).AsTask();
+            return _unfinished.IsFaulted ? 0 : data.Length;
         }
-        catch (ObjectDisposedException)
+        catch (Exception exception) when (exception is ObjectDisposedException or IOException or InvalidOperationException)
         {
-            // Aborted a moment ago; the stream says so to whoever uses it, and its reader closes the connection.
+            // It has ended a moment ago; the stream says so to whoever uses it, and its reader closes the connection.
             return 0;
         }
+    }
+
+    public async Task SendAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
+    {
+        await _unfinished.ConfigureAwait(false);
+        await Stream.WriteAsync(data, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Ends it now; whoever reads or writes gets an error.</summary>

@@ -35,7 +35,7 @@ internal sealed class PeerLink : IAsyncDisposable
     private bool _sending;
     private Lineage? _sentLineage;
 
-    /// <summary>Sends what cannot leave at once: everything under TLS, or more than the kernel takes. Made when it is first needed.</summary>
+    /// <summary>Sends what cannot leave at once: much under TLS, or more than the kernel takes. Made when it is first needed.</summary>
     private WorkQueue<(PeerConnection Connection, int AlreadySent)>? _sender;
     private volatile DnsEndPoint? _address;
     private long _connectedSinceNs;
@@ -105,7 +105,7 @@ internal sealed class PeerLink : IAsyncDisposable
                 return;
             }
 
-            int sent = _connection.TrySendNow(_buffer.Written.Span);
+            int sent = _connection.TrySendNow(_buffer.Written);
             _metrics.Sent(Math.Max(sent, 0));
             if (sent == _buffer.Length)
             {
@@ -176,7 +176,7 @@ internal sealed class PeerLink : IAsyncDisposable
                     _buffer = _spare;
                 }
 
-                await connection.Stream.WriteAsync(sending.Written[alreadySent..], _stop.Token).ConfigureAwait(false);
+                await connection.SendAsync(sending.Written[alreadySent..], _stop.Token).ConfigureAwait(false);
                 _metrics.Sent(sending.Length - alreadySent);
                 alreadySent = 0;
                 sending.Clear();

@@ -61,6 +61,12 @@ internal sealed class ThreadStream(Socket socket) : Stream
             return shared.ReadAsync(buffer, cancellationToken);
         }
 
+        if (buffer.IsEmpty)
+        {
+            // TLS waits so before each record, to need no buffer meanwhile. Here that would only be a second system call.
+            return default;
+        }
+
         // Only the end of the connection wakes a thread that waits for it.
         using CancellationTokenRegistration end = cancellationToken.UnsafeRegister(static socket => ((Socket)socket!).Dispose(), socket);
         try

@@ -73,7 +73,9 @@ internal sealed class SortedRange : IComparer<SortedRange.Candidate>
             _cutoff = dropped;
         }
 
-        return _request.Limit > 0 || _cutoff is null;
+        // With a limit, smaller records may still take the places of these, unless even the smallest would not fit.
+        long needed = Math.Min(Added, _limit);
+        return _cutoff is null || (_request.Limit > 0 && _budget.Fits(needed, needed));
     }
 
     /// <summary>The results in order. To be called once.</summary>

@@ -21,6 +21,7 @@
  *   MUTATE_EARLY_LEADER_UNSYNCED    a leader announces entries that are not durable
  *   MUTATE_EARLY_FOLLOWER_UNSYNCED  a follower counts its own entries before they are durable
  *   MUTATE_EARLY_ANY_TERM           a follower commits an entry that is not of its leader's term
+ *   MUTATE_EARLY_ALONE              a follower commits although it and the announcer are no quorum
  *   MUTATE_EARLY_READ_AT_COMMIT     a leader grants reads at its commit index, and not at what it has announced
  */
 #ifndef TERMS
@@ -145,6 +146,11 @@ bit readConfirmed;
 #define IS_LEADERS(s, x) true
 #else
 #define IS_LEADERS(s, x) OF_THIS_TERM(s, x)
+#endif
+#ifdef MUTATE_EARLY_ALONE
+#define IS_TWO(s) true
+#else
+#define IS_TWO(s) (leaderOf[term[s]] != s)
 #endif
 #ifdef MUTATE_EARLY_READ_AT_COMMIT
 #define READ_INDEX(s) commit[s]
@@ -279,23 +285,23 @@ inline commitThrough(x, last)
 
 /* A command, so that a leader that serves reads has an entry to announce. */
 #define PROPOSE(s) \
-    :: EARLY && role[s] == LEADER && term[s] == 1 && length[s] == 1 -> \
+    :: role[s] == LEADER && term[s] == 1 && length[s] == 1 -> \
         length[s] = 2; LOG(s, 2) = 1; leaderLen[1] = 2; LEADERLOG(1, 2) = 1
 
 #define ANNOUNCE(s) \
-    :: EARLY && role[s] == LEADER && announced[term[s]] < length[s] -> \
+    :: role[s] == LEADER && announced[term[s]] < length[s] -> \
         if :: ANNOUNCE_AFTER_SYNC -> persistLog(s) :: else fi; \
         announced[term[s]] = length[s]
 
-/* A follower and its leader are a quorum. */
+/* A follower and its leader are a quorum. A leader that has restarted is no quorum with itself. */
 #define COMMIT_EARLY(s, x) \
-    :: role[s] == FOLLOWER && commit[s] < x && x <= length[s] && x <= announced[term[s]] && IS_LEADERS(s, x) -> \
+    :: role[s] == FOLLOWER && commit[s] < x && x <= length[s] && x <= announced[term[s]] && IS_LEADERS(s, x) && IS_TWO(s) -> \
         if :: EARLY_AFTER_SYNC -> persistLog(s) :: else fi; \
         commitThrough(s, x)
 
 /* A read begins. A follower's request says its term, and may reach any leader at any later time. */
 #define BEGIN_READ(s) \
-    :: READS && reader == NOBODY && committed[1] != 0 && role[s] != CANDIDATE -> \
+    :: reader == NOBODY && committed[1] != 0 && role[s] != CANDIDATE -> \
         reader = s; readTerm = term[s]; \
         do :: committed[readNeeds + 1] != 0 -> readNeeds++ :: else -> break od
 
@@ -349,9 +355,13 @@ active proctype world()
         EACH_TERM(APPEND, 0) EACH_TERM(APPEND, 1) EACH_TERM(APPEND, 2)
         EACH(ACKNOWLEDGE)
         EACH_INDEX(ADVANCE, 0) EACH_INDEX(ADVANCE, 1) EACH_INDEX(ADVANCE, 2)
+#if EARLY
         EACH(PROPOSE) EACH(ANNOUNCE)
         EACH_INDEX(COMMIT_EARLY, 0) EACH_INDEX(COMMIT_EARLY, 1) EACH_INDEX(COMMIT_EARLY, 2)
+#endif
+#if READS
         EACH(BEGIN_READ) EACH(CONFIRM_READ) EACH(GRANT_READ)
+#endif
         EACH(CRASH)
         fi;
         i = 0; m = 0; n = 0; k = 0

@@ -316,7 +316,10 @@ stage counts root "native-build" "context switches, system calls and bytes writt
 stage_counts() { check_sum "a put stays within its counts" eng/check-counts --binary "$native"; }
 
 stage bench root "build" "the comparison with etcd runs without a failed request"
-stage_bench() { check "the comparison with etcd" eng/bench-vs-etcd --quick --jit; }
+stage_bench() {
+    check "the comparison with etcd, as deployed" eng/bench-vs-etcd --quick --jit
+    check "the comparison with etcd, without TLS" eng/bench-vs-etcd --quick --jit --plain
+}
 
 stage bench-embedding any "build" "the embedded engine's benchmark runs, and every member counts every proposal"
 stage_bench_embedding() { check "the comparison with dotNext" eng/bench-embedding --seconds 1 --megabytes 20; }

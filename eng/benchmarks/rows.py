@@ -62,6 +62,8 @@ LARGE = [
     large("list-4k-shuffled", 1, 10_000, "a list with values of 4 KiB that were written in random order", workload="list", value_bytes=4096, shuffled=1),
     large("list-1k-shuffled", 1, 100_000, "a list with values of 1 KiB that were written in random order", workload="list", value_bytes=1024, shuffled=1),
 ]
+# Those that deployed_rows.py lacks. The others are for eng/profile.
+PLAIN = ["idle", "serializable-range", "mix", "txn", "keep-alive", "watch", "list", "connections", "put-1k", "put-16k"]
 QUICK = ["put:1", "put:256", "range:256", "txn:256", "watch:1000"]
 
 

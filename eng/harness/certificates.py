@@ -8,8 +8,9 @@ from .shell import run
 
 
 class Certificates:
-    def __init__(self, directory: str) -> None:
-        self._directory, self.generation = directory, 0
+    def __init__(self, directory: str, key: tuple[str, ...] = ("ec", "-pkeyopt", "ec_paramgen_curve:P-256")) -> None:
+        """`key` follows openssl's -newkey."""
+        self._directory, self._key, self.generation = directory, key, 0
         os.mkdir(directory)
         # For clients: both trust every generation.
         self.context, self.grpc_context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -20,7 +21,7 @@ class Certificates:
         """Makes the next CA and its certificate. No member has them yet."""
         self.generation += 1
         base = f"{self._directory}/{self.generation}"
-        request = ("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "365")
+        request = ("openssl", "req", "-x509", "-newkey", *self._key, "-nodes", "-days", "365")
         names = ",".join(f"IP:{address_of(machine)}" for machine in range(1, MAX_MACHINES + 1))
         run(*request, "-subj", f"/CN=CA {self.generation}", "-keyout", f"{base}-ca.key", "-out", f"{base}-ca.crt")
         run(*request, "-subj", "/CN=member", "-keyout", f"{base}.key", "-out", f"{base}.crt", "-CA", f"{base}-ca.crt", "-CAkey", f"{base}-ca.key",

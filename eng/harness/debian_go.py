@@ -1,6 +1,7 @@
-"""Go and the sources of etcd and Kubernetes from a newer Debian release, and test programs compiled from them."""
+"""Go and the sources of etcd and Kubernetes from a newer Debian release, and programs compiled with them."""
 import json
 import os
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -35,9 +36,6 @@ class Tree:
 
     def compile_tests(self, packages: list[str], changed: dict[Path, str]) -> None:
         """The compiler sees the changed and new files in place of Debian's, which stay as they are. Go's cache makes a second run cheap."""
-        [go] = self.home.glob("usr/lib/go-*.*")
-        environment = {"PATH": os.environ["PATH"], "HOME": str(self.home), "GOROOT": str(go), "GOPATH": str(self.sources.parent),
-                       "GO111MODULE": "off", "GOPROXY": "off", "GOTOOLCHAIN": "local", "CGO_ENABLED": "0", "GOGC": "400"}
         with tempfile.TemporaryDirectory() as scratch:
             replaced = {}
             for number, (path, text) in enumerate(changed.items()):
@@ -47,10 +45,25 @@ class Tree:
             for package in packages:
                 say(f"compiling the tests of {package}")
                 # Inlining and debug information only make the build longer.
-                command = [f"{go}/bin/go", "test", "-c", "-vet=off", "-gcflags=all=-l -dwarf=false", "-ldflags=-s -w", f"-overlay={scratch}/overlay",
-                           "-o", str(self.program(package)), "."]
-                if subprocess.call(command, cwd=self.sources / package, env=environment):
-                    sys.exit(f"the tests of {package} do not compile")
+                self._go(self.sources / package, "test", "-c", "-vet=off", "-gcflags=all=-l -dwarf=false", "-ldflags=-s -w", f"-overlay={scratch}/overlay",
+                         "-o", str(self.program(package)), ".")
+
+    def compile_program(self, folder: Path, program: Path) -> None:
+        """Of a folder outside this tree, which may import its packages."""
+        say(f"compiling {folder.name}")
+        # Only code in GOPATH may leave the major version out of an import's folder, and only beside a go.mod.
+        copy = self.sources / "veche" / folder.name
+        shutil.rmtree(copy, ignore_errors=True)
+        shutil.copytree(folder, copy)
+        (copy / "go.mod").write_text(f"module veche/{folder.name}\n")
+        self._go(copy, "build", "-o", str(program), ".")
+
+    def _go(self, folder: Path, *arguments: str) -> None:
+        [go] = self.home.glob("usr/lib/go-*.*")
+        environment = {"PATH": os.environ["PATH"], "HOME": str(self.home), "GOROOT": str(go), "GOPATH": str(self.sources.parent),
+                       "GO111MODULE": "off", "GOPROXY": "off", "GOTOOLCHAIN": "local", "CGO_ENABLED": "0", "GOGC": "400"}
+        if subprocess.call([f"{go}/bin/go", *arguments], cwd=folder, env=environment):
+            sys.exit(f"{folder} does not compile")
 
 
 def replace(text: str, old: str, new: str) -> str:

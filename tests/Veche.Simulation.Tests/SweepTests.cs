@@ -30,7 +30,7 @@ public sealed class SweepTests
         "switchovers", "failovers", "sites lost", "AbortTakeover commands", "Resume commands", "Fragment commands", "revisions replicated",
         "revisions rolled back", "rollback files of compacted revisions", "snapshots installed", "standby commands refused", "sources restored",
         "standbys stopped by a restored source", "second primaries fenced", "members fenced at their start", "promotions refused", "alarms raised",
-        "commands refused by a full disk")]
+        "commands refused by a full disk", "standbys copied again with writes that the source lacks")]
     [InlineData(
         "autopilot", 1, 200,
         "wipes at the first start", "promises given up", "blank members that start over", "removed members that start over", "emptied voters removed",

@@ -63,8 +63,6 @@ internal sealed class StandbyService(
             return new StandbyStatus(member.Standby.Status()) { State = new StandbyState(own.State) { Source = remote } };
         }
 
-        // The members then save what the new copy replaces. A superseded cluster knows its fork, and saves from there.
-        follow.Source.MayReplace |= request.CopyAgain && !follow.IsSuperseded;
         return await ChangeAsync(new StandbyCommand { Generation = own.State.Generation, Follow = follow }, cancellationToken).ConfigureAwait(false);
     });
 

@@ -41,6 +41,7 @@ internal sealed record SiteBackup(LogPosition Position, byte[] Image)
 
         canon.Store.Restore(new MemoryStream(Image), Position);
         canon.Past.RemoveRange((int)Position.Index, canon.Past.Count - (int)Position.Index);
+        canon.DropsOnlyCopyAt.RemoveWhere(index => index > Position.Index);
         canon.Past.Add((canon.State, canon.Tip = tip));
         site.RestoredFrom = this;
         foreach (SiteMember member in site.Members)

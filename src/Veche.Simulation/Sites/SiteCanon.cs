@@ -49,6 +49,9 @@ internal sealed class SiteCanon : IEventSink
         Store.EventSink = this;
     }
 
+    /// <summary>The entries at which a new copy replaces writes that the source lacks.</summary>
+    public HashSet<long> DropsOnlyCopyAt { get; } = [];
+
     public KeyValueStore Store { get; } = KeyValueStore.Open(new StoreOptions());
 
     public StandbyState State => Store.Standby;

@@ -124,6 +124,13 @@ internal sealed partial class SiteJudge
         _world.Count(error is null ? $"{command.BodyCase} commands" : "standby commands refused");
         _world.Count("standbys stopped by a restored source", error is null && command.Follow?.Source.Divergence.Length > 0 ? 1 : 0);
         _world.Count("second primaries fenced", error is null && command is { Fence: not null, Term: > 0 } ? 1 : 0);
+        if (before.Role != ClusterRole.Copying && state.Role == ClusterRole.Copying
+            && canon.Tip.Lineage().Except(site.Source!.Canon.Tip.Lineage()).Any(static made => made.Events.Count > 0))
+        {
+            _world.Count("standbys copied again with writes that the source lacks", before.RollbackAfter == 0 ? 1 : 0);
+            canon.DropsOnlyCopyAt.Add(canon.Store.Applied.Index);
+        }
+
         if (error is null && command.Promote is { } promote)
         {
             Promoted(site, _world.SiteOf(before.Source), promote);

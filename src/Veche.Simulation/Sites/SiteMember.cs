@@ -14,6 +14,9 @@ internal sealed class SiteMember(StandbyScenario world, Site site, MemberHost ho
     private VirtualStoreHome? _home;
     private KeyValueStore? _store;
 
+    /// <summary>The batch that is being applied has written a rollback file.</summary>
+    private bool _hasSaved;
+
     public Site Site => site;
 
     public KeyValueStore Store => _store!;
@@ -52,11 +55,8 @@ internal sealed class SiteMember(StandbyScenario world, Site site, MemberHost ho
 
         _store.RollingBack = forkRevision =>
         {
-            // The judge knows the files of a superseded cluster. A standby that is copied again by hand saves all that it has, without a fork.
-            if (Store.Standby.RollbackAfter > 0)
-            {
-                world.Judge.RollsBack(this, forkRevision);
-            }
+            _hasSaved = true;
+            world.Judge.RollsBack(this, forkRevision);
         };
         return _store;
     }
@@ -85,7 +85,13 @@ internal sealed class SiteMember(StandbyScenario world, Site site, MemberHost ho
         }
 
         entries.ForEach(entry => world.Judge.Commits(site, entry));
+        _hasSaved = false;
         Store.Apply(batch);
+        if (!_hasSaved && entries.Exists(entry => site.Canon.DropsOnlyCopyAt.Contains(entry.Index)))
+        {
+            throw new ViolationException("a standby drops writes that its source lacks without saving them", $"{Id} at {Store.Applied}");
+        }
+
         if (Store.NeedsTidying && Host.Random.Chance(0.5))
         {
             Store.ReclaimSlice(Host.Random.Between(1, 50));

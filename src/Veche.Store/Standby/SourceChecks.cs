@@ -22,7 +22,9 @@ public static class SourceChecks
     public static (Follow? Command, string? Problem) Admit(SourceReport own, FetchRequest request, RemoteCluster source, SourceReport report, bool copiesAgain)
     {
         StandbyState state = own.State;
-        var follow = new Follow { Source = source, CheckedRevision = request.After, NeedsCopy = copiesAgain };
+
+        // The members then save what the new copy replaces. A superseded cluster knows its fork, and saves from there.
+        var follow = new Follow { Source = new(source) { MayReplace = copiesAgain }, CheckedRevision = request.After, NeedsCopy = copiesAgain };
         if (report.ClusterId == own.ClusterId)
         {
             return (null, $"the source has this cluster's own id, {own.ClusterId:x}; name the other cluster, or give this one another --initial-cluster-token");
@@ -69,7 +71,6 @@ public static class SourceChecks
         bool isMeant = state.Source is { } present && (isSameSource || source.MayReplace || present.Endpoints.Intersect(source.Endpoints).Any());
         if (copiesAgain && isMeant && lineage.Relation is Relation.Unrelated or Relation.OtherIsOlder)
         {
-            follow.Source = new RemoteCluster(source) { MayReplace = true };
             return (follow, null);
         }
 

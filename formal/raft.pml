@@ -288,8 +288,9 @@ inline commitThrough(x, last)
     :: role[s] == LEADER && term[s] == 1 && length[s] == 1 -> \
         length[s] = 2; LOG(s, 2) = 1; leaderLen[1] = 2; LEADERLOG(1, 2) = 1
 
+/* What a crash does to a commit shows only at a later leader. So with crashes, the last leader announces nothing, which saves most states. */
 #define ANNOUNCE(s) \
-    :: role[s] == LEADER && announced[term[s]] < length[s] -> \
+    :: role[s] == LEADER && (CRASHES == 0 || term[s] < TERMS) && announced[term[s]] < length[s] -> \
         if :: ANNOUNCE_AFTER_SYNC -> persistLog(s) :: else fi; \
         announced[term[s]] = length[s]
 

@@ -25,6 +25,24 @@ public sealed class ForeignDataTests
     }
 
     [Fact]
+    public void Bytes_behind_the_last_record_are_cut_and_counted()
+    {
+        var disk = new MemoryDisk();
+        using (WriteAheadLog log = Open(disk).Log)
+        {
+            log.Write(Entries(1, 1, 1, 100));
+            log.Sync();
+        }
+
+        byte[] bytes = disk.ReadAll(NewestSegment(disk));
+        bytes.AsSpan(Used(disk), 16).Fill(0xff);
+        disk.Replace(NewestSegment(disk), bytes);
+        LogRecovery recovery = Open(disk);
+        using WriteAheadLog reopened = recovery.Log;
+        Assert.Equal((16L, 1L), (recovery.TornTailBytesCut, reopened.Last.Index));
+    }
+
+    [Fact]
     public void The_copy_of_term_and_vote_counts_only_for_its_cluster_and_member()
     {
         var disk = new MemoryDisk();

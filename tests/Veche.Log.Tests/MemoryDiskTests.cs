@@ -6,6 +6,19 @@ public sealed class MemoryDiskTests
     private const int Sector = MemoryDisk.SectorBytes;
 
     [Fact]
+    public void A_later_sync_does_not_save_what_a_failed_one_was_to_save()
+    {
+        (MemoryDisk disk, IDiskFile file) = WithSyncedFile();
+        file.Write(0, Filled(2));
+        disk.SyncFailure = "Input/output error";
+        Assert.Throws<IOException>(file.Sync);
+        disk.SyncFailure = null;
+        file.Write(Sector, Filled(3));
+        file.Sync();
+        Assert.Equal([.. Filled(1), .. Filled(3)], disk.Crash(static () => false).ReadAll("file"));
+    }
+
+    [Fact]
     public void A_truncation_does_not_take_what_is_written_and_synced_after_it()
     {
         (MemoryDisk disk, IDiskFile file) = WithSyncedFile();

@@ -18,6 +18,14 @@ public sealed class RefusedInputTests
     }
 
     [Fact]
+    public void No_limit_may_be_zero() => Assert.All(
+        [
+            DefaultOptions with { MaxBytesPerAppend = 0 }, DefaultOptions with { MaxEntriesPerAppend = 0 }, DefaultOptions with { MaxInflightAppends = 0 },
+            DefaultOptions with { MaxInflightBytes = 0 }, DefaultOptions with { MaxUncommittedBytes = 0 },
+        ],
+        static (RaftOptions options) => { Assert.Throws<ArgumentException>(options.Validate); });
+
+    [Fact]
     public void An_append_with_a_gap_is_ignored()
     {
         var node = new CoreHarness();

@@ -17,7 +17,7 @@
  *   MUTATE_READ_BEFORE_TERM  a leader grants reads before an entry of its term is committed
  *   MUTATE_READ_ALONE        a leader grants a read that no other voter has confirmed, as its own or a learner's
  *
- * -DEARLY=1 lets the first leader append a second entry, leaders announce what they hold durably, and followers commit on that:
+ * -DEARLY=1 lets leaders announce what they hold durably, and followers commit on that. With a read, the first leader appends a second entry:
  *   MUTATE_EARLY_LEADER_UNSYNCED    a leader announces entries that are not durable
  *   MUTATE_EARLY_FOLLOWER_UNSYNCED  a follower counts its own entries before they are durable
  *   MUTATE_EARLY_ANY_TERM           a follower commits an entry that is not of its leader's term
@@ -118,9 +118,9 @@ bit readConfirmed;
 #define OWN_AFTER_SYNC true
 #endif
 #ifdef MUTATE_READ_OF_ANY_TERM
-#define IN_READ_TERM(s) true
+#define IN_TERM(s, t) true
 #else
-#define IN_READ_TERM(s) (term[s] == readTerm)
+#define IN_TERM(s, t) (term[s] == t)
 #endif
 #ifdef MUTATE_READ_BEFORE_TERM
 #define HAS_COMMITTED_IN_TERM(s) true
@@ -168,14 +168,19 @@ inline persistVote(x)
     durableVote[x] = vote[x]
 }
 
+/* Without crashes the disk is never read, and would only multiply states. */
 inline persistLog(x)
 {
+#if CRASHES == 0
+    skip
+#else
     i = 1;
     do
     :: i < ROOM -> DISK(x, i) = LOG(x, i); i++
     :: else -> break
     od;
     durableLen[x] = length[x]
+#endif
 }
 
 inline enterTerm(x, newTerm)
@@ -288,9 +293,8 @@ inline commitThrough(x, last)
     :: role[s] == LEADER && term[s] == 1 && length[s] == 1 -> \
         length[s] = 2; LOG(s, 2) = 1; leaderLen[1] = 2; LEADERLOG(1, 2) = 1
 
-/* What a crash does to a commit shows only at a later leader. So with crashes, the last leader announces nothing, which saves most states. */
 #define ANNOUNCE(s) \
-    :: role[s] == LEADER && (CRASHES == 0 || term[s] < TERMS) && announced[term[s]] < length[s] -> \
+    :: role[s] == LEADER && announced[term[s]] < length[s] -> \
         if :: ANNOUNCE_AFTER_SYNC -> persistLog(s) :: else fi; \
         announced[term[s]] = length[s]
 
@@ -300,9 +304,14 @@ inline commitThrough(x, last)
         if :: EARLY_AFTER_SYNC -> persistLog(s) :: else fi; \
         commitThrough(s, x)
 
-/* A read begins. A follower's request says its term, and may reach any leader at any later time. */
+/*
+ * A read begins. A follower's request says its term, and may reach any leader at any later time.
+ * A leader's read index never falls. So only those reads are tried that begin while it lacks something, or before it leads.
+ */
+#define LACKS(l) (committed[READ_INDEX(l) + 1] != 0)
+#define MAY_MISS(l, s) (term[l] <= term[s] && (role[l] == LEADER -> IN_TERM(l, term[s]) && LACKS(l) : leaderOf[term[s]] == NOBODY))
 #define BEGIN_READ(s) \
-    :: reader == NOBODY && committed[1] != 0 && role[s] != CANDIDATE -> \
+    :: reader == NOBODY && committed[1] != 0 && role[s] != CANDIDATE && (MAY_MISS(0, s) || MAY_MISS(1, s) || MAY_MISS(2, s)) -> \
         reader = s; readTerm = term[s]; \
         do :: committed[readNeeds + 1] != 0 -> readNeeds++ :: else -> break od
 
@@ -313,7 +322,7 @@ inline commitThrough(x, last)
 
 /* A follower's request needs no heartbeats: the follower and the leader are a quorum, and both were in this term after the read began. */
 #define GRANT_READ(s) \
-    :: reader != NOBODY && role[s] == LEADER && IN_READ_TERM(s) && HAS_READ_QUORUM(s) && HAS_COMMITTED_IN_TERM(s) -> \
+    :: reader != NOBODY && role[s] == LEADER && IN_TERM(s, readTerm) && HAS_READ_QUORUM(s) && HAS_COMMITTED_IN_TERM(s) -> \
         assert(READ_INDEX(s) >= readNeeds)      /* linearizable reads */
 
 /* A server loses what it has not made durable, or happens to keep it, and starts again. */
@@ -356,8 +365,11 @@ active proctype world()
         EACH_TERM(APPEND, 0) EACH_TERM(APPEND, 1) EACH_TERM(APPEND, 2)
         EACH(ACKNOWLEDGE)
         EACH_INDEX(ADVANCE, 0) EACH_INDEX(ADVANCE, 1) EACH_INDEX(ADVANCE, 2)
+#if EARLY && READS
+        EACH(PROPOSE)
+#endif
 #if EARLY
-        EACH(PROPOSE) EACH(ANNOUNCE)
+        EACH(ANNOUNCE)
         EACH_INDEX(COMMIT_EARLY, 0) EACH_INDEX(COMMIT_EARLY, 1) EACH_INDEX(COMMIT_EARLY, 2)
 #endif
 #if READS

@@ -110,7 +110,8 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
         ["watch, resume, previous"] = new(s => s.WatchFew(r => r.PrevKv = true), Records: 120, Values: 40, IsCold: true),
         ["watch, resume, fragments"] = new(s => s.WatchFew(r => r.Fragment = true), Records: 80, Values: 20, IsCold: true),
         ["watch, resume, filtered"] = new(s => s.WatchFew(r => r.Filters.Add(WatchCreateRequest.Types.FilterType.Noput)), Records: 80, IsCold: true),
-        ["watch, resume, many versions"] = new(s => Assert.Equal(1, s.Watch("hot", s.Late)), Records: 30, IsCold: true),
+        // The walk passes up to 32 changes that other rows have made, before it turns to the index.
+        ["watch, resume, many versions"] = new(s => Assert.Equal(1, s.Watch("hot", s.Late)), Records: 32 + 30, IsCold: true),
         ["watch, resume, many versions, previous"] = new(s => Assert.Equal(100, s.Watch("hot", s.Late - 99, r => r.PrevKv = true)), Records: 250, IsCold: true),
         ["watch, resume a large prefix after another"] = new(s => Assert.Equal(0, s.Watch("many/", s.Middle + 1)), Records: 5),
     };

@@ -128,7 +128,7 @@ public static class StoreErrors
     /// <summary>An answer that would take more memory than <see cref="StoreOptions.MaxAnswerBytes"/>.</summary>
     internal static StoreError AnswerTooLarge(long maxBytes) => new(
         StoreErrorCode.ResourceExhausted,
-        FormattableString.Invariant($"veche: a response that is made whole may have {maxBytes} bytes, and this one has more: ")
+        FormattableString.Invariant($"veche: a response of this kind may have {maxBytes} bytes, and this one would have more; nothing has changed: ")
         + "ask for less, set a limit, or raise --veche-client-memory-bytes at every member");
 
     /// <summary>The same, found only when the write was applied.</summary>

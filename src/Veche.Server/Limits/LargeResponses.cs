@@ -9,7 +9,7 @@ internal sealed class LargeResponses(TimeProvider time)
 #pragma warning restore CA1001
 {
     /// <summary>A client that takes longer to read its response no longer holds up the others. Its connection is still charged for it.</summary>
-    public static readonly TimeSpan MaxSendTime = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan MaxSendTime = TimeSpan.FromSeconds(2);
 
     private readonly SemaphoreSlim _turn = new(1);
     private int _waiters;

@@ -76,7 +76,7 @@ internal static class PacedReads
         long maxBytes = call.Connection.Limits.MaxWholeResponseBytes;
         return bytes <= maxBytes ? bytes : throw new RpcException(new Status(
             StatusCode.ResourceExhausted,
-            $"veche: a response that is made whole may have {maxBytes} bytes, and this one has {bytes}: set a limit, or raise --veche-client-memory-bytes"));
+            $"veche: a response of this kind may have {maxBytes} bytes, and this one has {bytes}: set a limit, or raise --veche-client-memory-bytes"));
     }
 
     /// <summary>The response, or the bytes that must be reserved for it.</summary>

@@ -204,9 +204,12 @@ inline commitThrough(x, last)
     od
 }
 
+/* The largest search has one candidate a term. The others have contested elections. */
+#define MAY_CAMPAIGN(t) (!(EARLY && READS) || !(asked SAID(t, 0) || asked SAID(t, 1) || asked SAID(t, 2)))
+
 /* An election timeout. The first to campaign is server 0: which one it is makes no difference. */
 #define CAMPAIGN(s) \
-    :: role[s] != LEADER && term[s] < TERMS && (s == 0 || someoneCampaigned) -> \
+    :: role[s] != LEADER && term[s] < TERMS && (s == 0 || someoneCampaigned) && MAY_CAMPAIGN(term[s] + 1) -> \
         someoneCampaigned = 1; \
         term[s]++; vote[s] = s; role[s] = CANDIDATE; verified[s] = 0; \
         persistVote(s); \
@@ -249,11 +252,14 @@ inline commitThrough(x, last)
         :: else -> break \
         od
 
+/* No read's index depends on what a follower has heard to be committed. The largest search leaves that out. */
+#define HEARS_OF_COMMITS !(EARLY && READS)
+
 /* An append with the entry after p, or the empty one after the leader's last, and a commit index that the leader has had. */
 #define APPEND(s, t, p) \
     :: leaderOf[t] != NOBODY && leaderOf[t] != s && t >= term[s] && p <= leaderLen[t] -> \
         m = (p < leaderLen[t] -> p + 1 : p); \
-        if :: k = leaderCommit[t] :: k = 0 fi; \
+        if :: HEARS_OF_COMMITS -> k = leaderCommit[t] :: k = 0 fi; \
         enterTerm(s, t); \
         role[s] = FOLLOWER; \
         if \
@@ -286,7 +292,7 @@ inline commitThrough(x, last)
     :: role[s] == LEADER && commit[s] < x && x <= length[s] && HOLDS(s, 0, x) + HOLDS(s, 1, x) + HOLDS(s, 2, x) >= 1 && OF_THIS_TERM(s, x) -> \
         if :: OWN_AFTER_SYNC -> persistLog(s) :: else fi; \
         commitThrough(s, x); \
-        leaderCommit[term[s]] = x
+        leaderCommit[term[s]] = (HEARS_OF_COMMITS -> x : 0)
 
 /* A command, so that a leader that serves reads has an entry to announce. */
 #define PROPOSE(s) \
@@ -314,6 +320,10 @@ inline commitThrough(x, last)
     :: reader == NOBODY && committed[1] != 0 && role[s] != CANDIDATE && (MAY_MISS(0, s) || MAY_MISS(1, s) || MAY_MISS(2, s)) -> \
         reader = s; readTerm = term[s]; \
         do :: committed[readNeeds + 1] != 0 -> readNeeds++ :: else -> break od
+
+/* The search ends where no leader can still grant the read too early. What follows there is also searched without a read. */
+#define MAY_FAIL(l) (role[l] == LEADER -> IN_TERM(l, readTerm) && READ_INDEX(l) < readNeeds : leaderOf[readTerm] == NOBODY)
+#define GOES_ON (reader == NOBODY || MAY_FAIL(0) || MAY_FAIL(1) || MAY_FAIL(2))
 
 /* A leader's own read needs a heartbeat that another server answers in the same term, after the read began. */
 #define CONFIRM_READ(s) \
@@ -358,6 +368,7 @@ active proctype world()
 {
     do
     :: atomic {
+        GOES_ON ->
         if
         EACH(CAMPAIGN)
         EACH_PAIR_AND_TERM(GRANT)

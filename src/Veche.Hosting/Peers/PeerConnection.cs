@@ -34,7 +34,7 @@ internal sealed class PeerConnection(Socket socket, Stream stream, bool plain) :
         }
         catch (Exception exception) when (exception is ObjectDisposedException or IOException or InvalidOperationException)
         {
-            // It has ended a moment ago; the stream says so to whoever uses it, and its reader closes the connection.
+            // The stream has just closed. Its reader gets the same error, and closes the connection.
             return 0;
         }
     }

@@ -4,7 +4,7 @@ using Veche.Lab.Comparing;
 namespace Veche.Cli.Lab;
 
 /// <summary>
-/// What the search found for a setting, as a row of docs/results/laboratory-advice.md. That page is built into the program, so the published answer and
+/// What the search found for a setting, as a row of docs/results/laboratory-advice.tsv. That file is built into the program, so the published answer and
 /// a new search are ranked and printed by the same code.
 /// </summary>
 internal sealed record AdviceRow(ComparedSystem Compared, string[] Cells)
@@ -20,10 +20,17 @@ internal sealed record AdviceRow(ComparedSystem Compared, string[] Cells)
 
     /// <summary>Each leaves less than the one before.</summary>
     public IEnumerable<(string Finding, string Command)> Breaks =>
-        from found in this["what breaks it"].Split("<br>")
-        let parts = found.Split('`')
+        from found in this["what breaks it"].Split("; ")
+        let parts = found.Split(": ", 2)
         where parts.Length > 1
-        select (parts[0].TrimEnd(), parts[1]);
+        select ($"{parts[0]}:", parts[1]);
+
+    public string[] MarkdownCells =>
+    [
+        $"`{Cells[0]}`",
+        .. Cells[1..^1],
+        string.Join("<br>", Breaks.Select(static found => $"{found.Finding} `{found.Command}`").DefaultIfEmpty(Cells[^1])),
+    ];
 
     private (double, double, double, double) Cost => (Number("round trips"), Number("syncs in series"), Number("disks awaited"), Number("messages"));
 
@@ -42,29 +49,26 @@ internal sealed record AdviceRow(ComparedSystem Compared, string[] Cells)
     public static AdviceRow Of(ChoiceRow row) => new(
         row.Compared,
         [
-            $"`{row.Compared.Label}`",
+            row.Compared.Label,
             .. DataKind.All.Select(data => Name(row.For(data)) + (data == Disposable && row.For(data) != row.For(Normal) ? " while nothing fails" : null)),
             .. ((double[])[row.Cost.Messages, row.Cost.RoundTrips, row.Cost.DisksAwaited, row.Cost.SyncsInSeries, row.LostWrites])
                 .Select(static number => number.ToString("0.#", CultureInfo.InvariantCulture)),
             string.Join(", ", DataKind.All.Select(row.RunsFor)),
-            string.Join("<br>", row.Counterexamples
-                .Select(static found => $"from {found.Data.Name} data up, {found.Finding}: `{found.Experiment.Command}`")
+            string.Join("; ", row.Counterexamples
+                .Select(static found => $"from {found.Data.Name} data up, {found.Finding}: {found.Experiment.Command}")
                 .DefaultIfEmpty($"not broken in {row.RunsFor(Critical)} runs of these faults")),
         ]);
 
-    /// <summary>Null unless the page has all of these settings for their topology.</summary>
+    /// <summary>Null unless the file has all of these settings for their topology.</summary>
     public static AdviceRow[]? Published(IReadOnlyList<ComparedSystem> settings)
     {
-        using var page = new StreamReader(typeof(AdviceRow).Assembly.GetManifestResourceStream("lab/advice")!);
-        IEnumerable<string[]> table = page.ReadToEnd().Split("\n## ")
-            .Where(section => settings[0].Topology is { DataCentres: 1 } one && section.StartsWith($"{one.Servers} servers", StringComparison.Ordinal))
-            .SelectMany(static section => section.Split('\n'))
-            .Select(static line => line.Split('|', StringSplitOptions.TrimEntries))
-            .Where(static cells => cells.Length > Columns.Length);
+        using var file = new StreamReader(typeof(AdviceRow).Assembly.GetManifestResourceStream("lab/advice")!);
         AdviceRow[] rows =
         [
             .. from setting in settings
-               join cells in table on $"`{setting.Label}`" equals cells[1]
+               where setting.Topology.DataCentres == 1
+               join cells in file.ReadToEnd().TrimEnd().Split('\n').Select(static line => line.Split('\t'))
+                   on ($"{setting.Topology.Servers}", setting.Label) equals (cells[0], cells[1])
                select new AdviceRow(setting, cells[1..][..Columns.Length]),
         ];
         return rows.Length == settings.Count ? rows : null;

@@ -119,7 +119,10 @@ internal static class ChooseCommand
         }
 
         LabTable.Write(
-            output, isMarkdown: true, [.. AdviceRow.Columns, "checked"], rows.Select(static row => (string[])[.. row.Cells, CheckedRows.MarkOf(row.Compared)]));
+            output,
+            isMarkdown: true,
+            [.. AdviceRow.Columns, "checked"],
+            rows.Select(static row => (string[])[.. row.MarkdownCells, CheckedRows.MarkOf(row.Compared)]));
     }
 
     private static void WritePlain(TextWriter output, AdviceRow[] rows, int depth)

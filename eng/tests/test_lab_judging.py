@@ -6,7 +6,7 @@ from suites.lab.cells import Cell
 from suites.lab.comparison import DIFFERS, EQUAL, EXPLAINED, OPEN, OVERLOADED, UNKNOWN, compare
 from suites.lab.history import History, Outcome, Write
 from suites.lab.model import outcome_of
-from suites.lab.pages import marked, marks
+from suites.lab.pages import marks
 
 CUT = Outcome(acknowledged=100, answered=True, lost=0, stale=0, dirty=0, failover=10, old_side=0, other_side=59.9, repair=60)
 
@@ -120,8 +120,3 @@ class ComparisonTests(unittest.TestCase):
         real = {("a", "cut"): CUT, ("a", "dies"): replace(CUT, failover=20), ("a", "dark"): replace(CUT, lost=1), ("b", "cut"): "no start", ("b", "pause"): CUT}
         self.assertEqual({"a": "checked: leader dies without lag (but for a time), total power loss (not equal), partition"},
                          marks({Cell(system, (), fault, ()): compare([CUT], [run], 0.2, {}) for (system, fault), run in real.items()}))
-
-    def test_only_the_first_table_of_the_page_gets_marks(self):
-        table = "| system | setting | lost | checked |\n|---|---|---|---|\n| A | default | no | modelled only |\n"
-        self.assertEqual(table.replace("modelled only", "checked: partition") + "\n" + table,
-                         marked(f"{table}\n{table}", {("A", "default"): "checked: partition"}))

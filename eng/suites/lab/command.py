@@ -45,7 +45,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--results", type=Path, metavar="FILE", help="appends each real run to this file, and leaves out those that have an outcome there")
     parser.add_argument("--logs", type=Path, metavar="DIR", help="keeps each run's steps, writes and server logs")
     parser.add_argument("--recorded", action="store_true", help=f"starts no real system; the runs are those of --results or {RECORDED.relative_to(ROOT)}")
-    parser.add_argument("--write-docs", action="store_true", help="with --recorded: rewrites the tables of the docs and the marks of `veche lab`")
+    parser.add_argument("--write-docs", action="store_true", help="with --recorded: rewrites the published results and the marks of `veche lab`")
     parser.add_argument("--binary", default=VECHE, type=os.path.abspath, metavar="PROGRAM")
     options = parser.parse_args()
     if bool(options.system) != bool(options.script) or (options.set and not options.system):

@@ -34,9 +34,9 @@ def defaults(program: str) -> dict[str, dict[str, str]]:
     return {system["name"]: {setting["name"]: setting["default"] for setting in system["settings"]} for system in _systems(program)}
 
 
-def row_names(program: str) -> dict[tuple[str, str], str]:
-    """For the first two cells of each row of `veche lab`, the system and the settings as a cell's `row` has them."""
-    return {(system["title"], row["setting"]): " ".join([system["name"], *(f"{name}={value}" for name, value in row["changed"].items())])
+def row_names(program: str) -> set[str]:
+    """For each row of `veche lab`, the system and the settings as a cell's `row` has them."""
+    return {" ".join([system["name"], *(f"{name}={value}" for name, value in row["changed"].items())])
             for system in _systems(program) for row in system["rows"]}
 
 

@@ -1,7 +1,8 @@
 """Prints comparisons, and writes them into the docs and into the marks of `veche lab`."""
 import re
 import statistics
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
+from pathlib import Path
 
 import harness
 from harness import ROOT
@@ -12,7 +13,8 @@ from .records import Record, record_of
 
 RECORDED = ROOT / "docs/results/laboratory-real.jsonl"
 PAGE = ROOT / "docs/results/laboratory-real.md"
-COMPARISON_PAGE = ROOT / "docs/results/laboratory.md"
+CELLS = ROOT / "docs/results/laboratory-real.tsv"
+SYSTEMS = ROOT / "docs/results/laboratory-real-systems.tsv"
 MARKS = ROOT / "src/Veche.Cli/Lab/CheckedRows.tsv"
 # The faults of the columns of `veche lab`.
 # The real leader's links do not lag before it dies, so these cells say nothing of the writes that the laboratory's own fault loses that way.
@@ -53,20 +55,14 @@ def _note(comparison: Comparison) -> str:
     return "" if comparison.verdict == EQUAL else " (but for a time)" if comparison.has_equal_answers else " (not equal)"
 
 
-def marked(page: str, by_titles: Mapping[tuple[str, str], str]) -> str:
-    """The page with these marks in the last column of its first table. Its other tables have other timeouts than the real runs."""
-    def line(row: re.Match[str]) -> str:
-        return f"{row[1]}{by_titles.get((row[2], row[3]), row[4])} |"
-
-    return re.sub(r"(?m)(?:^\|.*\n)+", lambda table: re.sub(r"(?m)^(\| (.*?) \| (.*?) \|.*\| )(.*) \|$", line, table[0]), page, count=1)
-
-
-def write_docs(comparisons: Mapping[Cell, Comparison], records: Sequence[Record], row_names: Mapping[tuple[str, str], str]) -> None:
-    found = marks(comparisons)
-    MARKS.write_text("".join(f"{row}\t{mark}\n" for row, mark in found.items() if row in row_names.values()))
-    COMPARISON_PAGE.write_text(marked(COMPARISON_PAGE.read_text(), {titles: found.get(row, "modelled only") for titles, row in row_names.items()}))
+def write_docs(comparisons: Mapping[Cell, Comparison], records: Sequence[Record], row_names: Collection[str]) -> None:
+    _write_tsv(MARKS, [[row, mark] for row, mark in marks(comparisons).items() if row in row_names])
+    _write_tsv(SYSTEMS, _systems(comparisons, records))
+    _write_tsv(CELLS, _cells(comparisons, records))
+    summary = (f"{_counts([comparison.verdict for comparison in comparisons.values()])}. "
+               f"In {sum(comparison.has_equal_answers for comparison in comparisons.values())} of them every answer but a time is equal.")
     text = PAGE.read_text()
-    for name, lines in (("runs", _runs(comparisons, records)), ("cells", _cells(comparisons, records)), ("differences", _differences(comparisons))):
+    for name, lines in (("summary", [summary]), ("differences", _differences(comparisons))):
         text, count = re.subn(rf"(?s)(?<=<!-- {name} -->\n).*?(?=<!-- end -->)", lambda _: "\n".join(lines) + "\n", text, count=1)
         if not count:
             raise SystemExit(f"{PAGE} needs a part between <!-- {name} --> and <!-- end -->")
@@ -77,8 +73,8 @@ def _counts(verdicts: Sequence[str]) -> str:
     return f"{len(verdicts)} cell{'s' * (len(verdicts) != 1)}: " + "; ".join(f"{verdicts.count(one)} {one}" for one in SEVERITY if one in verdicts)
 
 
-def _table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> list[str]:
-    return [f"| {' | '.join(heads)} |", "|---" * len(heads) + "|", *(f"| {' | '.join(row)} |" for row in rows)]
+def _write_tsv(file: Path, rows: Sequence[Sequence[str]]) -> None:
+    file.write_text("".join("\t".join(row) + "\n" for row in rows))
 
 
 def _loads(runs: Sequence[Record]) -> str:
@@ -86,20 +82,18 @@ def _loads(runs: Sequence[Record]) -> str:
     return f"{statistics.median(loads):.0f} ({min(loads):.0f} to {max(loads):.0f})"
 
 
-def _runs(comparisons: Mapping[Cell, Comparison], records: Sequence[Record]) -> list[str]:
-    rows = []
+def _systems(comparisons: Mapping[Cell, Comparison], records: Sequence[Record]) -> list[list[str]]:
+    rows = [["system", "real version", "cells", "equal", "real runs", "unknown runs, made again", "load average"]]
     for system in dict.fromkeys(cell.system for cell in comparisons):
         cells = {cell.name: comparison.verdict for cell, comparison in comparisons.items() if cell.system == system}
         if runs := [record for record in records if record.cell in cells]:
-            rows.append([f"`{system}`", "; ".join(sorted({record.version.split("+")[0] for record in runs})), str(len(cells)),
+            rows.append([system, "; ".join(sorted({record.version.split("+")[0] for record in runs})), str(len(cells)),
                          str(list(cells.values()).count(EQUAL)), str(sum(bool(record.outcome) for record in runs)),
                          str(sum(not record.outcome for record in runs)), _loads(runs)])
-    return [f"{_counts([comparison.verdict for comparison in comparisons.values()])}. "
-            f"In {sum(comparison.has_equal_answers for comparison in comparisons.values())} of them every answer but a time is equal.", "",
-            *_table(["system", "real version", "cells", "equal", "real runs", "unknown runs, made again", "load average"], rows)]
+    return rows
 
 
-def _cells(comparisons: Mapping[Cell, Comparison], records: Sequence[Record]) -> list[str]:
+def _cells(comparisons: Mapping[Cell, Comparison], records: Sequence[Record]) -> list[list[str]]:
     def pair(comparison: Comparison, *names: str) -> str:
         aspect = next(filter(None, (comparison[name] for name in names)), None)
         return "" if aspect is None else aspect.model if aspect.model == aspect.real else f"{aspect.model} / {aspect.real}"
@@ -108,13 +102,12 @@ def _cells(comparisons: Mapping[Cell, Comparison], records: Sequence[Record]) ->
         runs = [record for run in range(len(cell.scripts)) if (record := record_of(records, cell, run))]
         return f"{statistics.median(record.load for record in runs):.0f}" if runs else ""
 
-    rows, above = [], ""
+    rows = [["setting", "fault", "lost", "stale", "who writes", "failover, s", "load", "verdict"]]
     for cell, comparison in comparisons.items():
         writers = _writers(*(pair(comparison, f"{side} writes for", f"{side} writes") for side in ("old leader's side", "other side")))
-        rows.append(["" if cell.row == above else f"`{cell.row}`", cell.fault, pair(comparison, "lost"), pair(comparison, "stale"), writers,
+        rows.append([cell.row, cell.fault, pair(comparison, "lost"), pair(comparison, "stale"), writers,
                      pair(comparison, "failover", "fails over").replace(" s (", " ("), load(cell), comparison.verdict])
-        above = cell.row
-    return _table(["setting", "fault", "lost", "stale", "who writes", "failover, s", "load", "verdict"], rows)
+    return rows
 
 
 def _writers(old: str, others: str) -> str:

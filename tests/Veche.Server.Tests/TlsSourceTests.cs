@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Veche.Server.Options;
 using Veche.Server.Tests.Integrity;
 using Veche.Server.Tls;
@@ -35,6 +37,24 @@ public sealed class TlsSourceTests : IDisposable
 
         Make();
         Assert.NotSame(first.Context, source.Current.Context);
+    }
+
+    [Fact]
+    public async Task After_the_last_connection_has_ended_they_are_not_read_again()
+    {
+        TlsFiles files = Make();
+        List<string> troubles = [];
+        var source = new TlsSource(files, string.Empty, troubles.Add);
+        using var chain = new X509Chain { ChainPolicy = { RevocationMode = X509RevocationMode.NoCheck } };
+        using X509Certificate2 shown = X509CertificateLoader.LoadCertificateFromFile(files.CertificateFile);
+        chain.Build(shown);
+        File.Delete(files.CertificateFile);
+
+        var seenClosed = new TaskCompletionSource();
+        new RevocableConnections(source).Add(chain, null!, new Oid("1.3.6.1.5.5.7.3.2"), isOpen: () => !seenClosed.TrySetResult(), abort: () => troubles.Add("aborted"));
+        await seenClosed.Task;
+        await Task.Yield();
+        Assert.Empty(troubles);
     }
 
     [Fact]

@@ -40,19 +40,23 @@ internal sealed class RevocableConnections(TlsSource source)
 
     private async Task WatchAsync()
     {
-        bool hasConnections = true;
-        while (hasConnections)
+        while (true)
         {
             await Pause.ForAsync(Interval).ConfigureAwait(false);
-            TlsMaterial current = source.Current;
             List<Connection> open;
             lock (_lock)
             {
                 _open.RemoveAll(static connection => !connection.IsOpen());
                 open = [.. _open];
-                hasConnections = _open.Count > 0;
             }
 
+            // The member may have stopped, and its files may be gone.
+            if (open.Count == 0)
+            {
+                return;
+            }
+
+            TlsMaterial current = source.Current;
             open.FindAll(connection => connection.IsRevokedBy(current)).ForEach(static connection => connection.Abort());
         }
     }

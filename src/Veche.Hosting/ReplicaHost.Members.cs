@@ -13,6 +13,8 @@ public sealed partial class ReplicaHost
 
     internal IPeerRoster Roster => _storage.Roster;
 
+    internal bool KeepsToPlainRaft => _replica.Core.KeepsToPlainRaft;
+
     /// <summary>A number that was made together with this member's log, and is lost together with it. In memory it is another one in every process.</summary>
     public ulong Incarnation => _storage.Incarnation.Value;
 

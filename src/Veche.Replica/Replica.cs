@@ -55,6 +55,7 @@ public sealed partial class Replica
         _lastWritten = _core.LastPosition.Index;
         Lineage = (options.SavedLineage ?? Forks.Lineage.Empty).FitTo(start);
         IsSuspended = options.StartsSuspendedWhenAlone && IsOnlyVoter && _core.LastPosition.Index > 0;
+        FollowLevels();
     }
 
     /// <summary>The protocol's state, to look at.</summary>
@@ -123,6 +124,9 @@ public sealed partial class Replica
                 break;
             case ReplicaInput.Unreachable unreachable:
                 Advance(new RaftInput.Unreachable(unreachable.Member), output);
+                break;
+            case ReplicaInput.LevelHeard heard:
+                HearLevel(heard);
                 break;
             case ReplicaInput.StateSaved saved:
                 OnStateSaved(saved);
@@ -262,7 +266,12 @@ public sealed partial class Replica
             OnLeadershipChanged(output);
         }
 
-        output.ConfigurationChanged |= _step.ConfigurationChanged;
+        if (_step.ConfigurationChanged)
+        {
+            output.ConfigurationChanged = true;
+            FollowLevels();
+        }
+
         output.Recovered |= _step.Recovered;
 
         // A wrong state must not spread. Who needs one gets it from the next leader, or from this one when its state is right again.

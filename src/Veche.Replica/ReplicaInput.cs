@@ -105,6 +105,9 @@ public abstract record ReplicaInput
     /// </summary>
     public sealed record StateVerified : ReplicaInput;
 
+    /// <summary>A member has connected and named its feature level; 0 when it named none.</summary>
+    internal sealed record LevelHeard(MemberId Member, int Level) : ReplicaInput;
+
     /// <summary>The state is to be saved once, whether or not that is due.</summary>
     internal sealed record SaveWanted : ReplicaInput;
 

@@ -75,6 +75,26 @@ public sealed class PeerAddressTests : IAsyncLifetime
     }
 
     [Fact]
+    public void A_greeting_names_the_feature_level_and_that_of_an_earlier_release_counts_as_0()
+    {
+        var buffer = new SendBuffer();
+        new Greeting([]).Write(buffer);
+        ReadOnlySpan<byte> body = buffer.Written.Span[Frames.HeaderLength..];
+        Assert.Equal(Veche.Replica.Replica.FeatureLevel, Greeting.TryRead(body)!.FeatureLevel);
+        Assert.Equal(0, Greeting.TryRead(body[..^3])!.FeatureLevel);
+    }
+
+    [Fact]
+    public async Task Members_tell_each_other_their_feature_level()
+    {
+        Start(1, [1, 2]);
+        Assert.True(_hosts[1].KeepsToPlainRaft);
+        Start(2, [1, 2]);
+        await WriteAsync(1);
+        Assert.All(_hosts.Values, static host => Assert.False(host.KeepsToPlainRaft));
+    }
+
+    [Fact]
     public void A_notice_travels_as_the_reply_to_no_call()
     {
         var notice = new DurableNotice(Id(2), Id(1), 3, 7);

@@ -45,6 +45,32 @@ public sealed class MessageDelayTests
     }
 
     [Fact]
+    public void One_round_trip_waits_until_every_member_has_named_level_6_and_ends_when_one_goes_back()
+    {
+        Elect(3, heard: 1);
+        Assert.Equal((4, 4), DelaysAtFollower());
+
+        Step(Leader, new ReplicaInput.LevelHeard(_members[2].Core.Id, 6));
+        Assert.Equal((2, 2), DelaysAtFollower());
+
+        Step(Leader, new ReplicaInput.LevelHeard(_members[2].Core.Id, 5));
+        Assert.Equal((4, 4), DelaysAtFollower());
+    }
+
+    [Fact]
+    public void One_round_trip_waits_for_a_new_member_too()
+    {
+        Elect(3);
+        var learner = new MemberId(4);
+        Step(Leader, new ReplicaInput.Reconfigure(1, ConfigurationChange.Of(ConfigurationOperation.AddLearner, learner)));
+        DelaysUntil(() => _inFlight.Count == 0);
+        Assert.Equal((4, 4), DelaysAtFollower());
+
+        Step(Leader, new ReplicaInput.LevelHeard(learner, 6));
+        Assert.Equal((2, 2), DelaysAtFollower());
+    }
+
+    [Fact]
     public void A_read_whose_index_the_next_leader_lacks_is_asked_for_again()
     {
         Elect(3);
@@ -60,7 +86,19 @@ public sealed class MessageDelayTests
         Assert.Contains(_inFlight, static sent => sent.Body is ReadIndexRequest { Term: 2 });
     }
 
-    private void Elect(int voters)
+    private (int Read, int Put) DelaysAtFollower()
+    {
+        _readyReads.Clear();
+        Step(Follower, new ReplicaInput.Read(_nowNs));
+        int read = DelaysUntil(() => _readyReads.Count > 0);
+        long index = Leader.Core.LastPosition.Index + 1;
+        Put(Follower, index);
+        int put = DelaysUntil(() => Follower.Applied.Index == index);
+        DelaysUntil(() => _inFlight.Count == 0);
+        return (read, put);
+    }
+
+    private void Elect(int voters, int? heard = null)
     {
         var all = Configuration.Of(Enumerable.Range(1, voters).Select(static number => new MemberId((ulong)number)));
         _members = [.. all.Voters.Select(id => new Replica(
@@ -69,6 +107,7 @@ public sealed class MessageDelayTests
             LogPosition.Zero,
             forwardEpoch: 0,
             nowNs: 0))];
+        all.Voters.Skip(1).Take(heard ?? voters).ToList().ForEach(id => Step(Leader, new ReplicaInput.LevelHeard(id, Replica.FeatureLevel)));
         Step(Leader, new ReplicaInput.Campaign());
         DelaysUntil(() => _inFlight.Count == 0);
 
@@ -77,7 +116,8 @@ public sealed class MessageDelayTests
         DelaysUntil(() => _inFlight.Count == 0);
     }
 
-    private void Put(Replica member) => Step(member, new ReplicaInput.Submit([new Submission(1, long.MaxValue, CommandHeader.Wrap(member.Core.Id, 1, []))]));
+    private void Put(Replica member, long number = 1) =>
+        Step(member, new ReplicaInput.Submit([new Submission(number, long.MaxValue, CommandHeader.Wrap(member.Core.Id, number, []))]));
 
     private int DelaysUntil(Func<bool> isDone)
     {
@@ -94,7 +134,7 @@ public sealed class MessageDelayTests
     private void Deliver()
     {
         _nowNs += DelayNs;
-        PeerMessage[] arriving = [.. _inFlight];
+        PeerMessage[] arriving = [.. _inFlight.Where(message => (int)message.To.Value <= _members.Length)];
         _inFlight.Clear();
         Array.ForEach(arriving, message => Step(_members[message.To.Value - 1], new ReplicaInput.Received(message)));
     }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Net;
 using System.Text;
@@ -6,9 +7,9 @@ using Veche.Replica.Peers;
 namespace Veche.Hosting.Peers;
 
 /// <summary>
-/// The first frame on a message connection: where the sender listens, and whom it knows. It travels as the reply to call 0, which is never made, because
-/// earlier versions ignore such a reply and close the connection on an unknown frame. After the reply's header come fields of tag (1 byte), length (1) and
-/// value. Unknown tags are skipped.
+/// The first frame on a message connection: where the sender listens, whom it knows, and its feature level. It travels as the reply to call 0, which is
+/// never made, because earlier versions ignore such a reply and close the connection on an unknown frame. After the reply's header come fields of tag
+/// (1 byte), length (1) and value. Unknown tags are skipped.
 /// </summary>
 /// <param name="Addresses">Best first.</param>
 internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
@@ -17,9 +18,13 @@ internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
     private const int FieldHeaderLength = 2;
     private const byte AddressTag = 1;
     private const byte IdentityTag = 2;
+    private const byte LevelTag = 3;
     private const int MaxAddresses = 4;
 
     public IReadOnlyList<PeerIdentity> Identities { get; init; } = [];
+
+    /// <summary>0 from a release below level 6, which does not name it here.</summary>
+    public byte FeatureLevel { get; init; } = Veche.Replica.Replica.FeatureLevel;
 
     /// <summary>Reads the body of a <see cref="FrameKind.CallReply"/>; null when it is a real reply.</summary>
     /// <exception cref="InvalidDataException">A field is cut short.</exception>
@@ -32,6 +37,7 @@ internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
 
         List<DnsEndPoint> addresses = [];
         List<PeerIdentity> identities = [];
+        byte level = 0;
         for (body = body[ReplyHeaderLength..]; !body.IsEmpty; body = body[(FieldHeaderLength + body[1])..])
         {
             if (body.Length < FieldHeaderLength || body.Length < FieldHeaderLength + body[1])
@@ -49,9 +55,13 @@ internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
             {
                 identities.Add(PeerIdentity.Read(body[FieldHeaderLength..]));
             }
+            else if (body[0] == LevelTag && body[1] > 0)
+            {
+                level = body[FieldHeaderLength];
+            }
         }
 
-        return new Greeting(addresses) { Identities = identities };
+        return new Greeting(addresses) { Identities = identities, FeatureLevel = level };
     }
 
     /// <summary>Writes the whole frame.</summary>
@@ -76,6 +86,7 @@ internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
             buffer.Advance(FieldHeaderLength + PeerIdentity.Length);
         }
 
+        buffer.Write<byte>([LevelTag, 1, FeatureLevel]);
         buffer.EndFrame(start);
     }
 }

@@ -40,6 +40,9 @@ internal struct OwnState(ulong seed, long nowNs)
 
     public bool IsApplyStalled;
 
+    /// <summary>See <see cref="RaftCore.KeepsToPlainRaft"/>.</summary>
+    public bool KeepsToPlainRaft;
+
     /// <summary>Ticks in a row that came late.</summary>
     public int LateTicks;
 

@@ -71,7 +71,7 @@ public sealed partial class RaftCore
     /// <summary>A request of this term shows what a heartbeat's reply would: its sender had voted for no later leader when the read began.</summary>
     private bool GrantWithoutRound((MemberId From, long ReadId) read)
     {
-        bool isConfirmed = IsCommitQuorum(Id, _options.ReadRequestsConfirm ? read.From : MemberId.None);
+        bool isConfirmed = IsCommitQuorum(Id, ReadRequestsConfirm ? read.From : MemberId.None);
         if (isConfirmed)
         {
             GrantRead(read.From, read.ReadId, ReadIndexOf((LeaderState)_state));

@@ -16,7 +16,7 @@ internal sealed record MemberVersion(string Etcd, string? Veche, int FeatureLeve
     public static MemberVersion Own { get; } = new(
         EtcdVersion.Server,
         typeof(MemberVersion).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0],
-        FeatureLevel: 5);
+        Replica.Replica.FeatureLevel);
 
     /// <summary>The largest response that it has the memory to make whole; null for a witness, and for a build that does not say.</summary>
     public long? MaxResponseBytes { get; init; }

@@ -54,6 +54,17 @@ internal sealed partial class MemberHost
         }
     }
 
+    /// <summary>A real member learns the sender's level when that connects, before its first message.</summary>
+    private void Receive(ReplicaInput.Received received)
+    {
+        if (Plan.FollowerCommitRoundTripMs is not null && Replica?.HasHeardLevelOf(received.Message.From) == false)
+        {
+            Step(new ReplicaInput.LevelHeard(received.Message.From, Veche.Replica.Replica.FeatureLevel));
+        }
+
+        Step(received);
+    }
+
     private void CarryOut()
     {
         if (_output.Lineage is { } lineage && Supervisor is not null)

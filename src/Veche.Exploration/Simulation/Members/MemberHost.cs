@@ -113,7 +113,7 @@ internal sealed partial class MemberHost
             case EventKind.Deliver:
                 if (!_world.Hosts[(int)next.Number]._isTakenAway)
                 {
-                    Step((ReplicaInput.Received)next.Payload!);
+                    Receive((ReplicaInput.Received)next.Payload!);
                 }
 
                 break;

@@ -32,8 +32,8 @@ public sealed partial class KeyValueStore : IStagingStateMachine
             _state = StoreState.Of(next, meta);
             _writer?.Dispose();
             _writer = null;
-            _recent = new RecentKeyValues(_options.CacheBytes);
-            _caches = new ReadCaches(meta.Revision);
+            _recent = RecentKeyValues.Beside(_options.CacheBytes);
+            _caches = new ReadCaches(meta.Revision, _options.CacheBytes);
             _isHalfDone = false;
             _auth = auth;
             _authWriter = null;

@@ -78,7 +78,7 @@ public sealed partial class KeyValueStore
             Refuse(CheckRecent(state.Auth, caller) ?? RequestPermissions.Check(state.Auth, caller, request));
             CommittedKeyValues source = state.KeyValues();
             Refuse(RangeQuery.Check(request, source));
-            var message = new RangeMessage(request, source, state.View, state.Caches.Pages);
+            var message = new RangeMessage(request, source, state.View, state.Caches);
             if (!Interlocked.Exchange(ref _isLongBeginningTaken, true))
             {
                 message.MaxBeginningBytes = LongBeginningBytes;
@@ -168,7 +168,7 @@ public sealed partial class KeyValueStore
             CommittedKeyValues source = state.KeyValues();
             Transaction transaction = Transaction.Choose(request, source);
             Refuse(transaction.Check(source));
-            return new TransactionMessage(transaction, source, state.View, state.Caches.Pages, MaxAnswerBytes);
+            return new TransactionMessage(transaction, source, state.View, state.Caches, MaxAnswerBytes);
         }
         catch
         {

@@ -35,7 +35,7 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
     {
         _options = options;
         _home = home;
-        _recent = new RecentKeyValues(options.CacheBytes);
+        _recent = RecentKeyValues.Beside(options.CacheBytes);
         _installer = new Installer(home, () => MinReferencedBytes, reason => RemovalFailed?.Invoke(reason));
         _engine = home.OpenEngine();
         Watch(_engine);
@@ -43,7 +43,7 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
         try
         {
             (_meta, _state, _auth) = Load();
-            _caches = new ReadCaches(_meta.Revision);
+            _caches = new ReadCaches(_meta.Revision, options.CacheBytes);
         }
         catch (Exception exception) when (exception is InvalidProtocolBufferException or ArgumentOutOfRangeException or IndexOutOfRangeException)
         {

@@ -22,7 +22,7 @@ public sealed class RangeMessage : IAnswerMessage
     private readonly RangeRequest _request;
     private readonly CommittedKeyValues _source;
     private readonly IEngineView _view;
-    private readonly PageCounts _pages;
+    private readonly ReadCaches _caches;
     private readonly Window _window = new();
     private readonly PendingValues _values;
     private ByteString _from;
@@ -36,13 +36,13 @@ public sealed class RangeMessage : IAnswerMessage
     private long? _length;
     private readonly bool _ownsView;
 
-    internal RangeMessage(RangeRequest request, CommittedKeyValues source, IEngineView view, PageCounts pages, bool ownsView = true)
+    internal RangeMessage(RangeRequest request, CommittedKeyValues source, IEngineView view, ReadCaches caches, bool ownsView = true)
     {
         _ownsView = ownsView;
         _request = request;
         _source = source;
         _view = view;
-        _pages = pages;
+        _caches = caches;
         _values = new PendingValues(view.ForLongWalk());
         _from = request.Key;
         Header = new ResponseHeader { Revision = source.Revision };
@@ -97,7 +97,7 @@ public sealed class RangeMessage : IAnswerMessage
         _values.Resolve();
         _window.Complete();
         _from = behindBeginning ?? _from;
-        _count = _more ? RangeQuery.CountWithRest(_request, _source, last!, _keys, _pages) : _keys + _keysFiltered;
+        _count = _more ? RangeQuery.CountWithRest(_request, _source, last!, _keys, _caches.Pages) : _keys + _keysFiltered;
         bytes += _more ? 2 : 0;
         bytes += _count == 0 ? 0 : 1 + CodedOutputStream.ComputeInt64Size(_count);
         _length = bytes;
@@ -165,7 +165,7 @@ public sealed class RangeMessage : IAnswerMessage
         _window.Complete();
     }
 
-    /// <summary>For a reference it leaves a gap, which <see cref="PendingValues.Resolve"/> fills.</summary>
+    /// <summary>For a value that is not in memory it leaves a gap, which <see cref="PendingValues.Resolve"/> fills.</summary>
     private void Add(ReadOnlySpan<byte> record)
     {
         _keysWritten++;
@@ -177,7 +177,12 @@ public sealed class RangeMessage : IAnswerMessage
 
         int length = ValueReference.FullLength(record);
         WriteNumber(_window, KeyValuesTag, (ulong)length);
-        _values.Add(record, _window.GetMemory(length)[..length]);
+        Memory<byte> target = _window.GetMemory(length)[..length];
+        if (!_caches.Values.TryCopy(record, target.Span))
+        {
+            _values.Add(record, target);
+        }
+
         _window.Advance(length);
         _bytesWritten += length;
     }

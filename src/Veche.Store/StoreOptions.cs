@@ -6,7 +6,10 @@ public sealed record StoreOptions
     /// <summary>Directory of the data; created when missing. Null keeps it in memory.</summary>
     public string? DataDirectory { get; init; }
 
-    /// <summary>Bytes of memory for blocks that were read from files. They are taken only as blocks are read. Default 8 MiB.</summary>
+    /// <summary>
+    /// Bytes of memory for blocks that were read from files. From 16 MiB on, the large values that were written last take up to as much again. Both are
+    /// taken only as they are needed. Default 8 MiB.
+    /// </summary>
     public long CacheBytes { get; init; } = Engine.Rocks.RocksSizes.BlockCacheBytes;
 
     /// <summary>

@@ -25,18 +25,18 @@ public sealed class TransactionMessage : IAnswerMessage
     private readonly Transaction _transaction;
     private readonly CommittedKeyValues _source;
     private readonly IEngineView _view;
-    private readonly PageCounts _pages;
+    private readonly ReadCaches _caches;
     private readonly Queue<Piece> _pieces = new();
     private readonly long _maxAnswerBytes;
     private int _ranges;
 
-    internal TransactionMessage(Transaction transaction, CommittedKeyValues source, IEngineView view, PageCounts pages, long maxAnswerBytes)
+    internal TransactionMessage(Transaction transaction, CommittedKeyValues source, IEngineView view, ReadCaches caches, long maxAnswerBytes)
     {
         _maxAnswerBytes = maxAnswerBytes;
         _transaction = transaction;
         _source = source;
         _view = view;
-        _pages = pages;
+        _caches = caches;
         Header = new ResponseHeader { Revision = source.Revision };
     }
 
@@ -133,7 +133,7 @@ public sealed class TransactionMessage : IAnswerMessage
             return ([new Piece(null, request)], RunWhole(request).CalculateSize());
         }
 
-        var range = new RangeMessage(request, _source, _view, _pages, ownsView: false) { MaxBeginningBytes = _ranges++ < MaxBeginnings ? MaxBeginningBytes : 0 };
+        var range = new RangeMessage(request, _source, _view, _caches, ownsView: false) { MaxBeginningBytes = _ranges++ < MaxBeginnings ? MaxBeginningBytes : 0 };
         return ([new Piece(null, Range: range)], range.Measure());
     }
 

@@ -81,10 +81,11 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
         if (IsLarge)
         {
             recent.Clear();
+            caches.Values.Clear();
         }
         else
         {
-            _changed.CopyTo(recent);
+            _changed.CopyTo(recent, caches.Values);
         }
     }
 

@@ -10,8 +10,9 @@ namespace Veche.Store.Mvcc;
 /// behind the other, and the newest take the place of the oldest: a million of them are one object to the collector, which would otherwise follow, keep and
 /// move each. Of a large value only its <see cref="ValueReference"/> is kept, which is all that an update needs. Not for several threads at once.
 /// </summary>
-/// <param name="cacheBytes">The size of the block cache. This takes a quarter as much, from 8 to 64 MiB.</param>
-internal sealed class RecentKeyValues(long cacheBytes = 0)
+/// <param name="maxBytes">The array doubles up to this size, which is at least 1 MiB.</param>
+/// <param name="bytesPerBucket">About what an entry takes; a power of two.</param>
+internal sealed class RecentKeyValues(long maxBytes = 8 << 20, int bytesPerBucket = 128)
 {
     private const int MaxEntryBytes = 512 << 10;
     private const int FirstBytes = 16 << 10;
@@ -25,10 +26,6 @@ internal sealed class RecentKeyValues(long cacheBytes = 0)
     /// <summary>As the value's length: what the key is now was too large to be kept.</summary>
     private const int Unknown = -2;
 
-    /// <summary>Bytes for each bucket, about what the entry of a reference takes.</summary>
-    private const int BytesPerBucket = 128;
-
-    private readonly long _maxBytes = Math.Clamp(cacheBytes / 4, 8 << 20, 64 << 20);
     private byte[] _bytes = [];
 
     /// <summary>
@@ -36,6 +33,13 @@ internal sealed class RecentKeyValues(long cacheBytes = 0)
     /// </summary>
     private long[] _buckets = [];
     private long _end;
+
+    /// <summary>The store's own: a quarter of the size of the block cache, from 8 to 64 MiB.</summary>
+    public static RecentKeyValues Beside(long cacheBytes) => new(Math.Clamp(cacheBytes / 4, 8 << 20, 64 << 20));
+
+    /// <summary>What was remembered of a key, until the next change; empty when that is nothing.</summary>
+    public ReadOnlySpan<byte> RecordOf(ReadOnlySpan<byte> key) =>
+        Find(key, Hash(key)) is { IsEmpty: false } entry ? entry.Slice(HeaderLength + key.Length, Math.Max(0, ValueLength(entry))) : default;
 
     /// <summary>Whether it is known what a key is now.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out CurrentRecord found)
@@ -146,7 +150,7 @@ internal sealed class RecentKeyValues(long cacheBytes = 0)
     /// <summary>An entry with room for a value.</summary>
     private Span<byte> Add(ulong hash, ReadOnlySpan<byte> key, int size)
     {
-        while (2 * _bytes.Length <= _maxBytes && _end + size > 2 * _bytes.Length)
+        while (2 * _bytes.Length <= maxBytes && _end + size > 2 * _bytes.Length)
         {
             Grow();
         }
@@ -176,7 +180,7 @@ internal sealed class RecentKeyValues(long cacheBytes = 0)
         byte[] old = _bytes;
         int used = (int)(_end - old.Length);
         _bytes = GC.AllocateUninitializedArray<byte>(Math.Max(FirstBytes, old.Length * 2));
-        _buckets = new long[_bytes.Length / BytesPerBucket];
+        _buckets = new long[_bytes.Length / bytesPerBucket];
 
         // The first round begins behind place 0, which stands for none.
         _end = _bytes.Length;

@@ -99,6 +99,10 @@ internal static class ValueReference
     public static bool Matches(ReadOnlySpan<byte> found, ReadOnlySpan<byte> inline, int fullLength) =>
         found.Length == fullLength && found.EndsWith(inline[inline.CommonPrefixLength(found)..]);
 
+    /// <summary>Whether a key-value of a reference's key is the one that it stands for: it has the same revisions and version.</summary>
+    public static bool IsOfVersion(ReadOnlySpan<byte> keyValue, ReadOnlySpan<byte> reference) =>
+        FindField(keyValue, KeyValue.ValueFieldNumber) is (int start, _, _) && Inline(reference).StartsWith(keyValue[..start]);
+
     public static StateDamagedException Missing(Revision version, Action<string>? report)
     {
         string reason = $"the history does not have the current value of a key, which was written at revision {version.Main}";

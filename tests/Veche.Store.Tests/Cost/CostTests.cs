@@ -146,6 +146,16 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
     }
 
     [Fact]
+    public void A_list_of_values_that_were_written_last_reads_only_their_keys()
+    {
+        using var store = new GrownStore(Small, cacheBytes: 64 << 20);
+        long BlocksOf(bool keysOnly) =>
+            store.Home.Measure(() => store.Send(store.Store.OpenRangeMessage(Prefix("many/", r => r.KeysOnly = keysOnly), store.User))).Blocks;
+        BlocksOf(keysOnly: true);
+        Assert.Equal(BlocksOf(keysOnly: true), BlocksOf(keysOnly: false));
+    }
+
+    [Fact]
     public void A_list_that_fits_the_cache_reads_no_file_again()
     {
         using var store = new GrownStore(Large, cacheBytes: 64 << 20);

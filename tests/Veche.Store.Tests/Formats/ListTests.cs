@@ -32,12 +32,13 @@ public sealed class ListTests : IDisposable
     }
 
     [Theory]
-    [InlineData(0)]
-    [InlineData(100_000)]
-    [InlineData(16 << 20)]
-    public void A_list_equals_single_reads_over_files_memory_transactions_deletions_and_compaction(int windowBytes)
+    [InlineData(0, 8)]
+    [InlineData(100_000, 8)]
+    [InlineData(16 << 20, 8)]
+    [InlineData(100_000, 16)]
+    public void A_list_equals_single_reads_over_files_memory_transactions_deletions_and_compaction(int windowBytes, int cacheMib)
     {
-        using var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { DataDirectory = _directory }));
+        using var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { DataDirectory = _directory, CacheBytes = cacheMib << 20 }));
         var random = new Random(windowBytes);
         for (int round = 0; round < 12; round++)
         {
@@ -59,6 +60,24 @@ public sealed class ListTests : IDisposable
 
             var request = new RangeRequest { Key = B("k"), RangeEnd = B("l"), Revision = round % 2 * before, Limit = round % 4 * 90 };
             Assert.True(store.Store.Range(request).Equals(List(store, request, windowBytes)), $"round {round}");
+        }
+    }
+
+    /// <summary>Every version has the same length, and the writes are several times the cache.</summary>
+    [Fact]
+    public void A_list_has_the_values_of_its_revision_whichever_versions_are_in_memory()
+    {
+        using var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { CacheBytes = 16 << 20 }));
+        var random = new Random(1);
+        for (int round = 0; round < 8; round++)
+        {
+            long before = store.Store.CurrentRevision;
+            store.DoAll([.. Enumerable.Range(0, 200).Select(_ => new Command
+            {
+                Put = new() { Key = B($"k{random.Next(800)}"), Value = UnsafeByteOperations.UnsafeWrap(StoreFiles.Noise(random.Next(), 40_000)) },
+            })]);
+            var request = new RangeRequest { Key = B("k"), RangeEnd = B("l"), Revision = round % 2 * before };
+            Assert.True(store.Store.Range(request).Equals(List(store, request, windowBytes: 1 << 20)), $"round {round}");
         }
     }
 

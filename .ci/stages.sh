@@ -300,6 +300,9 @@ stage_alerts() { check_sum "alerts" eng/check-alerts --binary "$native"; }
 stage packages root "build" "the NuGet packages, used outside the checkout"
 stage_packages() { check_sum "NuGet packages" eng/check-packages --no-build; }
 
+stage mixed-packages any "build" "a mix of versions of the NuGet packages works, or fails the build and names what to update"
+stage_mixed_packages() { check_sum "mixed packages" eng/check-mixed-packages --no-build; }
+
 stage windows root "build" "clusters, the inventory sample and tests on the runtime for Windows, under Wine"
 stage_windows() { check_sum "Windows under Wine" eng/check-platform windows; }
 

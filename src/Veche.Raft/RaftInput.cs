@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Veche.Raft;
 
 /// <summary>What can happen to a member. A closed set: exactly the records nested here.</summary>
@@ -68,5 +70,6 @@ public abstract record RaftInput
     public sealed record Unreachable(MemberId Member) : RaftInput;
 
     /// <summary>Become a follower without a leader, in the same term.</summary>
+    [Experimental("VECHE900")]
     public sealed record StepDown : RaftInput;
 }

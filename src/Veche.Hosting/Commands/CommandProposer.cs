@@ -221,12 +221,12 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
 }
 
 /// <summary>
-/// A request id is older than the results that the state machine keeps (<see cref="ResultRetention"/>). The request may have been applied earlier; this call
-/// did not apply it, and no later call with that id will.
+/// A request id is older than the results that the state machine keeps (<see cref="ResultRetention"/>). The request may have been applied, by an
+/// earlier call or an earlier attempt of this one. No later call with that id will apply it.
 /// </summary>
 /// <param name="requestId">The expired id.</param>
 public sealed class RequestExpiredException(Guid requestId)
-    : Exception($"the request {requestId} has expired: it may have been applied earlier, and was not applied now. Read the state to find out.")
+    : Exception($"the request {requestId} has expired: it may have been applied earlier, and will not be applied any more. Read the state to find out.")
 {
     /// <summary>The expired id.</summary>
     public Guid RequestId { get; } = requestId;

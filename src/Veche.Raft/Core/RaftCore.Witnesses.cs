@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Veche.Raft;
 
 /// <summary>
@@ -20,6 +22,7 @@ public sealed partial class RaftCore
     /// <summary>
     /// On a leader, the voters with data that may lack an entry of which a witness knows, and so would not get its vote. Empty elsewhere, and without witnesses.
     /// </summary>
+    [Experimental("VECHE900")]
     public IReadOnlyList<MemberId> BehindWitnesses => Configuration.Witnesses.Count > 0 && _state is LeaderState leader ? DataVotersBehind(leader) : [];
 
     private MemberId[] DataVotersBehind(LeaderState leader) =>

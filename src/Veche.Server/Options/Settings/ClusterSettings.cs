@@ -46,7 +46,7 @@ internal static class ClusterSettings
         new("veche-autopilot-replace-after", Duration, Cluster, null, "how long a member may be silent before a spare replaces it (default: 10m)"),
         new("veche-autopilot-file", Text, Cluster, null, "YAML file with autopilot's size, seeds and replace-after; changes take effect without a restart"),
         new("veche-autopilot-generation", Number, Cluster, null,
-            "raise it at every process to stop the cluster for veche recover; data of an earlier generation is kept, and never served"),
+            "raise it at every process to stop the cluster for veche recover; data of an earlier generation is kept, and served again only if you recover from it"),
         new("veche-autopilot-insecure", Switch, Cluster, null, "run autopilot without --peer-client-cert-auth; whatever answers at a seed can then join"),
         new("force-new-cluster", Switch, Cluster, "3.4",
             "start a single-member cluster from this member's data when the others are permanently lost; refused while one responds, and done only once"),

@@ -1,0 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace Veche.Api.Replication;
+
+// Only a primary and its standby exchange it. It is public because protoc gives all messages of a file one visibility.
+[Experimental("VECHE900")]
+public sealed partial class DeletedRange;

@@ -33,7 +33,7 @@ public sealed partial class KeyValueStore : IStagingStateMachine
             _writer?.Dispose();
             _writer = null;
             _recent = RecentKeyValues.Beside(_options.CacheBytes);
-            _caches = new ReadCaches(meta.Revision, _options.CacheBytes);
+            _caches = new ReadCaches(meta.Revision, _options.ValueCacheBytes);
             _isHalfDone = false;
             _auth = auth;
             _authWriter = null;

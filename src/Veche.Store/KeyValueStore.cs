@@ -43,7 +43,7 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
         try
         {
             (_meta, _state, _auth) = Load();
-            _caches = new ReadCaches(_meta.Revision, options.CacheBytes);
+            _caches = new ReadCaches(_meta.Revision, options.ValueCacheBytes);
         }
         catch (Exception exception) when (exception is InvalidProtocolBufferException or ArgumentOutOfRangeException or IndexOutOfRangeException)
         {

@@ -6,11 +6,11 @@ public sealed record StoreOptions
     /// <summary>Directory of the data; created when missing. Null keeps it in memory.</summary>
     public string? DataDirectory { get; init; }
 
-    /// <summary>
-    /// Bytes of memory for blocks that were read from files. From 16 MiB on, the large values that were written last take up to as much again. Both are
-    /// taken only as they are needed. Default 8 MiB.
-    /// </summary>
+    /// <summary>Bytes of memory for blocks that were read from files. They are taken only as blocks are read. Default 8 MiB.</summary>
     public long CacheBytes { get; init; } = Engine.Rocks.RocksSizes.BlockCacheBytes;
+
+    /// <summary>Bytes of the heap for the large values that were written last: rounded down to a power of two, at most 1 GiB, and none below 16 MiB.</summary>
+    internal long ValueCacheBytes { get; init; }
 
     /// <summary>
     /// Bytes of memory for an answer that is made whole; each key-value counts 160 bytes more than its encoding. A larger read is refused, and a watch is

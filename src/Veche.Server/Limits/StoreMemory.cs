@@ -18,9 +18,16 @@ internal static class StoreMemory
 
     /// <param name="options">The member's settings.</param>
     /// <param name="availableBytes">The memory that the heap may use: in a cgroup, three quarters of its limit.</param>
-    public static StoreOptions OptionsOf(ServerOptions options, long availableBytes) => new()
+    public static StoreOptions OptionsOf(ServerOptions options, long availableBytes)
     {
-        CacheBytes = options.CacheBytes ?? Math.Clamp((availableBytes - ReservedBytes) / 8, MinCacheBytes, MaxDefaultCacheBytes),
-        MaxAnswerBytes = Math.Min(ClientLimits.Of(options, availableBytes).MaxWholeResponseBytes, int.MaxValue),
-    };
+        long cacheBytes = options.CacheBytes ?? Math.Clamp((availableBytes - ReservedBytes) / 8, MinCacheBytes, MaxDefaultCacheBytes);
+        return new()
+        {
+            CacheBytes = cacheBytes,
+
+            // It is allocated at once, so a setting that is too high must not exhaust the heap.
+            ValueCacheBytes = Math.Min(cacheBytes, (availableBytes - ReservedBytes) / 4),
+            MaxAnswerBytes = Math.Min(ClientLimits.Of(options, availableBytes).MaxWholeResponseBytes, int.MaxValue),
+        };
+    }
 }

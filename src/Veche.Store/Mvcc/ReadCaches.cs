@@ -4,13 +4,13 @@ using Veche.Store.Watching;
 namespace Veche.Store.Mvcc;
 
 /// <summary>What readers have found out about one engine's state. It is replaced with the engine, whose successor may use a revision for another write.</summary>
-internal sealed class ReadCaches(long revision, long cacheBytes)
+internal sealed class ReadCaches(long revision, long valueBytes)
 {
     public KeyCounts Keys { get; } = new(revision);
 
     public PageCounts Pages { get; } = new();
 
-    public RecentValues Values { get; } = new(cacheBytes);
+    public RecentValues Values { get; } = new(valueBytes);
 
     public KnownChanges Changes { get; } = new();
 

@@ -8,14 +8,14 @@ namespace Veche.Store.Mvcc;
 /// <summary>
 /// Committed key-values that were written last, so that writing a key again, or reading it, needs no look into the engine. They stand encoded in one array, one
 /// behind the other, and the newest take the place of the oldest: a million of them are one object to the collector, which would otherwise follow, keep and
-/// move each. Of a large value only its <see cref="ValueReference"/> is kept, which is all that an update needs. Not for several threads at once.
+/// move each. For an update, the <see cref="ValueReference"/> of a large value is enough. Not for several threads at once.
 /// </summary>
 /// <param name="maxBytes">The array doubles up to this size, which is at least 1 MiB.</param>
+/// <param name="firstBytes">Its size at the first entry; a power of two.</param>
 /// <param name="bytesPerBucket">About what an entry takes; a power of two.</param>
-internal sealed class RecentKeyValues(long maxBytes = 8 << 20, int bytesPerBucket = 128)
+internal sealed class RecentKeyValues(long maxBytes = 8 << 20, int firstBytes = 16 << 10, int bytesPerBucket = 128)
 {
     private const int MaxEntryBytes = 512 << 10;
-    private const int FirstBytes = 16 << 10;
 
     /// <summary>An entry begins with the place of an older one of the same bucket, the key's length, the room for the value, and the value's length.</summary>
     private const int HeaderLength = 8 + 4 + 4 + 4;
@@ -36,6 +36,9 @@ internal sealed class RecentKeyValues(long maxBytes = 8 << 20, int bytesPerBucke
 
     /// <summary>The store's own: a quarter of the size of the block cache, from 8 to 64 MiB.</summary>
     public static RecentKeyValues Beside(long cacheBytes) => new(Math.Clamp(cacheBytes / 4, 8 << 20, 64 << 20));
+
+    /// <summary>Growing would copy much, and leave as much garbage. So its array is whole at once; the system gives it pages as they are written.</summary>
+    public static RecentKeyValues ForLargeValues(long maxBytes) => new(maxBytes, 1 << (int)long.Log2(maxBytes), ValueReference.MinValueBytes);
 
     /// <summary>What was remembered of a key, until the next change; empty when that is nothing.</summary>
     public ReadOnlySpan<byte> RecordOf(ReadOnlySpan<byte> key) =>
@@ -179,7 +182,7 @@ internal sealed class RecentKeyValues(long maxBytes = 8 << 20, int bytesPerBucke
     {
         byte[] old = _bytes;
         int used = (int)(_end - old.Length);
-        _bytes = GC.AllocateUninitializedArray<byte>(Math.Max(FirstBytes, old.Length * 2));
+        _bytes = GC.AllocateUninitializedArray<byte>(Math.Max(firstBytes, old.Length * 2));
         _buckets = new long[_bytes.Length / bytesPerBucket];
 
         // The first round begins behind place 0, which stands for none.

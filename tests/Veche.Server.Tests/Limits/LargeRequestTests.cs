@@ -23,6 +23,13 @@ public sealed class LargeRequestTests
     public void The_cache_follows_the_available_memory_or_the_setting(long? setting, long availableMib, long cacheMib) =>
         Assert.Equal(cacheMib << 20, StoreMemory.OptionsOf(new ServerOptions { CacheBytes = setting }, availableMib << 20).CacheBytes);
 
+    [Theory]
+    [InlineData(null, 192, 8)]
+    [InlineData(null, 24_000, 256)]
+    [InlineData(1L << 30, 768, 160)]
+    public void The_cache_of_values_follows_the_setting_and_always_fits_the_heap(long? setting, long availableMib, long cacheMib) =>
+        Assert.Equal(cacheMib << 20, StoreMemory.OptionsOf(new ServerOptions { CacheBytes = setting }, availableMib << 20).ValueCacheBytes);
+
     [Fact]
     public async Task A_write_with_too_large_an_answer_is_refused_and_changes_nothing()
     {

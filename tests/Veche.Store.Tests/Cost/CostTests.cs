@@ -148,7 +148,7 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
     [Fact]
     public void A_list_of_values_that_were_written_last_reads_only_their_keys()
     {
-        using var store = new GrownStore(Small, cacheBytes: 64 << 20);
+        using var store = new GrownStore(Small, valueCacheBytes: 16 << 20);
         long BlocksOf(bool keysOnly) =>
             store.Home.Measure(() => store.Send(store.Store.OpenRangeMessage(Prefix("many/", r => r.KeysOnly = keysOnly), store.User))).Blocks;
         BlocksOf(keysOnly: true);

@@ -24,11 +24,11 @@ internal sealed class GrownStore : IDisposable
     private readonly ArrayBufferWriter<byte> _sent = new(1 << 20);
     private int _watches;
 
-    public GrownStore(int size, long cacheBytes = 8 << 20)
+    public GrownStore(int size, long cacheBytes = 8 << 20, long valueCacheBytes = 0)
     {
         Size = size;
         Home = new CountingHome(_directory);
-        _harness = new StoreHarness(KeyValueStore.Open(Home, new StoreOptions { CacheBytes = cacheBytes, MaxAnswerBytes = 200_000 }));
+        _harness = new StoreHarness(KeyValueStore.Open(Home, new StoreOptions { CacheBytes = cacheBytes, ValueCacheBytes = valueCacheBytes, MaxAnswerBytes = 200_000 }));
         _harness.DoAll([.. Enumerable.Range(1, size / 2).Select(static id => new Command { LeaseGrant = new LeaseGrantRequest { ID = id, TTL = 60 } })]);
         Fill("few/", 20, ValueBytes);
         Fill("queue/", size, 10, LargeLease);

@@ -32,13 +32,13 @@ public sealed class ListTests : IDisposable
     }
 
     [Theory]
-    [InlineData(0, 8)]
-    [InlineData(100_000, 8)]
-    [InlineData(16 << 20, 8)]
+    [InlineData(0, 0)]
+    [InlineData(100_000, 0)]
+    [InlineData(16 << 20, 0)]
     [InlineData(100_000, 16)]
     public void A_list_equals_single_reads_over_files_memory_transactions_deletions_and_compaction(int windowBytes, int cacheMib)
     {
-        using var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { DataDirectory = _directory, CacheBytes = cacheMib << 20 }));
+        using var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { DataDirectory = _directory, ValueCacheBytes = cacheMib << 20 }));
         var random = new Random(windowBytes);
         for (int round = 0; round < 12; round++)
         {
@@ -67,7 +67,7 @@ public sealed class ListTests : IDisposable
     [Fact]
     public void A_list_has_the_values_of_its_revision_whichever_versions_are_in_memory()
     {
-        using var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { CacheBytes = 16 << 20 }));
+        using var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { ValueCacheBytes = 16 << 20 }));
         var random = new Random(1);
         for (int round = 0; round < 8; round++)
         {

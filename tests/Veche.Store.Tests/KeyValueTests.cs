@@ -23,6 +23,30 @@ public sealed class KeyValueTests : IDisposable
         Assert.Equal((5L, 5L, 1L), (kv.CreateRevision, kv.ModRevision, kv.Version));
     }
 
+    /// <summary>Keys get from one to dozens of versions, so the walk both steps and jumps over them.</summary>
+    [Fact]
+    public void A_list_has_the_version_of_its_revision_however_many_a_key_has()
+    {
+        var random = new Random(1);
+        Dictionary<long, RangeResponse> seen = [];
+        for (int i = 0; i < 300; i++)
+        {
+            string key = $"k{random.Next(1 + random.Next(20))}";
+            if (random.Next(6) == 0)
+            {
+                _store.Delete(key);
+            }
+            else
+            {
+                _store.Put(key, $"{i}");
+            }
+
+            seen[_store.Store.CurrentRevision] = _store.Range("k", "l");
+        }
+
+        Assert.All(seen, then => Assert.Equal(then.Value.Kvs, _store.Range("k", "l", request => request.Revision = then.Key).Kvs));
+    }
+
     [Fact]
     public void Ranges_with_ends_prefixes_limits_orders_and_filters()
     {

@@ -136,9 +136,10 @@ internal sealed class ReplayGuard : IDisposable
 
     public void Dispose() => _record.Dispose();
 
+    /// <summary>An entry that throws would throw without the checks too, so turning them off is no advice then.</summary>
     private HostStartException Refusal(string change, Exception? cause = null) => new(
-        $"{_code.GetType().Name} cannot take over this member's data: {change}. Nothing was changed, so the previous build starts again. "
-        + $"To accept the difference, start once with {nameof(ReplicaHostOptions.VerifiesReplay)} off.",
+        $"{_code.GetType().Name} cannot take over this member's data: {change}. Nothing was changed, so the previous build starts again."
+        + (cause is null ? $" To accept the difference, and lose what it changes, start once with {nameof(ReplicaHostOptions.VerifiesReplay)} off." : string.Empty),
         cause);
 
     private void Record(HostLog log, Action write)

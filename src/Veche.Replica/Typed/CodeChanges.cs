@@ -95,5 +95,5 @@ internal static class CodeChanges
 
     public static string Advice(string path) =>
         "Keep stored names with [JsonPropertyName] and the numbers of enum values, or copy the values to a new property with MigrateTo. "
-        + $"If the change is safe, raise CodeVersion and declare AllowChange(version, \"{path}\")";
+        + $"Only if the stored values keep their meaning, or are to be dropped, raise CodeVersion and declare AllowChange(version, \"{path}\")";
 }

@@ -43,7 +43,7 @@ internal sealed class ImageLoader(IKeyValueEngine engine, int minValueBytes)
         using IEngineView view = engine.OpenView().ForLongWalk();
         using IEngineIterator current = view.OpenIterator();
         current.Seek([KeyLayout.Current]);
-        IndexWalk.ForEachAt(view, new KeyRange(ByteString.CopyFrom(0), ByteString.CopyFrom(0)), long.MaxValue, (key, newest) =>
+        IndexWalk.ForEachAt(view, new KeyRange(ByteString.CopyFrom(0), ByteString.CopyFrom(0)), long.MaxValue, (key, newest, _) =>
         {
             if (MvccReader.AdvanceTo(current, key) && ValueReference.Is(current.Value) && ValueReference.VersionOf(current.Value) != newest)
             {

@@ -9,8 +9,8 @@ internal static class IndexWalk
     /// <summary>Versions of one key that are stepped over before the engine is asked to jump: a jump costs about as much as so many steps.</summary>
     public const int MaxSteps = 8;
 
-    /// <summary>Gets a key, whose bytes are only valid during the call, and its version. Answers whether it wants the next.</summary>
-    public delegate bool Visitor(ReadOnlySpan<byte> key, Revision version);
+    /// <summary>Gets a key, whose bytes are only valid during the call, its version, and whether that is its last. Answers whether it wants the next.</summary>
+    public delegate bool Visitor(ReadOnlySpan<byte> key, Revision version, bool isCurrent);
 
     /// <summary>Calls for each key of a range that was there at a revision, in order of keys, with where in the history it is, until it answers false.</summary>
     /// <returns>False when the visitor has ended the walk.</returns>
@@ -41,7 +41,8 @@ internal static class IndexWalk
                 break;
             }
 
-            if (NewestOfGroup(iterator, group.AsSpan(0, first.Length), prefix, revision) is { } newest && !isBefore && !visit(userKey, newest))
+            Revision? found = NewestOfGroup(iterator, group.AsSpan(0, first.Length), prefix, revision, out bool hasLater);
+            if (found is { } newest && !isBefore && !visit(userKey, newest, isCurrent: !hasLater))
             {
                 return false;
             }
@@ -73,20 +74,32 @@ internal static class IndexWalk
     }
 
     /// <summary>The newest version of the key that the walk has reached, unless it is none or a tombstone. Leaves the walk at the next key.</summary>
-    private static Revision? NewestOfGroup(IEngineIterator iterator, Span<byte> group, int prefix, long revision)
+    private static Revision? NewestOfGroup(IEngineIterator iterator, Span<byte> group, int prefix, long revision, out bool hasLater)
     {
         Revision? newest = null;
+        hasLater = false;
         for (int steps = 0; IsIn(iterator, group, prefix); steps++)
         {
             if (steps == MaxSteps)
             {
-                iterator.SeekForPrevious(KeyLayout.WithRevision(group, new Revision(revision, long.MaxValue)));
-                newest = IsIn(iterator, group, prefix) ? Live(iterator) : null;
-                iterator.Seek(KeyLayout.WithRevision(group, new Revision(-1, -1)));
+                if (!hasLater)
+                {
+                    iterator.SeekForPrevious(KeyLayout.WithRevision(group, new Revision(revision, long.MaxValue)));
+                    newest = Live(iterator);
+                    iterator.Seek(KeyLayout.WithRevision(group, new Revision(revision, long.MaxValue)));
+                    hasLater = IsIn(iterator, group, prefix);
+                }
+
+                if (hasLater)
+                {
+                    iterator.Seek(KeyLayout.WithRevision(group, new Revision(-1, -1)));
+                }
+
                 break;
             }
 
-            if (KeyLayout.ReadIndexRevision(iterator.Key).Main <= revision)
+            hasLater = KeyLayout.ReadIndexRevision(iterator.Key).Main > revision;
+            if (!hasLater)
             {
                 newest = Live(iterator);
             }

@@ -96,17 +96,25 @@ internal static class MvccReader
     public static bool ForEachRecordAt(IEngineView view, KeyRange range, long revision, RecordVisitor visit)
     {
         byte[] history = new byte[KeyLayout.MaxHistoryLength];
+        byte[] buffer = [];
         using IEngineIterator current = OpenCurrent(view, range);
-        SeekCurrent(current, range);
-        return IndexWalk.ForEachAt(view, range, revision, (key, at) =>
+        bool hasSought = false;
+        return IndexWalk.ForEachAt(view, range, revision, (key, at, isCurrent) =>
         {
-            if (AdvanceTo(current, key) && ValueReference.ModRevisionOf(current.Value) == at.Main)
+            // Only towards a key that exists: a move beyond it could pass any number of deleted keys.
+            if (isCurrent && !hasSought)
+            {
+                current.Seek([KeyLayout.Current, .. key]);
+                hasSought = true;
+            }
+
+            if (isCurrent && AdvanceTo(current, key))
             {
                 return visit(current.Value);
             }
 
-            byte[]? value = view.Get(KeyLayout.WriteHistory(history, at, tombstone: false));
-            return value is null || visit(value);
+            ReadOnlySpan<byte> value = view.Get(KeyLayout.WriteHistory(history, at, tombstone: false), ref buffer);
+            return value.IsEmpty || visit(value);
         });
     }
 
@@ -114,7 +122,7 @@ internal static class MvccReader
     public static long CountAt(IEngineView view, KeyRange range, long revision)
     {
         long count = 0;
-        IndexWalk.ForEachAt(view, range, revision, (_, _) =>
+        IndexWalk.ForEachAt(view, range, revision, (_, _, _) =>
         {
             count++;
             return true;

@@ -153,7 +153,7 @@ internal sealed class RecentKeyValues(long maxBytes = 8 << 20, int firstBytes = 
     /// <summary>An entry with room for a value.</summary>
     private Span<byte> Add(ulong hash, ReadOnlySpan<byte> key, int size)
     {
-        while (2 * _bytes.Length <= maxBytes && _end + size > 2 * _bytes.Length)
+        while (2L * _bytes.Length <= maxBytes && _end + size > 2L * _bytes.Length)
         {
             Grow();
         }

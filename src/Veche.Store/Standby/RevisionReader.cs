@@ -121,7 +121,7 @@ internal sealed class RevisionReader(IEngineView view, long after, int maxPlainE
         KeyRange rest = KeyRange.All.From(first);
         if (lease == 0)
         {
-            IndexWalk.ForEachAt(view, rest, _revision - 1, (key, _) => Take(key, belongs: true));
+            IndexWalk.ForEachAt(view, rest, _revision - 1, (key, _, _) => Take(key, belongs: true));
         }
         else
         {

@@ -145,6 +145,21 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
         }
     }
 
+    /// <summary>The keys that the index shows as deleted are not looked for among the current records, where each seek would pass all later tombstones.</summary>
+    [Theory]
+    [InlineData(Small)]
+    [InlineData(Large)]
+    public void A_list_of_keys_that_were_deleted_since_reads_each_a_few_times_however_small_its_windows(int size)
+    {
+        using var store = new GrownStore(size);
+        long before = store.Store.CurrentRevision;
+        store.Do(new Command { DeleteRange = new() { Key = B("many/"), RangeEnd = B("many0") } });
+        store.Store.Flush();
+        RangeMessage message = store.Store.OpenRangeMessage(Prefix("many/", r => r.Revision = before), store.User);
+        message.MaxBeginningBytes = 0;
+        Assert.InRange(store.Home.Measure(() => store.Send(message)).Records, size, 8 * size);
+    }
+
     [Fact]
     public void A_list_of_values_that_were_written_last_reads_only_their_keys()
     {

@@ -25,7 +25,8 @@ internal static class StorageSettings
         {
             See = "design/http2.md",
         },
-        new("veche-cache-bytes", Number, Storage, null, "maximum bytes of the store's block cache (default: 8 to 256 MiB, by the available memory)")
+        new("veche-cache-bytes", Number, Storage, null,
+            "bytes of the store's block cache, from 8388608; two other caches follow it (default: 8 to 256 MiB, by the available memory)")
         {
             See = "sizing.md",
         },

@@ -64,21 +64,21 @@ public sealed class ListTests : IDisposable
         }
     }
 
-    /// <summary>Every version has the same length, and the writes are several times the cache.</summary>
+    /// <summary>Keys are written again after the list has begun. Every version has the same length, and all are several times the cache.</summary>
     [Fact]
     public void A_list_has_the_values_of_its_revision_whichever_versions_are_in_memory()
     {
         using var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { ValueCacheBytes = 16 << 20 }));
         var random = new Random(1);
+        void Write() => store.DoAll([.. Enumerable.Range(0, 200).Select(_ => new Command
+        {
+            Put = new() { Key = B($"k{random.Next(800)}"), Value = UnsafeByteOperations.UnsafeWrap(StoreFiles.Noise(random.Next(), 40_000)) },
+        })]);
+        var request = new RangeRequest { Key = B("k"), RangeEnd = B("l") };
         for (int round = 0; round < 8; round++)
         {
-            long before = store.Store.CurrentRevision;
-            store.DoAll([.. Enumerable.Range(0, 200).Select(_ => new Command
-            {
-                Put = new() { Key = B($"k{random.Next(800)}"), Value = UnsafeByteOperations.UnsafeWrap(StoreFiles.Noise(random.Next(), 40_000)) },
-            })]);
-            var request = new RangeRequest { Key = B("k"), RangeEnd = B("l"), Revision = round % 2 * before };
-            Assert.True(store.Store.Range(request).Equals(List(store, request, windowBytes: 1 << 20)), $"round {round}");
+            RangeResponse then = store.Store.Range(request);
+            Assert.True(then.Equals(List(store, request, windowBytes: 1 << 20, meanwhile: Write)), $"round {round}");
         }
     }
 
@@ -125,9 +125,10 @@ public sealed class ListTests : IDisposable
     private static PutRequest Put(int key, int bytes) =>
         new() { Key = B($"k{key}"), Value = UnsafeByteOperations.UnsafeWrap(StoreFiles.Noise(key + bytes, bytes)) };
 
-    private static RangeResponse List(StoreHarness store, RangeRequest request, int windowBytes)
+    private static RangeResponse List(StoreHarness store, RangeRequest request, int windowBytes, Action? meanwhile = null)
     {
         using RangeMessage message = store.Store.OpenRangeMessage(request);
+        meanwhile?.Invoke();
         message.MaxBeginningBytes = windowBytes;
         var bytes = new ArrayBufferWriter<byte>((int)message.Measure() + 32);
         while (message.WriteNext(bytes, 20_000))

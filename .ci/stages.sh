@@ -338,7 +338,7 @@ stage_release() {
 }
 
 group quick lint scripts build core-tests smoke
-group gate lint scripts build tests slow-tests smoke seeds tutorials conformance native counts chaos
+group gate lint scripts build tests slow-tests smoke seeds conformance native counts chaos tutorials
 # Every stage but core-tests, which is a part of tests.
 read -ra every_stage <<<"${stages[*]/#core-tests/}"
 group all "${every_stage[@]}"

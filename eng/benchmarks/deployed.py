@@ -85,7 +85,8 @@ etcd's own for Go, and shares the machine's cores with the members. CPU is what 
 
 - {date_and_machine()}, {version_of(*etcd) if etcd else "no etcd"}
 - `eng/bench-vs-etcd {" ".join(sys.argv[1:])}`
-- Each cell has Veche / etcd and their ratio, as medians of {rounds} rounds of {seconds} s. The load average was {min(loads):.1f} to {max(loads):.1f}.
+- Each cell has Veche / etcd and their ratio, {"from one round" if rounds == 1 else f"as medians of {rounds} rounds"} of {seconds} s. \
+The load average was {min(loads):.1f} to {max(loads):.1f}.
 
 {tables(results, rows)}
 One request is:

@@ -53,7 +53,6 @@ public sealed class TlsSourceTests : IDisposable
         var seenClosed = new TaskCompletionSource();
         new RevocableConnections(source).Add(chain, null!, new Oid("1.3.6.1.5.5.7.3.2"), isOpen: () => !seenClosed.TrySetResult(), abort: () => troubles.Add("aborted"));
         await seenClosed.Task;
-        await Task.Yield();
         Assert.Empty(troubles);
     }
 

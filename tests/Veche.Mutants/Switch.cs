@@ -27,7 +27,12 @@ internal static class Switch
 
             public static bool IsOn(int number)
             {
-                State[number] = 1;
+                // Threads that only read do not take the cache line from each other.
+                if (State[number] == 0)
+                {
+                    State[number] = 1;
+                }
+
                 return State[0] == number;
             }
         }

@@ -67,6 +67,7 @@ internal sealed class TestHost : IMessageSink
             Console.Error.WriteLine(string.Join('\n', [.. error.Messages, .. error.StackTraces]));
         }
 
-        return true;
+        // The other rows of a theory need not run.
+        return !_hasFailed;
     }
 }

@@ -13,7 +13,8 @@ namespace Veche.Store.Mvcc;
 /// <param name="maxBytes">The array doubles up to this size, which is at least 1 MiB.</param>
 /// <param name="firstBytes">Its size at the first entry; a power of two.</param>
 /// <param name="bytesPerBucket">About what an entry takes; a power of two.</param>
-internal sealed class RecentKeyValues(long maxBytes = 8 << 20, int firstBytes = 16 << 10, int bytesPerBucket = 128)
+/// <param name="spareBytes">How much a key-value may grow and still be overwritten in place. Its revision and version take more bytes as they rise.</param>
+internal sealed class RecentKeyValues(long maxBytes = 8 << 20, int firstBytes = 16 << 10, int bytesPerBucket = 128, int spareBytes = 0)
 {
     private const int MaxEntryBytes = 512 << 10;
 
@@ -38,7 +39,7 @@ internal sealed class RecentKeyValues(long maxBytes = 8 << 20, int firstBytes = 
     public static RecentKeyValues Beside(long cacheBytes) => new(Math.Clamp(cacheBytes / 4, 8 << 20, 64 << 20));
 
     /// <summary>Growing would copy much, and leave as much garbage. So its array is whole at once; the system gives it pages as they are written.</summary>
-    public static RecentKeyValues ForLargeValues(long maxBytes) => new(maxBytes, 1 << (int)long.Log2(maxBytes), ValueReference.MinValueBytes);
+    public static RecentKeyValues ForLargeValues(long maxBytes) => new(maxBytes, 1 << (int)long.Log2(maxBytes), ValueReference.MinValueBytes, spareBytes: 8);
 
     /// <summary>What was remembered of a key, until the next change; empty when that is nothing.</summary>
     public ReadOnlySpan<byte> RecordOf(ReadOnlySpan<byte> key) =>
@@ -108,7 +109,7 @@ internal sealed class RecentKeyValues(long maxBytes = 8 << 20, int firstBytes = 
                 return false;
             }
 
-            entry = Add(hash, key, size);
+            entry = Add(hash, key, size + spareBytes);
         }
 
         SetValueLength(entry, valueLength);

@@ -90,6 +90,9 @@ internal sealed class RocksEngine : IKeyValueEngine
         }
     }
 
+    /// <summary>What the block cache holds now.</summary>
+    public long CachedBytes => _shared.Property("rocksdb.block-cache-usage");
+
     public bool HasViewsOlderThanRewrite => _olderViews.Any(static open => Volatile.Read(ref open.Value) > 0);
 
     public EngineBatch Batch => _batch;

@@ -302,6 +302,9 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Library, EntryPoint = "rocksdb_cache_set_capacity")]
     public static partial void SetCacheBytes(nint cache, nuint bytes);
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_options_set_uncache_aggressiveness")]
+    public static partial void SetUncacheAggressiveness(nint options, uint value);
+
     [LibraryImport(Library, EntryPoint = "rocksdb_readoptions_set_fill_cache")]
     public static partial void SetFillCache(nint options, byte value);
 

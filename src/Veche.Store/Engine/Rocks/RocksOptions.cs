@@ -27,6 +27,12 @@ internal sealed class RocksOptions : IDisposable
     /// </summary>
     private const uint BottommostDelaySeconds = 24 * 60 * 60;
 
+    /// <summary>
+    /// Evicts the blocks of a file that a merge has replaced, however few of them are cached. By default they stay until the cache is full, so that even a small
+    /// store would come to take all of it.
+    /// </summary>
+    private const uint AlwaysUncache = 10_000;
+
     private readonly nint _table = RocksNative.CreateTable();
     private readonly nint _cache = RocksNative.CreateCache(RocksSizes.BlockCacheBytes);
 
@@ -64,6 +70,7 @@ internal sealed class RocksOptions : IDisposable
         RocksNative.SetBottommostDelay(Handle, BottommostDelaySeconds);
         RocksNative.SetMaxMergeBytes(Handle, RocksSizes.MaxMergeBytes);
         RocksNative.SetBaseLevelBytes(Handle, RocksSizes.BaseLevelBytes);
+        RocksNative.SetUncacheAggressiveness(Handle, AlwaysUncache);
     }
 
     public nint Handle { get; } = RocksNative.CreateOptions();

@@ -30,7 +30,9 @@ internal sealed class TestHost : IMessageSink
         Assembly.SetEntryAssembly(assembly);
         TestContext.SetForInitialization(diagnosticMessageSink: null, diagnosticMessages: false, internalDiagnosticMessages: false);
         var framework = new XunitTestFramework();
-        var configuration = new TestAssemblyConfiguration { PreEnumerateTheories = false, SynchronousMessageReporting = true };
+
+        // Single rows of a theory may be slow, and only enumerated rows have their traits.
+        var configuration = new TestAssemblyConfiguration { PreEnumerateTheories = true, SynchronousMessageReporting = true };
         List<ITestCase> found = [];
         await framework.GetDiscoverer(assembly).Find(
             test =>

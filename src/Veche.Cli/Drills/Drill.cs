@@ -18,6 +18,7 @@ internal sealed class Drill(Recording recording, Connection connection, DrillSet
     /// <summary>Members that are known not to serve, which has been reported. The drill does not wait for them.</summary>
     private readonly HashSet<int> _absent = [.. recording.Targets.Where(static target => target.Problem is not null).Select(static target => target.Number)];
 
+    private readonly DelayedWrites _delayed = new();
     private bool _mayHaveLeftFault;
 
     private bool IsTroubled =>
@@ -54,6 +55,12 @@ internal sealed class Drill(Recording recording, Connection connection, DrillSet
         }
         finally
         {
+            if (!settings.KeepsKeys && _delayed.RemainingAt(Recording.NowNs) is { Ticks: > 0 } remaining)
+            {
+                Say($"waiting {Math.Ceiling(remaining.TotalSeconds)} s before the keys are removed: etcd may still commit writes that the cut has delayed");
+                await Task.Delay(remaining, CancellationToken.None).ConfigureAwait(false);
+            }
+
             bool wrote = recording.Calls.Any(static call => call.IsAcknowledgedWrite);
             bool leavesKeys = !settings.KeepsKeys && !await _load.RemoveKeysAsync(wrote ? settings.Patience : TimeSpan.Zero).ConfigureAwait(false) && wrote;
             if (leavesKeys)
@@ -241,6 +248,10 @@ internal sealed class Drill(Recording recording, Connection connection, DrillSet
         {
             endNs = Recording.NowNs;
             await UndoAsync(plan, [.. victims.Zip(variables)], DrillPlan.Quorum(before), interrupted).ConfigureAwait(false);
+            if (plan.Fault == Fault.Cut && before.All(static member => member.More is null))
+            {
+                _delayed.NoteCut(startNs, Recording.NowNs);
+            }
         }
 
         _mayHaveLeftFault |= !await RecoverAsync(plan, before, settings.RecoveryTimeout).ConfigureAwait(false);

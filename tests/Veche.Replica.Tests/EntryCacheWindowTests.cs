@@ -32,9 +32,16 @@ public sealed class EntryCacheWindowTests
         AssertHolds(521, 1600);
         _cache.KeepThrough(521);
         AssertHolds(521, 521);
-        _cache.KeepThrough(9);
-        Fill(12);
-        AssertHolds(10, 12);
+    }
+
+    [Fact]
+    public void A_conflict_before_the_window_begins_a_new_one()
+    {
+        Fill(5);
+        _cache.Trim(3, 0);
+        _cache.KeepThrough(1);
+        Fill(3);
+        AssertHolds(2, 3);
     }
 
     [Fact]

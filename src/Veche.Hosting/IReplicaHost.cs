@@ -51,7 +51,7 @@ public interface IReplicaHost
     /// <summary>
     /// Hands leadership to another voter (the best one for <see cref="MemberId.None"/>) and returns when this member has seen the new leader.
     /// </summary>
-    /// <exception cref="RefusedException">Not the leader, a bad transferee, or the transfer did not finish in an election timeout.</exception>
+    /// <exception cref="RefusedException">Not the leader, a bad transferee, or the transferee was not elected within an election timeout.</exception>
     Task TransferLeadershipAsync(MemberId to, CancellationToken cancellationToken = default);
 
     /// <summary>

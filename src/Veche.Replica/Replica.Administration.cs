@@ -5,8 +5,8 @@ namespace Veche.Replica;
 /// <summary>Hand-overs and membership changes that somebody waits for.</summary>
 public sealed partial class Replica
 {
-    private (long Token, long Term)? _transfer;
-    private (long Token, long Term)? _reconfiguration;
+    private (long Token, long Term, MemberId To)? _transfer;
+    private (long Token, long Term, bool IsCommitted)? _reconfiguration;
 
     private void BeginTransfer(ReplicaInput.Transfer transfer, ReplicaOutput output)
     {
@@ -23,7 +23,7 @@ public sealed partial class Replica
             return;
         }
 
-        _transfer = (transfer.Token, _core.Term);
+        _transfer = (transfer.Token, _core.Term, transfer.To);
     }
 
     private void BeginReconfiguration(ReplicaInput.Reconfigure reconfigure, ReplicaOutput output)
@@ -53,7 +53,7 @@ public sealed partial class Replica
             return;
         }
 
-        _reconfiguration = (reconfigure.Token, _core.Term);
+        _reconfiguration = (reconfigure.Token, _core.Term, IsCommitted: false);
     }
 
     private void FinishAdministration(ReplicaOutput output)
@@ -64,16 +64,22 @@ public sealed partial class Replica
             bool gaveUp = Leads && _core.TransferTarget.IsNone;
             if (handedOver || gaveUp)
             {
+                // Another member than the target may have won the election.
+                bool failed = gaveUp || (!transfer.To.IsNone && _core.Leader != transfer.To);
                 _transfer = null;
-                output.Administration.Add(new AdministrationOutcome(transfer.Token, gaveUp ? Refusal.TransferInProgress : Refusal.None, OutcomeUnknown: false));
+                output.Administration.Add(new AdministrationOutcome(transfer.Token, failed ? Refusal.TransferInProgress : Refusal.None, OutcomeUnknown: false));
             }
         }
 
         if (_reconfiguration is { } change)
         {
+            // A later leader may have overwritten the change, which leaves a committed configuration too.
+            bool isInLog = change.IsCommitted || _core.Term == change.Term;
+
             // A leader that removed itself steps down at the very commit it waited for, so a commit counts before a lost leadership.
-            bool committed = !_core.Configuration.IsJoint && _core.ConfigurationIndex <= _core.CommitIndex;
+            bool committed = isInLog && !_core.Configuration.IsJoint && _core.ConfigurationIndex <= _core.CommitIndex;
             bool lost = _core.Term != change.Term || !Leads;
+            _reconfiguration = change with { IsCommitted = committed };
             if (committed ? _core.ConfigurationIndex <= _state.Applied.Index : lost)
             {
                 _reconfiguration = null;

@@ -65,6 +65,38 @@ public sealed class AdministrationTests
         AssertEnds(Refusal.None, _leader.Receive(new AppendRequest(Second, Self, 3, _leader.Core.LastPosition, 2, 2)), isUnknown: true);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_change_that_the_next_leader_overwrites_is_not_reported_as_done(bool bySnapshot)
+    {
+        _leader.Step(new ReplicaInput.Reconfigure(7, ConfigurationChange.Of(ConfigurationOperation.AddLearner, Fourth)));
+        var point = new SnapshotPoint(new LogPosition(9, 3), Three);
+        ReplicaOutput[] outputs = bySnapshot
+            ? [_leader.Step(new ReplicaInput.SnapshotReceived(Second, 3, point)), _leader.Persist(), _leader.Step(new ReplicaInput.Installed(point))]
+            : [_leader.Receive(new AppendRequest(Second, Self, 3, new LogPosition(1, 2), 2, 1) { Entries = EntriesOf(2, 2, term: 3) })];
+        Assert.Equal(Three, _leader.Core.Configuration);
+        Assert.True(Assert.Single(outputs.SelectMany(static output => output.Administration)).OutcomeUnknown);
+    }
+
+    [Fact]
+    public void A_committed_change_is_done_also_when_it_is_applied_under_the_next_leader()
+    {
+        _leader.Step(new ReplicaInput.Reconfigure(7, ConfigurationChange.Of(ConfigurationOperation.AddLearner, Fourth)));
+        _leader.Commit();
+        Assert.Empty(_leader.HearNextTerm().Administration);
+        AssertEnds(Refusal.None, _leader.Applied(2));
+    }
+
+    [Theory]
+    [InlineData(true, Refusal.TransferInProgress)]
+    [InlineData(false, Refusal.None)]
+    public void A_transfer_fails_when_another_member_than_its_target_wins(bool namesTarget, Refusal expected)
+    {
+        Assert.Empty(_leader.Step(new ReplicaInput.Transfer(7, namesTarget ? Third : MemberId.None)).Administration);
+        AssertEnds(expected, _leader.HearNextTerm());
+    }
+
     [Fact]
     public void A_check_waits_an_election_timeout_for_answers_and_refuses_other_changes_meanwhile()
     {

@@ -1,0 +1,69 @@
+using System.Buffers.Binary;
+using System.Net;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+
+namespace Veche.Cli.Tests.Drills;
+
+/// <summary>Three gRPC endpoints that answer the first message of each call as a test says.</summary>
+internal sealed class ScriptedMembers : IAsyncDisposable
+{
+    private const int HeaderBytes = 5;
+    private readonly WebApplication _web;
+    private readonly Lock _gate = new();
+
+    /// <param name="answer">Takes the member, the method and the request, one at a time. Returns a message, or the text of a refusal.</param>
+    public ScriptedMembers(Func<int, string, byte[], object> answer)
+    {
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(static kestrel =>
+        {
+            (kestrel.Limits.MinRequestBodyDataRate, kestrel.Limits.MinResponseDataRate) = (null, null);
+            for (int member = 0; member < 3; member++)
+            {
+                kestrel.Listen(IPAddress.Loopback, 0, static listen => listen.Protocols = HttpProtocols.Http2);
+            }
+        });
+        _web = builder.Build();
+        _web.Run(context => ServeAsync(context, answer));
+    }
+
+    public string[] Endpoints => [.. _web.Urls];
+
+    public Task StartAsync() => _web.StartAsync();
+
+    public ValueTask DisposeAsync() => _web.DisposeAsync();
+
+    private async Task ServeAsync(HttpContext context, Func<int, string, byte[], object> answer)
+    {
+        byte[] header = new byte[HeaderBytes];
+        await context.Request.Body.ReadExactlyAsync(header);
+        byte[] request = new byte[BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(1))];
+        await context.Request.Body.ReadExactlyAsync(request);
+
+        // A reply before the end of a unary request would reset its stream.
+        string method = context.Request.Path.Value!.Split('/')[^1];
+        await (method == "Watch" ? Task.CompletedTask : context.Request.Body.CopyToAsync(Stream.Null));
+        object reply;
+        lock (_gate)
+        {
+            reply = answer(Array.FindIndex(Endpoints, url => new Uri(url).Port == context.Connection.LocalPort), method, request);
+        }
+
+        context.Response.ContentType = "application/grpc";
+        if (reply is IMessage message)
+        {
+            BinaryPrimitives.WriteInt32BigEndian(header.AsSpan(1), message.CalculateSize());
+            byte[] frame = [.. header, .. message.ToByteArray()];
+            await context.Response.Body.WriteAsync(frame);
+            context.Response.AppendTrailer("grpc-status", "0");
+        }
+        else
+        {
+            (context.Response.Headers["grpc-status"], context.Response.Headers["grpc-message"]) = ("9", (string)reply);
+        }
+    }
+}

@@ -118,22 +118,10 @@ public sealed class Symbols
     /// <summary>The symbol of a number that is no <see cref="long"/>, as it was written.</summary>
     internal int OfNumber(string written)
     {
-        string text = written;
-        if (written.AsSpan().IndexOfAny('.', 'e', 'E') >= 0)
+        string text = Normalize(written);
+        if (long.TryParse(text, CultureInfo.InvariantCulture, out long integer))
         {
-            if (decimal.TryParse(written, NumberStyles.Float, CultureInfo.InvariantCulture, out decimal value) && Fits(written, value))
-            {
-                if (value == decimal.Truncate(value) && value >= long.MinValue && value <= long.MaxValue)
-                {
-                    return Of((long)value);
-                }
-
-                text = value.ToString("G29", CultureInfo.InvariantCulture);
-            }
-            else
-            {
-                text = double.Parse(written, NumberStyles.Float, CultureInfo.InvariantCulture).ToString("R", CultureInfo.InvariantCulture);
-            }
+            return Of(integer);
         }
 
         if (!_numbers.TryGetValue(text, out int symbol))
@@ -145,8 +133,30 @@ public sealed class Symbols
         return symbol;
     }
 
-    // A decimal keeps 28 digits and drops what is smaller; a number that it would change is left to double.
-    private static bool Fits(string written, decimal value) => written.Length <= 28 && (value != 0 || double.Parse(written, CultureInfo.InvariantCulture) == 0);
+    /// <summary>One text for each value, without rounding. A number whose exponent is no <see cref="int"/> stays as it is.</summary>
+    private static string Normalize(string written)
+    {
+        const int MaxZeros = 30;
+        string[] parts = written.TrimStart('-').Split('e', 'E');
+        if (!int.TryParse(parts.ElementAtOrDefault(1) ?? "0", CultureInfo.InvariantCulture, out int exponent))
+        {
+            return written;
+        }
+
+        string[] mantissa = parts[0].Split('.');
+        string digits = string.Concat(mantissa).TrimStart('0');
+        long point = (long)exponent + digits.Length - (mantissa.ElementAtOrDefault(1)?.Length ?? 0);
+        digits = digits.TrimEnd('0');
+        string sign = written.StartsWith('-') ? "-" : string.Empty;
+        return point switch
+        {
+            _ when digits.Length == 0 => "0",
+            _ when point < -MaxZeros || point > digits.Length + MaxZeros =>
+                FormattableString.Invariant($"{sign}{digits.Insert(1, ".").TrimEnd('.')}E{point - 1:+0;-0}"),
+            <= 0 => $"{sign}0.{new string('0', (int)-point)}{digits}",
+            _ => sign + digits.PadRight((int)point, '0').Insert((int)point, ".").TrimEnd('.'),
+        };
+    }
 
     private int Add(string number)
     {

@@ -103,7 +103,7 @@ internal sealed class ListHistory
                 && elements.AsSpan(length).SequenceEqual(CollectionsMarshal.AsSpan(_own))
                 && (earlier >= 0
                     ? elements.AsSpan(0, length).SequenceEqual(parts[earlier].Elements)
-                    : !SeesItself(parts, parts[i].Key, elements.AsSpan(0, length)));
+                    : !SeesItself(parts, key, elements.AsSpan(0, length)));
             if (!fits)
             {
                 _log.Add("internal", () => $"{Describe(transaction)} reads key {Show(key.Symbol)} inconsistently with its own earlier operations");
@@ -115,12 +115,12 @@ internal sealed class ListHistory
         }
     }
 
-    // What was there before a transaction cannot hold what it appends.
-    private static bool SeesItself(IReadOnlyList<MicroOperation> parts, int key, ReadOnlySpan<int> before)
+    // What was there before a transaction cannot hold what only it appends.
+    private static bool SeesItself(IReadOnlyList<MicroOperation> parts, ListKey key, ReadOnlySpan<int> before)
     {
         foreach (MicroOperation part in parts)
         {
-            if (part.IsAppend && part.Key == key && before.Contains(part.Value))
+            if (part.IsAppend && part.Key == key.Symbol && !key.IsAppendedTwice(part.Value) && before.Contains(part.Value))
             {
                 return true;
             }
@@ -152,7 +152,7 @@ internal sealed class ListHistory
         {
             int value = elements[i];
             writers[i] = -1;
-            if (!seen.Add(value))
+            if (!seen.Add(value) && !key.IsAppendedTwice(value))
             {
                 _log.Add("duplicate-elements", () => $"key {Show(key.Symbol)} was read with {Show(value)} in it twice: {ListText.List(_symbols, elements)}");
             }

@@ -14,6 +14,12 @@ public sealed class SymbolsTests
     [InlineData("-9223372036854775808", "-9223372036854775808.0")]
     [InlineData("9223372036854775808", "9223372036854775808.0")]
     [InlineData("-9223372036854775809", "-9223372036854775809.0")]
+    [InlineData("1", "1.00000000000000000000000000000000")]
+    [InlineData("1.00000000000000000000000000000001", "10.0000000000000000000000000000001e-1")]
+    [InlineData("-2.5E+400", "-25e399")]
+    [InlineData("-0.0025", "-25e-4")]
+    [InlineData("0", "-0e400")]
+    [InlineData("1e9999999999", "1e9999999999")]
     [InlineData("1E+300", "10e299")]
     [InlineData("1E-300", "10e-301")]
     public void A_scalar_has_one_symbol_however_it_is_written(string shown, string written)

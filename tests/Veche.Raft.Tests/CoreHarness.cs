@@ -25,6 +25,22 @@ internal sealed class CoreHarness
 
     public List<LogWrite> Writes { get; } = [];
 
+    public Message[] Messages => [.. _output.Messages.Select(static outgoing => outgoing.Message)];
+
+    /// <summary>A member of a configuration, with entries of these terms, in the term of the last one.</summary>
+    public static CoreHarness MemberOf(Configuration configuration, RaftOptions? options = null, params long[] terms) => new(
+        options: options,
+        start: StartWith(0, new HardState(terms.LastOrDefault(), MemberId.None), terms) with { Base = new SnapshotPoint(LogPosition.Zero, configuration) });
+
+    /// <summary>The leader of term 1. All members have entry 1, and know that it is committed.</summary>
+    public static CoreHarness LeaderOf(Configuration configuration, RaftOptions? options = null)
+    {
+        CoreHarness node = MemberOf(configuration, options);
+        node.Pass(options?.LeaseClockDriftBoundMs is null ? 0 : options.ElectionTimeoutMs);
+        node.Lead();
+        return node;
+    }
+
     public static RaftStart StartWith(int members, HardState hardState = default, params long[] terms) => new()
     {
         HardState = hardState,
@@ -52,11 +68,43 @@ internal sealed class CoreHarness
 
     public RaftOutput Persist() => Step(new RaftInput.Persisted(Writes[^1].WriteId));
 
+    /// <summary>Time passes without a tick.</summary>
+    public void Pass(double milliseconds) => NowNs += (long)(milliseconds * 1_000_000);
+
     public RaftOutput Wait(double milliseconds)
     {
-        NowNs += (long)(milliseconds * 1_000_000);
+        Pass(milliseconds);
         return Step(new RaftInput.Tick());
     }
+
+    /// <summary>Ticks exactly when the core wants to, so many times.</summary>
+    public void TimeOut(int times = 1)
+    {
+        for (int i = 0; i < times; i++)
+        {
+            NowNs = Wait(0).DeadlineNs;
+            Wait(0);
+        }
+    }
+
+    public RaftOutput Change(ConfigurationOperation operation, MemberId member) =>
+        Step(new RaftInput.ChangeConfiguration(ConfigurationChange.Of(operation, member)));
+
+    public RaftOutput ReplyFrom(MemberId follower, long round = 0, bool isIll = false) =>
+        Receive(new HeartbeatReply(follower, Self, Core.Term, round) { IsIll = isIll });
+
+    public RaftOutput AskForVote(MemberId candidate, long term, bool preVote = false, LogPosition last = default) =>
+        Receive(new VoteRequest(candidate, Self, term, last, preVote, LeaderTransfer: false));
+
+    /// <summary>Member 2, as the leader of term 1, appends a configuration.</summary>
+    public RaftOutput AppendConfiguration(Configuration next, long commit = 0) =>
+        Receive(new AppendRequest(M(2), Self, 1, Core.LastPosition, Core.LastPosition.Index + 1, commit)
+        {
+            Entries = [new Entry(Core.LastPosition.Index + 1, 1, EntryKind.Configuration, ConfigurationEntry.Encode(next))],
+        });
+
+    public (long Previous, long Last)[] AppendsTo(MemberId follower) =>
+        [.. Sent<AppendRequest>().Where(append => append.To == follower).Select(static append => (append.Previous.Index, append.LastIndex))];
 
     public RaftOutput Propose(params string[] commands) =>
         Step(new RaftInput.Propose([.. commands.Select(static command => (ReadOnlyMemory<byte>)System.Text.Encoding.UTF8.GetBytes(command))]));

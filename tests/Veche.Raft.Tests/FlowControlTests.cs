@@ -198,4 +198,15 @@ public sealed class FlowControlTests
         Assert.Equal([(2, 2)], node.AppendsTo(M(4)));
         Assert.Empty(node.Core.BehindWitnesses);
     }
+
+    [Fact]
+    public void A_witness_stands_in_for_a_follower_that_lost_appends_by_its_next_answer()
+    {
+        CoreHarness node = LeaderOf(Voters(3).WithWitnesses([M(3)]));
+        node.Propose("a");
+        node.Persist();
+        node.Receive(new AppendRejected(M(2), Self, 1, 2, new LogPosition(1, 1)));
+        node.ReplyFrom(M(3));
+        Assert.Equal(3, node.Core.FollowerOf(M(3))?.Next);
+    }
 }

@@ -182,6 +182,16 @@ public sealed class StateDescriptionTests
         Same(both[0].Core.Describe, both[1].Core.Describe);
     }
 
+    [Fact]
+    public void Without_witnesses_the_number_of_quorum_checks_makes_no_difference()
+    {
+        CoreHarness[] both = [LeaderOf(Voters(3)), LeaderOf(Voters(3))];
+        Array.ForEach(both, static node => node.Wait(100));
+        both[0].Wait(100);
+        both[1].Wait(10);
+        Same(both[0].Core.Describe, both[1].Core.Describe);
+    }
+
     [Theory]
     [InlineData(10, null)]
     [InlineData(null, 100)]

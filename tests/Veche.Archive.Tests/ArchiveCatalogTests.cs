@@ -110,4 +110,39 @@ public sealed class ArchiveCatalogTests
             Assert.All(ArchiveCatalog.Of(all.Except(outdated.Take(removed))).Stretches, static timeline => Assert.Empty(timeline.Unreachable));
         }
     }
+
+    [Fact]
+    public void A_base_at_the_very_time_serves_a_restore_and_the_retention()
+    {
+        ArchiveName[] all = [Names.State(5, timeMs: 1000), Names.State(9, timeMs: 2000)];
+        Assert.Equal(all[1], new ArchiveTarget(null, 2000).BeginIn(ArchiveCatalog.Of(all))?.Base);
+        Assert.Empty(ArchiveRetention.Outdated(ArchiveCatalog.Of(all), 2999, 1000));
+        Assert.Equal([all[0]], ArchiveRetention.Outdated(ArchiveCatalog.Of(all), 3000, 1000));
+    }
+
+    [Theory]
+    [InlineData(0, 2)]
+    [InlineData(1, 3)]
+    public void An_unfinished_base_goes_after_a_day_or_when_a_later_one_is_kept(long beyondADayMs, int outdated)
+    {
+        ArchiveName[] all =
+        [
+            Names.State(1), Names.State(3, stretch: Names.Second, isLast: false), Names.State(9, stretch: Names.Second, isLast: false),
+            Names.State(5, stretch: Names.Second, isLast: false), Names.State(5, stretch: Names.Second, part: 1), Names.Segment(6, 9, stretch: Names.Second),
+        ];
+        Assert.Equal(all[..outdated], ArchiveRetention.Outdated(ArchiveCatalog.Of(all), 1000 + 86_400_000 + beyondADayMs, 1));
+    }
+
+    [Theory]
+    [InlineData(0, 2, 0, "the base of timeline")]
+    [InlineData(3, 2, 1, "the entries from 4 to 6 of")]
+    [InlineData(3, 8, 1, "the entries from 4 to 6 of")]
+    [InlineData(7, 8, 1, "unreadable")]
+    public void A_hole_is_blamed_only_on_an_object_that_would_have_filled_it(long index, long damagedFirst, int bases, string expected)
+    {
+        ArchiveName damaged = Names.Segment(damagedFirst, damagedFirst + 1);
+        ArchiveStretch timeline = ArchiveCatalog.Of([damaged, .. Enumerable.Repeat(Names.State(6), bases)]).Stretches.Single();
+        ArchiveHole? hole = ArchiveHole.After(timeline, index, new Dictionary<ArchiveName, string> { [damaged] = "unreadable" });
+        Assert.StartsWith(expected, hole?.Description, StringComparison.Ordinal);
+    }
 }

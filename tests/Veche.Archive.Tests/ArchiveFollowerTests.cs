@@ -1,3 +1,5 @@
+using Veche.Api;
+using Veche.Api.Commands;
 using Veche.Api.Replication;
 using Veche.Store;
 
@@ -9,11 +11,13 @@ public sealed class ArchiveFollowerTests : IDisposable
     private readonly GrowingArchive _archive = new();
     private readonly KeyValueStore _scratch = KeyValueStore.Open(new StoreOptions());
     private readonly List<ArchiveName> _read = [];
+    private readonly List<ArchiveName?> _listedAfter = [];
     private readonly ArchiveFollower _follower;
+    private bool _isDown;
 
     public ArchiveFollowerTests()
     {
-        _follower = new ArchiveFollower(_scratch, _archive.List, name =>
+        _follower = new ArchiveFollower(_scratch, List, name =>
         {
             _read.Add(name);
             return _archive.Read(name);
@@ -135,6 +139,128 @@ public sealed class ArchiveFollowerTests : IDisposable
         _archive.Objects[first] = intact;
         Fetch(after: 0);
         Assert.Equal(3, _scratch.CurrentRevision);
+    }
+
+    [Fact]
+    public void Progress_is_told_and_polls_list_only_what_follows_the_last_object()
+    {
+        ArchiveName first = SegmentThrough(3);
+        _follower.Advance(1);
+        Assert.Equal("part 1 of 1 of the base at revision 1", _follower.Progress);
+        _follower.Advance(1);
+        Assert.Equal("at revision 1, with 1 segments to go", _follower.Progress);
+        ArchiveName second = SegmentThrough(4);
+        Assert.Equal((true, null), (_follower.Advance(1), _follower.EndTimeMs));
+        Fetch(after: 1);
+        Assert.Equal([null, first, second], _listedAfter);
+    }
+
+    [Fact]
+    public void The_age_is_unknown_while_the_archive_cannot_be_listed()
+    {
+        Fetch(after: 1);
+        Assert.Equal(100, _follower.EndTimeMs);
+        _isDown = true;
+        Assert.Throws<IOException>(() => _follower.Advance(1));
+        Assert.Null(_follower.EndTimeMs);
+    }
+
+    [Fact]
+    public void For_a_copy_all_compacted_history_is_reclaimed()
+    {
+        for (int i = 0; i < 700; i++)
+        {
+            _archive.Do(new Command { Put = new PutRequest { Key = GrowingArchive.VersionAt(2).Key } });
+        }
+
+        _archive.Compact();
+        _archive.AddSegment();
+        Fetch(after: 0);
+        Assert.Equal(701, _scratch.ReclaimedRevision);
+    }
+
+    [Fact]
+    public void The_base_of_a_copy_is_kept_while_it_has_all_that_the_standby_lacks()
+    {
+        _archive.PutThrough(3);
+        _archive.Compact();
+        _archive.AddBase();
+        Fetch(after: 0);
+        Assert.False(_follower.Advance(3));
+    }
+
+    [Fact]
+    public void A_damaged_segment_is_read_again_at_the_sixtieth_poll()
+    {
+        ArchiveName segment = SegmentThrough(3);
+        (byte[] intact, _archive.Objects[segment]) = (_archive.Read(segment), null);
+        Fetch(after: 1);
+        _archive.Objects[segment] = intact;
+        Assert.All(Enumerable.Range(2, 58), _ => Assert.False(_follower.Advance(1)));
+        Assert.Equal([2, 3], Fetch(after: 1));
+        Assert.Null(_follower.Hole);
+    }
+
+    [Fact]
+    public void A_base_before_a_hole_does_not_bridge_it_and_each_poll_lists_everything_once()
+    {
+        _archive.Objects.Remove(SegmentThrough(2));
+        SegmentThrough(3);
+        _follower.Advance(1);
+        Assert.All(Enumerable.Range(1, 60), _ => Assert.False(_follower.Advance(1)));
+        Assert.Equal(61, _listedAfter.Count(static after => after is null));
+    }
+
+    [Fact]
+    public void The_next_timeline_may_begin_at_an_earlier_index_and_the_one_before_is_no_hole()
+    {
+        ArchiveName first = _archive.Objects.Keys.Single();
+        SegmentThrough(3);
+        Fetch(after: 0);
+        _archive.Objects[first with { Stretch = Names.Second }] = _archive.Read(first);
+        Fetch(after: 0);
+        Assert.Equal(1, _scratch.CurrentRevision);
+        Assert.All(Enumerable.Range(1, 60), _ => Assert.Equal((false, null), (_follower.Advance(0), _follower.Hole)));
+    }
+
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    [InlineData(4, true)]
+    public void The_next_timeline_waits_only_for_a_standby_that_this_state_can_serve(long standbyRevision, bool isLoaded)
+    {
+        _archive.Objects.Clear();
+        _archive.PutThrough(3);
+        _archive.Compact();
+        _archive.PutThrough(4);
+        _archive.AddBase();
+        Fetch(standbyRevision);
+        _archive.Timeline = Names.Second;
+        _archive.AddBase();
+        Assert.Equal(isLoaded, _follower.Advance(standbyRevision));
+    }
+
+    [Fact]
+    public void An_unfinished_base_of_the_next_timeline_is_a_hole_only_when_segments_follow_it()
+    {
+        _archive.Objects[Names.State(5, stretch: Names.Second, isLast: false)] = [];
+        Fetch(after: 1);
+        Assert.Null(_follower.Hole);
+        _archive.Objects[Names.Segment(6, 7, stretch: Names.Second)] = [];
+        Fetch(after: 1);
+        Assert.Equal("the base of its latest timeline is missing or incomplete", _follower.Hole);
+    }
+
+    private ArchiveName SegmentThrough(long revision)
+    {
+        _archive.PutThrough(revision);
+        return _archive.AddSegment();
+    }
+
+    private IEnumerable<ArchiveName> List(ArchiveName? after)
+    {
+        _listedAfter.Add(after);
+        return _isDown ? throw new IOException("the storage is down") : _archive.List(after);
     }
 
     private long[] Fetch(long after)

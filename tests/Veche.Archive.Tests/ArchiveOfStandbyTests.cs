@@ -67,6 +67,39 @@ public sealed class ArchiveOfStandbyTests : IDisposable
         Assert.Equal((false, 4, $"the cluster went from revision 4 to 104 {Cause}"), Search(new ArchiveTarget(50, null)));
     }
 
+    [Fact]
+    public void Each_copy_is_listed_with_the_complete_states_around_it()
+    {
+        BeginCopy(through: 3);
+        EndCopy(through: 3);
+        _archive.Do(new StandbyCommand { Changes = ChangesThrough(5) });
+        BeginCopy(through: 9);
+        _archive.AddSegment();
+        using KeyValueStore store = KeyValueStore.Open(new StoreOptions());
+        Assert.Equal([(new ReplayPoint(1, 1, 100), new ReplayPoint(5, 3, 500)), (new ReplayPoint(7, 5, 700), null)], Replay(store, default).Copies);
+    }
+
+    [Fact]
+    public void A_replay_that_begins_inside_a_copy_goes_on_to_its_end_and_leaves_no_limit_in_the_store()
+    {
+        BeginCopy(through: 3);
+        _archive.AddBase();
+        EndCopy(through: 3);
+        ArchiveName segment = _archive.AddSegment();
+        using KeyValueStore store = KeyValueStore.Open(new StoreOptions());
+        ArchiveStretch timeline = ArchiveCatalog.Of(_archive.Objects.Keys).Latest!;
+        ArchiveReplay.Load(store, timeline, timeline.Bases[^1], _archive.Read);
+        var replay = new ArchiveReplay(store, new ArchiveTarget(store.CurrentRevision, null), 0);
+        replay.Apply(SegmentFormat.Decode(segment, _archive.Read(segment)).Entries, []);
+        Assert.Equal((5, long.MaxValue), (store.Applied.Index, store.StopsAtRevision));
+    }
+
+    private ArchiveReplay Replay(KeyValueStore store, ArchiveTarget target)
+    {
+        ArchiveStretch timeline = ArchiveCatalog.Of(_archive.Objects.Keys).Latest!;
+        return ArchiveReplay.Run(store, timeline, timeline.First!, target, _archive.Read, static () => { });
+    }
+
     private Changes ChangesThrough(long last)
     {
         var changes = new Changes { After = _archive.Store.CurrentRevision };

@@ -102,6 +102,49 @@ public sealed class ArchivePlanTests
         Assert.Equal(ArchiveName.NewStretch(0x200, 2), plan.NewStretch(0x200));
     }
 
+    [Fact]
+    public void Only_a_leader_adds_a_base_to_its_own_timeline_and_only_of_a_new_state()
+    {
+        var plan = new ArchivePlan(Policy, 1);
+        LogView due = Leader(20, 0) with { WallMs = 11_000 };
+        plan.Reload([Names.State(10), Names.Segment(11, 20)]);
+        Assert.IsType<ArchiveStep.Wait>(plan.Next(due));
+        plan.Begun(Names.First);
+        Assert.IsType<ArchiveStep.AddBase>(plan.Next(due));
+        Assert.IsType<ArchiveStep.Wait>(plan.Next(due with { WallMs = 10_999 }));
+        Assert.IsType<ArchiveStep.Wait>(plan.Next(due with { Leads = false }));
+        Assert.IsType<ArchiveStep.Append>(plan.Next(Follower(2000, 0) with { Stops = true }));
+        plan.Reload([Names.State(20)]);
+        Assert.IsType<ArchiveStep.Wait>(plan.Next(due));
+    }
+
+    [Theory]
+    [InlineData(20, 20, true)]
+    [InlineData(21, 20, false)]
+    [InlineData(1, 19, false)]
+    public void Another_writers_end_is_compared_before_a_base_where_it_is_applied_and_in_the_log(long firstIndex, long applied, bool compares)
+    {
+        var plan = new ArchivePlan(Policy, 2);
+        plan.Reload([Names.State(10), Names.Segment(11, 20)]);
+        plan.Begun(Names.First);
+        ArchiveStep expected = compares ? new ArchiveStep.Compare(Names.Segment(11, 20)) : new ArchiveStep.AddBase(Names.First);
+        Assert.Equal(expected, plan.Next(new LogView(true, firstIndex, applied, 20, 0, 11_000)));
+    }
+
+    [Theory]
+    [InlineData(5, 5)]
+    [InlineData(15, 10)]
+    public void Patience_counts_from_when_the_follower_last_came_to_have_more_than_the_archive(long appliedFirst, long appliedThen)
+    {
+        var plan = new ArchivePlan(Policy, 1);
+        plan.Reload([Names.State(10)]);
+        plan.Begun(Names.First);
+        plan.Next(Follower(appliedFirst, 0));
+        plan.Next(Follower(appliedThen, 1));
+        Assert.IsType<ArchiveStep.Wait>(plan.Next(Follower(15, 500)));
+        Assert.IsType<ArchiveStep.Append>(plan.Next(Follower(15, 600)));
+    }
+
     private static LogView Leader(long applied, long nowMs) => new(true, 1, applied, applied, nowMs, 1000);
 
     private static LogView Follower(long applied, long nowMs) => Leader(applied, nowMs) with { Leads = false };

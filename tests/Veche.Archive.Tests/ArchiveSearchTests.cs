@@ -131,6 +131,68 @@ public sealed class ArchiveSearchTests
         Assert.False(Search(new ArchiveTarget(null, 900)).IsFound);
     }
 
+    [Fact]
+    public void Beyond_all_timelines_the_latest_is_named_unless_an_earlier_one_comes_nearer_to_a_revision()
+    {
+        AddBase(1);
+        AddSegment(2, 8);
+        AddBase(3, Names.Second);
+        Assert.Equal((true, Names.First, 9), Found(new ArchiveTarget(null, 800)));
+        Assert.Equal((false, Names.Second, 4), Found(new ArchiveTarget(null, 801)));
+        AddSegment(4, 8, Names.Second);
+        Assert.Equal((false, Names.Second, 9), Found(new ArchiveTarget(10, null)));
+    }
+
+    [Theory]
+    [InlineData(3, null, true)]
+    [InlineData(4, null, false)]
+    [InlineData(null, 299, true)]
+    [InlineData(null, 300, false)]
+    public void A_timeline_that_lost_its_base_hides_only_the_points_from_that_base_on(int? revision, int? timeMs, bool isFound)
+    {
+        AddBase(1);
+        AddSegment(2, 6);
+        _objects.Remove(AddBase(3, Names.Second)[0]);
+        AddSegment(4, 4, Names.Second);
+        Assert.Equal(isFound, Search(new ArchiveTarget(revision, timeMs)).IsFound);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Only_a_finished_base_shows_that_nothing_changed_until_its_time(bool isFinished)
+    {
+        AddBase(1);
+        _objects[Names.State(1, 2, 500, isLast: isFinished)] = [];
+        Assert.Equal(isFinished, Search(new ArchiveTarget(null, 400)).IsFound);
+    }
+
+    [Fact]
+    public void A_missing_key_or_a_timeout_ends_the_search_and_another_failure_makes_a_hole()
+    {
+        ArchiveName part = AddBase(1)[0];
+        using KeyValueStore store = KeyValueStore.Open(new StoreOptions());
+        ArchiveSearchResult Failing(Exception failure) => new ArchiveSearch(ArchiveCatalog.Of(_objects.Keys), _ => throw failure).Run(store, default);
+        Assert.Throws<ArchiveKeyException>(() => Failing(new ArchiveKeyException("no key")));
+        Assert.Throws<IOException>(() => Failing(new IOException("no answer", new TimeoutException())));
+        Assert.Equal($"{part} cannot be read: denied", Failing(new IOException("denied")).Hole?.Description);
+    }
+
+    [Fact]
+    public void A_segment_that_is_read_and_makes_no_sense_is_not_read_again_or_taken_for_the_end()
+    {
+        AddBase(1);
+        _objects[AddSegment(2, 3)] = [];
+        using KeyValueStore store = KeyValueStore.Open(new StoreOptions());
+        int reads = 0;
+        var search = new ArchiveSearch(ArchiveCatalog.Of(_objects.Keys), name =>
+        {
+            Assert.True(name.Kind != ArchiveKind.Segment || ++reads == 1);
+            return _objects[name]!;
+        });
+        Assert.True(Record.Exception(() => Assert.False(search.Run(store, default).IsFound)) is null or InvalidDataException);
+    }
+
     private static Entry[] Entries(long first, long last) => [.. Enumerable.Range((int)first, (int)(last - first + 1)).Select(static index => new Entry(
         index,
         1,

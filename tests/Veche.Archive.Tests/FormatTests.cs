@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
 using Veche.Raft;
 
 namespace Veche.Archive.Tests;
@@ -74,4 +76,56 @@ public sealed class FormatTests
         // What was not encrypted needs none.
         Assert.Equal("plain"u8.ToArray(), ObjectFormat.Decode(name, ObjectFormat.Encode(name, "plain"u8, null, Nonce), [Key]));
     }
+
+    [Fact]
+    public void A_key_has_32_bytes_and_an_id_that_older_objects_know_it_by()
+    {
+        Assert.Throws<ArgumentException>(static () => new ArchiveKey(new byte[31]));
+        Assert.Throws<ArgumentException>(static () => new ArchiveKey(new byte[33]));
+        Assert.Equal(0xA4EF04CF618EFD0CUL, OtherKey.Id);
+        byte[] bytes = ObjectFormat.Encode(Names.Segment(1, 2), "secret"u8, OtherKey, Nonce);
+        Assert.Equal([.. "vechearc"u8, 1, 0, 0, 0, .. BitConverter.GetBytes(OtherKey.Id), .. Nonce], bytes[..32]);
+        Assert.Equal("secret"u8.ToArray(), ObjectFormat.Decode(Names.Segment(1, 2), bytes, [new ArchiveKey(new byte[32])]));
+    }
+
+    /// <summary>The name's length is at 32. With this name, the content's length is at 167 and the body's at 171.</summary>
+    [Theory]
+    [InlineData(0, 0, false, "no object of an archive")]
+    [InlineData(8, 2, false, "has format version 2")]
+    [InlineData(32, -1, false, "another object")]
+    [InlineData(32, 1024, false, "another object")]
+    [InlineData(32, int.MaxValue, false, "another object")]
+    [InlineData(167, -1, false, "lengths make no sense")]
+    [InlineData(167, ObjectFormat.MaxContentBytes + 1, false, "lengths make no sense")]
+    [InlineData(171, 1, false, "lengths make no sense")]
+    [InlineData(167, 5, false, "cannot be decompressed")]
+    [InlineData(167, 7, false, "cannot be decompressed")]
+    [InlineData(167, 5, true, "changed after it had been encrypted")]
+    [InlineData(175, 0, true, "changed after it had been encrypted")]
+    public void A_wrong_field_is_named_although_the_checksum_is_right(int offset, int value, bool isEncrypted, string reason)
+    {
+        byte[] bytes = ObjectFormat.Encode(Names.Segment(1, 2), "secret"u8, isEncrypted ? Key : null, Nonce);
+        BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(offset), value);
+        Assert.Contains(reason, RefusalWithChecksum(bytes[..^32]), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(43, "no object of an archive")]
+    [InlineData(44, "another object")]
+    [InlineData(174, "another object")]
+    [InlineData(175, "lengths make no sense")]
+    public void An_object_that_ends_before_its_body_is_refused_although_the_checksum_is_right(int length, string reason) =>
+        Assert.Contains(reason, RefusalWithChecksum(ObjectFormat.Encode(Names.Segment(1, 2), "plain"u8, null, Nonce)[..length]), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData(new long[0], "does not end where")]
+    [InlineData(new long[] { 4, 4, 6 }, "entry 5 should be where 4 is")]
+    public void A_segment_has_each_entry_of_its_name(long[] indexes, string reason)
+    {
+        byte[] bytes = SegmentFormat.Encode([.. indexes.Select(static index => new Entry(index, 1, EntryKind.NoOp, default))], []);
+        Assert.Contains(reason, Assert.Throws<InvalidDataException>(() => SegmentFormat.Decode(Names.Segment(4, 6), bytes)).Message, StringComparison.Ordinal);
+    }
+
+    private static string RefusalWithChecksum(byte[] bytes) =>
+        Assert.Throws<InvalidDataException>(() => ObjectFormat.Decode(Names.Segment(1, 2), [.. bytes, .. SHA256.HashData(bytes)], [Key])).Message;
 }

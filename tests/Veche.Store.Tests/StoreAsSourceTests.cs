@@ -116,4 +116,12 @@ public sealed class StoreAsSourceTests
         store.As("root", PutOf("b", "1", lease: 2));
         Assert.Equal([isAuthEnabled && sourceAccepted, false, false], Enumerable.Range(1, 3).Select(lease => store.Store.AcceptsAnyKeepAlive(lease)));
     }
+
+    [Fact]
+    public void A_request_from_the_future_leaves_no_fingerprint_behind()
+    {
+        Store.Report(new FetchRequest { After = 2 });
+        _store.Put("a", "1");
+        Assert.NotEqual(0UL, Store.Report(new FetchRequest { After = 2 }).Fingerprint);
+    }
 }

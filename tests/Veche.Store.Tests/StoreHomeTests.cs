@@ -114,6 +114,16 @@ public sealed class StoreHomeTests : IDisposable
         Assert.Null(home.Staged);
     }
 
+    [Fact]
+    public void A_staged_state_that_becomes_the_one_in_use_is_staged_no_more()
+    {
+        Stage(2);
+        (IKeyValueEngine engine, Action makeCurrent) = Home.Staged!.Open(new(2, 0))!.Value;
+        engine.Dispose();
+        makeCurrent();
+        Assert.False(File.Exists(PathOf("store-2/STAGED")));
+    }
+
     private string PathOf(string name) => Path.Combine(_root, name);
 
     private void Write(string name, string text) => File.WriteAllText(PathOf(name), text);

@@ -3,6 +3,7 @@ using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Images;
 using Veche.Store.Engine;
 using Veche.Store.Mvcc;
 using Veche.Store.Sessions;
@@ -168,6 +169,37 @@ public sealed class StoreLifecycleTests
         Store.ConvertToFormat1();
         Assert.Equal((1, 0L, false), (Store.Format, Store.CountReferencedBytes(), _home.Open().Store.IsFormat2Allowed));
         Assert.InRange(_home.Engine.ReadsOf(() => Store.CountReferencedBytes()), 0, 1);
+    }
+
+    [Fact]
+    public void An_installed_state_is_watched_and_tidied_as_itself_and_a_restart_knows_how_far()
+    {
+        Store.Caches.Changes.Remember(KeyRange.All, new(default, new Revision(9, 0), []));
+        using StoreHarness source = InMemory();
+        source.DoAll([PutOf("a", "1"), PutOf("a", "2")]);
+        source.Compact(3);
+        TracedHome.Install(source, _store);
+        Assert.Null(Store.Caches.Changes.Find(KeyRange.All, default));
+        source.Store.Tidy();
+        Store.Tidy();
+        KeyValueStore again = _home.Open().Store;
+        Assert.Equal((3L, source.Store.DataBytes), (again.ReclaimedRevision, again.DataBytes));
+    }
+
+    [Fact]
+    public void A_snapshot_in_format_2_allows_that_format()
+    {
+        _store.Put("a", "1");
+        KeyValueStore old = _home.Open().Store;
+        using StoreHarness source = InMemory();
+        source.Put("a", new string('v', 2000));
+        using IStateImage image = source.Store.Capture();
+        using var bytes = new MemoryStream();
+        ((INativeImage)image).WriteNativeTo(bytes);
+        bytes.Position = 0;
+        Assert.False(old.IsFormat2Allowed);
+        old.Restore(bytes, source.Store.Applied);
+        Assert.True(old.IsFormat2Allowed);
     }
 
     private static void FailIf(bool fails)

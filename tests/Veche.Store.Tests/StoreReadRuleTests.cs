@@ -162,6 +162,16 @@ public sealed class StoreReadRuleTests
         Assert.Equal(before, Hashes());
     }
 
+    [Fact]
+    public void The_hash_up_to_a_revision_stays_when_a_compacted_key_is_overwritten()
+    {
+        _store.Put("a", "1");
+        _store.Compact(2);
+        uint before = Store.HashHistory(2, out _, out _);
+        _store.Put("a", "2");
+        Assert.Equal(before, Store.HashHistory(2, out _, out _));
+    }
+
     private void AssertEveryRead(StoreError? expected, RangeRequest request, Caller? caller = null)
     {
         Action[] reads =

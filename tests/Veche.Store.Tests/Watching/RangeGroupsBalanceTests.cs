@@ -67,6 +67,18 @@ public sealed class RangeGroupsBalanceTests
         Assert.Equal([2], Find('z'));
     }
 
+    [Fact]
+    public void A_range_between_two_others_becomes_their_parent()
+    {
+        foreach (int first in (int[])[1, 3])
+        {
+            List<Watcher> watchers = [WatcherOf(first, 9), WatcherOf(4 - first, 9), WatcherOf(2, 9)];
+            watchers.ForEach(_groups.Add);
+            Assert.Equal((2, 1, 2), (DepthOf(1, 9), DepthOf(2, 9), DepthOf(3, 9)));
+            watchers.ForEach(_groups.Remove);
+        }
+    }
+
     private List<int> Find(int key)
     {
         List<int> found = [];

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Veche.Api;
 using Veche.Store.Watching;
@@ -142,5 +143,59 @@ public sealed class WatchQueueTests
         new StoredEvent(Event.Types.EventType.Put, values[2], previous: null).CopyBorrowedValues();
         entry[0] = (byte)'x';
         Assert.Equal(["ab", "abc", "xbcd"], values.Select(static kv => kv.Value.ToStringUtf8()));
+    }
+
+    [Fact]
+    public void Every_stream_that_wants_a_revision_without_kept_events_reads_it()
+    {
+        _store.Data.Store.MaxHeldBytes = 1;
+        using WatchStream other = _store.Hub.OpenStream(static () => { }, 100);
+        other.Create(new WatchCreateRequest { Key = B("a") });
+        _store.Create("a");
+        _store.Put("a");
+        Assert.Equal((0, 2), Load);
+    }
+
+    [Fact]
+    public void A_watch_that_falls_behind_does_not_get_its_last_event_again()
+    {
+        _store.Create("a");
+        _store.Put("a");
+        _store.Pump();
+        _store.Put("a");
+        Assert.Equal("0@3 a", _store.Pump());
+        _store.Hub.Reset();
+        Assert.Empty(_store.Pump());
+    }
+
+    [Fact]
+    public void All_previous_values_of_a_revision_are_read_for_its_watch()
+    {
+        _store.Data.Txn(Puts("k", 3, 2000));
+        _store.Create("k", "l", previous: true);
+        _store.Data.Delete("k", "l");
+        Assert.Equal((3, 0), Load);
+    }
+
+    [Fact]
+    public void The_hub_keeps_nothing_of_a_watch_that_has_ended()
+    {
+        WeakReference[] gone = WatchOnce();
+        GC.Collect();
+        Assert.All(gone, static one => Assert.False(one.IsAlive));
+        Assert.Equal(0, _store.Hub.WatcherCount);
+    }
+
+    /// <summary>Returns the key of the watch and the event that it got.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private WeakReference[] WatchOnce()
+    {
+        var request = new WatchCreateRequest { Key = B("a"), PrevKv = true };
+        _store.Data.Txn(Then(PutOp("a", 2000)));
+        _store.Stream.Create(request);
+        _store.Data.Delete("a");
+        Event told = WatchedStore.Drain(_store.Stream)[^1].Events[0];
+        _store.Stream.Cancel(0);
+        return [new(request.Key), new(told)];
     }
 }

@@ -175,4 +175,42 @@ public sealed class DiskSyncTests
             Assert.True(!Path.Exists(directory.PathOf(name)) && directory.IsDurable(name));
         }
     }
+
+    [Fact]
+    public void A_separator_at_the_end_of_a_path_does_not_change_which_directory_is_synced()
+    {
+        using var directory = new SyncedDirectory();
+        Directory.CreateDirectory(directory.PathOf("a"));
+        DurablePath.Move(directory.PathOf("a/"), directory.PathOf("b/"));
+        Assert.True(directory.IsDurable("b"));
+        DurablePath.Delete(directory.PathOf("b/"));
+        Assert.True(directory.IsDurable("b"));
+    }
+
+    [Theory]
+    [InlineData(13)]
+    [InlineData(30)]
+    public void A_parent_that_is_closed_to_the_user_matters_only_for_a_new_directory(int error)
+    {
+        using var directory = new SyncedDirectory();
+        Directory.CreateDirectory(directory.PathOf("old"));
+        directory.Fail(static _ => true, error);
+        DurablePath.CreateDirectory(directory.PathOf("old"));
+        Assert.Throws<IOException>(() => DurablePath.CreateDirectory(directory.PathOf("new")));
+    }
+
+    [Fact]
+    public void Each_new_level_is_synced_and_of_the_old_ones_only_the_deepest()
+    {
+        using var directory = new SyncedDirectory();
+        Directory.CreateDirectory(directory.PathOf("a/b"));
+        List<string> synced = [];
+        directory.Fail(path =>
+        {
+            synced.Add(path);
+            return false;
+        });
+        DurablePath.CreateDirectory(directory.PathOf("a/b/c/d"));
+        Assert.Equal(["a", "a/b", "a/b/c"], synced);
+    }
 }

@@ -150,5 +150,66 @@ public sealed class RealDiskTests : IDisposable
         Assert.Equal(-1, bytes.AsSpan().IndexOfAnyExcept((byte)0));
     }
 
+    [Fact]
+    public void Files_are_listed_in_ordinal_order()
+    {
+        using var disk = new RealDisk(_directory);
+        Array.ForEach(["c", "Z", "e", "a", "9", "d", "10"], name => disk.Open(name).Dispose());
+        Assert.Equal(["10", "9", "Z", "a", "c", "d", "e"], disk.List());
+    }
+
+    [Fact]
+    public void A_read_ends_with_the_file()
+    {
+        using var disk = new RealDisk(_directory);
+        using IDiskFile file = disk.Open("a");
+        file.Write(0, "abc"u8);
+        Assert.Equal((2, 0), (file.Read(1, new byte[8]), file.Read(4, new byte[8])));
+    }
+
+    [Fact]
+    public void A_reservation_that_fails_is_reported()
+    {
+        using var disk = new RealDisk(_directory);
+        Platform.LinkToFullDevice(Path.Combine(_directory, "full"));
+        using IDiskFile file = disk.Open("full");
+        Assert.ThrowsAny<IOException>(() => file.Reserve(1));
+    }
+
+    [Fact]
+    public void A_directory_that_cannot_be_opened_for_a_sync_is_reported_with_that_error()
+    {
+        const int NoSuchEntry = 2;
+        Platform.NeedsUnix("error numbers");
+        Assert.Equal(NoSuchEntry, Assert.Throws<IOException>(() => DiskSync.SyncDirectory(Path.Combine(_directory, "missing"))).HResult);
+    }
+
+    [Theory]
+    [InlineData(5u, false, false)]
+    [InlineData(28u, true, false)]
+    [InlineData(122u, true, true)]
+    [InlineData(0x80070027, true, false)]
+    [InlineData(0x80070070, true, false)]
+    [InlineData(0x8007050F, true, true)]
+    public void A_full_volume_and_a_used_up_quota_are_told_by_the_number_of_an_io_error(uint number, bool isFull, bool isOverQuota)
+    {
+        Platform.NeedsLinux("error numbers");
+        var error = new IOException("failed", unchecked((int)number));
+        Assert.Equal((isFull, isOverQuota), (Volume.IsFull(error), Volume.IsOverQuota(error)));
+        Assert.False(Volume.IsFull(new InvalidOperationException { HResult = error.HResult }));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_atomic_file_is_closed_when_it_is_committed_or_given_up(bool commits)
+    {
+        using var file = new AtomicFile(Path.Combine(_directory, "a"), Path.Combine(_directory, "b"));
+        Action end = commits ? file.Commit : file.Dispose;
+        end();
+        Assert.False(file.Stream.CanWrite);
+        Assert.Equal(commits ? ["a"] : [], Directory.GetFiles(_directory).Select(static path => Path.GetFileName(path)));
+    }
+
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 }

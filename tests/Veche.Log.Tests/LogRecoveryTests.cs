@@ -130,6 +130,17 @@ public sealed class LogRecoveryTests
         AssertDamaged("is whole but makes no sense");
     }
 
+    [Fact]
+    public void A_head_without_records_is_written_again()
+    {
+        WriteAheadLog log = Open(_disk).Log;
+        log.Append(80);
+        log.Append(40_000, 40_000);
+        _disk.Overwrite(Second, HeadBytes, new byte[40_000]);
+        _disk.ChangesOf(() => Open(_disk));
+        Assert.Equal([(Second, 0L, (long)HeadBytes)], _disk.Writes);
+    }
+
     /// <summary>The refusal leaves every file closed and unchanged.</summary>
     private void AssertDamaged(string finding)
     {

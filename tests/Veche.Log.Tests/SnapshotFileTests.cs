@@ -109,6 +109,25 @@ public sealed class SnapshotFileTests
         Assert.Empty(_disk.OpenFiles);
     }
 
+    [Theory]
+    [InlineData((8 << 20) - 1, 1)]
+    [InlineData(8 << 20, 2)]
+    [InlineData((8 << 20) + 8, 2)]
+    public void Blocks_are_synced_as_soon_as_8_MiB_are_written(int endOfBlocks, int syncs)
+    {
+        const int Blocks = 129;
+        var disk = new MemoryDisk();
+        using SnapshotWriter writer = SnapshotStore.Open(disk, Identity).Begin(Point);
+        using IDiskFile file = disk.Open(disk.List()[0]);
+        byte[] content = new byte[endOfBlocks - file.Length - (Blocks * BlockStream.HeaderLength)];
+
+        // A file in memory would be copied for each block that makes it grow.
+        file.Preallocate(endOfBlocks + sizeof(long));
+        writer.Content.Write(content);
+        writer.Commit();
+        Assert.Equal(syncs, disk.SyncCount);
+    }
+
     private void Write()
     {
         using SnapshotWriter writer = _store.Begin(Point);

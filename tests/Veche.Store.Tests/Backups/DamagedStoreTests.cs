@@ -17,10 +17,11 @@ public sealed class DamagedStoreTests : IDisposable
     [InlineData("01! 02 03! 04 05!")]
     [InlineData("01 050101! 050102 050103 09")]
     [InlineData("01 05! 0501 09")]
+    [InlineData("0101 01FF01! 02")]
     [InlineData("01 0100! 010000 09")]
     [InlineData("01 05FF01! 05FF02 09")]
     [InlineData("01 05010101! 05010102 090909")]
-    public void The_keys_around_damage_are_listed(string keys)
+    public void The_keys_around_damage_are_listed_once(string keys)
     {
         string[] all = keys.Split(' ');
         WriteDamaged(

@@ -4,6 +4,8 @@ using Veche.Replica;
 using Veche.Store.Engine;
 using Veche.Store.Images;
 using Veche.Store.Mvcc;
+using Veche.Store.Tests.Engine;
+using Veche.Store.Tests.Formats;
 using static Veche.Store.Tests.Backups.BackupHarness;
 
 namespace Veche.Store.Tests.Backups;
@@ -65,16 +67,54 @@ public sealed class ImageInstallerTests
         Assert.Same(_home.Failure, Load());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_state_is_flushed_in_the_chosen_format_before_it_becomes_the_current_one(bool keepsFormat1)
+    {
+        using StoreHarness source = StoreWith(ValueReference.MinValueBytes), inline = StoreWith(int.MaxValue);
+        using var image = new MemoryStream(ImageOf([.. PairsOf(source.Store.Engine)]));
+        string[] flushed = [];
+        _home.Successor.Flushing = () => flushed = Hex(PairsOf(_home.Successor));
+        _installer.KeepsFormat1 = keepsFormat1;
+        Assert.Throws<IOException>(() => _installer.LoadSuccessor(image, source.Store.Applied));
+        Assert.Equal(Hex(PairsOf((keepsFormat1 ? inline : source).Store.Engine)), flushed);
+    }
+
+    [Fact]
+    public void A_conversion_to_format_1_reports_the_keys_that_it_has_passed_and_is_done_once()
+    {
+        using StoreHarness source = StoreWith(ValueReference.MinValueBytes);
+        using var engine = new FailingEngine();
+        Fill(engine, PairsOf(source.Store.Engine));
+        List<string> steps = [];
+        engine.Flushing = () => steps.Add("flush");
+        StoreMeta converted = Installer.InFormat1(engine, StoreMeta.Decode(source.Store.Engine.Get([KeyLayout.Meta])), keys => steps.Add($"{keys} keys"));
+        Assert.Equal(converted, Installer.InFormat1(engine, converted));
+        Assert.Equal(["2 keys", "3 keys", "flush"], steps);
+    }
+
+    private static StoreHarness StoreWith(int largeValueBytes)
+    {
+        StoreHarness store = new ObservedHome().Open(largeValueBytes);
+        store.Put("a", "1");
+        store.Put("b", new string('b', 2000));
+        store.Put("c", new string('c', 2000));
+        return store;
+    }
+
     private static byte[] ImageOf(params (byte[] Key, byte[] Value)[] pairs)
     {
         byte[] body = [.. pairs.SelectMany(static pair => Four(pair.Key.Length, pair.Value.Length).Concat(pair.Key).Concat(pair.Value)), .. Four(0, 0)];
         return [.. "vechekv1"u8, .. body, .. BitConverter.GetBytes(XxHash3.HashToUInt64(body))];
     }
 
-    /// <summary>Its successors can be filled, but not staged, installed or removed.</summary>
+    /// <summary>Its successor can be filled, but not staged, installed or removed.</summary>
     private sealed class RefusingHome : IStoreHome, IStagedStores
     {
         public IOException Failure { get; set; } = new("Input/output error");
+
+        public FailingEngine Successor { get; } = new();
 
         public bool AwaitsState => false;
 
@@ -82,7 +122,7 @@ public sealed class ImageInstallerTests
 
         public IKeyValueEngine OpenEngine() => throw new NotSupportedException();
 
-        public (IKeyValueEngine Engine, Action MakeCurrent) CreateSuccessor() => (new MemoryEngine(), () => throw Failure);
+        public (IKeyValueEngine Engine, Action MakeCurrent) CreateSuccessor() => (Successor, () => throw Failure);
 
         public void Add(IKeyValueEngine successor, LogPosition position) => throw Failure;
 

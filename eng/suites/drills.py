@@ -77,7 +77,8 @@ class Site:
     def kill(self, number: int) -> None:
         pid = int((self.home / f"m{number}.pid").read_text())
         subprocess.run(["sh", "-c", f"kill -9 {pid}"], capture_output=True)
-        wait_for("its end", lambda: not os.path.exists(f"/proc/{pid}/fd/0"))
+        # Its ports are free only when the last thread has ended.
+        wait_for("its end", lambda: subprocess.run(["ps", "-Lo", "state=", str(pid)], capture_output=True, text=True).stdout.split() in ([], ["Z"]))
 
     def start(self, number: int) -> None:
         subprocess.run([self.home / f"m{number}"], check=True)

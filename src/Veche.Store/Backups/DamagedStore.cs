@@ -116,8 +116,8 @@ internal sealed class DamagedStore : IDisposable
             return good;
         }
 
-        // That step may have passed readable keys. Narrow it down, a byte at a time.
-        int maxLength = Math.Max(bad.Length, Seek(good)?.Length ?? 0);
+        // That step may have passed readable keys. Narrow it down, a byte at a time. The damaged keys may be longer than those around them.
+        int maxLength = Math.Max(bad.Length, Seek(good)?.Length ?? 0) + 1024;
         for (byte[] below = [.. good[..^1], (byte)(good[^1] - 1)]; below.Length <= maxLength && !bad.AsSpan().StartsWith(below);)
         {
             byte[]? closer = FirstReadable(below, 0);

@@ -21,6 +21,7 @@ public sealed class DamagedStoreTests : IDisposable
     [InlineData("01 0100! 010000 09")]
     [InlineData("01 05FF01! 05FF02 09")]
     [InlineData("01 05010101! 05010102 090909")]
+    [InlineData("01 0501010101! 0501010102 09")]
     public void The_keys_around_damage_are_listed_once(string keys)
     {
         string[] all = keys.Split(' ');

@@ -10,7 +10,6 @@ public sealed class SnapshotWriter : IDisposable
     private readonly string _name;
     private readonly IDiskFile _file;
     private readonly BlockWriter _content;
-    private bool _committed;
 
     internal SnapshotWriter(IDisk disk, string temporary, string name, byte[] head)
     {
@@ -18,8 +17,16 @@ public sealed class SnapshotWriter : IDisposable
         _temporary = temporary;
         _name = name;
         _file = disk.Open(temporary);
-        _file.Write(0, head);
         _content = new BlockWriter(_file, head.Length);
+        try
+        {
+            _file.Write(0, head);
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
     }
 
     /// <summary>Takes the state, sequentially.</summary>
@@ -33,7 +40,6 @@ public sealed class SnapshotWriter : IDisposable
         _file.Sync();
         _disk.Rename(_temporary, _name);
         _disk.SyncDirectory();
-        _committed = true;
     }
 
     /// <inheritdoc/>
@@ -41,7 +47,7 @@ public sealed class SnapshotWriter : IDisposable
     {
         _content.Dispose();
         _file.Dispose();
-        if (!_committed && _disk.Exists(_temporary))
+        if (_disk.Exists(_temporary))
         {
             _disk.Delete(_temporary);
         }

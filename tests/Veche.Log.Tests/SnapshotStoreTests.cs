@@ -7,6 +7,14 @@ public sealed class SnapshotStoreTests
 {
     private static readonly SnapshotPoint Point = new(new LogPosition(9, 2), Members);
 
+    [Fact]
+    public void A_snapshot_whose_head_cannot_be_written_leaves_nothing()
+    {
+        var disk = new MemoryDisk { FreeBytes = 0 };
+        Assert.Throws<IOException>(() => SnapshotStore.Open(disk, Identity).Begin(Point));
+        Assert.Empty(disk.List());
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(1)]

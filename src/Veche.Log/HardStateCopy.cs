@@ -33,11 +33,10 @@ internal sealed class HardStateCopy : IDisposable
     /// <summary>Opens the copy beside a log that is whole, and makes it say what the log says.</summary>
     public static HardStateCopy Open(IDisk disk, LogIdentity identity, HardState state)
     {
-        bool isNew = !disk.Exists(FileName);
         IDiskFile file = disk.Open(FileName);
         try
         {
-            if (isNew || file.Length < Slots * SlotStride)
+            if (file.Length < Slots * SlotStride)
             {
                 file.Preallocate(Slots * SlotStride);
                 file.Sync();

@@ -53,6 +53,5 @@ public sealed partial class RaftCore
     internal bool HeardLeaderLately =>
         _options.CheckQuorum
         && _state is FollowerState { Leader.IsNone: false }
-        && _own.HeardLeaderNs != long.MinValue
         && _own.NowNs < _own.HeardLeaderNs + ElectionTimeoutNs;
 }

@@ -78,7 +78,7 @@ public sealed partial class RaftCore
     /// <summary>A lease may rest on this member's not voting, whatever it has heard of later terms since.</summary>
     private bool OwesLease =>
         _options.LeaseClockDriftBoundMs is not null
-        && (_own.NowNs < _startedNs + ElectionTimeoutNs || (_own.HeardLeaderNs != long.MinValue && _own.NowNs < _own.HeardLeaderNs + ElectionTimeoutNs));
+        && (_own.NowNs < _startedNs + ElectionTimeoutNs || _own.NowNs < _own.HeardLeaderNs + ElectionTimeoutNs);
 
     private void AnswerEarlierTerm(Message message)
     {

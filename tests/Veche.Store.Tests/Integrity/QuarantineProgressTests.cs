@@ -12,11 +12,11 @@ public sealed class QuarantineProgressTests
     [Fact]
     public void A_replaced_state_has_a_new_number_and_its_alarm_and_check_are_due_together()
     {
-        _quarantine.Enter("odd", doubtful: null, next: 71, 0);
+        _quarantine.Enter("odd", doubtful: null, next: 90, 0);
         _quarantine.Replaced(50, 0);
         List<QuarantineProposal> due = [];
         _quarantine.TakeDue(0, leads: false, due);
-        Assert.Equal((71UL, 50), (_quarantine.State, _quarantine.ReplacedAt));
+        Assert.Equal((90UL, 50), (_quarantine.State, _quarantine.ReplacedAt));
         Assert.Equal(["Check", "Quarantine"], due.Select(static proposal => proposal.Command.BodyCase.ToString()).Order(StringComparer.Ordinal));
     }
 

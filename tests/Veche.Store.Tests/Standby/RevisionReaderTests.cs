@@ -28,6 +28,15 @@ public sealed class RevisionReaderTests : IDisposable
         Assert.Equal(StandbyErrors.RevisionTooLarge(2, memory - 1), Assert.Throws<StoreException>(() => Count(maxMemoryBytes: memory - 1)).Error);
     }
 
+    [Fact]
+    public void A_record_beyond_the_limit_of_memory_is_not_parsed()
+    {
+        _source.Put("a", "1");
+        _home.Engine.Batch.Put(KeyLayout.WriteHistory(new byte[KeyLayout.MaxHistoryLength], new Revision(2, 0), tombstone: false), [0xFF]);
+        _home.Engine.Commit();
+        Assert.Throws<StoreException>(() => Count(maxMemoryBytes: 1));
+    }
+
     /// <summary>One transaction puts (+) and deletes (-) among the keys a to e. A range is shown as position:first-last/lease.</summary>
     [Theory]
     [InlineData("", 2, "-a -b -c -d", "2:c-d/0")]

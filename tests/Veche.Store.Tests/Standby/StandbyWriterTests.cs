@@ -90,7 +90,7 @@ public sealed class StandbyWriterTests
     public void Abandoned_fragments_are_deleted_and_are_no_part_of_the_next_command()
     {
         using StoreHarness store = _home.Open(StandbyOf(1));
-        Assert.All([0, 1, 2], index => Assert.Null(Do(store, new() { Fragment = new() { Index = index, Data = B("abandoned") } })));
+        Assert.All([0, 1, 2], index => Assert.Null(Do(store, new() { Fragment = new() { Index = index, Data = B("old") } })));
         ByteString whole = new StandbyCommand { SetStandby = new() { Standby = Remote(3) } }.ToByteString();
         Assert.Null(Do(store, new() { Fragment = new() { IsLast = true, Data = whole } }));
         Assert.Equal(StandbyOf(1).Knowing(Remote(3)), store.Store.Standby);

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Veche.Server.Auth;
+using Veche.Store;
 
 namespace Veche.Server.Tests.Auth;
 
@@ -28,5 +29,22 @@ public sealed class PasswordsTests
         ByteString changed = ByteString.FromBase64(await passwords.HashAsync("new", TestContext.Current.CancellationToken));
         Assert.True(await passwords.VerifyAsync("old", old, TestContext.Current.CancellationToken));
         Assert.False(await passwords.VerifyAsync("old", changed, TestContext.Current.CancellationToken));
+    }
+
+    [Fact]
+    public async Task At_most_4096_callers_wait_for_bcrypt_and_one_that_leaves_frees_its_place()
+    {
+        using var passwords = new Passwords(cost: 4, new SemaphoreSlim(0));
+        using var leaves = new CancellationTokenSource();
+        var gone = new CancellationToken(canceled: true);
+        Task[] waiting = [.. Enumerable.Range(0, 4095).Select(_ => passwords.HashAsync("waits", default))];
+        Task last = passwords.HashAsync("last", leaves.Token);
+        StoreException refused = await Assert.ThrowsAsync<StoreException>(() => passwords.HashAsync("refused", gone));
+        Assert.Equal(StoreErrorCode.ResourceExhausted, refused.Error.Code);
+
+        await leaves.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => last);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => passwords.HashAsync("admitted", gone));
+        Assert.DoesNotContain(waiting, static task => task.IsCompleted);
     }
 }

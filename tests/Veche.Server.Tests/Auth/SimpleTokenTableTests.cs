@@ -69,6 +69,28 @@ public sealed class SimpleTokenTableTests
         Assert.Equal((null, "alice"), (_tokens.Use("old.5"), _tokens.Use("new.7")));
     }
 
+    [Fact]
+    public void A_token_in_the_last_entry_of_the_old_log_is_not_good_again()
+    {
+        _tokens.TokenIssued("alice", "old.8", 8);
+        _tokens.Begin(new Raft.LogPosition(Index: 8, Term: 2));
+        Assert.Null(_tokens.Use("old.8"));
+    }
+
+    [Fact]
+    public void Expired_tokens_are_swept_once_in_each_time_to_live()
+    {
+        List<int> counts = [];
+        for (int i = 0; i < 5; i++)
+        {
+            _tokens.TokenIssued("alice", $"t.{i}", i);
+            counts.Add(_tokens.Count);
+            _clock.Pass(150);
+        }
+
+        Assert.Equal([1, 2, 2, 3, 2], counts);
+    }
+
     private sealed class Clock : TimeProvider
     {
         private long _seconds;

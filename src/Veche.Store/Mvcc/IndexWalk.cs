@@ -35,14 +35,13 @@ internal static class IndexWalk
 
             first.CopyTo(group);
             ReadOnlySpan<byte> userKey = key.AsSpan(0, KeyLayout.ReadIndexUserKey(first, key));
-            bool isBefore = userKey.SequenceCompareTo(range.Key.Span) < 0;
-            if (!isBefore && !range.IsBeforeEnd(userKey))
+            if (!range.IsBeforeEnd(userKey))
             {
                 break;
             }
 
             Revision? found = NewestOfGroup(iterator, group.AsSpan(0, first.Length), prefix, revision, out bool hasLater);
-            if (found is { } newest && !isBefore && !visit(userKey, newest, isCurrent: !hasLater))
+            if (found is { } newest && !visit(userKey, newest, isCurrent: !hasLater))
             {
                 return false;
             }

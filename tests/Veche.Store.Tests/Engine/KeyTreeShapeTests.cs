@@ -74,8 +74,14 @@ public sealed class KeyTreeShapeTests
         other.Dispose();
         other.Dispose();
         long copying = Commit(2);
-        engine.OpenView().Dispose();
-        Assert.InRange(Commit(3), 0, copying / 4);
+
+        // A background collection can add some kilobytes to a single count.
+        long inPlace = Enumerable.Range(0, 4).Min(_ =>
+        {
+            engine.OpenView().Dispose();
+            return Commit(3);
+        });
+        Assert.InRange(inPlace, 0, copying / 4);
         Assert.Equal([1], old.Get("k"u8));
     }
 

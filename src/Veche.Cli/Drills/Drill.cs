@@ -224,7 +224,8 @@ internal sealed class Drill(Recording recording, Connection connection, DrillSet
         int[] numbers = [.. victims.Select(victim => NumberOf(victim) ?? throw Stop("the members changed during the drill"))];
         Dictionary<string, string>[] variables = [.. victims.Select(victim => plan.VariablesOf(victim, victims, before))];
         string action = plan.Describe(victims);
-        string undo = plan.Fault == Fault.Transfer ? string.Empty : $". Undo that with {string.Join("; with ", variables.Select(FaultCommand.Show))}";
+        string undo = plan.Fault == Fault.Transfer ? string.Empty
+            : $". Run that fault's undo command with {string.Join("; with ", variables.Select(FaultCommand.Show))}";
         if (await turn.NoteAsync(action + undo).ConfigureAwait(false) is { } problem)
         {
             throw Stop($"{plan.Name}: the fault was not caused, since it could not be noted in the cluster: {problem}");

@@ -143,7 +143,7 @@ internal static class DrillCommand
     private static async Task<string[]> LookForOthersAsync(DrillLock turn, bool hasQuorum, Narrator narrator)
     {
         (string? holder, string[] leftovers) = await turn.LookAsync(hasQuorum).ConfigureAwait(false);
-        Array.ForEach(leftovers, leftover => narrator.Say($"warning{(holder is null ? null : ", unless it still runs")}: {leftover}"));
+        Array.ForEach(leftovers, leftover => narrator.Say($"warning{(holder is null ? null : " (ignore it while that drill still runs)")}: {leftover}"));
         return holder is null || !hasQuorum ? leftovers : throw DrillLock.Busy(holder);
     }
 

@@ -23,10 +23,12 @@ public sealed class AdministrationTests
         Assert.Empty(_leader.Hear().Administration);
     }
 
-    [Fact]
-    public void A_transfer_is_given_up_after_an_election_timeout()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_transfer_is_given_up_after_an_election_timeout(bool namesTarget)
     {
-        _leader.Step(new ReplicaInput.Transfer(7, Second));
+        _leader.Step(new ReplicaInput.Transfer(7, namesTarget ? Second : MemberId.None));
         AssertEnds(Refusal.TransferInProgress, _leader.TickAt(1000 * Ms));
     }
 

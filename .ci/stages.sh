@@ -164,7 +164,7 @@ stage_lab() { check_sum "the laboratory's results" eng/check-lab --binary "$vech
 stage mutations any "" "every bug of the mutation board is caught"
 stage_mutations() { check "every mutation is caught" eng/mutation-board; }
 
-stage fresh-mutants any "" "the tests catch at least half of a fresh sample of generated bugs"
+stage fresh-mutants any "" "the tests catch at least 90% of a fresh sample of generated bugs"
 stage_fresh_mutants() { check "enough mutants are caught" eng/mutants --seed $((first_fresh_seed % 1000000007 + 1)) --minutes 30 --min-percent 90; }
 
 stage formal root "" "the formal model, with and without each rule"

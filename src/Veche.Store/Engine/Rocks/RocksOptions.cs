@@ -28,8 +28,8 @@ internal sealed class RocksOptions : IDisposable
     private const uint BottommostDelaySeconds = 24 * 60 * 60;
 
     /// <summary>
-    /// Evicts the blocks of a file that a merge has replaced, however few of them are cached. By default they stay until the cache is full, so that even a small
-    /// store would come to take all of it.
+    /// Evicts the blocks of a file that a merge has replaced, however few of them are cached. By default they stay until the cache is full, so that even
+    /// a small store would come to take all of it.
     /// </summary>
     private const uint AlwaysUncache = 10_000;
 

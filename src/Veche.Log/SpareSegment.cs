@@ -97,6 +97,7 @@ internal sealed class SpareSegment(IDisk disk, long segmentBytes) : IDisposable
         }
 
         IDiskFile file = disk.Open(Segment.SpareName);
+        bool isAllocated = false;
         try
         {
             if (_skipsZeros)
@@ -107,15 +108,21 @@ internal sealed class SpareSegment(IDisk disk, long segmentBytes) : IDisposable
             {
                 file.Preallocate(length);
             }
+
+            isAllocated = true;
+            file.Sync();
+            return file;
         }
-        catch (IOException exception) when (exception is LogFullException || disk.FreeBytes < ReserveBytes)
+        catch (IOException exception) when (!isAllocated && (exception is LogFullException || disk.FreeBytes < ReserveBytes))
         {
             file.Dispose();
             disk.Delete(Segment.SpareName);
             return null;
         }
-
-        file.Sync();
-        return file;
+        catch
+        {
+            file.Dispose();
+            throw;
+        }
     }
 }

@@ -78,6 +78,15 @@ public sealed class SpareSegmentTests : IDisposable
     {
         FailAllocation(new IOException("Input/output error"), ReserveBytes);
         Assert.Throws<IOException>(_spare.Prepare);
+        Assert.Empty(_disk.OpenFiles);
+    }
+
+    [Fact]
+    public void A_failed_sync_reaches_the_caller_even_on_a_full_disk()
+    {
+        _disk.Fail($"sync {Spare}", static () => new LogFullException("Disk quota exceeded"));
+        Assert.Throws<LogFullException>(_spare.Prepare);
+        Assert.Empty(_disk.OpenFiles);
     }
 
     private void FailAllocation(IOException error, long freeBytes) => _disk.Fail($"preallocate {Spare}", () =>

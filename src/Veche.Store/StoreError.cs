@@ -129,7 +129,7 @@ public static class StoreErrors
     internal static StoreError AnswerTooLarge(long maxBytes) => new(
         StoreErrorCode.ResourceExhausted,
         FormattableString.Invariant($"veche: a response of this kind may have {maxBytes} bytes, and this one would have more; nothing has changed: ")
-        + "ask for less, set a limit, or raise --veche-client-memory-bytes at every member");
+        + "ask for less (read with a limit, delete in parts or without prev_kv), or raise --veche-client-memory-bytes at every member");
 
     /// <summary>The same, found only when the write was applied.</summary>
     internal static StoreError AnswerDropped(long revision) => new(

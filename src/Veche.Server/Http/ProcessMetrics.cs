@@ -9,12 +9,14 @@ namespace Veche.Server.Http;
 /// </summary>
 internal sealed class ProcessMetrics(MetricRegistry make)
 {
-    private const string OpenFiles = "/proc/self/fd";
     private const string Limits = "/proc/self/limits";
     private const string LimitOfOpenFiles = "Max open files";
 
     /// <summary>A member at rest has some 250 open, most of them parts of the program.</summary>
     private const int FilesBeside = 512;
+
+    /// <summary>Listing the links in <c>fd</c> takes system calls for each. Older kernels may deny <c>fdinfo</c> to a program with file capabilities.</summary>
+    private static readonly string OpenFiles = Environment.OSVersion.Version.Major >= 6 ? "/proc/self/fdinfo" : "/proc/self/fd";
 
     private readonly Gauge _memory = make.CreateGauge("process_resident_memory_bytes", "Bytes of memory that the process takes.");
     private readonly Gauge _open = make.CreateGauge("process_open_fds", "Files that are open.");
@@ -41,7 +43,6 @@ internal sealed class ProcessMetrics(MetricRegistry make)
         _workingSet.Set(_memory.Value);
         _virtual.Set(process.VirtualMemorySize64);
         _private.Set(process.PrivateMemorySize64);
-        _handles.Set(process.HandleCount);
         _threads.Set(process.Threads.Count);
         _heap.Set(GC.GetTotalMemory(forceFullCollection: false));
         for (int generation = 0; generation <= GC.MaxGeneration; generation++)
@@ -51,10 +52,12 @@ internal sealed class ProcessMetrics(MetricRegistry make)
 
         if (!OperatingSystem.IsLinux() || !Directory.Exists(OpenFiles))
         {
+            _handles.Set(process.HandleCount);
             return;
         }
 
         int open = Directory.EnumerateFileSystemEntries(OpenFiles).Count();
+        _handles.Set(open);
         _open.Set(open);
         _oldOpen.Set(open);
         if (MostOpenFiles() is { } most)
@@ -71,7 +74,8 @@ internal sealed class ProcessMetrics(MetricRegistry make)
     public static long? MostConnections() => MostOpenFiles() is { } most ? ConnectionsWithin(most) : null;
 
     /// <summary>The share of the allowed files that is open; 0 where that is not known.</summary>
-    public static double OpenFilesShare() => MostOpenFiles() is { } most ? Directory.EnumerateFileSystemEntries(OpenFiles).Count() / most : 0;
+    public static double OpenFilesShare() =>
+        MostOpenFiles() is { } most && Directory.Exists(OpenFiles) ? Directory.EnumerateFileSystemEntries(OpenFiles).Count() / most : 0;
 
     private static long ConnectionsWithin(double openFiles) => (long)Math.Max(openFiles / 4, Math.Min(openFiles * 3 / 4, openFiles - FilesBeside));
 

@@ -20,9 +20,10 @@ internal static class Until
         [CallerArgumentExpression(nameof(holds))] string condition = "", [CallerFilePath] string file = "", [CallerLineNumber] int line = 0)
     {
         using IDisposable waiting = TimeLimit.Report(() => $"waits at {Path.GetFileName(file)}:{line} until {condition}");
-        using var ticks = new PeriodicTimer(Interval);
         while (!await holds())
         {
+            // From the end of the check: one that takes longer than the interval would otherwise keep a core busy.
+            using var ticks = new PeriodicTimer(Interval);
             await ticks.WaitForNextTickAsync();
         }
     }

@@ -71,6 +71,7 @@ public sealed partial class DocsTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Each_command_of_the_concepts_shows_a_fault_and_its_cure()
     {
         string[] commands = [.. File.ReadLines(Path.Combine(Repository.Root, "docs", "concepts.md"))

@@ -12,22 +12,24 @@ public sealed class CorrectMachineTests
 {
     private const int FewSeeds = 10;
 
-    [Fact]
-    public void A_correct_machine_passes_through_every_kind_of_fault()
+    [Theory]
+    [InlineData(FewSeeds)]
+    [InlineData(50, Traits = ["Category", "Slow"])]
+    public void A_correct_machine_passes_through_every_kind_of_fault(int seeds)
     {
         SimulationSummary summary = OfWarehouse<Warehouse>()
             .Invariant("stock is never negative", static warehouse => warehouse.Stock.Values.All(static count => count >= 0))
             .Invariant("each restock counts once", static (warehouse, history) =>
                 history.Select(static applied => applied.Command).OfType<Restock>().Sum(static restock => restock.Count)
                 == warehouse.Stock.Values.Sum() + warehouse.Reservations.Sum(static reservation => reservation.Count) + warehouse.Shipped)
-            .Run(seeds: 50);
+            .Run(seeds);
 
         TestContext.Current.TestOutputHelper!.WriteLine($"{summary}");
-        Assert.Equal(50, summary.Clusters);
-        Assert.InRange(summary.Commands, 2_800, 3_000);
+        Assert.Equal(seeds, summary.Clusters);
+        Assert.InRange(summary.Commands, 56 * seeds, 60 * seeds);
         Assert.All(
             [summary.Duplicates, summary.Crashes, summary.Partitions, summary.MembershipChanges, summary.SnapshotsLoaded],
-            static count => Assert.True(count > 25));
+            count => Assert.True(count > seeds / 2));
         Assert.Empty(summary.UnsavedFields);
     }
 

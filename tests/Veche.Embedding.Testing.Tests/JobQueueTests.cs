@@ -6,8 +6,10 @@ namespace Veche.Samples.Jobs;
 /// <summary>The state machine of the job-queue sample, in the simulator.</summary>
 public sealed class JobQueueTests
 {
-    [Fact]
-    public void No_job_is_lost_added_twice_or_held_by_two_workers()
+    [Theory]
+    [InlineData(5)]
+    [InlineData(30, Traits = ["Category", "Slow"])]
+    public void No_job_is_lost_added_twice_or_held_by_two_workers(int seeds)
     {
         SimulationSummary summary = Simulator.For(static () => new JobQueue())
             .Commands(NextCommand)
@@ -16,7 +18,7 @@ public sealed class JobQueueTests
                     .Concat(queue.State.Jobs.Select(static job => job.Id)).Order()))
             .Invariant("a job is taken again only when its time is up", static (_, history) =>
                 history is not [.., { Command: TakeJob, Result: Job taken }] || IsFree(taken.Id, [.. history.SkipLast(1)], history[^1]))
-            .Run(seeds: 30);
+            .Run(seeds);
 
         Assert.True(summary.Duplicates > 0);
         Assert.Empty(summary.UnsavedFields);

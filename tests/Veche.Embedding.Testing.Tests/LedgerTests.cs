@@ -10,6 +10,7 @@ public sealed class LedgerTests
     private static readonly string[] Accounts = ["bank", "ann", "bob"];
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Every_transfer_counts_once_through_crashes_and_snapshots()
     {
         SimulationSummary summary = Simulator.For(static member => new Ledger(member.Directory))

@@ -6,6 +6,7 @@ namespace Veche.Exploration.Tests;
 public class SymmetryTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void As_many_states_as_there_are_classes_without_it()
     {
         Scenario scenario = ScenarioTests.Named("crash") with { Limits = new Dictionary<MoveKind, int> { [MoveKind.TimeOut] = 2, [MoveKind.Crash] = 1 } };

@@ -7,6 +7,7 @@ public sealed class IncidentTests
     public static TheoryData<string> Names => [.. IncidentCatalogue.All.Select(static incident => incident.Name)];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Names))]
     public void Happens_with_the_setting_that_caused_it_and_not_with_the_one_that_cures_it(string name)
     {

@@ -12,6 +12,7 @@ public sealed class LessonTests
     public static TheoryData<string> Names => [.. LessonCatalogue.All.Select(static lesson => lesson.Name)];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Names))]
     public void Happens_without_it_and_not_with_it(string name)
     {

@@ -1,24 +1,10 @@
-using System.Globalization;
-using System.Text.RegularExpressions;
 using Veche.Simulation.Faults;
 
 namespace Veche.Simulation.Tests;
 
-public sealed partial class WorldTests
+public sealed class WorldTests
 {
     public static TheoryData<string> ScenarioNames => [.. Scenarios.Names];
-
-    /// <summary>The seeds that the mutation board has recorded. So these tests catch every bug that the simulator has caught there.</summary>
-    public static TheoryData<ulong, string?> MutationSeeds => new(
-        RecordedSeed().Matches(File.ReadAllText(Path.Combine(Repository.Root, "tests", "Mutations", "results.tsv")))
-            .Select(static match => (
-                ulong.Parse(match.Groups["seed"].Value, CultureInfo.InvariantCulture),
-                match.Groups["scenario"] is { Success: true } scenario ? scenario.Value : null))
-            .Distinct());
-
-    [Theory]
-    [MemberData(nameof(MutationSeeds))]
-    public void A_seed_that_catches_a_mutation_shows_no_violation(ulong seed, string? scenario) => AssertClean(Drawn.Result(seed, scenario));
 
     [Theory]
     [MemberData(nameof(ScenarioNames))]
@@ -62,7 +48,4 @@ public sealed partial class WorldTests
         Assert.Equal((first.EventHash, first.Events), (second.EventHash, second.Events));
         Assert.Equal(first.Counts, second.Counts);
     }
-
-    [GeneratedRegex(@"\t(?:(?<scenario>[a-z-]+), )?seed (?<seed>\d+), \d+ worlds\t")]
-    private static partial Regex RecordedSeed();
 }

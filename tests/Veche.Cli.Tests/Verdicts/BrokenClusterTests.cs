@@ -3,7 +3,7 @@ using Veche.Cli.Tests.Client;
 namespace Veche.Cli.Tests.Verdicts;
 
 /// <summary>Every broken state against every tool, with and without TLS and users. The tools get one endpoint and find the other members there.</summary>
-public abstract class BrokenClusterTests(bool tls, bool users)
+public abstract class BrokenClusterTests(bool tls, bool users, bool onlyCertificates = false)
 {
     private const string Healthy = "3 of 3 healthy, quorum 2: 1 more may fail";
     private const string OneLost = "2 of 3 healthy, quorum 2: not one more may fail";
@@ -37,7 +37,7 @@ public abstract class BrokenClusterTests(bool tls, bool users)
     {
         await using BrokenCluster cluster = await BrokenCluster.StartAsync(tls, users);
         var tools = new Tools(cluster, users);
-        foreach (Row row in Table.Where(row => tls || !BrokenCluster.NeedsTls(row.State)))
+        foreach (Row row in Table.Where(row => BrokenCluster.NeedsTls(row.State) ? tls : !onlyCertificates))
         {
             await cluster.BreakAsync(row.State);
             bool answers = row.State is not (BrokenState.AllDown or BrokenState.ClientCertificateExpired);
@@ -93,11 +93,14 @@ public abstract class BrokenClusterTests(bool tls, bool users)
     [Trait("Category", "Slow")]
     public sealed class Plain() : BrokenClusterTests(tls: false, users: false);
 
-    [Trait("Category", "Slow")]
     public sealed class WithUsers() : BrokenClusterTests(tls: false, users: true);
 
     [Trait("Category", "Slow")]
     public sealed class WithTls() : BrokenClusterTests(tls: true, users: false);
 
+    [Trait("Category", "Slow")]
     public sealed class WithTlsAndUsers() : BrokenClusterTests(tls: true, users: true);
+
+    /// <summary>The states that <see cref="WithUsers"/> cannot have.</summary>
+    public sealed class Certificates() : BrokenClusterTests(tls: true, users: true, onlyCertificates: true);
 }

@@ -28,7 +28,7 @@ public sealed class ShortcutTests : IEventSink, IDisposable
     [Theory]
     [InlineData(1, 0)]
     [InlineData(2, 1000)]
-    [InlineData(3, 5000)]
+    [InlineData(3, 5000, Traits = ["Category", "Slow"])]
     [InlineData(4, 20_000)]
     public void Generated_requests_get_the_answers_of_a_plain_model(int seed, long maxHeldBytes)
     {

@@ -223,8 +223,7 @@ public sealed class RocksEngineTests : IDisposable
         {
             for (int revision = first; revision < end; revision++)
             {
-                byte[] value = new byte[8_000];
-                random.NextBytes(value);
+                byte[] value = StoreFiles.Noise(revision, 8_000);
                 foreach (string key in (string[])[$"{(char)KeyLayout.Current}{random.Next(900)}", $"{(char)KeyLayout.History}{revision:D9}"])
                 {
                     engine.Batch.Put(Bytes(key), now[key] = value);

@@ -245,11 +245,15 @@ def check_other_drills(site: Site) -> None:
     site.ask("del", "--prefix", "/veche-drill/2")
     result = result_of(drill)
     site.expect("keys that another client deletes are not lost", result, UNKNOWN, says(result, "not by the drill") and result["lostWrites"] == 0)
+    # The first endpoint's member stays dead, so the next drill needs a second one.
+    site.ask("move-leader", "m1")
+    site.flags[0] += f",https://{address_of(2)}:2379"
     drill = site.start_drill("failover --duration=1h")
     wait_for("the kill", lambda: not site.is_healthy(), 90)
     drill.kill()
     drill.communicate()
-    wait_for("the end of its lock", lambda: not says(site.drill("failover"), "another drill"), 90)
+    # Until the others have elected a leader, a drill is refused for that.
+    wait_for("the end of its lock", lambda: not re.search("another drill|needs a healthy quorum", str(site.drill("failover")["unknowns"])), 90)
     result = site.drill("failover")
     dead = re.findall(r"MEMBER_NAME=m(\d)", str(result["unknowns"]))
     site.start(int(dead[0]))

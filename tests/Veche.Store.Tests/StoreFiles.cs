@@ -47,15 +47,12 @@ internal static class StoreFiles
     {
         byte[] bytes = new byte[length];
 
-        // SplitMix64. A seeded Random makes one byte at a time, which takes longer than storing them.
-        ulong state = (ulong)seed << 32;
+        // A seeded Random makes one byte at a time, which takes longer than storing them.
+        var random = new Raft.SplitMix64((ulong)seed << 32);
         for (int at = 0; at < length; at += sizeof(ulong))
         {
-            ulong mixed = state += 0x9E3779B97F4A7C15;
-            mixed = (mixed ^ (mixed >> 30)) * 0xBF58476D1CE4E5B9;
-            mixed = (mixed ^ (mixed >> 27)) * 0x94D049BB133111EB;
-            mixed ^= mixed >> 31;
-            MemoryMarshal.AsBytes(new Span<ulong>(ref mixed))[..Math.Min(sizeof(ulong), length - at)].CopyTo(bytes.AsSpan(at));
+            ulong next = random.Next();
+            MemoryMarshal.AsBytes(new Span<ulong>(ref next))[..Math.Min(sizeof(ulong), length - at)].CopyTo(bytes.AsSpan(at));
         }
 
         return bytes;

@@ -282,6 +282,9 @@ stage_archive() { check_sum "archives" eng/check-archive --binary "$native"; }
 stage standby root "native-build" "two clusters: copy, switch over, fail over, and bad input"
 stage_standby() { check_sum "a standby" eng/check-standby --binary "$native" --logs "$results/standby"; }
 
+stage gray root "native-build" "what a slow, cut-off or restarting member costs etcd's Go client, beside etcd"
+stage_gray() { check_sum "gray failures" eng/check-gray --binary "$native" --logs "$results/gray"; }
+
 stage memory root "native-build etcd-tools" "a member and its standby in 256 MiB each: large reads, a deletion of everything, and a kill"
 stage_memory() { check_sum "bounded memory" eng/check-memory --binary "$native" --logs "$results/memory"; }
 

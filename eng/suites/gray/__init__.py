@@ -1,0 +1,1 @@
+"""Gray failures on real clusters of Veche and etcd: see eng/check-gray."""

@@ -6,6 +6,7 @@ using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Hosting;
 using Veche.Server.Auth;
+using Veche.Server.Direct;
 using Veche.Server.Leases;
 using Veche.Server.Services;
 using Veche.Store.Auth;
@@ -22,6 +23,9 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
     /// <summary>Time to live of a lease that is made for a caller who brings none, as etcd has it.</summary>
     private const long DefaultTtlSeconds = 60;
 
+    /// <summary>Marks a call whose lease this member has granted. The mark outlives a retry of the call after a change of users.</summary>
+    private static readonly object OwnsLease = new();
+
     /// <summary>The place of a contender.</summary>
     /// <param name="Key">Its key.</param>
     /// <param name="Revision">When it was created.</param>
@@ -37,6 +41,7 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
         if (lease == 0)
         {
             lease = (await leases.LeaseGrant(new LeaseGrantRequest { TTL = DefaultTtlSeconds }, context).ConfigureAwait(false)).ID;
+            context.UserState[OwnsLease] = true;
         }
 
         ByteString key = ByteString.CopyFrom(
@@ -56,12 +61,13 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
     }
 
     /// <summary>
-    /// Waits until nobody is before a place, and keeps its lease alive meanwhile. When the caller is gone or the member stops, the place is given up.
+    /// Waits until no contender is before a place. When the caller is gone or the member stops, the place is given up. Only a lease that this member has
+    /// granted for the call is renewed meanwhile: renewing the caller's would keep the other keys and locks of a process that hangs.
     /// </summary>
     public async Task<ResponseHeader> WaitForTurnAsync(ByteString name, Place place, ServerCallContext context)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
-        Task alive = KeepAliveAsync(place.Lease, ended.Token);
+        Task alive = context.Noted(OwnsLease) is null ? Task.CompletedTask : KeepAliveAsync(place.Lease, ended.Token);
         try
         {
             while (true)

@@ -126,7 +126,7 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
     }
 
     /// <summary>True once the lease was renewed: before, its time has not even begun.</summary>
-    public bool IsRenewed(long lease) => _lessor.RemainingSeconds(lease, 0) != TtlSeconds;
+    public bool IsRenewed(long lease, long ttlSeconds = TtlSeconds) => _lessor.RemainingSeconds(lease, 0) != ttlSeconds;
 
     private MemberStatus CurrentStatus => new()
     {

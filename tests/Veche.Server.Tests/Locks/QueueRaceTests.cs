@@ -107,12 +107,22 @@ public sealed class QueueRaceTests : IDisposable
     }
 
     [Fact]
-    public async Task The_lease_of_a_waiter_is_kept_alive()
+    public async Task The_lease_that_is_granted_for_a_waiter_is_kept_alive()
     {
-        Task waiting = LockAsync(2);
-        Assert.True(_member.IsRenewed(2));
+        Task<CampaignResponse> waiting = _elections.Campaign(new CampaignRequest { Name = B("l") }, Context());
+        Delete(1);
+        Assert.True(_member.IsRenewed((await waiting).Leader.Lease, ttlSeconds: 60));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_lease_that_a_waiter_brings_is_not_renewed(bool campaigns)
+    {
+        Task waiting = campaigns ? _elections.Campaign(new CampaignRequest { Name = B("l"), Lease = 2 }, Context()) : LockAsync(2);
         Delete(1);
         await waiting;
+        Assert.False(_member.IsRenewed(2));
     }
 
     [Fact]

@@ -108,11 +108,12 @@ internal static class SnapshotCommand
                     static (member, options) => new Maintenance.MaintenanceClient(member).StatusAsync(new StatusRequest(), options),
                     Need.Root,
                     cancellationToken).ConfigureAwait(false);
-                await SaveAsync(context.Connection, path, cancellationToken).ConfigureAwait(false);
-                if (status.Leader == 0)
+                Metadata trailers = await SaveAsync(context.Connection, path, cancellationToken).ConfigureAwait(false);
+                if (status.Leader == 0 || trailers.Get(MetadataNames.Warning) is not null)
                 {
+                    string why = status.Leader == 0 ? "knows no leader" : "could not catch up with a quorum";
                     await context.Error.WriteLineAsync(
-                        $"veche: warning: {context.Connection.Endpoint} knows no leader, so the snapshot may lack the latest writes").ConfigureAwait(false);
+                        $"veche: warning: {context.Connection.Endpoint} {why}, so the snapshot may lack the latest writes").ConfigureAwait(false);
                 }
             }
             catch (RpcException exception)
@@ -136,7 +137,7 @@ internal static class SnapshotCommand
         });
     }
 
-    private static async Task SaveAsync(Connection connection, string path, CancellationToken cancellationToken)
+    private static async Task<Metadata> SaveAsync(Connection connection, string path, CancellationToken cancellationToken)
     {
         (CallInvoker member, CallOptions options) = await connection.StreamAsync(cancellationToken).ConfigureAwait(false);
         using AsyncServerStreamingCall<SnapshotResponse> call = new Maintenance.MaintenanceClient(member).Snapshot(new SnapshotRequest(), options);
@@ -150,6 +151,7 @@ internal static class SnapshotCommand
 
         BackupFile.Open(file.Stream, checkHash: true);
         file.Commit();
+        return call.GetTrailers();
     }
 
     private static Command CreateStatus()

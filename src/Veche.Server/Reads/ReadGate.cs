@@ -70,6 +70,12 @@ internal sealed class ReadGate(MemberContext member, ReadConfirmation confirmati
         }
     }
 
+    /// <summary>
+    /// Waits briefly for a revision that the client may have seen at another member. False when this member still lacks it, and cannot tell whether it exists.
+    /// </summary>
+    public ValueTask<bool> AwaitRevisionAsync(long revision, ServerCallContext context) =>
+        revision <= 0 || revision <= member.Store.CurrentRevision ? new(true) : new(CatchUpAsync(revision, context.CancellationToken));
+
     /// <summary>Refuses while the cluster copies its source, or has been superseded.</summary>
     public void ThrowIfKeysAreHidden()
     {
@@ -209,6 +215,22 @@ internal sealed class ReadGate(MemberContext member, ReadConfirmation confirmati
         !concern.Degrades ? TimeSpan.FromMilliseconds(2 * member.Options.ElectionTimeoutMs)
         : member.Host.Status.Leader.IsNone ? TimeSpan.Zero
         : TimeSpan.FromMilliseconds(member.Options.ElectionTimeoutMs);
+
+    /// <summary>The barrier ends the wait for a revision that no member has.</summary>
+    private async Task<bool> CatchUpAsync(long revision, CancellationToken cancellationToken)
+    {
+        if (member.Host.Status.Leader.IsNone)
+        {
+            return false;
+        }
+
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task shown = waiters.WaitAsync(new CausalToken(member.Identity.ClusterId, revision, 0, 0), ended.Token);
+        Task<bool> confirmed = confirmation.TryConfirmAsync(TimeSpan.FromMilliseconds(member.Options.ElectionTimeoutMs), ended.Token);
+        await Task.WhenAny(shown, confirmed).ConfigureAwait(false);
+        await ended.CancelAsync().ConfigureAwait(false);
+        return shown.IsCompletedSuccessfully || await confirmed.ConfigureAwait(false);
+    }
 
     private async Task AwaitAsync(string text, ServerCallContext context)
     {

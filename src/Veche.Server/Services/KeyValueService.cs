@@ -42,9 +42,11 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
         long arrived = Stopwatch.GetTimestamp();
         long started = arrived;
         bool succeeded = false;
+        bool hasCaughtUp = true;
         try
         {
             pass = await reads.AdmitAsync(request, context).ConfigureAwait(false);
+            hasCaughtUp = await reads.AwaitRevisionAsync(request.Revision, context).ConfigureAwait(false);
             started = Stopwatch.GetTimestamp();
             response = await ReadWithinAsync(maxBytes, request, call, context).ConfigureAwait(false);
             response ??= await AnswerLargeAsync(request, call!, pass, context).ConfigureAwait(false);
@@ -54,7 +56,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
         catch (StoreException exception)
         {
             member.Meters.RangeFailed.Observe(Stopwatch.GetElapsedTime(started).TotalSeconds);
-            throw Errors.Of(exception.Error);
+            throw ReadFailure(exception.Error, hasCaughtUp);
         }
         finally
         {
@@ -117,6 +119,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
             Refuse(member.Standby.IsPrimary ? null : StandbyErrors.NotPrimary);
         }
 
+        bool hasCaughtUp = await reads.AwaitRevisionAsync(request.Revision, context).ConfigureAwait(false);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
         CallMemory? call = CallMemory.Of(context);
         try
@@ -141,7 +144,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
         }
         catch (StoreException exception)
         {
-            throw Errors.Of(exception.Error);
+            throw ReadFailure(exception.Error, hasCaughtUp);
         }
         catch (OperationCanceledException)
         {
@@ -203,6 +206,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
     private async Task<TxnResponse> ReadAsync(TxnRequest request, ServerCallContext context)
     {
         ReadGate.Pass pass = await reads.AdmitAsync(request, RequestValidator.IsSerializable(request), context).ConfigureAwait(false);
+        bool hasCaughtUp = await reads.AwaitRevisionAsync(MaxRevisionOf(request), context).ConfigureAwait(false);
         TxnResponse? response;
         long started = Stopwatch.GetTimestamp();
         bool succeeded = false;
@@ -229,7 +233,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
         }
         catch (StoreException exception)
         {
-            throw Errors.Of(exception.Error);
+            throw ReadFailure(exception.Error, hasCaughtUp);
         }
         finally
         {
@@ -244,6 +248,22 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
         member.Complete(response.Header);
         reads.Say(pass, response.Header, context);
         return response;
+    }
+
+    /// <summary>Clients give up on a future revision, and retry Unavailable at another member.</summary>
+    private static RpcException ReadFailure(StoreError error, bool hasCaughtUp) => error == StoreErrors.FutureRevision && !hasCaughtUp
+        ? Errors.NotYet("this member lacks the required revision, and may be behind; ask another member, or retry later")
+        : Errors.Of(error);
+
+    private static long MaxRevisionOf(TxnRequest request)
+    {
+        long revision = 0;
+        foreach (RequestOp operation in request.Success.Concat(request.Failure))
+        {
+            revision = Math.Max(revision, operation.RequestTxn is { } nested ? MaxRevisionOf(nested) : operation.RequestRange.Revision);
+        }
+
+        return revision;
     }
 
     private static void Refuse(StoreError? error)

@@ -22,6 +22,9 @@ internal sealed class MaintenanceService(
     /// <summary>What etcd calls the compacted revision of a store that never was.</summary>
     private const long NeverCompacted = -1;
 
+    /// <summary>How long a snapshot waits for a quorum. Clients allow 5 seconds for its first piece, whatever the election timeout is.</summary>
+    private static readonly TimeSpan MaxSnapshotWait = TimeSpan.FromSeconds(3);
+
     public override Task<StatusResponse> Status(StatusRequest request, ServerCallContext context)
     {
         MemberStatus status = member.Host.Status;
@@ -151,6 +154,12 @@ internal sealed class MaintenanceService(
 
     public override async Task Snapshot(SnapshotRequest request, IServerStreamWriter<SnapshotResponse> responseStream, ServerCallContext context)
     {
+        // Even the leader may lack an acknowledged write: a follower can commit before it. Without a quorum, the data must still be saved.
+        if (member.Host.Status.Leader.IsNone || !await confirmation.TryConfirmAsync(MaxSnapshotWait, context.CancellationToken).ConfigureAwait(false))
+        {
+            context.Say(MetadataNames.Warning, "no quorum has confirmed this member's state, so the snapshot may lack the latest writes");
+        }
+
         using IDisposable timer = member.Meters.Snapshot.NewTimer();
         using StoreBackup backup = OpenBackup();
         RefuseUnlessAdministrator(context);

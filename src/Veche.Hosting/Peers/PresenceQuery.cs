@@ -24,7 +24,7 @@ public static class PresenceQuery
 
     /// <summary>
     /// Asks where the member itself is known to be, and asks the others whether they are connected with one of its id. While they are, waits until that
-    /// connection ends or something comes over it.
+    /// connection ends, for 8 seconds at most.
     /// </summary>
     /// <param name="self">The member that is about to start. It must not listen yet.</param>
     /// <param name="clusterId">Its cluster.</param>
@@ -53,7 +53,7 @@ public static class PresenceQuery
             .. others.Select(other => IsConnectedWithAsync(dialer, other.Key, other.Value, found.Token))
         ];
 
-        // In this order, since its own address is the best evidence. A follower that has a connection from it may hear nothing on it for seconds.
+        // In this order, since its own address is the best evidence. A connection from it proves something only after seconds.
         foreach (Task<string?> answer in asking)
         {
             if (await answer.ConfigureAwait(false) is { } evidence)
@@ -74,19 +74,29 @@ public static class PresenceQuery
     private static async Task<string?> IsConnectedWithAsync(PeerDialer dialer, MemberId other, DnsEndPoint address, CancellationToken cancellationToken)
     {
         long startedNs = dialer.Clock.NowNs;
-        long? first = null;
-        while (await AskAsync(dialer, other, address, cancellationToken).ConfigureAwait(false) is { Received: >= 0 and long received })
+        string evidence = $"it is connected with member {other} at {SocketFileEndPoint.NameOf(address)}";
+        long before = long.MaxValue;
+        bool hasSent = false;
+        while (await AskAsync(dialer, other, address, cancellationToken).ConfigureAwait(false) is { Received: long received })
         {
-            first ??= received;
-            if (received != first || dialer.Clock.NowNs - startedNs > GoneAfter.TotalNanoseconds)
+            if (received < 0)
             {
-                return $"it is connected with member {other} at {SocketFileEndPoint.NameOf(address)}";
+                return null;
             }
 
+            // Traffic is no proof: the kernel delivers what a killed process had queued, and only then closes its connection.
+            if (dialer.Clock.NowNs - startedNs > GoneAfter.TotalNanoseconds)
+            {
+                return evidence;
+            }
+
+            hasSent |= received > before;
+            before = received;
             await Pause.ForAsync(Interval, cancellationToken).ConfigureAwait(false);
         }
 
-        return null;
+        // The other member no longer answers, so a connection that was in use may still be.
+        return hasSent ? evidence : null;
     }
 
     /// <summary>Null when nobody answers there, or somebody who does not know the question.</summary>

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Veche.Hosting;
 using Veche.Raft;
 using Veche.Replica;
 
@@ -26,7 +27,8 @@ internal sealed class ReplicaHealthCheck(IReplicaHealth replica) : IHealthCheck
         { Agreement.NoMajority: { } noMajority } => $"No state can be trusted: {noMajority}.",
         { Status.Leader.IsNone: true } => "No leader is known: fewer than a majority of the members reach each other, or an election is under way.",
         { Status.Trust: StateTrust.Reseeding } => "The state is damaged and is being replaced by that of another member.",
-        { Status.Ailments: not Ailments.None and var ailments } => $"{ailments} makes no progress.",
+        { Status.Ailments: not Ailments.None and var ailments } =>
+            ailments.WhatIsSlow() is { } slow ? $"The member is unhealthy: {slow}." : $"{ailments} makes no progress.",
         { HasCaughtUp: false } => "The member has not caught up with the leader since its start.",
         { Agreement.IsPending: true } => "The state has not been compared with the other members' yet.",
         _ => null,

@@ -18,6 +18,9 @@ internal static class Checkup
     /// <summary>As in the alerts VecheFollowerLagging and VecheFollowerFarBehind.</summary>
     private const double MaxLagSeconds = 10, CriticalLagSeconds = 60;
 
+    /// <summary>The default heartbeat interval.</summary>
+    private const double MaxRoundTripSeconds = 0.1;
+
     /// <summary>Every check, in the order in which a person should read them.</summary>
     public static IReadOnlyList<Finding> Of(Patient patient)
     {
@@ -51,6 +54,8 @@ internal static class Checkup
             : unhealthy.Any(static status => status.AuthFailure is not null) ? "a member that refuses the user may be cut off, and have old passwords"
             : HasAutopilot(patient) && unhealthy.Any(static status => status.Response is null) ? "start those that are down, and see the line on autopilot"
             : unhealthy.Any(static status => status.Response is null) ? "start those that are down; `veche member replace` replaces one that is lost"
+            : unhealthy.Any(static status => status.WhatIsSlow is not null || status.ConfirmationTimedOut)
+                ? "see the lines on round trips, disk latency and replication"
             : unhealthy.Any(static status => !status.TakesPart) ? "they run, but reach too few other members: check the network between the peer URLs"
             : "docs/runbooks.md has a section for each cause";
         string who = string.Join(", ", unhealthy.Select(static status => $"{status.Name} ({status.Problem})"));
@@ -274,22 +279,33 @@ internal static class Checkup
 
     private static Finding RoundTrips(Patient patient)
     {
-        double? slowest = Slowest(patient, "etcd_network_peer_round_trip_time_seconds");
+        const string Histogram = "etcd_network_peer_round_trip_time_seconds";
+        if (Ailing(patient, "links") is { Length: > 0 } ailing)
+        {
+            return new Finding("round trips", Verdict.Wrong, $"the links of {ailing} are slow", "check the network there");
+        }
+
+        double? slowest = Slowest(patient, Histogram);
+        string slowLinks = string.Concat(
+            from member in patient.Answering
+            from peer in patient.Members
+            where member.Metrics?.Quantile(Histogram, 0.99, $"To=\"{peer.Status.MemberId:x}\"") > MaxRoundTripSeconds
+            select $", slow from {member.Name} to {peer.Name}");
         return slowest is null ? new Finding("round trips", Verdict.Unknown, patient.Members.Count == 1 ? "there is one member" : "not measured yet")
-            : slowest > 0.1 ? new Finding(
+            : slowest > MaxRoundTripSeconds ? new Finding(
                 "round trips",
                 Verdict.Look,
-                $"p99 between members is {Seconds(slowest.Value)}",
-                "set --heartbeat-interval to at least that, and --election-timeout to ten times as much")
+                $"p99 between members is {Seconds(slowest.Value)}{slowLinks}",
+                "check the network; if the distance explains it, set --heartbeat-interval to at least that, and --election-timeout to ten times as much")
             : new Finding("round trips", Verdict.Fine, $"p99 between members is at most {Seconds(slowest.Value)}");
     }
 
     private static Finding DiskLatency(Patient patient)
     {
         // A sync is counted only when it ends.
-        if (patient.Answering.FirstOrDefault(static member => member.Status.More?.Ailments.Contains("disk") == true) is { } stalled)
+        if (Ailing(patient, "disk") is { Length: > 0 } ailing)
         {
-            return new Finding("disk latency", Verdict.Wrong, $"the disk of {stalled.Name} makes no progress", "see docs/runbooks.md#a-disk-is-slow");
+            return new Finding("disk latency", Verdict.Wrong, $"the disk of {ailing} is slow or stalled", "see docs/runbooks.md#a-disk-is-slow");
         }
 
         MemberExam? worst = patient.Answering.MaxBy(static member => member.Metrics?.Quantile("etcd_disk_wal_fsync_duration_seconds", 0.99));
@@ -387,6 +403,9 @@ internal static class Checkup
         patient.Answering.Any(member => member.Metrics?.Sum(metric) is not null)
             ? new Finding(subject, Verdict.Fine, why)
             : new Finding(subject, Verdict.Unknown, "no member serves its metrics", MetricsAdvice);
+
+    private static string Ailing(Patient patient, string ailment) =>
+        string.Join(" and ", patient.Answering.Where(member => member.Status.More?.Ailments.Contains(ailment) == true).Select(static member => member.Name));
 
     private static string[] Named(Patient patient, Func<Metrics, bool> isSo) =>
         [.. patient.Answering.Where(member => member.Metrics is { } metrics && isSo(metrics)).Select(static member => member.Name)];

@@ -50,9 +50,11 @@ internal sealed class Metrics
     /// </summary>
     /// <param name="name">Without <c>_bucket</c>.</param>
     /// <param name="share">0.99 for the slowest in a hundred.</param>
-    public double? Quantile(string name, double share)
+    /// <param name="label">Only the series that have it, such as <c>To="b"</c>.</param>
+    public double? Quantile(string name, double share, string label = "")
     {
         (double Bound, double Count)[] buckets = [.. Of(name + "_bucket")
+            .Where(sample => sample.Labels.Contains(label, StringComparison.Ordinal))
             .GroupBy(static sample => BoundOf(sample.Labels), static sample => sample.Value)
             .Select(static bucket => (bucket.Key, bucket.Sum()))
             .OrderBy(static bucket => bucket.Key)];

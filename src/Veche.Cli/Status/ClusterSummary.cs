@@ -29,6 +29,8 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
         (bool hasQuorum, string verdict) =
             !seesQuorum && voters.Any(static status => status is { IsConfirmed: true, IsHealthy: true })
                 ? (true, "a quorum confirms reads, but too few members answer from here to know how many more may fail")
+            : !seesQuorum && SlowLeader(voters, commit) is { } leader
+                ? (false, $"a quorum names {leader.Name} as leader, but reads time out: the cluster is slow, or has only just lost its quorum")
             : !seesQuorum ? (false, "no quorum, writes and linearizable reads stop")
             : healthy < commit || voters.Any(static status => status is { IsLeader: true, More.Condition.Length: > 0 }) ? (false, WhatIsWrong(voters))
             : healthy < elect ? (true, "writes continue only while this leader lives: no other member can be elected")
@@ -85,6 +87,13 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
         return versions.Length < 2 ? null
             : string.Join(", ", versions.Select(static version => $"{string.Join(" and ", version.Select(static status => status.Name))} on {version.Key}"))
                 + ": the cluster speaks the lowest version until the last member is updated";
+    }
+
+    /// <summary>A leader without a quorum steps down within two election timeouts, and reads are then refused.</summary>
+    private static EndpointStatus? SlowLeader(EndpointStatus[] voters, int quorum)
+    {
+        EndpointStatus[] following = [.. voters.Where(static status => status.TakesPart || status.ConfirmationTimedOut)];
+        return Array.Find(following, leader => leader.IsLeader && following.Count(status => status.Response!.Leader == leader.MemberId) >= quorum);
     }
 
     private static bool IsElectable(EndpointStatus voter, EndpointStatus[] members) => !members

@@ -2,6 +2,7 @@ using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Members;
 using Veche.Api.Replication;
+using Veche.Hosting;
 
 namespace Veche.Cli.Status;
 
@@ -25,6 +26,12 @@ internal sealed record EndpointStatus(string Endpoint, StatusResponse? Response,
     /// <summary>Why it could not serve one although it names a leader. A member that is cut off believes in its leader for an election timeout.</summary>
     public string? ConfirmationError { get; init; }
 
+    /// <summary>That read was not refused, but took too long.</summary>
+    public bool ConfirmationTimedOut { get; init; }
+
+    /// <summary>Which of its disk, its state machine and its links it finds slow; null when none.</summary>
+    public string? WhatIsSlow => AilmentText.WhatIsSlow(More?.Ailments ?? []);
+
     /// <summary>No endpoint has given a member list, so there may be members that were not asked.</summary>
     public bool MembersAreUnknown { get; init; }
 
@@ -39,12 +46,11 @@ internal sealed record EndpointStatus(string Endpoint, StatusResponse? Response,
     public string? Problem => Response switch
     {
         null => Error ?? "unreachable",
-        _ when More is { Condition.Length: > 0 } => More.Condition,
+        _ when More is { Condition.Length: > 0 } => WhatIsSlow is { } slow ? $"{slow}; {More.Condition}" : More.Condition,
         { Errors: [string first, ..] } => first,
         { Leader: 0 } => "no leader",
-        _ when ConfirmationError is not null => $"its leader does not confirm a read: {ConfirmationError}",
-        _ when More?.Ailments.Contains("disk") == true => "its disk makes no progress",
-        _ when More?.Ailments.Contains("apply") == true => "it does not keep up with applying entries",
+        _ when WhatIsSlow is { } slow => slow,
+        _ when ConfirmationError is not null => $"it serves no linearizable read: {ConfirmationError}",
         _ => InvalidCertificate?.Problem,
     };
 

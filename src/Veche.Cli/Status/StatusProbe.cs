@@ -227,7 +227,8 @@ internal sealed class StatusProbe(ConnectionSettings settings, bool confirmsLead
     /// <summary>A linearizable member list needs no permission, and no default read concern weakens it. Learners do not serve it.</summary>
     private async Task<EndpointStatus> ConfirmAsync(EndpointStatus status, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        if (!confirmsLeader || status is not { Response: { Leader: not 0, IsLearner: false, Errors.Count: 0 }, More: null or { Condition.Length: 0 } })
+        if (!confirmsLeader
+            || status is not { Response: { Leader: not 0, IsLearner: false, Errors.Count: 0 }, WhatIsSlow: null, More: null or { Condition.Length: 0 } })
         {
             return status;
         }
@@ -246,7 +247,8 @@ internal sealed class StatusProbe(ConnectionSettings settings, bool confirmsLead
         catch (RpcException exception)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            return status with { ConfirmationError = CallFailure.Describe(exception, settings) };
+            bool timedOut = exception.StatusCode == StatusCode.DeadlineExceeded || exception.Status.Detail.Contains("timed out", StringComparison.Ordinal);
+            return status with { ConfirmationError = CallFailure.Describe(exception, settings), ConfirmationTimedOut = timedOut };
         }
     }
 }

@@ -150,9 +150,7 @@ internal sealed class MemberSamples(MemberContext member, ArchiveWriter? archive
         member.Guard.Reason is { } reason ? $"in quarantine while its data is replaced: {reason}"
         : status.IsRecovering ? "its log was damaged, and is being repaired from the other members"
         : !member.Host.HasRoom ? "its disk is full, so it refuses writes"
-        : LeaderCondition.Of(member) is { } condition ? condition
-        : status.Ailments.HasFlag(Ailments.Disk) ? "its disk is stalled"
-        : status.Ailments.HasFlag(Ailments.Apply) ? "it does not keep up with applying committed entries"
+        : (status.Ailments.WhatIsSlow() ?? LeaderCondition.Of(member)) is { } condition ? condition
         : status.Ailments.HasFlag(Ailments.Loop) ? "it gets too little CPU time"
         : null;
 }

@@ -101,7 +101,7 @@ internal static class HttpEndpoints
             return "RAFT NO LEADER";
         }
 
-        if (LeaderCondition.Of(member) is { } condition)
+        if (LeaderCondition.WhyNoProgress(member) is { } condition)
         {
             // A read needs no more than heartbeats, and those wait for no disk.
             return condition;

@@ -30,7 +30,8 @@ internal static class Probes
     ];
 
     /// <summary>Part of <c>linearizable_read</c>, and not in the list of all: etcd has no such check.</summary>
-    private static readonly (string Name, Check Run) Progress = ("progress", static (member, _, _, _) => Task.FromResult(LeaderCondition.Of(member)));
+    private static readonly (string Name, Check Run) Progress =
+        ("progress", static (member, _, _, _) => Task.FromResult(LeaderCondition.WhyNoProgress(member)));
 
     /// <summary>Not in the list of all, because a standby is ready. For a load balancer in front of two sites.</summary>
     private static readonly (string Name, Check Run) Primary = ("primary", IsPrimaryAsync);
@@ -131,7 +132,7 @@ internal static class Probes
     private static async Task<string?> ReadConfirmedAsync(
         MemberContext member, MemberDirectory directory, ReadConfirmation confirmation, CancellationToken cancellationToken)
     {
-        if (!member.Host.Status.Leader.IsNone && LeaderCondition.Of(member) is { } condition)
+        if (!member.Host.Status.Leader.IsNone && LeaderCondition.WhyNoProgress(member) is { } condition)
         {
             return condition;
         }

@@ -15,12 +15,22 @@ internal static class LeaderCondition
             member.Options.LeaderStallMs is > 0 and int bound ? bound : 4 * member.Options.ElectionTimeoutMs,
             member.Clock.NowNs);
 
+    /// <summary>A follower that is slow itself cannot judge its leader.</summary>
     public static string? Of(MemberStatus status, MemberId self, int boundMs, long nowNs) =>
         status.Leader.IsNone ? Fork(status) ?? NoLeader(status.Configuration, self)
-        : Seconds(status.UncommittedSinceNs, boundMs, nowNs) is { } uncommitted ? $"member {status.Leader} leads, but has committed nothing for {uncommitted} s: {status.LastIndex - status.CommitIndex} entries wait for the disks of a quorum"
+        : status.Leader != self && status.Ailments.WhatIsSlow() is not null ? null
+        : Seconds(status.UncommittedSinceNs, boundMs, nowNs) is { } uncommitted ? Uncommitted(status, self, uncommitted)
         : Seconds(status.UnappliedSinceNs, boundMs, nowNs) is { } unapplied
             ? $"nothing has been applied for {unapplied} s: {status.CommitIndex - status.AppliedIndex} committed entries wait for the state machine"
         : null;
+
+    /// <summary>For health checks: what is slow at this member, or else the leader's condition.</summary>
+    public static string? WhyNoProgress(MemberContext member) =>
+        member.Host.Status.Ailments.WhatIsSlow() is { } slow ? $"member {member.Identity.Self} is unhealthy: {slow}" : Of(member);
+
+    private static string Uncommitted(MemberStatus status, MemberId self, string seconds) => status.Leader == self
+        ? $"member {self} leads, but has committed nothing for {seconds} s: {status.LastIndex - status.CommitIndex} entries wait for the disks of a quorum"
+        : $"this member has seen no commit for {seconds} s: its own disk or its link to leader {status.Leader} is slow, or the disks of a quorum are";
 
     private static string? Fork(MemberStatus status) =>
         status.ForkedLeader.IsNone ? null : $"no leader: member {status.ForkedLeader} leads another history. See docs/runbooks.md#two-histories";

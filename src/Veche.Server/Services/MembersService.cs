@@ -144,9 +144,7 @@ internal sealed class MembersService(
         MemberHistory.Describe(member, reply);
         DescribeLinks(configuration, reply);
         MemberExposure.Describe(member.Options, reply);
-        reply.Ailments.AddRange(Enum.GetValues<Ailments>()
-            .Where(ailment => ailment != Ailments.None && status.Ailments.HasFlag(ailment))
-            .Select(static ailment => ailment.ToString().ToLowerInvariant()));
+        reply.Ailments.AddRange(status.Ailments.Names());
         foreach (Api.Member known in directory.List())
         {
             var id = new MemberId(known.ID);

@@ -92,7 +92,9 @@ export function headline(history) {
   const inState = state => members.filter(member => healthOf(history, member)[0] === state);
   if (!reachesQuorum(history)) return ["bad", `No quorum: ${nameOfSelf(history)} reaches too few members to write`];
   if (!history.leader) return ["bad", `No leader at ${nameOfSelf(history)}: it cannot write`];
-  if (history.cluster.condition) return ["bad", `${history.leader.name} leads, but writes are stalled`];
+  // A follower's condition may be its own fault.
+  const leaderIsWell = history.leader !== history.self && history.leader.now && !history.leader.now.trouble;
+  if (history.cluster.condition && !leaderIsWell) return ["bad", `${history.leader.name} leads, but writes are stalled`];
   if (history.alarms.some(alarm => alarm.kind === "NOSPACE")) return ["bad", "The quota is used up: only reads and deletes work"];
   if (history.alarms.length > 0) return ["bad", "Data differs between members"];
   if (history.cluster.role_problem) return [clusterRoleOf(history) === "copying" ? "warn" : "bad", roleTrouble[clusterRoleOf(history)]];

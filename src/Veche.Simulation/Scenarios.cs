@@ -28,6 +28,7 @@ public static class Scenarios
             "an application's state machine gets new code while a member's state rots, and then all disks fill up", Embedded.EmbeddedScenario.Shape),
         [Embedded.ExceptionScenario.Name] = (
             "an application's handlers throw at all members or at some, and each start verifies its replay", Embedded.ExceptionScenario.Shape),
+        [Gray.GrayScenario.Name] = ("some members stay slow or half connected for good, and the others must serve every call in time", Gray.GrayScenario.Shape),
         ["membership"] = ("members come and go while leaders change", Membership),
         ["disks"] = ("power losses, failed syncs, full and damaged disks", Disks),
         ["snapshots"] = ("short logs and slow followers, so that many need snapshots", Snapshots),

@@ -62,6 +62,11 @@ public sealed class Simulation
             return Embedded.EmbeddedScenario.Run(plan, trace);
         }
 
+        if (plan.Scenario == Gray.GrayScenario.Name)
+        {
+            return Gray.GrayScenario.Run(plan, trace);
+        }
+
         var simulation = new Simulation(plan, trace);
         return simulation._world.ResultOf(simulation.Run);
     }

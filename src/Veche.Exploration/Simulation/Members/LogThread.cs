@@ -32,6 +32,9 @@ internal sealed class LogThread(SimulatedWorld world, MemberHost member, Simulat
     /// <summary>True while the disk has something to do.</summary>
     public bool IsBusy { get; private set; }
 
+    /// <summary>Each sync takes this much longer.</summary>
+    public long ExtraSyncNs { get; set; }
+
     /// <summary>It does nothing until the host ends this.</summary>
     public bool WaitsForSpace { get; set; }
 
@@ -118,7 +121,7 @@ internal sealed class LogThread(SimulatedWorld world, MemberHost member, Simulat
         BusySinceNs = world.NowNs;
         _job.AddRange(_work);
         _work.Clear();
-        _doneAtNs = world.NowNs + member.Cluster.Faults.SyncTimeNs(member, (_syncUs * 500) + random.Exponential(_syncUs * 500));
+        _doneAtNs = world.NowNs + ExtraSyncNs + member.Cluster.Faults.SyncTimeNs(member, (_syncUs * 500) + random.Exponential(_syncUs * 500));
         world.Queue.Add(_doneAtNs, EventKind.LogDone, member.Number, member.Incarnation, ++_jobs, null);
     }
 

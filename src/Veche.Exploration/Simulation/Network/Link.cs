@@ -12,6 +12,9 @@ internal sealed class Link
     /// <summary>Everything takes this much longer.</summary>
     public long ExtraDelayNs { get; set; }
 
+    /// <summary>Probability that a packet is lost and sent again, as TCP does.</summary>
+    public double PacketLoss { get; set; }
+
     /// <summary>Messages on their way.</summary>
     public int InFlight { get; set; }
 

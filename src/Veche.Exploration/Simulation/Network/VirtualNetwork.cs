@@ -7,6 +7,9 @@ namespace Veche.Simulation.Network;
 /// <summary>Carries messages between places: members, by number, and behind them the clients.</summary>
 internal sealed class VirtualNetwork
 {
+    private const long MinRetransmissionNs = 200_000_000;
+    private const long MaxRetransmissionNs = 120_000_000_000;
+
     private readonly SimulationRandom _random;
     private readonly int _places;
     private readonly Link?[] _links;
@@ -35,6 +38,11 @@ internal sealed class VirtualNetwork
         }
 
         long delayNs = ((Plan.MinDelayUs + _random.Exponential(Plan.MeanDelayUs)) * 1000) + link.ExtraDelayNs;
+        for (long timeoutNs = MinRetransmissionNs; timeoutNs <= MaxRetransmissionNs && _random.Chance(link.PacketLoss); timeoutNs *= 2)
+        {
+            delayNs += timeoutNs;
+        }
+
         long arrivalNs = Math.Max(nowNs, link.CloggedUntilNs) + delayNs;
         if (!Plan.Reorders)
         {

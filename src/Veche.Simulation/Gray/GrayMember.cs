@@ -1,0 +1,87 @@
+using Google.Protobuf;
+using Veche.Api.Commands;
+using Veche.Raft;
+using Veche.Replica;
+using Veche.Simulation.Clients;
+using Veche.Simulation.Members;
+using Veche.Store;
+
+namespace Veche.Simulation.Gray;
+
+/// <summary>A store that serves calls. What it answers is judged in a <see cref="StoreScenario"/>; here it matters when.</summary>
+internal sealed class GrayMember(GrayScenario world, MemberHost host) : Application(host)
+{
+    private readonly PriorityQueue<Action, long> _awaitedRevisions = new();
+    private KeyValueStore? _store;
+    private SimulatedLeaseKeeper? _keeper;
+
+    public KeyValueStore Store => _store!;
+
+    public SimulatedLeaseKeeper Keeper => _keeper!;
+
+    public long ExtraApplyNs { get; set; }
+
+    /// <summary>Calls back after a success. To the judges, an error is no answer.</summary>
+    public void Write(Command command, Action succeeded)
+    {
+        command.Caller = Identity.Root.RecognisedBy(Store.Auth);
+        Host.Propose(command.ToByteArray(), result =>
+        {
+            if (result is IMessage)
+            {
+                succeeded();
+            }
+        });
+    }
+
+    public void Read(Action confirmed, bool allowLease = false, long maxEntriesBehind = 0)
+    {
+        long read = Host.Requests.AddRead(() => Host.After(0, confirmed));
+        Host.After(0, () => Step(new ReplicaInput.Read(read, allowLease, maxEntriesBehind)));
+    }
+
+    public void AwaitRevision(long revision, Action shown)
+    {
+        _awaitedRevisions.Enqueue(shown, revision);
+        Answered();
+    }
+
+    public override long DrawDurationNs(HostWork work) => base.DrawDurationNs(work) + (work == HostWork.Apply ? ExtraApplyNs : 0);
+
+    public override IStateMachine OpenState() => _store = KeyValueStore.Open(new StoreOptions());
+
+    public override void Attach(ReplicaOptions options) => _keeper = new SimulatedLeaseKeeper(world, this);
+
+    public override void Started() => Keeper.Sweep();
+
+    public override void Stepped(ReplicaInput input, ReplicaOutput output) => Keeper.Stepped(output);
+
+    public override bool TryApply(List<Entry> entries, ApplyBatch batch)
+    {
+        Store.Apply(batch);
+        foreach (Entry entry in entries.Where(static entry => entry.Kind == EntryKind.Command))
+        {
+            Command command = Command.Parser.ParseFrom(entry.Data.Span[CommandHeader.Length..]);
+            if ((long)command.ExpiredInTerm == entry.Term)
+            {
+                world.Leases.Expired(command.LeaseRevoke.ID);
+            }
+        }
+
+        return true;
+    }
+
+    public override void Answered()
+    {
+        while (_awaitedRevisions.TryPeek(out _, out long revision) && revision <= Store.CurrentRevision)
+        {
+            Host.After(0, _awaitedRevisions.Dequeue());
+        }
+    }
+
+    public override void CloseState()
+    {
+        _store?.Dispose();
+        _store = null;
+    }
+}

@@ -31,6 +31,11 @@ internal sealed class SimulatedLeaseKeeper
 
     public void Stepped(ReplicaOutput output)
     {
+        if (Host.Leads)
+        {
+            output.Writes.ForEach(_lessor.Appended);
+        }
+
         if (output.LeadershipChanged && Host.Leads)
         {
             _world.Count("terms led");
@@ -121,14 +126,14 @@ internal sealed class SimulatedLeaseKeeper
         {
             switch (step)
             {
-                case LeaseRenewalStep.Confirm:
-                    _member.Read(Next);
+                case LeaseRenewalStep.Confirm confirm:
+                    _member.Read(Next, maxEntriesBehind: confirm.MaxEntriesBehind);
                     break;
                 case LeaseRenewalStep.Promise:
                     Next();
                     break;
                 case LeaseRenewalStep.Record record:
-                    Record(record.Checkpoint, counts => CarryOut(renewal.Recorded(counts)));
+                    Record(record.Checkpoint, counts => CarryOut(renewal.Recorded(counts, Host.LocalNow)));
                     break;
                 case LeaseRenewalStep.Answer answer:
                     _world.Leases.Promised(lease, answer.TtlSeconds ?? 0);

@@ -31,8 +31,8 @@ internal sealed partial class Member
 
         switch (step)
         {
-            case LeaseRenewalStep.Confirm:
-                Confirm(isInTurn, () => GoOn(renewal, operation, isInTurn: true, then));
+            case LeaseRenewalStep.Confirm confirm:
+                Confirm(confirm, isInTurn, () => GoOn(renewal, operation, isInTurn: true, then));
                 break;
 
             case LeaseRenewalStep.Promise:
@@ -94,11 +94,11 @@ internal sealed partial class Member
     }
 
     /// <summary>A read barrier. In the middle of a turn it begins right behind that.</summary>
-    private void Confirm(bool isInTurn, Action then)
+    private void Confirm(LeaseRenewalStep.Confirm step, bool isInTurn, Action then)
     {
         if (!isInTurn)
         {
-            Step(new ReplicaInput.Read(Host.Requests.AddRead(then)));
+            Step(new ReplicaInput.Read(Host.Requests.AddRead(then), MaxEntriesBehind: step.MaxEntriesBehind));
             return;
         }
 
@@ -107,7 +107,7 @@ internal sealed partial class Member
         {
             if (State == MemberState.Up && Incarnation == incarnation)
             {
-                Confirm(isInTurn: false, then);
+                Confirm(step, isInTurn: false, then);
             }
         });
     }

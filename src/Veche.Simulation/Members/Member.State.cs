@@ -187,7 +187,8 @@ internal sealed partial class Member : IEventSink
                 return;
             }
 
-            if (left > lease.RemainingSeconds + ((Host.Plan.ElectionTimeoutMs + 999) / 1000) && !_renewed.Contains(lease.Id))
+            long recorded = lease.RemainingSeconds == lease.TtlSeconds - 1 ? lease.TtlSeconds : lease.RemainingSeconds;
+            if (left > recorded + ((Host.Plan.ElectionTimeoutMs + 999) / 1000) && !_renewed.Contains(lease.Id))
             {
                 throw new ViolationException("a new leader gives a lease time back", $"{Id}: {lease} has {left} s left");
             }

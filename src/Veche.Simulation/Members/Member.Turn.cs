@@ -60,6 +60,10 @@ internal sealed partial class Member
             _world.Judge.Writes(core, write, Issued);
             _world.PreferenceRules.Writes(core, write);
             Peers?.Observe(write);
+            if (core.Role == Role.Leader)
+            {
+                _lessor!.Appended(write);
+            }
         }
 
         if (output.Writes.Count > 0)

@@ -13,16 +13,22 @@ namespace Veche.Store.Leases;
 /// then nothing is judged.</param>
 public sealed class LeaseRenewal(Lessor lessor, KeyValueStore store, long lease, Func<StoreError?>? judge)
 {
+    private const long NanosecondsPerSecond = 1_000_000_000;
+
     private Phase _phase;
-    private bool _isJudged = judge is null;
     private long _term;
-    private long _ttlSeconds;
+    private bool _isPending;
+
+    /// <summary>The last wait began then. Every later leader begins to count after that.</summary>
+    private long _confirmedNs;
+
+    /// <summary>The last wait was for more than a quorum's word.</summary>
+    private bool _waitedForLog;
 
     private enum Phase
     {
         Begin = 0,
-        JudgeAndRenew,
-        RenewAgain,
+        CaughtUp,
         Confirmed,
         Promise,
         Record,
@@ -30,7 +36,7 @@ public sealed class LeaseRenewal(Lessor lessor, KeyValueStore store, long lease,
     }
 
     /// <summary>True once the lease's time has begun anew, whether or not its holder may be told.</summary>
-    public bool IsRenewed => _ttlSeconds > 0;
+    public bool IsRenewed { get; private set; }
 
     /// <summary>Goes on: first to begin, then whenever the last step has been carried out.</summary>
     /// <param name="nowNs">The time, as the lessor is told it.</param>
@@ -40,32 +46,33 @@ public sealed class LeaseRenewal(Lessor lessor, KeyValueStore store, long lease,
         switch (_phase)
         {
             case Phase.Begin:
-                if (leadsTerm is not { } term)
+                if (leadsTerm is not { } term || !lessor.IsPrimary)
                 {
                     return End(null);
                 }
 
                 _term = term;
-
-                // Only a cluster with users waits before the renewal. Elsewhere leases would run out whenever the cluster is busy.
-                return !_isJudged && store.Auth.IsEnabled ? Confirm(Phase.JudgeAndRenew) : Renew(nowNs, isSecond: false);
-
-            case Phase.JudgeAndRenew:
-                return Judge() ?? Renew(nowNs, isSecond: false);
-
-            case Phase.RenewAgain:
-                return Renew(nowNs, isSecond: true);
-
-            case Phase.Confirmed:
-                // Authentication may have been turned on before the call, and only now have arrived here. Then the lease has lived once
-                // more, and its caller is refused.
-                if (Judge() is { } refused)
+                if (judge?.Invoke() is not null || Renew(nowNs) is not > 0)
                 {
-                    return refused;
+                    // Another member may have acknowledged the grant, or the permission, before this one has applied it.
+                    return Confirm(Phase.CaughtUp, nowNs, waitsForLog: true);
                 }
 
+                return Confirm(Phase.Confirmed, nowNs, waitsForLog: lessor.LastIndexConcerning(lease) > store.AppliedIndex);
+
+            case Phase.CaughtUp:
+                if (Judge() is { } denied)
+                {
+                    return denied;
+                }
+
+                long? ttlSeconds = Renew(nowNs);
+                return ttlSeconds > 0 ? Confirm(Phase.Confirmed, nowNs, waitsForLog: false) : EndUnrenewed(ttlSeconds);
+
+            case Phase.Confirmed:
+                // The permission may have ended before the call, and that has only now arrived here. Then the lease has lived once more.
                 _phase = Phase.Promise;
-                return LeaseRenewalStep.Promise.Instance;
+                return Judge() ?? (LeaseRenewalStep)LeaseRenewalStep.Promise.Instance;
 
             case Phase.Promise:
                 if (leadsTerm != _term || !lessor.MayPromise(lease, _term, out LeaseCheckpoint? first))
@@ -75,10 +82,10 @@ public sealed class LeaseRenewal(Lessor lessor, KeyValueStore store, long lease,
 
                 if (first is null)
                 {
-                    return End(_ttlSeconds);
+                    return Answer(nowNs);
                 }
 
-                _phase = Phase.Record;
+                (_phase, _confirmedNs, _waitedForLog) = (Phase.Record, nowNs, true);
                 return new LeaseRenewalStep.Record(first);
 
             default:
@@ -86,57 +93,75 @@ public sealed class LeaseRenewal(Lessor lessor, KeyValueStore store, long lease,
         }
     }
 
-    /// <summary>What became of the checkpoint of <see cref="LeaseRenewalStep.Record"/>.</summary>
+    /// <summary>What became of the checkpoint of <see cref="LeaseRenewalStep.Record"/>. The answer's time to live counts from that step.</summary>
     /// <param name="counts">True when it was applied, and was not refused there.</param>
-    public LeaseRenewalStep Recorded(bool counts) => End(counts ? _ttlSeconds : null);
+    public LeaseRenewalStep Recorded(bool counts) => Recorded(counts, _confirmedNs);
 
-    private LeaseRenewalStep Renew(long nowNs, bool isSecond)
+    /// <summary>The same for an answer that counts from now. It may need further steps.</summary>
+    internal LeaseRenewalStep Recorded(bool counts, long nowNs) => counts ? Answer(nowNs) : End(null);
+
+    /// <summary>No further step follows, so the lease may expire again.</summary>
+    internal void Close()
     {
-        long? ttlSeconds = lessor.Renew(lease, nowNs);
-        if (ttlSeconds is > 0)
+        _phase = Phase.Ended;
+        if (_isPending)
         {
-            // A leader that was deposed and does not know it yet would promise time that its successor does not count. So a quorum must say, after
-            // the renewal, that it still leads: then every later leader begins to count later.
-            _ttlSeconds = ttlSeconds.Value;
-            return Confirm(Phase.Confirmed);
+            _isPending = false;
+            lessor.EndKeepAlive(lease);
         }
-
-        if (!isSecond && lessor.IsPrimary)
-        {
-            // Another member may have acknowledged the grant before this one has applied it.
-            return Confirm(Phase.RenewAgain);
-        }
-
-        // A lease is not reported as gone before it is revoked: the client may start over at once, and must not find the old keys.
-        return End(ttlSeconds == 0 && store.FindLease(lease) is not null ? null : ttlSeconds);
     }
 
-    private LeaseRenewalStep? Judge()
+    private long? Renew(long nowNs)
     {
-        if (_isJudged)
+        long? ttlSeconds = lessor.BeginKeepAlive(lease, nowNs);
+        _isPending = IsRenewed = ttlSeconds > 0;
+        return ttlSeconds;
+    }
+
+    /// <summary>The holder counts from the answer, so the lease is checked and renewed once more.</summary>
+    private LeaseRenewalStep Answer(long nowNs)
+    {
+        long? ttlSeconds = store.FindLease(lease) is null ? 0 : lessor.Renew(lease, nowNs);
+        if (ttlSeconds is not > 0)
+        {
+            return EndUnrenewed(ttlSeconds);
+        }
+
+        // A successor may have been counting since the wait began. It adds only its extension to the lease's time.
+        long uncoveredNs = Math.Max(0, nowNs - _confirmedNs - lessor.ExtensionNs);
+        if (uncoveredNs > 0 && _waitedForLog)
+        {
+            return Confirm(Phase.Confirmed, nowNs, waitsForLog: false);
+        }
+
+        ttlSeconds -= (uncoveredNs + NanosecondsPerSecond - 1) / NanosecondsPerSecond;
+        return End(ttlSeconds > 0 ? ttlSeconds : null);
+    }
+
+    private LeaseRenewalStep.Refuse? Judge()
+    {
+        if (judge?.Invoke() is not { } error)
         {
             return null;
         }
 
-        _isJudged = true;
-        if (judge!() is not { } error)
-        {
-            return null;
-        }
-
-        _phase = Phase.Ended;
+        Close();
         return new LeaseRenewalStep.Refuse(error);
     }
 
-    private LeaseRenewalStep.Confirm Confirm(Phase then)
+    /// <summary>A leader that was deposed and does not know it yet would promise time that its successor does not count.</summary>
+    private LeaseRenewalStep.Confirm Confirm(Phase then, long nowNs, bool waitsForLog)
     {
-        _phase = then;
-        return LeaseRenewalStep.Confirm.Instance;
+        (_phase, _confirmedNs, _waitedForLog) = (then, nowNs, waitsForLog);
+        return waitsForLog ? LeaseRenewalStep.Confirm.Instance : LeaseRenewalStep.Confirm.Leadership;
     }
+
+    /// <summary>A lease is not reported as gone before it is revoked: the client may start over at once, and must not find the old keys.</summary>
+    private LeaseRenewalStep.Answer EndUnrenewed(long? ttlSeconds) => End(ttlSeconds == 0 && store.FindLease(lease) is not null ? null : ttlSeconds);
 
     private LeaseRenewalStep.Answer End(long? ttlSeconds)
     {
-        _phase = Phase.Ended;
+        Close();
         return new LeaseRenewalStep.Answer(ttlSeconds);
     }
 }

@@ -16,6 +16,11 @@ public abstract record LeaseRenewalStep
     public sealed record Confirm : LeaseRenewalStep
     {
         internal static readonly Confirm Instance = new();
+
+        /// <summary>A quorum's word is enough, which needs no disk.</summary>
+        internal static readonly Confirm Leadership = new() { MaxEntriesBehind = long.MaxValue };
+
+        internal long MaxEntriesBehind { get; private init; }
     }
 
     /// <summary>
@@ -27,7 +32,7 @@ public abstract record LeaseRenewalStep
         internal static readonly Promise Instance = new();
     }
 
-    /// <summary>A command that must be committed and applied first. Then <see cref="LeaseRenewal.Recorded"/>.</summary>
+    /// <summary>A command that must be committed and applied first. Then <see cref="LeaseRenewal.Recorded(bool)"/>.</summary>
     /// <param name="Checkpoint">The command.</param>
     public sealed record Record(LeaseCheckpoint Checkpoint) : LeaseRenewalStep;
 

@@ -36,6 +36,7 @@ public sealed partial class Lessor
                 }
 
                 lease.CheckpointNs = long.MaxValue;
+                RestartIfPending(lease);
                 if (lease.DeadlineNs <= _nowNs)
                 {
                     // It is about to be revoked.
@@ -45,7 +46,9 @@ public sealed partial class Lessor
                 if (CheckpointDueNs(lease) <= _nowNs)
                 {
                     checkpoint ??= new LeaseCheckpoint { Term = (ulong)_term };
-                    checkpoint.Leases.Add(Item(lease, (lease.DeadlineNs - _nowNs + NanosecondsPerSecond - 1) / NanosecondsPerSecond));
+                    long remainingSeconds = (lease.DeadlineNs - _nowNs + NanosecondsPerSecond - 1) / NanosecondsPerSecond;
+                    checkpoint.Leases.Add(Item(lease, Math.Min(remainingSeconds, lease.Record.TtlSeconds - 1)));
+                    lease.IsRecordedEarly = false;
                 }
 
                 ScheduleCheckpoint(lease);
@@ -61,8 +64,7 @@ public sealed partial class Lessor
     }
 
     /// <summary>
-    /// Whether a holder may be told that its lease was renewed, once a quorum has confirmed, after the renewal, that this member leads, and everything
-    /// committed until then is applied here.
+    /// Whether a holder may be told that its lease was renewed, once a quorum has confirmed, after the renewal, that this member leads.
     /// </summary>
     /// <param name="id">The lease.</param>
     /// <param name="term">The term of this member before the renewal.</param>
@@ -114,6 +116,7 @@ public sealed partial class Lessor
             }
 
             known.Record = lease;
+            NoteCheckpoint(known);
             if (!_isPrimary || known.DeadlineNs == long.MaxValue)
             {
                 known.RecordedSeconds = lease.RemainingSeconds;
@@ -144,8 +147,13 @@ public sealed partial class Lessor
     }
 
     /// <summary>Half its time must have passed, and an eighth since what is recorded.</summary>
-    private static long CheckpointDueNs(Countdown lease)
+    private long CheckpointDueNs(Countdown lease)
     {
+        if (lease.IsRecordedEarly)
+        {
+            return EarlyCheckpointNs(lease);
+        }
+
         long nextSeconds = lease.RecordedSeconds - Math.Max(1, lease.Record.TtlSeconds / 8);
         return nextSeconds <= 0 ? long.MaxValue : lease.DeadlineNs - Math.Min(lease.TtlNs / 2, nextSeconds * NanosecondsPerSecond);
     }

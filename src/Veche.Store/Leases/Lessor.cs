@@ -67,6 +67,8 @@ public sealed partial class Lessor : ILeaseObserver
             _promotedNs = nowNs;
             _extensionNs = extensionNs;
             _term = term;
+            DateApplied();
+            _previousTermNs = nowNs - _termBeganNs;
             ForgetQueues();
             foreach (Countdown lease in _leases.Values)
             {
@@ -99,14 +101,12 @@ public sealed partial class Lessor : ILeaseObserver
             }
 
             _nowNs = Math.Max(_nowNs, nowNs);
-            if (!_leases.TryGetValue(id, out Countdown? lease) || lease.DeadlineNs <= _nowNs)
+            if (!_leases.TryGetValue(id, out Countdown? lease) || HasRunOut(lease))
             {
                 return 0;
             }
 
-            lease.DeadlineNs = _nowNs + lease.TtlNs;
-            _byDeadline.Enqueue(id, lease.DeadlineNs);
-            ScheduleCheckpoint(lease);
+            Restart(lease);
             return lease.Record.TtlSeconds;
         }
     }
@@ -131,6 +131,7 @@ public sealed partial class Lessor : ILeaseObserver
         {
             _nowNs = Math.Max(_nowNs, nowNs);
             StartFresh();
+            DateApplied();
             DropOutdated(_byDeadline, static (lease, dueNs) => dueNs >= lease.DeadlineNs);
             DropOutdated(_byCheckpoint, static (lease, dueNs) => dueNs == lease.CheckpointNs);
             int left = max;
@@ -142,7 +143,7 @@ public sealed partial class Lessor : ILeaseObserver
                     continue;
                 }
 
-                if (lease.DeadlineNs > _nowNs)
+                if (!HasRunOut(lease))
                 {
                     // Renewed since; its later place in the queue, or this one if that was it, counts.
                     continue;
@@ -164,6 +165,7 @@ public sealed partial class Lessor : ILeaseObserver
         {
             // Its time begins when this next hears what time it is: a moment late, never early.
             _leases[lease.Id] = new Countdown { Record = lease, DeadlineNs = long.MaxValue, RecordedSeconds = lease.RemainingSeconds };
+            _leases[lease.Id].RevocationIndex = _lastRevocationIndex;
             _fresh.Add(lease.Id);
         }
     }
@@ -182,6 +184,7 @@ public sealed partial class Lessor : ILeaseObserver
     {
         lock (_lock)
         {
+            _hasNewTerm |= _appliedTerm != 0 && term != _appliedTerm;
             _appliedTerm = term;
         }
     }
@@ -205,7 +208,7 @@ public sealed partial class Lessor : ILeaseObserver
 
             foreach (LeaseRecord record in leases)
             {
-                var lease = new Countdown { Record = record, DeadlineNs = 0 };
+                var lease = new Countdown { Record = record, DeadlineNs = 0, RevocationIndex = _lastRevocationIndex };
                 _leases.Add(record.Id, lease);
                 Begin(lease);
                 lease.UnderWay = _isPrimary ? underWay.GetValueOrDefault(record.Id) : 0;
@@ -213,10 +216,31 @@ public sealed partial class Lessor : ILeaseObserver
         }
     }
 
+    private bool HasRunOut(Countdown lease)
+    {
+        if (lease.DeadlineNs <= _nowNs)
+        {
+            RestartIfPending(lease);
+        }
+
+        return lease.DeadlineNs <= _nowNs;
+    }
+
+    private void Restart(Countdown lease)
+    {
+        lease.IsRecordedEarly = false;
+
+        // Never earlier: a deposed leader's last promise rests on this one's extension.
+        lease.DeadlineNs = Math.Max(lease.DeadlineNs == long.MaxValue ? 0 : lease.DeadlineNs, _nowNs + lease.TtlNs);
+        _byDeadline.Enqueue(lease.Record.Id, lease.DeadlineNs);
+        ScheduleCheckpoint(lease);
+    }
+
     /// <summary>What was left when it was last recorded, counted from when this member began to lead.</summary>
     private void Begin(Countdown lease)
     {
-        lease.DeadlineNs = _promotedNs + (lease.Record.RemainingSeconds * NanosecondsPerSecond) + _extensionNs;
+        lease.DeadlineNs = CountsFromNs(lease) + (CountedSeconds(lease.Record) * NanosecondsPerSecond) + _extensionNs;
+        lease.IsRecordedEarly = FollowsShortTerm(lease);
         lease.UnderWay = 0;
         lease.CheckpointNs = long.MaxValue;
         lease.RecordedSeconds = lease.Record.RemainingSeconds;
@@ -281,6 +305,15 @@ public sealed partial class Lessor : ILeaseObserver
 
         /// <summary>Checkpoints of it that were taken in this term and are not known to have been applied, or withdrawn.</summary>
         public int UnderWay { get; set; }
+
+        /// <summary>It was taken over after a short term, and has been neither renewed nor recorded since.</summary>
+        public bool IsRecordedEarly { get; set; }
+
+        /// <summary>When this member applied its checkpoint; <see cref="long.MaxValue"/> when unknown, or when that has its whole time.</summary>
+        public long RecordedNs { get; set; } = long.MaxValue;
+
+        /// <summary>No later entry of this leader revokes it. One may have been appended before its grant was applied.</summary>
+        public long RevocationIndex { get; set; }
 
         public long TtlNs => Record.TtlSeconds * NanosecondsPerSecond;
     }

@@ -1,4 +1,3 @@
-using Veche.Store.Auth;
 using Veche.Store.Leases;
 using Veche.Store.Tests.Auth;
 
@@ -22,15 +21,6 @@ public sealed class LeaseRenewalOrderTests : IDisposable
     [InlineData(1, "Confirm Promise Answer")]
     [InlineData(2, "Confirm Promise Record")]
     public void The_cluster_itself_waits_for_no_judgement(long lease, string steps) => AssertSteps(steps, new(_lessor, _store.Store, lease, judge: null));
-
-    [Theory]
-    [InlineData(true, "Confirm Confirm Promise Answer")]
-    [InlineData(false, "Confirm Refuse")]
-    public void A_caller_is_judged_once(bool isAllowed, string steps)
-    {
-        Queue<StoreError?> verdicts = new([isAllowed ? null : AuthErrors.PermissionDenied]);
-        AssertSteps(steps, new(_lessor, _store.Store, 1, verdicts.Dequeue));
-    }
 
     [Theory]
     [InlineData(0)]

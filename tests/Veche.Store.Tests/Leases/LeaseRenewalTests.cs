@@ -1,4 +1,7 @@
+using Google.Protobuf;
 using Veche.Api.Commands;
+using Veche.Raft;
+using Veche.Replica;
 using Veche.Store.Auth;
 using Veche.Store.Leases;
 using Veche.Store.Tests.Auth;
@@ -14,7 +17,6 @@ public sealed class LeaseRenewalTests : IDisposable
     private static readonly Caller Member = new() { IsMember = true };
     private readonly StoreHarness _store = StoreHarness.InMemory();
     private readonly Lessor _lessor = new();
-    private int _judged;
 
     public LeaseRenewalTests()
     {
@@ -35,7 +37,6 @@ public sealed class LeaseRenewalTests : IDisposable
         Assert.True(renewal.IsRenewed);
         Assert.IsType<LeaseRenewalStep.Promise>(Next(renewal));
         Assert.Equal(new LeaseRenewalStep.Answer(10), Next(renewal));
-        Assert.Equal(1, _judged);
     }
 
     [Fact]
@@ -98,7 +99,6 @@ public sealed class LeaseRenewalTests : IDisposable
         TurnAuthenticationOn();
         LeaseRenewal renewal = Renewal(AuthErrors.PermissionDenied);
         Assert.IsType<LeaseRenewalStep.Confirm>(Next(renewal));
-        Assert.Equal(0, _judged);
         Assert.Equal(new LeaseRenewalStep.Refuse(AuthErrors.PermissionDenied), Next(renewal));
         Assert.False(renewal.IsRenewed);
     }
@@ -113,11 +113,113 @@ public sealed class LeaseRenewalTests : IDisposable
         Assert.Equal(new LeaseRenewalStep.Refuse(AuthErrors.PermissionDenied), Next(renewal));
     }
 
-    private LeaseRenewal Renewal(StoreError? verdict = null) => new(_lessor, _store.Store, Lease, () =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_keep_alive_that_waits_holds_off_the_expiry_and_its_answer_counts_from_then(bool hasUsers)
     {
-        _judged++;
-        return verdict;
+        Grant();
+        if (hasUsers)
+        {
+            TurnAuthenticationOn();
+        }
+
+        Append(new Command { Auth = AuthCommands.AddUser("ann") });
+        LeaseRenewal renewal = Renewal();
+        Next(renewal);
+        Assert.Null(_lessor.TakeCheckpoint(7 * Second));
+        Assert.Empty(Expired(30 * Second));
+        Assert.Equal(10, Finish(renewal, 35 * Second));
+        Assert.Empty(Expired((45 * Second) - 1));
+        Assert.Equal([Lease], Expired(45 * Second));
+    }
+
+    [Theory]
+    [InlineData(true, 10)]
+    [InlineData(false, 60)]
+    public void A_keep_alive_that_is_dropped_lets_the_lease_end(bool isClosed, long endsAt)
+    {
+        Grant();
+        LeaseRenewal renewal = Renewal();
+        Next(renewal);
+        if (isClosed)
+        {
+            renewal.Close();
+        }
+
+        Assert.Equal([Lease], Expired(endsAt * Second));
+    }
+
+    [Theory]
+    [InlineData(1000, 10L)]
+    [InlineData(1001, 9L)]
+    [InlineData(3500, 7L)]
+    [InlineData(10_500, null)]
+    public void A_slow_quorum_shortens_the_promise_to_what_a_successor_would_count(long waitMs, long? ttl)
+    {
+        _lessor.Promote(0, Second, Term);
+        Grant();
+        LeaseRenewal renewal = Renewal();
+        Next(renewal);
+        Assert.Equal(ttl, Finish(renewal, waitMs * 1_000_000));
+    }
+
+    [Fact]
+    public void A_renewal_does_not_take_back_the_extension_of_a_new_leader()
+    {
+        Grant();
+        _lessor.Promote(0, Second, Term);
+        Assert.Equal(10, Finish(Renewal(), 0));
+        Assert.Empty(Expired((11 * Second) - 1));
+    }
+
+    [Fact]
+    public void A_keep_alive_waits_for_no_entry_that_cannot_change_its_answer()
+    {
+        Grant();
+        Append(new Command { Put = new() { Value = ByteString.CopyFrom(new byte[100_000]) }, Caller = Member });
+        Append(new Command { LeaseRevoke = new() { ID = Lease + 1 } });
+        Append(new Command { Auth = new() { IssueToken = new() } });
+        Assert.Equal(LeaseRenewalStep.Confirm.Leadership, Next(Renewal()));
+
+        Append(new Command { Auth = AuthCommands.Enable() });
+        Assert.Equal(LeaseRenewalStep.Confirm.Instance, Next(Renewal()));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_lease_whose_revocation_is_in_the_log_is_not_promised(bool isAppendedBeforeTheGrantIsApplied)
+    {
+        var revocation = new Command { LeaseRevoke = new() { ID = Lease } };
+        Action[] steps = [Grant, () => Append(revocation)];
+        steps[isAppendedBeforeTheGrantIsApplied ? 1 : 0]();
+        steps[isAppendedBeforeTheGrantIsApplied ? 0 : 1]();
+        LeaseRenewal renewal = Renewal();
+        Assert.Equal(LeaseRenewalStep.Confirm.Instance, Next(renewal));
+        Apply(revocation);
+        Assert.Equal(0, Finish(renewal, 0));
+    }
+
+    /// <summary>All remaining waits end at this time.</summary>
+    private static long? Finish(LeaseRenewal renewal, long nowNs) =>
+        Next(renewal, nowNs) is LeaseRenewalStep.Answer answer ? answer.TtlSeconds : Finish(renewal, nowNs);
+
+    private List<long> Expired(long nowNs)
+    {
+        List<long> expired = [];
+        _lessor.TakeExpired(nowNs, int.MaxValue, expired);
+        return expired;
+    }
+
+    /// <summary>Far beyond what is applied.</summary>
+    private void Append(Command command) => _lessor.Appended(new LogWrite
+    {
+        WriteId = 1,
+        Entries = [new Entry(1000, Term, EntryKind.Command, CommandHeader.Wrap(new MemberId(1), 1, command.ToByteArray()))],
     });
+
+    private LeaseRenewal Renewal(StoreError? verdict = null) => new(_lessor, _store.Store, Lease, () => _store.Store.Auth.IsEnabled ? verdict : null);
 
     private static LeaseRenewalStep Next(LeaseRenewal renewal, long nowNs = 0) => renewal.Next(nowNs, Term);
 

@@ -91,6 +91,7 @@ counter_counts() {
 stage seeds any "build" "the simulator on fixed seeds, each in two processes"
 stage_seeds() {
     check "seeds 1 to 2000 show no violation" simulate_twice 1 2000
+    check "healthy members serve beside sick ones in seeds 1 to 400" simulate_twice 1 400 --scenario gray
     check "a primary and its standby show none in seeds 1 to 150" simulate_twice 1 150 --scenario standby
     check "autopilot shows none in seeds 1 to 150" simulate_twice 1 150 --scenario autopilot
     check "an operator's mistakes show none in seeds 1 to 250" simulate_twice 1 250 --scenario mistakes
@@ -147,6 +148,7 @@ stage_fresh_seeds() {
             dotnet test -c Release --no-build --project "tests/Veche.$project.Tests" --filter-trait Category=Property
     done
     check "$count seeds from $first_fresh_seed show no violation" simulate_twice "$first_fresh_seed" "$count"
+    check "healthy members serve beside sick ones in 5000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 5000 --scenario gray
     check "archives restore every revision in 300 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 300 --scenario archives
     check "a primary and its standby show no violation in 2000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 2000 --scenario standby
     check "autopilot shows none in 5000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 5000 --scenario autopilot

@@ -7,10 +7,10 @@ public enum Ailments
     /// <summary>Nothing.</summary>
     None = 0,
 
-    /// <summary>A write has been handed to the log and has not become durable for longer than <see cref="RaftOptions.StallBoundMs"/>.</summary>
+    /// <summary>A write to the log has not become durable within <see cref="RaftOptions.StallBoundMs"/>, or writes are much slower than a quorum's.</summary>
     Disk = 1,
 
-    /// <summary>The state machine has been busy with committed entries for longer than that without finishing them.</summary>
+    /// <summary>The state machine has been busy with committed entries for longer than that, or is much slower than a quorum's.</summary>
     Apply = 2,
 
     /// <summary>Three ticks in a row came later than they were due by half an election timeout and more: the member does not get to run.</summary>
@@ -21,4 +21,7 @@ public enum Ailments
     /// when nobody else has been elected for long, and hands over to the first that has everything.
     /// </summary>
     State = 8,
+
+    /// <summary>Its round trip to a quorum is much longer than that of the others.</summary>
+    Links = 16,
 }

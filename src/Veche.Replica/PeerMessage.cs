@@ -44,6 +44,8 @@ public readonly record struct PeerMessage
 
     /// <summary>A member asks for another one's state.</summary>
     public static PeerMessage Of(MemberId from, MemberId to, StateWanted wanted) => new(from, to, wanted);
+
+    internal static PeerMessage Of(MemberId from, MemberId to, Health.HealthReport report) => new(from, to, report);
 }
 
 /// <summary>Commands that a member passes on to the one it believes to lead.</summary>

@@ -48,6 +48,9 @@ public sealed partial class Replica
             case StateWanted wanted:
                 OnStateWanted(message.From, wanted, output);
                 break;
+            case Health.HealthReport report:
+                OnHealthReport(message.From, report, output);
+                break;
             default:
                 throw new ArgumentException($"Unknown message {message.Body.GetType().Name}.", nameof(message));
         }

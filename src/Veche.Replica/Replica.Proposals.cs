@@ -63,7 +63,9 @@ public sealed partial class Replica
     }
 
     private int WritesInFlightFor(in WaitingCommand first) =>
-        first.Submission.Rule is { Stage: AckStage.Received } ? _options.MaxUnsyncedProposalWritesInFlight : _options.MaxProposalWritesInFlight;
+        first.Submission.Rule is { Stage: AckStage.Received } || IsOvertakenByFollowers
+            ? _options.MaxUnsyncedProposalWritesInFlight
+            : _options.MaxProposalWritesInFlight;
 
     private bool ProposeBatch(ReplicaOutput output)
     {

@@ -17,8 +17,8 @@ public sealed partial class Replica
         public required long MaxEntriesBehind { get; init; }
 
         /// <summary>
-        /// The id under which the protocol was last asked; 0 while it has not been asked. A retry takes a new one: an answer to an old
-        /// question proves nothing about now.
+        /// The id under which the protocol is asked; 0 while it has not been asked. A retry keeps it: the answer to any question that was sent after the read
+        /// began is proof, and the round trip may be longer than the time between retries.
         /// </summary>
         public long RaftReadId { get; set; }
 
@@ -44,7 +44,7 @@ public sealed partial class Replica
             return;
         }
 
-        read.RaftReadId = ++_lastRaftRead;
+        read.RaftReadId = read.RaftReadId == 0 ? ++_lastRaftRead : read.RaftReadId;
         Advance(new RaftInput.ReadIndex(read.RaftReadId, read.AllowLease), output);
     }
 

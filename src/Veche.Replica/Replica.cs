@@ -1,4 +1,5 @@
 using Veche.Raft;
+using Veche.Replica.Health;
 
 namespace Veche.Replica;
 
@@ -56,6 +57,10 @@ public sealed partial class Replica
         Lineage = (options.SavedLineage ?? Forks.Lineage.Empty).FitTo(start);
         IsSuspended = options.StartsSuspendedWhenAlone && IsOnlyVoter && _core.LastPosition.Index > 0;
         FollowLevels();
+        _peers = new PeerTable(Id, HealthTimeoutNs, nowNs);
+        _health = new HealthMonitor(_core, _peers, HealthTimeoutNs);
+        _availability = new AvailabilityMonitor(_core, _peers, HealthTimeoutNs);
+        _comparedNs = _reportDueNs = nowNs;
     }
 
     /// <summary>The protocol's state, to look at.</summary>
@@ -127,6 +132,7 @@ public sealed partial class Replica
                 break;
             case ReplicaInput.LevelHeard heard:
                 HearLevel(heard);
+                _peers.Connected(heard.Member, _nowNs);
                 break;
             case ReplicaInput.StateSaved saved:
                 OnStateSaved(saved);
@@ -196,7 +202,8 @@ public sealed partial class Replica
         CompactIfDue(output);
         Acknowledge(output);
         FinishAdministration(output);
-        output.DeadlineNs = NextDeadline();
+        MonitorHealth(input, output);
+        output.DeadlineNs = Math.Min(NextDeadline(), HealthDeadline);
     }
 
     /// <summary>One step of the protocol, with its effects taken over.</summary>
@@ -227,6 +234,7 @@ public sealed partial class Replica
             Remember(write);
             FollowLineage(write, output);
             output.Writes.Add(write);
+            _issuedWrite = write.WriteId;
         }
 
         foreach (Outgoing outgoing in _step.Messages)
@@ -264,6 +272,7 @@ public sealed partial class Replica
         {
             output.LeadershipChanged = true;
             OnLeadershipChanged(output);
+            _reportDueNs = Math.Min(_reportDueNs, _nowNs);
         }
 
         if (_step.ConfigurationChanged)

@@ -59,7 +59,7 @@ public sealed record ReplicaOptions
     /// </summary>
     public long EntryCacheBytes { get; init; } = 16 << 20;
 
-    /// <summary>A linearizable read that was not answered is asked again, under a new id, after this. Default 500 ms.</summary>
+    /// <summary>A linearizable read that was not answered is asked again after this. Default 500 ms.</summary>
     public int ReadRetryMs { get; init; } = 500;
 
     /// <summary>
@@ -93,6 +93,9 @@ public sealed record ReplicaOptions
 
     /// <summary>From a host that saves <see cref="ReplicaOutput.Lineage"/>. Its <see cref="RaftOptions.Seed"/> must be random at each start: it is the run id.</summary>
     internal Forks.Lineage? SavedLineage { get; init; }
+
+    /// <summary>The member exchanges <see cref="Health.HealthReport"/>s with the others, and compares itself with them. Its clock must not stand still.</summary>
+    internal bool MonitorsHealth { get; init; }
 
     /// <summary>Sets <see cref="ReplicaOutput.HasLostEntries"/> where the protocol would throw.</summary>
     internal bool ReportsLostEntries { get; init; }

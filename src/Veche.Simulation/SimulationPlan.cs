@@ -160,6 +160,7 @@ public sealed record SimulationPlan
         // By a number with which the seeds of the regression tests have none of it.
         var distance = new SimulationRandom(seed ^ 0xD16_3DB0);
         member = member with { FollowerCommitRoundTripMs = distance.Chance(0.7) ? distance.Pick([0, 0, 5]) : null };
+        member = member with { MonitorsHealth = member.FollowerCommitRoundTripMs is not null && distance.Chance(0.7) };
 
         // What came later is drawn from luck of its own: what a seed does without it stays what it was.
         var later = new SimulationRandom(seed ^ 0x1A7E_4000);

@@ -235,6 +235,63 @@ public sealed class HealthTests
         Assert.NotEqual(Role.Follower, node.Core.Role);
     }
 
+    [Theory]
+    [InlineData(Ailments.Disk, false)]
+    [InlineData(Ailments.Links, false)]
+    [InlineData(Ailments.None, true)]
+    public void A_leader_that_is_slower_than_the_others_or_reaches_fewer_hands_over(Ailments slower, bool reachesFewer)
+    {
+        CoreHarness node = Leading(illFollowers: [M(2)]);
+        node.Core.Comparison = new PeerComparison { Slower = slower, ReachesFewer = reachesFewer };
+        Assert.Equal(slower, AfterHeartbeats(node, 10, [M(2)]));
+        Assert.Equal(M(3), node.Core.TransferTarget);
+    }
+
+    [Fact]
+    public void A_leader_stays_when_the_others_stall_too()
+    {
+        CoreHarness node = Leading();
+        node.Core.Comparison = new PeerComparison { Shared = Ailments.Disk };
+        node.Propose("x");
+        Assert.Equal(Ailments.Disk, AfterHeartbeats(node, 2 * BoundMs));
+        Assert.Equal((Role.Leader, MemberId.None), (node.Core.Role, node.Core.TransferTarget));
+    }
+
+    [Fact]
+    public void A_slow_leader_that_was_just_elected_does_not_pass_the_role_on_blindly()
+    {
+        var node = new CoreHarness(options: Options);
+        node.Core.Comparison = new PeerComparison { ReachesFewer = true };
+        node.Lead();
+        node.Wait(10);
+        Assert.Equal(MemberId.None, node.Core.TransferTarget);
+    }
+
+    [Fact]
+    public void An_election_gets_the_time_that_slow_disks_and_links_need()
+    {
+        var node = new CoreHarness(options: Options);
+        node.Core.Comparison = new PeerComparison { ElectionNs = 1_000_000_000 };
+        node.TimeOut();
+        node.Wait(999);
+        Assert.Equal((Role.Candidate, 1), (node.Core.Role, node.Core.Term));
+        node.Wait(3001);
+        Assert.Equal(2, node.Core.Term);
+    }
+
+    [Fact]
+    public void A_large_entry_is_not_sent_again_with_every_heartbeat()
+    {
+        CoreHarness node = Leading();
+        long before = node.Core.LastPosition.Index;
+        node.Propose(new string('x', 500_000));
+        node.Step(new RaftInput.Unreachable(M(2)));
+        node.ReplyFrom(M(2));
+        Assert.Equal([(before, before)], node.AppendsTo(M(2)));
+        node.Accept(M(2), before);
+        Assert.Equal([(before, before + 1)], node.AppendsTo(M(2)));
+    }
+
     [Fact]
     public void A_bound_below_the_election_timeout_is_refused() =>
         Assert.Throws<ArgumentException>(static () => (Options with { StallBoundMs = ElectionTimeoutMs - 1 }).Validate());

@@ -21,6 +21,10 @@ public sealed class SweepTests
     [InlineData(
         "embedded", 1, 40,
         "states trusted again", "repairs backed off", "activations", "logs that waited for space", "hand-overs for lack of space", "full clusters that freed space")]
+    [InlineData(
+        "gray", 1, 150,
+        "slow disks", "slow handlers", "slow links", "lossy links", "cut links", "partial links", "pauses", "restart loops", "long catch-ups",
+        "all disks slow", "all handlers slow", "all links slow", "leases that ended under changing leaders", "calls held to a bound")]
     [InlineData("exceptions", 1, 60, "bad inputs that failed their callers", "stuck members restarted", "changed rules refused", "snapshots installed")]
     [InlineData(
         "archives", 100, 60,

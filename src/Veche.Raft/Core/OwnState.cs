@@ -35,8 +35,14 @@ internal struct OwnState(ulong seed, long nowNs)
     /// <summary>The last term in which the member may have promised what it has lost; null unless it recovers.</summary>
     public long? LostThroughTerm;
 
-    /// <summary>See <see cref="RaftCore.Ailments"/>.</summary>
+    /// <summary>Those that it has found without a comparison.</summary>
     public Ailments Ailments;
+
+    /// <summary>See <see cref="RaftCore.Comparison"/>.</summary>
+    public PeerComparison Comparison;
+
+    /// <summary>When it voted in, or learned of, an election whose winner it has not heard from.</summary>
+    public long? VotedNs;
 
     public bool IsApplyStalled;
 

@@ -204,6 +204,7 @@ public sealed partial class RaftCore
         _own.WaitsForUs = MemberId.None;
         _own.TimeoutsSatOut = 0;
         _own.TimeoutsUnled = 0;
+        _own.VotedNs = null;
         ((FollowerState)_state).ElectionDeadlineNs = NextElectionDeadline();
     }
 
@@ -212,7 +213,10 @@ public sealed partial class RaftCore
         var leader = new LeaderState(Id, LastPosition.Index + 1)
         {
             HeartbeatDeadlineNs = _own.NowNs + (_options.HeartbeatIntervalMs * 1_000_000L),
-            QuorumCheckDeadlineNs = _own.NowNs + ElectionTimeoutNs,
+            QuorumCheckDeadlineNs = _own.NowNs + Math.Max(ElectionTimeoutNs, Comparison.ElectionNs),
+
+            // Until the followers have answered a heartbeat, it cannot know that they are no better.
+            NextReliefNs = Comparison is { Slower: Ailments.None, ReachesFewer: false } ? 0 : _own.NowNs + (ElectionTimeoutNs / 2),
         };
         Enter(leader);
 

@@ -122,7 +122,7 @@ public sealed partial class RaftCore
         _own.CopiedIndex = Math.Max(_own.CopiedIndex, Math.Min(heartbeat.Copied, CommitIndex));
         if (heartbeat.Round > 0)
         {
-            Send(new HeartbeatReply(Id, heartbeat.From, Term, heartbeat.Round) { IsIll = IsIll });
+            Send(new HeartbeatReply(Id, heartbeat.From, Term, heartbeat.Round) { IsIll = ShouldNotLead });
         }
     }
 }

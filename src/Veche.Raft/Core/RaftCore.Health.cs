@@ -19,9 +19,18 @@ public sealed partial class RaftCore
     private const int TimeoutsToSitOutWithAWrongState = 12;
 
     /// <summary>Why this member counts as unhealthy now, or did within the last <see cref="RaftOptions.StallBoundMs"/>.</summary>
-    public Ailments Ailments { get => _own.Ailments; private set => _own.Ailments = value; }
+    public Ailments Ailments => _own.Ailments | Comparison.Slower;
 
-    private bool IsIll => Ailments != Ailments.None;
+    /// <summary>May change at any time.</summary>
+    internal PeerComparison Comparison
+    {
+        get => _own.Comparison;
+        set => _own.Comparison = value;
+    }
+
+    private bool IsIll => ((_own.Ailments & ~Comparison.Shared) | Comparison.Slower) != Ailments.None;
+
+    private bool ShouldNotLead => IsIll || Comparison.ReachesFewer;
 
     private bool IsStateIll => (Ailments & Ailments.State) != 0;
 
@@ -32,7 +41,7 @@ public sealed partial class RaftCore
         {
             case RaftInput.StateTrusted trusted:
                 // Not measured but told, so it counts at once, both ways, whether progress is measured or not.
-                Ailments = trusted.IsTrusted ? Ailments & ~Ailments.State : Ailments | Ailments.State;
+                _own.Ailments = trusted.IsTrusted ? _own.Ailments & ~Ailments.State : _own.Ailments | Ailments.State;
                 break;
             case RaftInput.ApplyStalled stalled when _options.StallBoundMs is not null:
                 _own.IsApplyStalled = stalled.IsStalled;
@@ -58,13 +67,13 @@ public sealed partial class RaftCore
             | (Ailments & Ailments.State);
         if (found != Ailments.None)
         {
-            Ailments = found;
+            _own.Ailments = found;
             _own.WellAfterNs = _own.NowNs + boundNs;
         }
-        else if (IsIll && _own.NowNs >= _own.WellAfterNs)
+        else if (_own.Ailments != Ailments.None && _own.NowNs >= _own.WellAfterNs)
         {
             // Well for a while, or leadership would go to and fro with every other write.
-            Ailments = Ailments.None;
+            _own.Ailments = Ailments.None;
             _own.TimeoutsSatOut = 0;
         }
     }
@@ -72,10 +81,16 @@ public sealed partial class RaftCore
     /// <summary>Whether to leave this election to the others: a while where this member is slow, a longer one where its state is wrong.</summary>
     private bool SitsOut() => IsIll && _own.TimeoutsSatOut++ < (IsStateIll ? TimeoutsToSitOutWithAWrongState : TimeoutsToSitOut);
 
+    /// <summary>
+    /// Where an election takes longer than the timeout, each would be interrupted by the next. The wait differs between members and terms, against split votes.
+    /// </summary>
+    private bool AwaitsElection() =>
+        _own.NowNs < _own.VotedNs + Comparison.ElectionNs + new SplitMix64(_options.Seed ^ (ulong)Term).Below(3 * Comparison.ElectionNs);
+
     /// <summary>Only to somebody who is well, answers and has everything that is committed: when there is nobody, an ill leader stays.</summary>
     private void HandOverIfIll(LeaderState leader)
     {
-        if (!IsIll || !leader.TransferTarget.IsNone || _own.NowNs < leader.NextReliefNs)
+        if (!ShouldNotLead || !leader.TransferTarget.IsNone || _own.NowNs < leader.NextReliefNs)
         {
             return;
         }
@@ -92,7 +107,9 @@ public sealed partial class RaftCore
     /// </summary>
     private void StepDownIfIll(LeaderState leader)
     {
-        bool IsWell(MemberId member) => leader.Find(member) is { RecentlyActive: true, IsIll: false };
+        // Over slow links, silence says nothing about the others. Their reports have shown that they reach each other.
+        bool hasSlowLinks = (Comparison.Slower & Ailments.Links) != 0;
+        bool IsWell(MemberId member) => leader.Find(member) is { IsIll: false } follower && (follower.RecentlyActive || hasSlowLinks);
         if (IsIll && Configuration.HasElectionQuorum(IsWell) && Configuration.Voters.Any(voter => Configuration.MayTakeOver(voter) && IsWell(voter)))
         {
             BecomeFollower(Term, MemberId.None);

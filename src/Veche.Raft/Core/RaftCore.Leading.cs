@@ -3,6 +3,9 @@ namespace Veche.Raft;
 /// <summary>The leader's side of replication (Raft §5.3; thesis §10.2 for pipelining and the disk beside the network).</summary>
 public sealed partial class RaftCore
 {
+    /// <summary>A probe is repeated after every heartbeat until it is answered. Large ones would fill a narrow link with copies.</summary>
+    private const int MaxProbeBytes = 256 << 10;
+
     private void OnPropose(IReadOnlyList<ReadOnlyMemory<byte>> commands)
     {
         if (_state is not LeaderState leader)
@@ -72,7 +75,8 @@ public sealed partial class RaftCore
         }
 
         long through = LastFor(follower);
-        bool isQuestion = follower.Next > through || (_options.ProbeWithoutEntries && follower.State == ReplicationState.Probe);
+        bool isQuestion = follower.Next > through
+            || (follower.State == ReplicationState.Probe && (_options.ProbeWithoutEntries || _trail.BytesBetween(previous, through) > MaxProbeBytes));
         long last = isQuestion ? previous : Math.Min(through, _trail.LastWithin(follower.Next, _options.MaxBytesPerAppend, _options.MaxEntriesPerAppend));
         Send(new AppendRequest(Id, follower.Member, Term, new LogPosition(previous, previousTerm), last, CommitIndex) { ForWitness = follower.IsWitness });
         if (follower.IsWitness && last > previous && _state is LeaderState leader)

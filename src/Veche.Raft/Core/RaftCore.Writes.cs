@@ -21,6 +21,7 @@ public sealed partial class RaftCore
         _write.HasHardState |= term != Term || vote != _own.Vote;
         Term = term;
         _own.Vote = vote;
+        _own.VotedNs = _own.NowNs;
     }
 
     private Entry AppendToLog(long term, EntryKind kind, ReadOnlyMemory<byte> data, Configuration? configuration)

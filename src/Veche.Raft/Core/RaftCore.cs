@@ -253,6 +253,12 @@ public sealed partial class RaftCore
     {
         switch (_state)
         {
+            case FollowerState follower when _own.NowNs >= follower.ElectionDeadlineNs && AwaitsElection():
+                follower.ElectionDeadlineNs = NextElectionDeadline();
+                break;
+            case CandidateState candidate when _own.NowNs >= candidate.ElectionDeadlineNs && AwaitsElection():
+                candidate.ElectionDeadlineNs = NextElectionDeadline();
+                break;
             case FollowerState follower when _own.NowNs >= follower.ElectionDeadlineNs:
                 OnElectionTimeout();
                 break;

@@ -47,7 +47,7 @@ internal sealed class FollowerState(MemberId leader, long electionDeadlineNs) : 
 /// <summary>Asking for votes, or (before) whether there would be any.</summary>
 internal sealed class CandidateState(Role role, long electionDeadlineNs) : RoleState(role, MemberId.None)
 {
-    public long ElectionDeadlineNs { get; } = electionDeadlineNs;
+    public long ElectionDeadlineNs { get; set; } = electionDeadlineNs;
 
     public HashSet<MemberId> Granted { get; } = [];
 

@@ -44,6 +44,7 @@ public static class PeerCodec
 
         // Only sent in a frame that earlier releases ignore.
         DurableNotice = 60,
+        HealthReport = 61,
     }
 
     /// <summary>Writes a message.</summary>
@@ -163,6 +164,10 @@ public static class PeerCodec
                 writer.Byte((byte)Kind.StateWanted);
                 writer.Int64(wanted.AtLeast);
                 break;
+            case Health.HealthReport report:
+                writer.Byte((byte)Kind.HealthReport);
+                HealthCodec.Write(writer, report);
+                break;
             case RefusedCommands refused:
                 writer.Byte((byte)Kind.RefusedCommands);
                 writer.Int64(refused.Number);
@@ -198,6 +203,7 @@ public static class PeerCodec
             Kind.AppliedThrough => PeerMessage.Of(from, to, new AppliedThrough(reader.Natural(), reader.Natural())),
             Kind.RefusedCommands => PeerMessage.Of(from, to, ReadRefused(ref reader)),
             Kind.StateWanted => PeerMessage.Of(from, to, new StateWanted(reader.Natural())),
+            Kind.HealthReport => PeerMessage.Of(from, to, HealthCodec.Read(ref reader)),
             _ => PeerMessage.Of(ReadProtocol(kind, from, to, ref reader)),
         };
         reader.End();

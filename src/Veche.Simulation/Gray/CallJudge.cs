@@ -1,12 +1,18 @@
 using Google.Protobuf;
 using Veche.Api;
 using Veche.Api.Commands;
+using Veche.Replica.Health;
+using Veche.Simulation.Members;
 
 namespace Veche.Simulation.Gray;
 
 /// <summary>Makes every kind of call at the healthy members, and holds each to a bound.</summary>
 internal sealed class CallJudge(GrayScenario world)
 {
+    private const long MaxStallNs = 5 * GrayScenario.Second;
+
+    private long? _firstLateNs;
+
     /// <summary>Null while calls may take any time.</summary>
     public long? BoundNs { get; set; }
 
@@ -45,7 +51,37 @@ internal sealed class CallJudge(GrayScenario world)
                 break;
         }
 
+        if (BoundNs is { } boundNs)
+        {
+            CheckAvailability(world.Random.Pick(world.Members), boundNs);
+        }
+
         world.Later(world.Random.Below(2 * IntervalNs), Begin);
+    }
+
+    /// <summary>A healthy member refuses nothing. A sick one that keeps running answers in time, or sends its clients elsewhere.</summary>
+    private void CheckAvailability(GrayMember member, long boundNs)
+    {
+        if (world.Healthy.Contains(member))
+        {
+            if (member.Replica!.Availability is not (Availability.Serving or Availability.Slow) and var availability)
+            {
+                throw world.Violated("a healthy member refuses calls", $"{member.Id} is {availability}");
+            }
+        }
+        else if (member is { IsInterrupted: false, State: MemberState.Up, Replica.Availability: Availability.Serving })
+        {
+            bool isAnswered = false;
+            long askedNs = world.NowNs;
+            member.Read(() => isAnswered = true);
+            world.Later(2 * boundNs, () =>
+            {
+                if (!isAnswered && member.SentAwayNs < askedNs)
+                {
+                    Late("a sick member holds calls that it cannot serve", $"a read at {member.Id} has taken {2 * boundNs / 1e9:F3} s");
+                }
+            });
+        }
     }
 
     private void Lock(GrayMember member)
@@ -74,6 +110,17 @@ internal sealed class CallJudge(GrayScenario world)
         });
     }
 
+    /// <summary>Loss that is too rare to act on can still stall a link for seconds, once. Then the calls of that time are late.</summary>
+    private void Late(string property, string detail)
+    {
+        _firstLateNs ??= world.NowNs;
+        world.Count("late calls");
+        if (!world.Counts.ContainsKey(Sickness.Lossy) || world.NowNs - _firstLateNs > MaxStallNs)
+        {
+            throw world.Violated(property, detail);
+        }
+    }
+
     /// <summary>A call begins. Returns what takes its answer.</summary>
     private Action Timed(GrayMember member, string call, Action? then = null)
     {
@@ -85,7 +132,7 @@ internal sealed class CallJudge(GrayScenario world)
                 world.Count("calls held to a bound");
                 if (!isAnswered)
                 {
-                    throw world.Violated("a healthy member did not answer in time", $"a {call} at {member.Id} has taken {boundNs / 1e9:F3} s");
+                    Late("a healthy member did not answer in time", $"a {call} at {member.Id} has taken {boundNs / 1e9:F3} s");
                 }
             });
         }

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Veche.Api.Commands;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Health;
 using Veche.Simulation.Clients;
 using Veche.Simulation.Members;
 using Veche.Store;
@@ -20,6 +21,12 @@ internal sealed class GrayMember(GrayScenario world, MemberHost host) : Applicat
     public SimulatedLeaseKeeper Keeper => _keeper!;
 
     public long ExtraApplyNs { get; set; }
+
+    /// <summary>Its process is paused or killed again and again.</summary>
+    public bool IsInterrupted { get; set; }
+
+    /// <summary>When it last would have sent a client to another member.</summary>
+    public long SentAwayNs { get; private set; }
 
     /// <summary>Calls back after a success. To the judges, an error is no answer.</summary>
     public void Write(Command command, Action succeeded)
@@ -54,7 +61,11 @@ internal sealed class GrayMember(GrayScenario world, MemberHost host) : Applicat
 
     public override void Started() => Keeper.Sweep();
 
-    public override void Stepped(ReplicaInput input, ReplicaOutput output) => Keeper.Stepped(output);
+    public override void Stepped(ReplicaInput input, ReplicaOutput output)
+    {
+        Keeper.Stepped(output);
+        SentAwayNs = Replica!.Availability == Availability.Serving ? SentAwayNs : world.NowNs;
+    }
 
     public override bool TryApply(List<Entry> entries, ApplyBatch batch)
     {

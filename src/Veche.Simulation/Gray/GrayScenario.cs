@@ -65,6 +65,7 @@ internal sealed class GrayScenario : Scenario
             SegmentBytes = 64 << 10,
             RequestTimeoutMs = 7000,
             StallBoundMs = 4000,
+            MonitorsHealth = true,
             FollowerCommitRoundTripMs = 5,
             LeaseClockDriftBoundMs = random.Chance(0.3) ? 100 : null,
         },
@@ -132,7 +133,7 @@ internal sealed class GrayScenario : Scenario
         Pass(Random.Between(Second, 3 * Second));
         new Sickness(this).Infect(sick);
         Pass(SettleNs * sick.Count);
-        Healthy.ForEach(member => Leases.Hold(member, ttlSeconds: 3));
+        Healthy.ForEach(member => Leases.Hold(member, ttlSeconds: Counts.ContainsKey(Sickness.Lossy) ? 5 : 3));
         Leases.Abandon(ttlSeconds: 2, endsWithinNs: 8 * Second);
         _calls.BoundNs = (MaxSteps * StepNs) + Second;
         Pass(Plan.FaultsMs * 1_000_000L);

@@ -7,6 +7,8 @@ namespace Veche.Simulation.Gray;
 /// <summary>Faults that last. Their severities are spread evenly on a logarithmic scale.</summary>
 internal sealed class Sickness(GrayScenario world)
 {
+    public const string Lossy = "lossy links";
+
     private const long ForeverNs = 1_000_000 * Second;
 
     private SimulationRandom Random => world.Random;
@@ -67,7 +69,7 @@ internal sealed class Sickness(GrayScenario world)
     private void LossyLinks(GrayMember member)
     {
         double loss = Random.Between(10, 20) * (1 << Random.Below(6)) / 1000.0;
-        Tell(member, "lossy links", $"{loss:P0} {Change(member, world.Members, link => link.PacketLoss = loss)}");
+        Tell(member, Lossy, $"{loss:P0} {Change(member, world.Members, link => link.PacketLoss = loss)}");
     }
 
     private void CutLinks(GrayMember member) => Tell(member, "cut links", Change(member, world.Members, static link => link.Blocks++));
@@ -99,6 +101,7 @@ internal sealed class Sickness(GrayScenario world)
     private void Alternate(GrayMember member, string kind, Action stop, Action start, long upNs)
     {
         long downNs = DrawNs();
+        member.IsInterrupted = true;
         Tell(member, kind, $"down for {Seconds(downNs)}, up for {Seconds(upNs)}");
         Cycle();
 

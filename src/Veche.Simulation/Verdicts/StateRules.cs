@@ -129,12 +129,12 @@ internal sealed class StateRules(StoreScenario world)
             && request.Term > campaignsThrough
             && quietNs < TimeoutsToWait * world.Plan.Member.ElectionTimeoutMs * 1_000_000L)
         {
-            if (request.Term >= core.Term)
+            if (request.Term >= core.Term && core.Role != Role.Follower)
             {
                 throw new ViolationException("a member campaigns whose state is not to be trusted", $"{core.Id} asks for votes in term {request.Term}");
             }
 
-            // A request leaves when its vote is durable. Behind a stalled disk that may be terms later, and the present silence says nothing about it.
+            // A request leaves when its vote is durable. Behind a stalled disk the election may be long over, and the present silence says nothing about it.
             world.Count("vote requests of a past term sent by a quarantined member");
         }
     }

@@ -7,7 +7,7 @@ namespace Veche.Replica.Tests.Loop;
 public sealed class ReadRetryTests
 {
     [Fact]
-    public void Each_unanswered_read_is_asked_for_again_under_a_new_id()
+    public void Each_unanswered_read_is_asked_for_again_and_a_late_answer_counts()
     {
         ScriptedReplica follower = Following();
         ReadIndexRequest first = Ask(follower, 1);
@@ -21,9 +21,9 @@ public sealed class ReadRetryTests
         ReadIndexRequest secondAgain = Assert.Single(Sent<ReadIndexRequest>(follower.TickAt(600 * Ms)));
         Assert.Equal((false, true), (firstAgain.AllowLease, secondAgain.AllowLease));
 
-        Assert.Empty(Answer(follower, first, 0).ReadyReads);
+        Assert.Equal([1L], Answer(follower, first, 0).ReadyReads);
         Assert.Equal([2L], Answer(follower, secondAgain, 0).ReadyReads);
-        Assert.Equal([1L], Answer(follower, firstAgain, 0).ReadyReads);
+        Assert.Empty(Answer(follower, firstAgain, 0).ReadyReads);
     }
 
     [Theory]

@@ -195,6 +195,7 @@ internal sealed partial class MemberHost
         SavedIndex = Application.SavedIndex,
         LogIsRead = Application.Archives,
         StateIsDurable = _state!.IsDurable,
+        MonitorsHealth = Plan.MonitorsHealth,
         ReportsLostEntries = Supervisor is not null,
         StartsSuspendedWhenAlone = Supervisor is not null,
         SavedLineage = Supervisor is null ? null : LineageFile.Read(Disk),

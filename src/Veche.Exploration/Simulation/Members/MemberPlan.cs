@@ -40,6 +40,9 @@ public sealed record MemberPlan
     /// </summary>
     internal int? FollowerCommitRoundTripMs { get; init; }
 
+    /// <summary>Members compare their health. False for members of earlier releases.</summary>
+    internal bool MonitorsHealth { get; init; }
+
     /// <summary>Bytes of recent entries kept in memory.</summary>
     public long EntryCacheBytes { get; init; } = 1 << 20;
 

@@ -107,6 +107,8 @@ public sealed class TraceRecorder(int maxDetails = 0)
         Heartbeat heartbeat =>
             Described(TraceMessage.Heartbeat, heartbeat.Term, $"heartbeat {heartbeat.Round}, commit {heartbeat.Commit}", 0, heartbeat.Commit),
         DurableNotice notice => Described(TraceMessage.Heartbeat, notice.Term, $"durable through {notice.Index}", notice.Index),
+        Veche.Replica.Health.HealthReport report =>
+            Described(TraceMessage.Heartbeat, 0, $"health: sync {report.DiskNs / 1_000_000} ms, round trip {report.RoundTripNs / 1_000_000} ms"),
         HeartbeatReply reply => Described(TraceMessage.Heartbeat, reply.Term, $"heartbeat reply {reply.Round}"),
         VoteRequest request =>
             Described(TraceMessage.Vote, request.Term, $"{(request.PreVote ? "pre-vote" : "vote")} request, log to {request.Last}", request.Last.Index),

@@ -1,0 +1,86 @@
+using Veche.Raft;
+
+namespace Veche.Replica.Health;
+
+/// <summary>Decides a member's <see cref="Availability"/>. The limits are in election timeouts.</summary>
+internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, long timeoutNs)
+{
+    /// <summary>An election, and some time to hear of it.</summary>
+    private const int SearchingAfter = 3;
+
+    /// <summary>Several split votes.</summary>
+    private const int CutOffAfter = 7;
+
+    private const int CutOffWithoutQuorumAfter = 2;
+    private const int BehindAfter = 4;
+    private const int MaxTargets = 4096;
+
+    /// <summary>Indexes that a quorum of the others has applied, and when this member should have done so too.</summary>
+    private readonly Queue<(long Index, long DueNs)> _targets = new();
+    private long _lastTarget;
+
+    /// <summary>What the leader had applied when this member found it, after a start or a cut.</summary>
+    private long? _catchUpIndex;
+    private long _runNs;
+    private long _leaderlessNs;
+    private bool _reachedQuorum;
+
+    /// <param name="appliedIndex">Of this member.</param>
+    /// <param name="elapsedNs">How long the process has run since the last call.</param>
+    /// <param name="nowNs">The time.</param>
+    public Availability Judge(long appliedIndex, long elapsedNs, long nowNs)
+    {
+        _runNs += elapsedNs;
+        bool reachesQuorum = core.Configuration.HasCommitQuorum(member => peers.Reaches(member, nowNs));
+        bool reachesLeader = core.Role == Role.Leader ? reachesQuorum : !core.Leader.IsNone && peers.Reaches(core.Leader, nowNs);
+        _leaderlessNs = reachesLeader || reachesQuorum != _reachedQuorum ? 0 : _leaderlessNs + elapsedNs;
+        _reachedQuorum = reachesQuorum;
+        if (!reachesLeader && !reachesQuorum)
+        {
+            _catchUpIndex = null;
+            return _leaderlessNs >= CutOffWithoutQuorumAfter * timeoutNs ? Availability.CutOff : Availability.Searching;
+        }
+
+        long electionTimeoutNs = Math.Max(timeoutNs, 2 * core.Comparison.ElectionNs);
+        if (_leaderlessNs >= SearchingAfter * electionTimeoutNs)
+        {
+            return _leaderlessNs >= CutOffAfter * electionTimeoutNs ? Availability.CutOff : Availability.Searching;
+        }
+
+        long lagNs = MeasureLagNs(appliedIndex, nowNs);
+        if (lagNs >= BehindAfter * timeoutNs)
+        {
+            return Availability.Behind;
+        }
+
+        return CatchesUp(appliedIndex, nowNs) || lagNs >= timeoutNs / 2 || core.Comparison.Slower != Ailments.None ? Availability.Slow : Availability.Serving;
+    }
+
+    private bool CatchesUp(long appliedIndex, long nowNs)
+    {
+        bool needsNoReport = core.Role == Role.Leader || core.Configuration.AllMembers.Count == 1 || peers.RunsEarlierRelease(core.Leader, nowNs);
+        _catchUpIndex ??= needsNoReport ? 0 : peers.ReportOf(core.Leader, nowNs)?.AppliedIndex;
+        return _catchUpIndex is null || appliedIndex < _catchUpIndex;
+    }
+
+    private long MeasureLagNs(long appliedIndex, long nowNs)
+    {
+        long target = core.Configuration.QuorumIndex(member => peers.ReportOf(member, nowNs)?.AppliedIndex ?? 0);
+        if (target > Math.Max(appliedIndex, _lastTarget) && _targets.Count < MaxTargets)
+        {
+            // Members that are slow alike are a few steps apart.
+            long stepNs = core.Configuration.Voters
+                .Select(voter => peers.ReportOf(voter, nowNs))
+                .Max(report => report?.AppliedIndex >= target ? report.DiskNs + report.ApplyNs : 0);
+            _targets.Enqueue((target, _runNs + (2 * stepNs)));
+            _lastTarget = target;
+        }
+
+        while (_targets.Count > 0 && _targets.Peek().Index <= appliedIndex)
+        {
+            _targets.Dequeue();
+        }
+
+        return _targets.Count > 0 ? _runNs - _targets.Peek().DueNs : 0;
+    }
+}

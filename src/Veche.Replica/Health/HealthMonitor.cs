@@ -1,0 +1,128 @@
+using Veche.Raft;
+
+namespace Veche.Replica.Health;
+
+/// <summary>Measures a member, and compares it with the others. docs/design/gray-failures.md has the reasons for the thresholds.</summary>
+internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeoutNs)
+{
+    /// <summary>"Much slower" is this many times, plus a margin.</summary>
+    private const int Factor = 4;
+
+    /// <summary>Unacknowledged bytes that may be the cause of a long round trip.</summary>
+    private const int BacklogBytes = 256 << 10;
+
+    private const int MinTermWithBacklogTimeouts = 30;
+
+    /// <summary>A member that has been healthy for less may be in a restart loop, and is no reason for a hand-over.</summary>
+    private const int SteadyTimeouts = 3;
+
+    private readonly WorkTimer _pauses = new(timeoutNs);
+    private readonly Symptom _slowDisk = new(timeoutNs * 3 / 4, 2 * timeoutNs);
+    private readonly Symptom _slowApply = new(timeoutNs * 3 / 4, 2 * timeoutNs);
+    private readonly Symptom _paused = new(timeoutNs * 3 / 4, 2 * timeoutNs);
+
+    // Longer, because news that the others' links are just as slow comes over these links.
+    private readonly Symptom _slowLinks = new(timeoutNs * 5 / 4, 2 * timeoutNs);
+
+    // Members notice a third one's start or death at different times, so only a difference that holds most of the time counts.
+    private readonly Symptom _reachesFewer = new(timeoutNs * 5 / 4, 2 * timeoutNs, drainDivisor: 1);
+    private long _ledNs;
+    private long _healthyNs;
+    private long _nowNs;
+
+    public WorkTimer Disk { get; } = new(timeoutNs);
+
+    public WorkTimer Apply { get; } = new(timeoutNs);
+
+    public long WorkMarginNs => timeoutNs / 10;
+
+    private long LinkMarginNs => timeoutNs / 4;
+
+    private Configuration Members => core.Configuration;
+
+    public HealthReport Report(long appliedIndex, long nowNs)
+    {
+        _nowNs = nowNs;
+        bool isSteady = _healthyNs >= SteadyTimeouts * timeoutNs;
+        return new HealthReport
+        {
+            SentNs = nowNs,
+            DiskNs = Disk.WorstNs(nowNs),
+            ApplyNs = Apply.WorstNs(nowNs),
+            PauseNs = _pauses.WorstNs(nowNs),
+            RoundTripNs = OfQuorum(member => peers.WorstRoundTripNs(member, nowNs)),
+            NearVoters = isSteady ? VotersWithin(LinkMarginNs / 2) : 0,
+            ReachedVoters = isSteady ? VotersWithin(timeoutNs / 2) : 0,
+            AppliedIndex = appliedIndex,
+        };
+    }
+
+    /// <param name="elapsedNs">How long the process has run since the last comparison.</param>
+    /// <param name="pauseNs">How long it has not.</param>
+    /// <param name="nowNs">The time.</param>
+    public PeerComparison Compare(long elapsedNs, long pauseNs, long nowNs)
+    {
+        _nowNs = nowNs;
+        _ledNs = core.Role == Role.Leader ? _ledNs + elapsedNs : 0;
+        _healthyNs = core.Ailments == Ailments.None && pauseNs < timeoutNs ? _healthyNs + elapsedNs : 0;
+        _pauses.Add(pauseNs, nowNs);
+        _slowDisk.Observe(IsSlower(Disk.CurrentNs(nowNs) - WorkMarginNs, static report => report.DiskNs), elapsedNs);
+        _slowApply.Observe(IsSlower(Apply.CurrentNs(nowNs) - WorkMarginNs, static report => report.ApplyNs), elapsedNs);
+        _paused.Observe(IsSlower(pauseNs - WorkMarginNs, static report => report.PauseNs), elapsedNs);
+
+        // Distance may be intended. A delay beyond a link's best is not, and counts twice.
+        long weightedNs = OfQuorum(member => (2 * peers.WorstRoundTripNs(member, nowNs)) - peers.BestRoundTripNs(member));
+        _slowLinks.Observe(IsSlower(weightedNs - LinkMarginNs, static report => report.RoundTripNs) && !FillsItsLinks(), elapsedNs);
+        _reachesFewer.Observe(ReachesFewer() && !FillsItsLinks(), elapsedNs);
+
+        Ailments slower = If(_slowDisk.Persists, Ailments.Disk) | If(_slowApply.Persists, Ailments.Apply)
+            | If(_paused.Persists, Ailments.Loop) | If(_slowLinks.Persists, Ailments.Links);
+        Ailments shared = If(IsShared(Disk, static report => report.DiskNs), Ailments.Disk)
+            | If(IsShared(Apply, static report => report.ApplyNs), Ailments.Apply)
+            | If(IsShared(_pauses, static report => report.PauseNs), Ailments.Loop);
+        return new PeerComparison(slower, shared, _reachesFewer.Persists, ElectionNs());
+    }
+
+    private static Ailments If(bool holds, Ailments ailment) => holds ? ailment : Ailments.None;
+
+    private HealthReport? ReportOf(MemberId member) => peers.ReportOf(member, _nowNs);
+
+    /// <summary>Members that are much faster make a quorum without this one.</summary>
+    private bool IsSlower(long ownNs, Func<HealthReport, long> theirsNs) =>
+        ownNs > 0 && Members.HasQuorum(member => ReportOf(member) is { } report && theirsNs(report) < ownNs / Factor);
+
+    /// <summary>Each possible successor that answers is known to be about as slow.</summary>
+    private bool IsShared(WorkTimer own, Func<HealthReport, long> theirsNs) =>
+        own.WorstNs(_nowNs) > WorkMarginNs
+        && Members.Voters
+            .Where(voter => voter != core.Id && Members.MayTakeOver(voter) && peers.Reaches(voter, _nowNs))
+            .All(voter => ReportOf(voter) is { } report && theirsNs(report) >= own.WorstNs(_nowNs) / Factor);
+
+    /// <summary>The others count by half this member's limits, so a link near a limit moves no leadership. It hides a difference at one of the two at most.</summary>
+    private bool ReachesFewer() =>
+        ReachesFewer(VotersWithin(LinkMarginNs), static report => report.NearVoters) || ReachesFewer(VotersWithin(timeoutNs), static report => report.ReachedVoters);
+
+    private bool ReachesFewer(int own, Func<HealthReport, long> theirs) => own < Members.Voters.Count && Members.Voters
+        .Where(voter => Members.MayTakeOver(voter) && peers.RoundTripNs(voter, _nowNs) <= LinkMarginNs)
+        .Any(voter => ReportOf(voter) is { } report && theirs(report) > own);
+
+    /// <summary>A queue of entries would move to the next leader. One try shows that, so a new leader waits before another.</summary>
+    private bool FillsItsLinks() =>
+        _ledNs < MinTermWithBacklogTimeouts * timeoutNs
+        && core.Followers.Any(follower => peers.Reaches(follower.Member, _nowNs)
+            && (follower.State == ReplicationState.Snapshot || core.BytesBetween(follower.Match, follower.Next - 1) > BacklogBytes));
+
+    private int VotersWithin(long roundTripNs) => Members.Voters.Count(voter => peers.RoundTripNs(voter, _nowNs) <= roundTripNs);
+
+    /// <summary>A round trip, and two syncs each for the candidate and a voter: one is under way already. 0 without a quorum.</summary>
+    private long ElectionNs()
+    {
+        long CostNs(MemberId member) => member == core.Id ? 4 * Disk.WorstNs(_nowNs) : peers.RoundTripNs(member, _nowNs) + (4 * (ReportOf(member)?.DiskNs ?? 0));
+
+        long neededNs = OfQuorum(member => peers.Reaches(member, _nowNs) ? CostNs(member) : long.MaxValue);
+        return neededNs == long.MaxValue ? 0 : neededNs;
+    }
+
+    /// <summary>The least time that a quorum keeps within.</summary>
+    private long OfQuorum(Func<MemberId, long> timeNs) => long.MaxValue - Members.QuorumIndex(member => long.MaxValue - timeNs(member));
+}

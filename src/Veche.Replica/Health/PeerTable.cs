@@ -1,0 +1,93 @@
+using Veche.Raft;
+
+namespace Veche.Replica.Health;
+
+/// <summary>The last <see cref="HealthReport"/> of each other member, and the round trip to it.</summary>
+internal sealed class PeerTable(MemberId self, long timeoutNs, long startedNs)
+{
+    private readonly SortedDictionary<MemberId, Peer> _peers = [];
+
+    public long ReportIntervalNs => timeoutNs / 4;
+
+    /// <summary>It may have restarted, with any release.</summary>
+    public void Connected(MemberId member, long nowNs) => _peers[member] = new Peer { HeardNs = nowNs, AnsweredNs = nowNs };
+
+    public void Hear(MemberId member, HealthReport report, long nowNs)
+    {
+        if (!_peers.ContainsKey(member))
+        {
+            Connected(member, nowNs);
+        }
+
+        Peer peer = _peers[member];
+        bool isAnswer = report.EchoNs != peer.Report?.EchoNs && report.EchoNs > startedNs && report.EchoNs <= nowNs;
+        (peer.Report, peer.HeardNs) = (report, nowNs);
+        if (isAnswer)
+        {
+            peer.EarlierNs = (peer.RoundTripNs, peer.EarlierNs.Last);
+            (peer.RoundTripNs, peer.AnsweredNs) = (Math.Max(0, nowNs - report.EchoNs - report.HeldNs), nowNs);
+            peer.BestRoundTripNs = Math.Min(peer.BestRoundTripNs ?? long.MaxValue, peer.RoundTripNs);
+        }
+    }
+
+    /// <summary>This process did not run for so long. That silence is not the others' fault.</summary>
+    public void Excuse(long pauseNs, long nowNs)
+    {
+        foreach (Peer peer in _peers.Values)
+        {
+            peer.AnsweredNs = Math.Min(nowNs, peer.AnsweredNs + pauseNs);
+        }
+    }
+
+    public HealthReport WithEcho(HealthReport own, MemberId to) =>
+        _peers.GetValueOrDefault(to) is { Report: { } last } peer ? own with { EchoNs = last.SentNs, HeldNs = own.SentNs - peer.HeardNs } : own;
+
+    /// <summary>Null when there is no recent one.</summary>
+    public HealthReport? ReportOf(MemberId member, long nowNs) =>
+        _peers.TryGetValue(member, out Peer? peer) && nowNs - Math.Max(peer.HeardNs, peer.AnsweredNs) < 2 * timeoutNs ? peer.Report : null;
+
+    /// <summary>It has connected, and sends no reports.</summary>
+    public bool RunsEarlierRelease(MemberId member, long nowNs) => _peers.GetValueOrDefault(member) is { Report: null } peer && nowNs - peer.HeardNs > timeoutNs;
+
+    /// <summary>Messages pass both ways, however slowly.</summary>
+    public bool Reaches(MemberId member, long nowNs) => SilenceNs(member, nowNs) < timeoutNs;
+
+    /// <summary>The last one, or what a missing answer has taken so far. Both sides may have waited an interval for their next report.</summary>
+    public long RoundTripNs(MemberId member, long nowNs) =>
+        (_peers.GetValueOrDefault(member)?.RoundTripNs ?? 0) + Math.Max(0, SilenceNs(member, nowNs) - (2 * ReportIntervalNs));
+
+    /// <summary>The longest of the last three. Packet loss delays only some.</summary>
+    public long WorstRoundTripNs(MemberId member, long nowNs)
+    {
+        (long lastNs, long beforeLastNs) = _peers.GetValueOrDefault(member)?.EarlierNs ?? default;
+        return Math.Max(RoundTripNs(member, nowNs), Math.Max(lastNs, beforeLastNs));
+    }
+
+    public long BestRoundTripNs(MemberId member) => _peers.GetValueOrDefault(member)?.BestRoundTripNs ?? 0;
+
+    /// <summary>Silence is not held against a member of an earlier release.</summary>
+    private long SilenceNs(MemberId member, long nowNs) => _peers.GetValueOrDefault(member) switch
+    {
+        _ when member == self => 0,
+        null => nowNs - startedNs + timeoutNs,
+        { Report: null } => 0,
+        { } peer => nowNs - peer.AnsweredNs,
+    };
+
+    private sealed class Peer
+    {
+        public HealthReport? Report { get; set; }
+
+        public long HeardNs { get; set; }
+
+        /// <summary>When it last echoed a new report.</summary>
+        public long AnsweredNs { get; set; }
+
+        public long RoundTripNs { get; set; }
+
+        /// <summary>The two round trips before that.</summary>
+        public (long Last, long BeforeLast) EarlierNs { get; set; }
+
+        public long? BestRoundTripNs { get; set; }
+    }
+}

@@ -1,0 +1,120 @@
+using Veche.Raft;
+using Veche.Replica.Health;
+using static Veche.Replica.Tests.ScriptedReplica;
+
+namespace Veche.Replica.Tests.Loop;
+
+/// <summary>What a member concludes from the others' reports. The simulator's scenario "gray" tests whole clusters.</summary>
+public sealed class HealthMonitorTests
+{
+    private static readonly ReplicaOptions Options = Defaults with { MonitorsHealth = true, Raft = Defaults.Raft with { StallBoundMs = 4000 } };
+    private static readonly HealthReport Fast = new();
+
+    private readonly ScriptedReplica _member = Following(Options);
+
+    [Theory]
+    [InlineData(600, 0, 0, Ailments.None)]
+    [InlineData(1000, 0, 0, Ailments.Disk)]
+    [InlineData(3000, 0, 1000, Ailments.None)]
+    [InlineData(3000, 1000, 1000, Ailments.None)]
+    public void A_disk_is_slow_when_a_quorum_of_the_others_stays_much_faster(int stallMs, int secondMs, int thirdMs, Ailments expected)
+    {
+        _member.Append(through: 1);
+        Pass(stallMs, Fast with { DiskNs = secondMs * Ms }, Fast with { DiskNs = thirdMs * Ms });
+        Assert.Equal(expected, _member.Core.Ailments);
+        _member.Persist();
+        Pass(2000, Fast, Fast);
+        Assert.Equal((Ailments.None, Availability.Serving), (_member.Core.Ailments, _member.Replica.Availability));
+    }
+
+    [Theory]
+    [InlineData(200, 1, Availability.Serving)]
+    [InlineData(600, 1, Availability.Slow)]
+    [InlineData(600, 600, Availability.Serving)]
+    public void A_distant_member_is_slow_only_beyond_a_margin_and_beside_nearer_ones(int ownMs, int theirsMs, Availability expected)
+    {
+        HealthReport others = Fast with { RoundTripNs = theirsMs * Ms };
+        Pass(5000, others, others, roundTripMs: ownMs);
+        Assert.Equal(expected, _member.Replica.Availability);
+    }
+
+    [Fact]
+    public void An_election_changes_nothing_and_a_cut_does()
+    {
+        Pass(1000, Fast, Fast);
+        Assert.Equal([Availability.Serving], Pass(3500, null, Fast));
+        Pass(1000, Fast, Fast);
+        Assert.Equal([Availability.Serving, Availability.Searching, Availability.CutOff], Pass(3500, null, null));
+        Assert.Equal([Availability.Serving], Pass(50, Fast, Fast));
+    }
+
+    [Fact]
+    public void A_member_that_starts_behind_sends_clients_away_until_it_has_caught_up()
+    {
+        HealthReport ahead = Fast with { AppliedIndex = 5 };
+        Assert.Equal([Availability.Slow, Availability.Behind], Pass(4500, ahead, ahead));
+        _member.Append(through: 5);
+        _member.Persist();
+        _member.CatchUp(5);
+        Assert.Equal(Availability.Serving, _member.Replica.Availability);
+    }
+
+    [Fact]
+    public void One_pause_of_its_own_is_no_reason_to_refuse_calls()
+    {
+        Pass(1000, Fast, Fast);
+        _member.NowNs += 30_000 * Ms;
+        _member.Hear();
+        Assert.Equal(Availability.Serving, _member.Replica.Availability);
+    }
+
+    [Fact]
+    public void Members_of_an_earlier_release_send_no_reports_and_count_as_reached()
+    {
+        _member.Step(new ReplicaInput.LevelHeard(Second, 0));
+        for (; _member.NowNs < 20_000 * Ms; _member.NowNs += 100 * Ms)
+        {
+            _member.Hear();
+        }
+
+        Assert.Equal((Ailments.None, Availability.Serving), (_member.Core.Ailments, _member.Replica.Availability));
+    }
+
+    [Fact]
+    public void Writes_do_not_wait_for_a_leaders_disk_that_the_followers_have_overtaken()
+    {
+        ScriptedReplica leader = Leading(Options);
+        leader.Submit(Command(1));
+        leader.AcceptedBy(Second);
+        leader.AcceptedBy(Third);
+        Assert.Empty(leader.Submit(Command(2)).Writes);
+        Assert.Single(leader.TickAt(101 * Ms).Writes);
+    }
+
+    /// <summary>The second member leads. One without a report is silent. Returns the states that this member went through.</summary>
+    private List<Availability> Pass(int milliseconds, HealthReport? second, HealthReport? third, int roundTripMs = 1)
+    {
+        List<Availability> seen = [];
+        for (int passed = 0; passed < milliseconds; passed += 50)
+        {
+            _member.TickAt(_member.NowNs + (50 * Ms));
+            if (second is not null)
+            {
+                _member.Hear();
+                Report(Second, second);
+            }
+
+            if (third is not null)
+            {
+                Report(Third, third);
+            }
+
+            seen.Add(_member.Replica.Availability);
+        }
+
+        return [.. seen.Distinct()];
+
+        void Report(MemberId from, HealthReport report) =>
+            _member.Receive(PeerMessage.Of(from, Self, report with { SentNs = _member.NowNs, EchoNs = _member.NowNs - (roundTripMs * Ms) }));
+    }
+}

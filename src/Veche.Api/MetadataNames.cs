@@ -3,7 +3,7 @@ namespace Veche.Api;
 /// <summary>gRPC metadata and trailers that only Veche defines; HTTP headers at the JSON gateway. etcd passes them over.</summary>
 internal static class MetadataNames
 {
-    /// <summary>All of them begin with it.</summary>
+    /// <summary>A request with such a name is answered with trailers.</summary>
     public const string Prefix = "veche-";
 
     // Of a request.
@@ -17,6 +17,9 @@ internal static class MetadataNames
 
     /// <summary>The value of <see cref="Login"/> that asks for a token which needs no quorum.</summary>
     public const string LocalLogin = "local";
+
+    /// <summary>The client would rather ask another member than wait for a slow one. It lacks the prefix, because it asks for no trailers.</summary>
+    public const string CanFailOver = "x-veche-can-fail-over";
 
     // Of a reply.
     public const string Reached = "veche-reached";

@@ -90,8 +90,11 @@ internal sealed partial class HostLog(ILogger? logger, MemberId self) : IPeerLog
     [LoggerMessage(
         EventId = 108,
         Level = LogLevel.Warning,
-        Message = "this member is unhealthy ({Ailments} makes no progress) and will not lead while another member can")]
+        Message = "this member is unhealthy (slow or stalled: {Ailments}) and will not lead while another member can")]
     private partial void IsIll(Ailments ailments);
+
+    [LoggerMessage(EventId = 870, Level = LogLevel.Warning, Message = "this member cannot serve writes and linearizable reads: {Reason}")]
+    public partial void CannotServe(string reason);
 
     [LoggerMessage(EventId = 109, Level = LogLevel.Information, Message = "this member is healthy again")]
     private partial void IsWellAgain();

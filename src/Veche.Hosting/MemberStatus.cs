@@ -1,5 +1,6 @@
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Health;
 
 namespace Veche.Hosting;
 
@@ -35,6 +36,11 @@ public sealed record MemberStatus
 
     /// <summary>Why this member counts as unhealthy, by its own measure.</summary>
     public Ailments Ailments { get; init; }
+
+    internal Availability Availability { get; init; }
+
+    /// <summary>False when calls that need the cluster would only time out.</summary>
+    internal bool CanServe => Availability is not (Availability.CutOff or Availability.Behind);
 
     /// <summary>Since when (on the monotonic clock, in nanoseconds) entries wait in the log and not one more has been committed; null when none wait.</summary>
     public long? UncommittedSinceNs { get; init; }

@@ -35,7 +35,7 @@ public sealed partial class ReplicaHost
         // The replica has its word first: what it still holds it refuses at the deadline, and then the outcome is known.
         long nowNs = Clock.NowNs - (2 * SweepTimer.IntervalMs * 1_000_000L);
         _commands.Sweep(nowNs, nowIfAppliedNs: nowNs + (2 * SweepTimer.IntervalMs * 1_000_000L));
-        if (_status.LeaderlessSinceNs is { } sinceNs && Clock.NowNs - sinceNs >= _options.ElectionTimeoutMs * 1_000_000L)
+        if (_options.FailFastOnLeaderChange && _status.LeaderlessSinceNs is { } sinceNs && Clock.NowNs - sinceNs >= _options.ElectionTimeoutMs * 1_000_000L)
         {
             _commands.FailDispatchedUntil(sinceNs);
         }

@@ -3,6 +3,7 @@ using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Forks;
+using Veche.Replica.Health;
 
 namespace Veche.Hosting;
 
@@ -44,7 +45,13 @@ public sealed partial class ReplicaHost
             }
 
             _reads.Begin(_replica, _output);
+            bool givesUp = _options.CallersCanFailOver && _status.Current.CanServe && _replica.Availability is Availability.CutOff or Availability.Behind;
             CarryOut();
+            if (givesUp)
+            {
+                GiveUpCalls();
+            }
+
             return true;
         }
 #pragma warning disable CA1031 // A violated invariant must stop the member, whatever its type.
@@ -56,11 +63,24 @@ public sealed partial class ReplicaHost
         }
     }
 
+    /// <summary>The status says already that this member cannot serve, so the callers' retries go elsewhere.</summary>
+    private void GiveUpCalls()
+    {
+        _replica.RefuseWaiting(_output);
+        CarryOut();
+        _commands.FailDispatched();
+        _reads.FailAll(new RefusedException(RefusalReason.NoLeader, "this member is cut off or far behind"));
+    }
+
     private void CarryOut()
     {
         foreach (LogWrite write in _output.Writes)
         {
             Roster.Observe(write);
+            if (_replica.Core.Role == Role.Leader)
+            {
+                _options.LeaderAppends?.Invoke(write);
+            }
         }
 
         if (_failures?.Stepped(_output, _replica.Core) == true)
@@ -136,7 +156,7 @@ public sealed partial class ReplicaHost
             _loop.Wake();
         }
 
-        _commands.CompleteRefused(_output.Refused, _loop, knowsLeader: !_status.Current.Leader.IsNone);
+        _commands.CompleteRefused(_output.Refused, _loop, knowsLeader: _status.Current is { Leader.IsNone: false, CanServe: true });
         _commands.CompleteAcknowledged(_output.Acknowledged);
         _status.Update(_output);
 

@@ -98,7 +98,10 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
         // Numbers of commands, forwards and calls must never repeat across restarts.
         long firstNumber = storage.Incarnation.FirstNumber;
-        _commands = new CommandTable(firstNumber, _metrics, Clock);
+        _commands = new CommandTable(firstNumber, _metrics, Clock)
+        {
+            LostGraceNs = options.FailFastOnLeaderChange ? 0 : 2 * options.ElectionTimeoutMs * 1_000_000L,
+        };
         _reads = new ReadRounds(Clock);
         _batcher = options.ProposalLingerMs > 0 ? new ProposalBatcher(_loop, options.ProposalLingerMs) : null;
         _administration = new AdministrationTable(_loop, _life, Clock, options.RequestTimeoutMs);
@@ -167,7 +170,8 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
                 FollowerCommitRoundTripMs = 5,
             },
             IsForWitnesses = stateMachine.IsForWitnesses,
-            ReportsDispatch = options.FailFastOnLeaderChange,
+            ReportsDispatch = options.FailFastOnLeaderChange || options.CallersCanFailOver,
+            MonitorsHealth = options.Clock.IsSystem,
             SnapshotEntries = options.SnapshotEntries,
             SnapshotBytes = options.SnapshotBytes,
             TrailingEntries = options.TrailingEntries,

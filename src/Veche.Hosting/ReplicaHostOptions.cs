@@ -76,6 +76,12 @@ public sealed record ReplicaHostOptions
     /// </summary>
     public bool FailFastOnLeaderChange { get; init; } = true;
 
+    /// <summary>Commands and reads stop waiting when this member finds that it cannot answer them.</summary>
+    internal bool CallersCanFailOver { get; init; }
+
+    /// <summary>Called by the loop with each write of a leader, before it is sent.</summary>
+    internal Action<LogWrite>? LeaderAppends { get; init; }
+
     /// <summary>
     /// While earlier commands of this member are on their way, a new one waits for them, up to about this long, so that more commands share a sync and a
     /// message. A command that comes alone never waits. Default 5 ms; 0 turns it off, for the lowest latency at more CPU.

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Veche.Api;
 using Veche.Hosting;
+using Veche.Replica.Health;
 using Veche.Server.Semantics;
 using Veche.Store;
 using Veche.Store.Standby;
@@ -11,8 +12,14 @@ namespace Veche.Server;
 internal static class Errors
 {
     public const string TooManyRequestsText = "etcdserver: too many requests";
+    public const string NoLeaderText = "etcdserver: no leader";
 
-    public static RpcException NoLeader() => Make(StatusCode.Unavailable, "etcdserver: no leader");
+    public static RpcException NoLeader() => Make(StatusCode.Unavailable, NoLeaderText);
+
+    /// <summary>Only for a call that had no effect.</summary>
+    public static RpcException AskAnother(MemberStatus status) => status.Leader.IsNone || status.Availability is Availability.Searching or Availability.CutOff
+        ? NoLeader()
+        : Make(StatusCode.Unavailable, "veche: this member is far behind the others; ask another member");
 
     public static RpcException NotLeader() => Make(StatusCode.FailedPrecondition, "etcdserver: not leader");
 

@@ -8,7 +8,10 @@ internal static class CallFailure
 {
     /// <summary>Texts by which a member says that it did not begin, and will not.</summary>
     private static readonly string[] NotBegun =
-        ["etcdserver: no leader", "etcdserver: too many requests", "etcdserver: not leader", "etcdserver: rpc not supported for learner"];
+    [
+        "etcdserver: no leader", "etcdserver: too many requests", "etcdserver: not leader", "etcdserver: rpc not supported for learner",
+        "veche: this member is far behind the others; ask another member",
+    ];
 
     /// <summary>How a standby, a cluster that still copies, and a superseded primary begin their refusals.</summary>
     private static readonly string[] NotPrimary =

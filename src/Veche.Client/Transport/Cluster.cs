@@ -241,6 +241,11 @@ internal sealed class Cluster : IDisposable
         bool mayFailOver = undertaking.Repetition != Repetition.OnlyIfNotBegun && undertaking.Only is null;
         TimeSpan patience = mayFailOver && rest > _options.AttemptTimeout ? _options.AttemptTimeout : rest;
         Metadata all = [.. headers];
+        if (undertaking.Only is null && ++undertaking.Attempts < _endpoints.Length)
+        {
+            all.Add(MetadataNames.CanFailOver, "true");
+        }
+
         if (undertaking.PrefersLeader && _leader is null)
         {
             LookForLeader();
@@ -423,6 +428,8 @@ internal sealed class Cluster : IDisposable
         public bool IsGivenUp { get; set; }
 
         public int Logins { get; set; }
+
+        public int Attempts { get; set; }
 
         /// <summary>An attempt of what is not harmless was not answered: nothing that is said of a later one takes that back.</summary>
         public bool MayHaveBegun { get; set; }

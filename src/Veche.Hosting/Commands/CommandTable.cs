@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Veche.Replica;
 
 namespace Veche.Hosting;
@@ -10,7 +11,11 @@ internal sealed class CommandTable(long firstNumber, ReplicaMetrics metrics, Mem
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<long, CommandWaiter> _waiters = [];
+    private readonly ConcurrentQueue<(long Term, long DueNs)> _newTerms = new();
     private long _lastSequence = firstNumber;
+
+    /// <summary>How long an earlier leader has to hand a command back, before the command counts as lost.</summary>
+    public long LostGraceNs { get; init; }
 
     /// <summary>The number of the last command that was made here.</summary>
     public long LastSequence => Interlocked.Read(ref _lastSequence);
@@ -63,7 +68,20 @@ internal sealed class CommandTable(long firstNumber, ReplicaMetrics metrics, Mem
     }
 
     /// <summary>Fails the commands that went to the leader of an earlier term and have not been applied here: no result will come for them.</summary>
-    public void FailDispatchedBefore(long term) => FailLost(waiter => waiter.Dispatch?.Term < term);
+    public void FailDispatchedBefore(long term)
+    {
+        if (LostGraceNs == 0)
+        {
+            FailLost(waiter => waiter.Dispatch?.Term < term);
+        }
+        else
+        {
+            _newTerms.Enqueue((term, clock.NowNs + LostGraceNs));
+        }
+    }
+
+    /// <summary>Fails all commands that have gone to a leader and have not been applied here.</summary>
+    public void FailDispatched() => FailLost(static waiter => waiter.Dispatch is not null);
 
     /// <summary>
     /// Fails the commands that went to a leader before this member lost it at <paramref name="leaderlessSinceNs"/>. The caller is not the loop, which may have
@@ -207,6 +225,12 @@ internal sealed class CommandTable(long firstNumber, ReplicaMetrics metrics, Mem
     /// <param name="nowIfAppliedNs">The time for those whose command is applied, and who wait for more.</param>
     public void Sweep(long nowNs, long nowIfAppliedNs)
     {
+        while (_newTerms.TryPeek(out (long Term, long DueNs) next) && next.DueNs <= clock.NowNs)
+        {
+            _newTerms.TryDequeue(out _);
+            FailLost(waiter => waiter.Dispatch?.Term < next.Term);
+        }
+
         List<CommandWaiter> expired = [];
         lock (_lock)
         {

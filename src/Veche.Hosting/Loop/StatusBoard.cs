@@ -85,6 +85,7 @@ internal sealed class StatusBoard
             || old.AppliedIndex != _replica.Applied.Index
             || old.LastIndex != core.LastPosition.Index || old.FirstIndex != core.FirstIndex || old.Ailments != core.Ailments || old.Trust != _replica.Trust
             || old.IsSuspended != _replica.IsSuspended || old.ForkedLeader != _replica.ForkedLeader || output.Lineage is not null
+            || old.Availability != _replica.Availability
             || old.BehindWitnesses.Count != core.BehindWitnesses.Count
             || output.Recovered || (core.Role == Role.Leader && core.Configuration.Learners.Count > 0))
         {
@@ -104,6 +105,11 @@ internal sealed class StatusBoard
         if (old.Ailments != core.Ailments)
         {
             _log.HealthChanged(core.Ailments);
+        }
+
+        if (old.CanServe && !_current.CanServe)
+        {
+            _log.CannotServe(_current.Availability == Veche.Replica.Health.Availability.Behind ? "it is far behind the others" : "it reaches no leader");
         }
 
         if (output.LeadershipChanged)
@@ -169,6 +175,7 @@ internal sealed class StatusBoard
         return new MemberStatus
         {
             Ailments = core.Ailments,
+            Availability = _replica.Availability,
             UncommittedSinceNs = Since(core.LastPosition.Index > core.CommitIndex, old?.CommitIndex == core.CommitIndex ? old.UncommittedSinceNs : null),
             UnappliedSinceNs = Since(core.CommitIndex > appliedIndex, old?.AppliedIndex == appliedIndex ? old.UnappliedSinceNs : null),
             Role = core.Role,

@@ -12,6 +12,7 @@ internal sealed class CallTable(
     MemberId self, PeerCalls handler, PeerLinks links, Lifetime life, SweepTimer sweeps, MemberClock clock, int timeoutMs, long firstNumber)
 {
     private const int MaxAtOnce = 16 << 10;
+    private const int MaxControlBytes = 4 << 10;
 
     private readonly ConcurrentDictionary<long, PendingCall> _pending = [];
     private long _lastCall = firstNumber;
@@ -44,6 +45,7 @@ internal sealed class CallTable(
         sweeps.Soon();
         try
         {
+            link = LinkFor(link, request);
             Task closed = link.Closed;
             if (!link.Write((id, request), static (buffer, state) => WriteCall(buffer, state.id, state.request.Span)))
             {
@@ -64,6 +66,8 @@ internal sealed class CallTable(
             call.Done.TrySetCanceled(CancellationToken.None);
         }
     }
+
+    private static PeerLink LinkFor(PeerLink link, ReadOnlyMemory<byte> body) => body.Length <= MaxControlBytes ? link.Control : link;
 
     private static void WriteCall(SendBuffer buffer, long id, ReadOnlySpan<byte> request)
     {
@@ -124,6 +128,7 @@ internal sealed class CallTable(
         {
             // A member that has just started may call before this one has connected to it in turn.
             await link.Opened.WaitAsync(TimeSpan.FromMilliseconds(timeoutMs), clock.Time, life.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            link = LinkFor(link, answer);
             if (link.Write((id, succeeded, answer), static (buffer, state) => WriteReply(buffer, state.id, state.succeeded, state.answer.Span)))
             {
                 link.Flush();

@@ -18,6 +18,9 @@ internal sealed class PeerLink : IAsyncDisposable
     /// <summary>Unsent bytes after which a connection counts as stuck and is dropped.</summary>
     private const int MaxUnsentBytes = 64 << 20;
 
+    /// <summary>Unsent bytes that make a second connection worth its thread.</summary>
+    private const int BulkBytes = 16 << 10;
+
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxReconnectDelay = TimeSpan.FromSeconds(1);
 
@@ -25,7 +28,7 @@ internal sealed class PeerLink : IAsyncDisposable
     private readonly PeerDialer _dialer;
     private readonly AddressBook<DnsEndPoint> _addresses;
     private readonly PeerMetrics _metrics;
-    private readonly Action<MemberId> _lost;
+    private readonly Action<MemberId>? _lost;
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _retryNow = new(0);
     private readonly Task _running;
@@ -41,9 +44,11 @@ internal sealed class PeerLink : IAsyncDisposable
     private long _connectedSinceNs;
     private volatile TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile PeerLink? _control;
     private int _disposed;
 
-    public PeerLink(MemberId peer, PeerDialer dialer, AddressBook<DnsEndPoint> addresses, PeerMetrics metrics, Action<MemberId> lost)
+    /// <summary>Without <paramref name="lost"/> it is the <see cref="Control"/> link of another.</summary>
+    public PeerLink(MemberId peer, PeerDialer dialer, AddressBook<DnsEndPoint> addresses, PeerMetrics metrics, Action<MemberId>? lost)
     {
         Peer = peer;
         _dialer = dialer;
@@ -56,6 +61,9 @@ internal sealed class PeerLink : IAsyncDisposable
     public MemberId Peer { get; }
 
     public bool IsConnected => Volatile.Read(ref _connection) is not null;
+
+    /// <summary>The link for heartbeats, reads and calls. Once this one has carried bulk it is a second connection, so that they do not queue behind entries.</summary>
+    public PeerLink Control => _control is { IsConnected: true } control && IsConnected ? control : this;
 
     /// <summary>Ends when there is a connection.</summary>
     public Task Opened => _opened.Task;
@@ -86,6 +94,11 @@ internal sealed class PeerLink : IAsyncDisposable
             }
 
             encode(_buffer, state);
+            if (_buffer.Length > BulkBytes && _lost is not null && _disposed == 0)
+            {
+                _control ??= new PeerLink(Peer, _dialer, _addresses, _metrics, lost: null);
+            }
+
             if (_buffer.Length > MaxUnsentBytes)
             {
                 _connection.Abort();
@@ -122,6 +135,7 @@ internal sealed class PeerLink : IAsyncDisposable
     /// <summary>The peer has just connected to this member, so it runs: the wait before the next dial ends now.</summary>
     public void RetryNow()
     {
+        _control?.RetryNow();
         if (!IsConnected && _retryNow.CurrentCount == 0)
         {
             _retryNow.Release();
@@ -144,6 +158,7 @@ internal sealed class PeerLink : IAsyncDisposable
         }
 
         await _running.ConfigureAwait(false);
+        await (_control?.DisposeAsync() ?? ValueTask.CompletedTask).ConfigureAwait(false);
         _sender?.Dispose();
         _stop.Dispose();
     }
@@ -292,7 +307,7 @@ internal sealed class PeerLink : IAsyncDisposable
         Interlocked.Exchange(ref _closed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
         if (!_stop.IsCancellationRequested)
         {
-            _lost(Peer);
+            _lost?.Invoke(Peer);
         }
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Health;
 using Veche.Replica.Peers;
 using Veche.Replica.Wire;
 
@@ -87,10 +88,14 @@ internal sealed class PeerLinks(
         {
             Add(message.To);
         }
+        else if (message.Body is Heartbeat { Round: > 0 } or HeartbeatReply or ReadIndexRequest or ReadIndexReply or HealthReport)
+        {
+            link = link.Control;
+        }
 
         if (link is not null && link.Write(message, static (buffer, sent) =>
         {
-            if (sent.Body is DurableNotice)
+            if (sent.Body is DurableNotice or HealthReport)
             {
                 NoticeFrame.Write(buffer, sent);
                 return;

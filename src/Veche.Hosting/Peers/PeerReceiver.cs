@@ -26,7 +26,7 @@ internal sealed class PeerReceiver(MemberId self, ReplicaLoop loop, PeerLinks li
             case FrameKind.CallReply when LineageFrame.TryRead(body) is { } told:
                 lineage = told;
                 break;
-            case FrameKind.CallReply when body.StartsWith(NoticeFrame.ReplyHeader):
+            case FrameKind.CallReply when NoticeFrame.Is(body):
                 batch.Add(new ReplicaInput.Received(PeerCodec.Decode(from, self, body[NoticeFrame.ReplyHeader.Length..])));
                 break;
             case FrameKind.CallReply:

@@ -15,13 +15,16 @@ internal sealed class ReadRounds
     private readonly ReadGroup _strict = new(allowLease: false);
     private readonly ReadGroup _lease = new(allowLease: true);
     private readonly ReadGroup _lagging = new(allowLease: false);
+
+    /// <summary>Those that only ask who leads. In another group they would wait for the state machine.</summary>
+    private readonly ReadGroup _leadership = new(allowLease: false);
     private readonly ReadGroup[] _groups;
     private long _lastRead;
 
     public ReadRounds(MemberClock clock)
     {
         _clock = clock;
-        _groups = [_strict, _lease, _lagging];
+        _groups = [_strict, _lease, _lagging, _leadership];
     }
 
     /// <summary>True while a read waits.</summary>
@@ -40,7 +43,13 @@ internal sealed class ReadRounds
     /// <returns>True when that can begin at once, or needs the alarm: the caller wakes the loop.</returns>
     public bool Add(ReadWaiter waiter, ReadBarrier barrier)
     {
-        ReadGroup group = barrier.AllowLease ? _lease : barrier.MaxEntriesBehind > 0 ? _lagging : _strict;
+        ReadGroup group = barrier switch
+        {
+            { AllowLease: true } => _lease,
+            { MaxEntriesBehind: long.MaxValue } => _leadership,
+            { MaxEntriesBehind: > 0 } => _lagging,
+            _ => _strict,
+        };
         lock (_lock)
         {
             group.Add(waiter, barrier.MaxEntriesBehind);

@@ -70,6 +70,7 @@ internal static class ClientWeb
         builder.Services.AddSingleton<AuthGate>();
         builder.Services.AddSingleton<WitnessLimits>();
         builder.Services.AddSingleton<LearnerLimits>();
+        builder.Services.AddSingleton<AvailabilityGate>();
         builder.Services.AddSingleton<StandbyGate>();
         builder.Services.AddSingleton<CallGuards>();
         builder.Services.AddSingleton<EarlyRefusal>();

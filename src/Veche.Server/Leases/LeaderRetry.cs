@@ -5,7 +5,7 @@ namespace Veche.Server.Leases;
 
 /// <summary>
 /// Asks the leader something that is safe to ask twice, until a leader answers. A frozen leader neither answers nor closes its connections, so a call to it is
-/// abandoned as soon as another leader is known.
+/// abandoned as soon as another leader is known. So is an attempt at this member, whose disk may hang.
 /// </summary>
 internal static class LeaderRetry
 {
@@ -26,9 +26,7 @@ internal static class LeaderRetry
             MemberStatus asked = host.Status;
             try
             {
-                long? answer = asked.Leader.IsNone ? null
-                    : asked.Leader == host.Id ? await ask(asked.Leader, cancellationToken).ConfigureAwait(false)
-                    : await AskUntilReplacedAsync(host, asked, ask, cancellationToken).ConfigureAwait(false);
+                long? answer = asked.Leader.IsNone ? null : await AskUntilReplacedAsync(host, asked, ask, cancellationToken).ConfigureAwait(false);
                 if (answer is not null)
                 {
                     return answer.Value;

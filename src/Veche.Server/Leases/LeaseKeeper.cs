@@ -104,6 +104,18 @@ internal sealed class LeaseKeeper(MemberContext member) : IAsyncDisposable
     private async ValueTask<long?> RenewHereAsync(long id, Caller? caller, CancellationToken cancellationToken)
     {
         var renewal = new LeaseRenewal(member.Lessor, member.Store, id, caller is null ? null : () => member.Store.CheckKeep(caller, id));
+        try
+        {
+            return await CarryOutAsync(renewal, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            renewal.Close();
+        }
+    }
+
+    private async ValueTask<long?> CarryOutAsync(LeaseRenewal renewal, CancellationToken cancellationToken)
+    {
         ulong generation = member.Store.Standby.Generation;
         LeaseRenewalStep step = Next(renewal);
         while (true)
@@ -116,8 +128,8 @@ internal sealed class LeaseKeeper(MemberContext member) : IAsyncDisposable
 
             switch (step)
             {
-                case LeaseRenewalStep.Confirm:
-                    await member.Host.ReadBarrierAsync(cancellationToken).ConfigureAwait(false);
+                case LeaseRenewalStep.Confirm confirm:
+                    await member.Host.ReadBarrierAsync(new ReadBarrier(MaxEntriesBehind: confirm.MaxEntriesBehind), cancellationToken).ConfigureAwait(false);
                     step = Next(renewal);
                     break;
 
@@ -134,7 +146,8 @@ internal sealed class LeaseKeeper(MemberContext member) : IAsyncDisposable
 
                     if (step is LeaseRenewalStep.Record)
                     {
-                        step = renewal.Recorded(await committing.ConfigureAwait(false));
+                        bool counts = await committing.AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
+                        step = renewal.Recorded(counts, member.Clock.NowNs);
                     }
 
                     break;

@@ -11,9 +11,10 @@ namespace Veche.Server.Services;
 /// What every call passes before its method, whether it comes over gRPC, as JSON or on the direct way. They stand around a method from the start: gRPC would
 /// make each of them anew for every call.
 /// </summary>
-internal sealed class CallGuards(CallCounter counter, QuarantineGate quarantine, AuthGate auth, WitnessLimits witness, LearnerLimits learner, StandbyGate standby)
+internal sealed class CallGuards(
+    CallCounter counter, QuarantineGate quarantine, AvailabilityGate availability, AuthGate auth, WitnessLimits witness, LearnerLimits learner, StandbyGate standby)
 {
-    private readonly Interceptor[] _lastToFirst = [standby, learner, witness, auth, quarantine, counter];
+    private readonly Interceptor[] _lastToFirst = [standby, learner, witness, auth, availability, quarantine, counter];
 
     public UnaryServerMethod<TRequest, TResponse> Before<TRequest, TResponse>(UnaryServerMethod<TRequest, TResponse> method)
         where TRequest : class

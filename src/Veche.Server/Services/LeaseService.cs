@@ -65,7 +65,7 @@ internal sealed class LeaseService(MemberContext member, LeaseKeeper keeper, Aut
         IAsyncStreamReader<LeaseKeepAliveRequest> requestStream, IServerStreamWriter<LeaseKeepAliveResponse> responseStream, ServerCallContext context)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
-        using var leader = new LeaderWatch(member, context, ended);
+        using var leader = new LeaderWatch(member, context, ended, isKeepAlive: true);
 
         // Each waits until the leader has made sure that it leads, and all that come meanwhile may share one wait. One after the other, a stream with many
         // leases would fall behind, and lose them, as soon as a busy cluster takes longer for one than the next is away.

@@ -36,6 +36,7 @@ internal static class HostSettings
             LeaderStallMs = options.LeaderStallMs,
             RequestTimeoutMs = options.RequestTimeoutMs,
             FailFastOnLeaderChange = false,
+            CallersCanFailOver = true,
             ProposalLingerMs = 0,
             LeaseClockDriftBoundMs = options.LeaseClockDriftMs,
             MaxCommandBytes = options.MaxRequestBytes + (64 << 10),

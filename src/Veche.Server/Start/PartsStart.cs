@@ -188,6 +188,7 @@ internal sealed class PartsStart
             OpenRoster = (_, _, _) => _follower,
             Calls = CallsOfPeers(reports),
             Describe = _follower.Describe,
+            LeaderAppends = _member.Lessor.Appended,
             Revision = () => _store.CurrentRevision,
             LogIsRead = _member.LogReaders.HasAny,
             StateIsLost = _store.AwaitsState,

@@ -1,0 +1,84 @@
+using Grpc.Core;
+using Grpc.Net.Client;
+using Veche.Api;
+using Veche.Client;
+using Veche.Testing;
+
+namespace Veche.Server.Tests;
+
+/// <summary>Members compare their health only on the system's clock.</summary>
+[Trait("Category", "Slow")]
+public sealed class SickMemberTests
+{
+    private static readonly PutRequest Put = new() { Key = B("k"), Value = B("v") };
+
+    [Fact]
+    public async Task A_leader_whose_disk_hangs_hands_over_and_refuses_only_what_needs_its_disk()
+    {
+        using var directory = new SyncedDirectory();
+        await using TestCluster cluster = await TestCluster.StartAsync(new TestClusterOptions
+        {
+            Members = 3,
+            OnDisk = true,
+            ElectionTimeout = TimeSpan.FromSeconds(1),
+            Configure = member => member with { DataDirectory = directory.PathOf($"of-{member.Name}") },
+        });
+        TestMember sick = await cluster.WaitForLeaderAsync();
+        await using var client = new VecheClient([sick.Endpoint, .. cluster.Endpoints.Except([sick.Endpoint])]);
+        using GrpcChannel channel = sick.Connect();
+        var kv = new KV.KVClient(channel);
+        var leases = new Api.Lease.LeaseClient(channel);
+        long lease = (await leases.LeaseGrantAsync(new LeaseGrantRequest { TTL = 600 })).ID;
+        using var watch = new Api.Watch.WatchClient(channel).Watch(new Metadata { { "hasleader", "true" } });
+        Task held = directory.HoldAsync(path => path.Contains($"of-{sick.Name}", StringComparison.Ordinal));
+        try
+        {
+            await Assert.ThrowsAsync<RpcException>(async () => await kv.PutAsync(Put));
+            await held;
+            await UntilAsync(() => !sick.Status!.CanServe && cluster.Leader is { } leader && leader != sick);
+
+            await AssertRefusedAsync("far behind", kv.PutAsync(Put).ResponseAsync);
+            await AssertRefusedAsync("far behind", kv.RangeAsync(new RangeRequest { Key = Put.Key }).ResponseAsync);
+            Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext())).StatusCode);
+            Assert.Empty((await kv.RangeAsync(new RangeRequest { Key = Put.Key, Serializable = true })).Kvs);
+            using var keepAlive = leases.LeaseKeepAlive();
+            await keepAlive.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease });
+            Assert.True(await keepAlive.ResponseStream.MoveNext());
+            Assert.InRange(keepAlive.ResponseStream.Current.TTL, 1, 600);
+            await client.PutAsync("k", "elsewhere");
+        }
+        finally
+        {
+            directory.Release();
+        }
+
+        await UntilAsync(() => sick.Status!.CanServe);
+        Assert.Equal(B("elsewhere"), (await kv.RangeAsync(new RangeRequest { Key = Put.Key })).Kvs[0].Value);
+    }
+
+    [Fact]
+    public async Task A_member_that_is_cut_off_refuses_writes_and_still_serves_reads_that_may_be_old()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(3);
+        TestMember sick = cluster.Members[0];
+        using GrpcChannel channel = sick.Connect();
+        var kv = new KV.KVClient(channel);
+        await cluster.Client.PutAsync("k", "v");
+        await kv.RangeAsync(new RangeRequest { Key = Put.Key });
+        sick.CutOff();
+        await UntilAsync(() => !sick.Status!.CanServe);
+
+        await AssertRefusedAsync("no leader", kv.PutAsync(Put).ResponseAsync);
+        var go = new Metadata { { "user-agent", "grpc-go/1.59.0" }, { "client-api-version", "3.5" } };
+        await AssertRefusedAsync("there is no connection available", kv.PutAsync(Put, go).ResponseAsync);
+        Assert.Single((await kv.RangeAsync(new RangeRequest { Key = Put.Key }, new Metadata { { "veche-read-concern", "bounded:ms=600000" } })).Kvs);
+        Assert.NotNull((await new Maintenance.MaintenanceClient(channel).StatusAsync(new StatusRequest())).Header);
+    }
+
+    private static async Task AssertRefusedAsync(string text, Task call)
+    {
+        RpcException refusal = await Assert.ThrowsAsync<RpcException>(() => call);
+        Assert.Equal(StatusCode.Unavailable, refusal.StatusCode);
+        Assert.Contains(text, refusal.Status.Detail, StringComparison.Ordinal);
+    }
+}

@@ -16,7 +16,7 @@ class FiguresTests(unittest.TestCase):
         self.assertEqual(1.5, recovery_seconds(calls(lambda turn: turn < 15), 20))
 
     def test_a_relapse_a_failing_member_and_late_answers_are_no_recovery(self):
-        for found in (calls(lambda turn: turn > 150), calls(lambda turn: turn % 3 == 0), calls(took=1.2), []):
+        for found in (calls(lambda turn: turn > 190), calls(lambda turn: turn % 3 == 0), calls(took=1.2), []):
             self.assertEqual(math.inf, recovery_seconds(found, 20))
 
     def test_only_a_successful_write_ends_a_pause(self):

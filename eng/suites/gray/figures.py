@@ -9,6 +9,7 @@ ELECTION_SECONDS = 1
 MAX_RECOVERY_SECONDS = 5 * ELECTION_SECONDS
 RECOVERED_SHARE = 0.9
 WINDOW_SECONDS = 2
+LAST_SECONDS = 5
 # By how much Veche may be behind etcd in one run. An election begins at random within one timeout, and each sequential client has one call in flight.
 NOISE = {"pause_seconds": 1.5, "errors": 3, "lost": 3, "recovery_seconds": 2}
 
@@ -53,12 +54,17 @@ def measure(events: Sequence[Event], seconds: float, sick: Collection[str]) -> F
 
 def recovery_seconds(calls: Sequence[Event], seconds: float) -> float:
     """The first moment from which enough calls succeed within an election timeout: of those in the next window, and of all that follow."""
-    def are_served(start: float, end: float) -> bool:
-        served = [not call.error and call.ended - call.began <= ELECTION_SECONDS for call in calls if start <= call.began < end]
-        return served[0] and sum(served) >= RECOVERED_SHARE * len(served)
+    def is_served(call: Event) -> bool:
+        return not call.error and call.ended - call.began <= ELECTION_SECONDS
 
-    calls = sorted(calls, key=lambda call: call.began)
-    starts = (call.began for call in calls if 0 <= call.began <= seconds - WINDOW_SECONDS)
+    def are_served(start: float, end: float) -> bool:
+        served = [is_served(call) for call in calls if start <= call.began < end]
+        return bool(served) and sum(served) >= RECOVERED_SHARE * len(served)
+
+    # A good beginning must not make up for a fault that shows late.
+    if not are_served(seconds - LAST_SECONDS, seconds):
+        return math.inf
+    starts = sorted(call.began for call in calls if is_served(call) and 0 <= call.began <= seconds - WINDOW_SECONDS)
     return next((start for start in starts if are_served(start, start + WINDOW_SECONDS) and are_served(start, seconds)), math.inf)
 
 

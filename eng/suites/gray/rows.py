@@ -6,13 +6,14 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from harness import wait_for
+from harness import wait_for, wait_until
 from harness.api import encode
 
 from .world import VICTIM, World
 
 Step = Callable[[World], object]
 VICTIMS_LINKS = [(1, 2), (1, 3)]
+SECONDS = 20
 FOR_GOOD_SECONDS = 3600
 MISSED_MEGABYTES = 60
 
@@ -23,7 +24,7 @@ class Row:
     title: str
     # The measurement begins with it, and ends when it has returned and `seconds` have passed since the beginning.
     fault: Step
-    seconds: int = 20
+    seconds: int = SECONDS
     sick: tuple[str, ...] = (VICTIM,)
     # The sick processes run, so they can send their clients elsewhere.
     must_recover: bool = True
@@ -78,9 +79,16 @@ def jump(world: World) -> None:
         time.sleep(6)
 
 
-def restart_cut_off(world: World) -> None:
-    world.network.cut(VICTIMS_LINKS)
+def restart(world: World) -> None:
+    """A slow start must not shorten the time in which clients can reach the member."""
     world.start(VICTIM)
+    wait_until(world.victim_listens, SECONDS)
+    time.sleep(SECONDS)
+
+
+def kill_and_cut_off(world: World) -> None:
+    kill(world)
+    world.network.cut(VICTIMS_LINKS)
 
 
 def fall_behind(world: World) -> None:
@@ -105,10 +113,9 @@ ROWS = [
     Row("no-send", "leader cannot send", lambda world: world.network.drop(VICTIMS_LINKS)),
     Row("flap", "leader's links flap every 1.5 s", flap),
     Row("paused-3", "leader paused 3 s", lambda world: pause(world, 3), must_recover=False),
-    Row("paused-30", "leader paused 30 s", lambda world: pause(world, 30), seconds=35, must_recover=False),
-    Row("catch-up", f"follower catches up {MISSED_MEGABYTES} MB at 20 Mbit/s", lambda world: world.start(VICTIM), seconds=25, leader="m2",
-        before_fault=fall_behind),
-    Row("restart-cut-off", "follower restarts and reaches no peer", restart_cut_off, seconds=25, leader="m2", before_fault=kill),
+    Row("paused-30", "leader paused 30 s", lambda world: pause(world, 30), seconds=40, must_recover=False),
+    Row("catch-up", f"follower catches up {MISSED_MEGABYTES} MB at 20 Mbit/s", restart, leader="m2", before_fault=fall_behind),
+    Row("restart-cut-off", "follower restarts and reaches no peer", restart, leader="m2", before_fault=kill_and_cut_off),
     Row("site-cut", "five voters, leader's site of two cut off", lambda world: world.network.cut((a, b) for a in (1, 2) for b in (3, 4, 5)),
         sick=(VICTIM, "m2"), voters=5),
     Row("writers-45", "45 writers of 100 KB, 50 Mbit/s", lambda world: flood(world, 45), sick=(), must_recover=False),

@@ -46,7 +46,9 @@ class Run:
 def _observe(row: Row, world: World) -> Figures:
     path = Path(world.logs, "events.jsonl")
     observer = world.start_client(path.name)
-    wait_for("the clients' sessions", lambda: '"ready"' in path.read_text(), seconds=30)
+    wait_for("the clients' sessions", lambda: '"ready"' in path.read_text() or observer.poll() is not None)
+    if observer.returncode is not None:
+        raise Stuck("the clients failed before the fault; the machine may be too busy for so many --jobs")
     time.sleep(SETTLE_SECONDS)
     world.make_leader(row.leader)
     if row.before_fault:

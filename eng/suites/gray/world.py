@@ -1,5 +1,6 @@
 """A cluster whose members have a machine each, and what can go wrong with it. Needs namespaces of the caller's own."""
 import os
+import socket
 import struct
 import subprocess
 from collections.abc import Iterable, Sequence
@@ -42,6 +43,10 @@ class World(Store):
         self.require_healthy()
         for name in self.names:
             self.ids[name] = int(wait_for(f"the status of {name}", lambda: self.post(name, "/v3/maintenance/status"))["header"]["member_id"])
+
+    def victim_listens(self) -> bool:
+        with socket.socket() as probe:
+            return probe.connect_ex((address_of(1), 2379)) == 0
 
     def make_leader(self, name: str) -> None:
         def leads() -> bool:

@@ -16,6 +16,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
 )
 
 const (
@@ -64,7 +65,18 @@ func report(found event) {
 }
 
 func connect(endpoints ...string) *clientv3.Client {
-	return must(clientv3.New(clientv3.Config{Endpoints: endpoints, Logger: zap.NewNop()}))
+	// With gRPC's growing pauses, a member that starts slowly would get no call before the measurement ends.
+	options := []grpc.DialOption{grpc.WithBackoffMaxDelay(time.Second)}
+	return must(clientv3.New(clientv3.Config{Endpoints: endpoints, DialOptions: options, Logger: zap.NewNop()}))
+}
+
+// A member that is compiled just in time takes long for its first call of each kind.
+func warmUp(ctx context.Context, endpoint string) {
+	client := connect(endpoint)
+	defer client.Close()
+	must(client.Do(ctx, putOrGet(0)))
+	must(client.Do(ctx, putOrGet(1)))
+	must(client.KeepAliveOnce(ctx, must(client.Grant(ctx, 3600)).ID))
 }
 
 func call(source string, client *clientv3.Client, operation clientv3.Op, timeout time.Duration) {
@@ -120,6 +132,9 @@ func openSession(home string, endpoints []string, ttl int64) {
 
 func observe(ctx context.Context, endpoints []string) {
 	var sessions, calls sync.WaitGroup
+	for _, endpoint := range endpoints {
+		warmUp(ctx, endpoint)
+	}
 	for _, endpoint := range endpoints {
 		client := connect(endpoint)
 		go every(ctx, probeInterval, func(int) { go call("probe", client, putOrGet(0), patientTimeout) })

@@ -106,6 +106,8 @@ public sealed class DashboardVerdictTests(Browser browser) : IClassFixture<Brows
             ("other.samples = [{ at_ms: reply.now_ms, write_p99_us: 2e6 }]", "writes are slow: p99 is 2 s"),
             ("other.now.warnings = ['it is overloaded']", "it is overloaded"),
             ("other.now.trouble = 'its disk is stalled'", "is not healthy"),
+            ("reply.cluster.self = other.id; reply.cluster.condition = other.now.trouble = 'this member has seen no commit'", "is not healthy"),
+            ("other.now.trouble = third.now.trouble = 'its disk is stalled'", "bad,"),
             ("delete other.now; other.silence = 'no measurements'", "reports no measurements"),
             ("reply.alarms = [{ member: other.id, kind: 'CORRUPT' }]", "Data differs"),
             ("other.now.archive.missing_timelines = 1", "do not share one archive"),

@@ -77,7 +77,7 @@ internal static class Checkup
         EndpointStatus[] voters = [.. statuses.Where(static status => !status.IsLearner)];
         (int commit, int election) = ClusterSummary.QuorumsOf(voters.Length, statuses);
         int mayFail = Raft.FaultTolerance.Of(voters.Length, voters.Count(static status => status.View is not { Priority: 0 }), commit, election);
-        int failed = voters.Count(static status => !status.TakesPart);
+        int failed = voters.Count(static status => !status.TakesPart || status.WhatIsSlow is not null);
         string tolerance = $"{voters.Length} members vote, {mayFail} may fail";
         string? resize = HasAutopilot(patient) ? "give autopilot a size of 3 or 5, and as many processes" : null;
         return voters.Length switch

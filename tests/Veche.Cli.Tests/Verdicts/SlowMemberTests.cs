@@ -19,6 +19,7 @@ public sealed class SlowMemberTests
         _members[2].More!.Ailments.Add(ailment);
         Assert.Contains(ailment, _members[2].Problem, StringComparison.Ordinal);
         Assert.Equal(new ClusterSummary(true, "2 of 3 healthy, quorum 2: not one more may fail"), ClusterSummary.Of(_members));
+        Assert.Contains("not one more may fail", Examine("size", string.Empty), StringComparison.Ordinal);
         Assert.Contains(text, Examine(subject, string.Empty), StringComparison.Ordinal);
     }
 

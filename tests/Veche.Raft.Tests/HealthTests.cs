@@ -270,7 +270,7 @@ public sealed class HealthTests
     [Fact]
     public void An_election_gets_the_time_that_slow_disks_and_links_need()
     {
-        var node = new CoreHarness(options: Options);
+        var node = new CoreHarness();
         node.Core.Comparison = new PeerComparison { ElectionNs = 1_000_000_000 };
         node.TimeOut();
         node.Wait(999);

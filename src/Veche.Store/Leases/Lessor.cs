@@ -143,7 +143,7 @@ public sealed partial class Lessor : ILeaseObserver
                     continue;
                 }
 
-                if (!HasRunOut(lease))
+                if (deadlineNs < lease.DeadlineNs || !HasRunOut(lease))
                 {
                     // Renewed since; its later place in the queue, or this one if that was it, counts.
                     continue;
@@ -231,8 +231,12 @@ public sealed partial class Lessor : ILeaseObserver
         lease.IsRecordedEarly = false;
 
         // Never earlier: a deposed leader's last promise rests on this one's extension.
-        lease.DeadlineNs = Math.Max(lease.DeadlineNs == long.MaxValue ? 0 : lease.DeadlineNs, _nowNs + lease.TtlNs);
-        _byDeadline.Enqueue(lease.Record.Id, lease.DeadlineNs);
+        if (lease.DeadlineNs == long.MaxValue || lease.DeadlineNs < _nowNs + lease.TtlNs)
+        {
+            lease.DeadlineNs = _nowNs + lease.TtlNs;
+            _byDeadline.Enqueue(lease.Record.Id, lease.DeadlineNs);
+        }
+
         ScheduleCheckpoint(lease);
     }
 

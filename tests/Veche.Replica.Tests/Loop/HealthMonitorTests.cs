@@ -28,14 +28,14 @@ public sealed class HealthMonitorTests
     }
 
     [Theory]
-    [InlineData(200, 1, Availability.Serving)]
-    [InlineData(600, 1, Availability.Slow)]
-    [InlineData(600, 600, Availability.Serving)]
-    public void A_distant_member_is_slow_only_beyond_a_margin_and_beside_nearer_ones(int ownMs, int theirsMs, Availability expected)
+    [InlineData(200, 1, Ailments.None)]
+    [InlineData(600, 1, Ailments.Links)]
+    [InlineData(600, 600, Ailments.None)]
+    public void A_distant_member_is_slow_only_beyond_a_margin_and_beside_nearer_ones(int ownMs, int theirsMs, Ailments expected)
     {
         HealthReport others = Fast with { RoundTripNs = theirsMs * Ms };
         Pass(5000, others, others, roundTripMs: ownMs);
-        Assert.Equal(expected, _member.Replica.Availability);
+        Assert.Equal(expected, _member.Core.Ailments);
     }
 
     [Fact]

@@ -44,7 +44,7 @@ internal sealed class PeerTable(MemberId self, long timeoutNs, long startedNs)
 
     /// <summary>Null when there is no recent one.</summary>
     public HealthReport? ReportOf(MemberId member, long nowNs) =>
-        _peers.TryGetValue(member, out Peer? peer) && nowNs - Math.Max(peer.HeardNs, peer.AnsweredNs) < 2 * timeoutNs ? peer.Report : null;
+        _peers.TryGetValue(member, out Peer? peer) && nowNs - Math.Max(peer.HeardNs, peer.AnsweredNs) < timeoutNs * 3 / 2 ? peer.Report : null;
 
     /// <summary>It has connected, and sends no reports.</summary>
     public bool RunsEarlierRelease(MemberId member, long nowNs) => _peers.GetValueOrDefault(member) is { Report: null } peer && nowNs - peer.HeardNs > timeoutNs;

@@ -39,7 +39,7 @@ public sealed partial class Replica
         }
 
         // A member that can serve again does so at once.
-        if (elapsedNs > 0 || Availability != Availability.Serving)
+        if (isReportDue || elapsedNs > 0 || Availability != Availability.Serving)
         {
             Availability = _availability.Judge(_state.Applied.Index, elapsedNs, _nowNs);
         }

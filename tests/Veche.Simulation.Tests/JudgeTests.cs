@@ -24,6 +24,20 @@ public sealed class JudgeTests
     }
 
     [Fact]
+    public void A_transfer_to_a_member_that_lacks_entries_unless_the_leader_is_deposed()
+    {
+        var world = new StoreScenario(new SimulationPlan { Seed = 1 }, trace: null);
+        RaftCore leader = SoleLeader(out _);
+        void Transfer() => world.MessageRules.Sends(leader, PeerMessage.Of(new TimeoutNow(One, Two, leader.Term)), new DurableLog());
+        world.Judge.Leads(leader);
+        AssertViolated("leadership was handed to a member that lacks entries", Transfer);
+
+        world.Judge.Leads(Follower(leader.Term + 1));
+        Transfer();
+        Assert.Equal(1, world.Counts["transfers by a deposed leader to a member that lacks its log"]);
+    }
+
+    [Fact]
     public void A_vote_that_is_not_durable()
     {
         var durable = new DurableLog();

@@ -14,20 +14,18 @@ public sealed class RegressionSeedTests
 {
     /// <summary>The stage <c>regression-seeds</c> reads these rows.</summary>
     [Theory]
-    [InlineData(17, null, "log repairs interrupted before their first step")]
+    [InlineData(250, null, "log repairs interrupted before their first step")]
     [InlineData(206, null, "configurations that only a damaged member has at the healing")]
     [InlineData(24, "auth", "retries refused after the write was done")]
     [InlineData(35, "archives", "archived states beyond the archived entries")]
     [InlineData(617, "states", "damaged states hashed after their replacement")]
-    [InlineData(142011878388037604, null, "states of a leader replaced before its lease times were checked")]
-    [InlineData(474927405148000144, null, "transfers by a deposed leader to a member that lacks its log")]
+    [InlineData(39, null, "states of a leader replaced before its lease times were checked")]
     [InlineData(550247709235006443, null, "reports of a wrong state heard under other voters")]
     public void A_seed_reaches_its_situation_and_violates_nothing(ulong seed, string? scenario, string situation) =>
         AssertReaches(situation, Drawn.Result(seed, scenario));
 
     /// <summary>These were found before worlds had addresses. With addresses, as <c>veche sim</c> draws them, they miss their situation.</summary>
     [Theory]
-    [InlineData(142011878388000431, null, "priorities raised because no member that may lead has a correct state")]
     [InlineData(668927054830007885, null, "vote requests of a past term sent by a quarantined member")]
     public void A_seed_without_addresses_reaches_its_situation_and_violates_nothing(ulong seed, string? scenario, string situation)
     {
@@ -92,17 +90,14 @@ public sealed class RegressionSeedTests
 
     [Fact]
     public void A_leader_with_a_wrong_state_is_replaced_for_a_follower_that_needs_a_snapshot() =>
-        AssertSomeSeedReaches("leaders with a wrong state while a follower needs a snapshot", static seed =>
+        AssertSomeSeedReaches("leaders with a wrong state while a follower needs a snapshot", RottingStates);
+
+    [Fact]
+    public void The_operator_raises_a_priority_when_no_member_that_may_lead_has_a_correct_state() =>
+        AssertSomeSeedReaches("priorities raised because no member that may lead has a correct state", static seed =>
         {
-            SimulationPlan plan = Scenarios.Shape(SimulationPlan.Draw(seed), "states");
-            return plan with
-            {
-                Nodes = 3,
-                Witnesses = 0,
-                FaultsMs = 6000,
-                Member = plan.Member with { SnapshotEntries = 5, TrailingEntries = 0 },
-                Faults = FaultPlan.None.With(FaultKind.StateRot, 500).With(FaultKind.Kill, 2000),
-            };
+            SimulationPlan plan = RottingStates(seed);
+            return plan with { Faults = plan.Faults.With(FaultKind.Priorities, 200) };
         });
 
     [Fact]
@@ -123,6 +118,19 @@ public sealed class RegressionSeedTests
                 Faults = plan.Faults.With(FaultKind.Membership, 10),
             };
         });
+
+    private static SimulationPlan RottingStates(ulong seed)
+    {
+        SimulationPlan plan = Scenarios.Shape(SimulationPlan.Draw(seed), "states");
+        return plan with
+        {
+            Nodes = 3,
+            Witnesses = 0,
+            FaultsMs = 6000,
+            Member = plan.Member with { SnapshotEntries = 5, TrailingEntries = 0 },
+            Faults = FaultPlan.None.With(FaultKind.StateRot, 500).With(FaultKind.Kill, 2000),
+        };
+    }
 
     /// <summary>The leader reads each entry for them from its disk.</summary>
     private static SimulationPlan LaggingWitnesses(ulong seed) => new()

@@ -23,7 +23,12 @@ internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, long t
     private long? _catchUpIndex;
     private long _runNs;
     private long _leaderlessNs;
+
+    /// <summary>For so long another voter has reached a leader, and this member has not.</summary>
+    private long _leftOutNs;
     private bool _reachedQuorum;
+
+    public bool ReachesLeader { get; private set; }
 
     /// <param name="appliedIndex">Of this member.</param>
     /// <param name="elapsedNs">How long the process has run since the last call.</param>
@@ -32,17 +37,18 @@ internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, long t
     {
         _runNs += elapsedNs;
         bool reachesQuorum = core.Configuration.HasCommitQuorum(member => peers.Reaches(member, nowNs));
-        bool reachesLeader = core.Role == Role.Leader ? reachesQuorum : !core.Leader.IsNone && peers.Reaches(core.Leader, nowNs);
-        _leaderlessNs = reachesLeader || reachesQuorum != _reachedQuorum ? 0 : _leaderlessNs + elapsedNs;
+        ReachesLeader = core.Role == Role.Leader ? reachesQuorum : !core.Leader.IsNone && peers.Reaches(core.Leader, nowNs);
+        _leaderlessNs = ReachesLeader || reachesQuorum != _reachedQuorum ? 0 : _leaderlessNs + elapsedNs;
+        _leftOutNs = !ReachesLeader && OthersReachLeader(nowNs) ? _leftOutNs + elapsedNs : 0;
         _reachedQuorum = reachesQuorum;
-        if (!reachesLeader && !reachesQuorum)
+        if (!ReachesLeader && !reachesQuorum)
         {
             _catchUpIndex = null;
             return _leaderlessNs >= CutOffWithoutQuorumAfter * timeoutNs ? Availability.CutOff : Availability.Searching;
         }
 
         long electionTimeoutNs = Math.Max(timeoutNs, 2 * core.Comparison.ElectionNs);
-        if (_leaderlessNs >= SearchingAfter * electionTimeoutNs)
+        if (_leaderlessNs >= SearchingAfter * electionTimeoutNs || _leftOutNs >= electionTimeoutNs * 3 / 4)
         {
             return _leaderlessNs >= CutOffAfter * electionTimeoutNs ? Availability.CutOff : Availability.Searching;
         }
@@ -55,6 +61,9 @@ internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, long t
 
         return CatchesUp(appliedIndex, nowNs) || lagNs >= timeoutNs / 2 || core.Comparison.Slower != Ailments.None ? Availability.Slow : Availability.Serving;
     }
+
+    private bool OthersReachLeader(long nowNs) =>
+        core.Configuration.Voters.Any(voter => peers.Reaches(voter, nowNs) && peers.ReportOf(voter, nowNs) is { ReachesLeader: true });
 
     private bool CatchesUp(long appliedIndex, long nowNs)
     {

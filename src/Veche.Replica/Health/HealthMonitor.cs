@@ -25,7 +25,7 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
     private readonly Symptom _slowLinks = new(timeoutNs * 5 / 4, 2 * timeoutNs);
 
     // Members notice a third one's start or death at different times, so only a difference that holds most of the time counts.
-    private readonly Symptom _reachesFewer = new(timeoutNs * 5 / 4, 2 * timeoutNs, drainDivisor: 1);
+    private readonly Symptom _reachesFewer = new(timeoutNs * 3 / 4, 2 * timeoutNs, drainDivisor: 1);
     private long _ledNs;
     private long _healthyNs;
     private long _nowNs;
@@ -40,7 +40,7 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
 
     private Configuration Members => core.Configuration;
 
-    public HealthReport Report(long appliedIndex, long nowNs)
+    public HealthReport Report(long nowNs)
     {
         _nowNs = nowNs;
         bool isSteady = _healthyNs >= SteadyTimeouts * timeoutNs;
@@ -53,7 +53,6 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
             RoundTripNs = OfQuorum(member => peers.WorstRoundTripNs(member, nowNs)),
             NearVoters = isSteady ? VotersWithin(LinkMarginNs / 2) : 0,
             ReachedVoters = isSteady ? VotersWithin(timeoutNs / 2) : 0,
-            AppliedIndex = appliedIndex,
         };
     }
 

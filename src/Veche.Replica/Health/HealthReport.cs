@@ -31,4 +31,6 @@ internal sealed record HealthReport
     public long ReachedVoters { get; init; }
 
     public long AppliedIndex { get; init; }
+
+    public bool ReachesLeader { get; init; }
 }

@@ -93,7 +93,7 @@ public sealed partial class Replica
 
     private void SendHealthReports(IEnumerable<MemberId> members, ReplicaOutput output)
     {
-        HealthReport report = _health.Report(_state.Applied.Index, _nowNs);
+        HealthReport report = _health.Report(_nowNs) with { AppliedIndex = _state.Applied.Index, ReachesLeader = _availability.ReachesLeader };
         output.Sends.AddRange(members.Where(_ => !IsSuspended).Select(member => PeerMessage.Of(Id, member, _peers.WithEcho(report, member))));
     }
 

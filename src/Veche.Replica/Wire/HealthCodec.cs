@@ -20,6 +20,7 @@ internal static class HealthCodec
         writer.Int64(report.NearVoters);
         writer.Int64(report.ReachedVoters);
         writer.Int64(report.AppliedIndex);
+        writer.Flag(report.ReachesLeader);
     }
 
     public static HealthReport Read(ref WireReader reader) => new()
@@ -34,5 +35,6 @@ internal static class HealthCodec
         NearVoters = reader.Natural(),
         ReachedVoters = reader.Natural(),
         AppliedIndex = reader.Natural(),
+        ReachesLeader = reader.Flag(),
     };
 }

@@ -64,7 +64,7 @@ internal sealed class CallJudge(GrayScenario world)
     {
         if (world.Healthy.Contains(member))
         {
-            if (member.Replica!.Availability is not (Availability.Serving or Availability.Slow) and var availability)
+            if (member.Replica!.Availability is (Availability.CutOff or Availability.Behind) and var availability)
             {
                 throw world.Violated("a healthy member refuses calls", $"{member.Id} is {availability}");
             }

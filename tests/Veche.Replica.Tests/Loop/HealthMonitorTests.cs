@@ -49,6 +49,13 @@ public sealed class HealthMonitorTests
     }
 
     [Fact]
+    public void A_member_does_not_wait_for_an_election_when_the_others_have_a_leader()
+    {
+        Pass(1000, Fast, Fast);
+        Assert.Equal([Availability.Serving, Availability.Searching], Pass(2000, null, Fast with { ReachesLeader = true }));
+    }
+
+    [Fact]
     public void A_member_that_starts_behind_sends_clients_away_until_it_has_caught_up()
     {
         HealthReport ahead = Fast with { AppliedIndex = 5 };

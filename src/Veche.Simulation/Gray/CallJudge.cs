@@ -64,9 +64,9 @@ internal sealed class CallJudge(GrayScenario world)
     {
         if (world.Healthy.Contains(member))
         {
-            if (member.Replica!.Availability is (Availability.CutOff or Availability.Behind) and var availability)
+            if (member.Replica!.Availability is not (Availability.Serving or Availability.Slow) and var availability)
             {
-                throw world.Violated("a healthy member refuses calls", $"{member.Id} is {availability}");
+                Late("a healthy member refuses calls", $"{member.Id} is {availability}");
             }
         }
         else if (member is { IsInterrupted: false, State: MemberState.Up, Replica.Availability: Availability.Serving })

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Grpc.Health.V1;
 using Grpc.Net.Client;
 using Veche.Api;
 using Veche.Client;
@@ -46,6 +47,11 @@ public sealed class SickMemberTests
             Assert.True(await keepAlive.ResponseStream.MoveNext());
             Assert.InRange(keepAlive.ResponseStream.Current.TTL, 1, 600);
             await client.PutAsync("k", "elsewhere");
+
+            Assert.Equal(HealthCheckResponse.Types.ServingStatus.NotServing, (await new Health.HealthClient(channel).CheckAsync(new())).Status);
+            using var http = new HttpClient();
+            using HttpResponseMessage health = await http.GetAsync(new Uri($"{sick.Endpoint}/health"));
+            Assert.Contains("its disk is slow or stalled", await health.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         }
         finally
         {

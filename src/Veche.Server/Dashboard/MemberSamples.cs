@@ -151,6 +151,7 @@ internal sealed class MemberSamples(MemberContext member, ArchiveWriter? archive
         : status.IsRecovering ? "its log was damaged, and is being repaired from the other members"
         : !member.Host.HasRoom ? "its disk is full, so it refuses writes"
         : (status.Ailments.WhatIsSlow() ?? LeaderCondition.Of(member)) is { } condition ? condition
+        : !status.CanServe ? "it is far behind or cut off, and sends clients to the other members"
         : status.Ailments.HasFlag(Ailments.Loop) ? "it gets too little CPU time"
         : null;
 }

@@ -4,7 +4,7 @@ using Veche.Hosting;
 
 namespace Veche.Server.Services;
 
-/// <summary>grpc.health.v1: the member as a whole (service "") serves while it knows a leader.</summary>
+/// <summary>grpc.health.v1: the member as a whole (service "") serves while it knows a leader, and is neither cut off nor far behind.</summary>
 internal sealed class HealthService(MemberContext member) : Health.HealthBase
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
@@ -54,7 +54,8 @@ internal sealed class HealthService(MemberContext member) : Health.HealthBase
     private bool IsDefragmenting => member.Options.StopGrpcServiceOnDefrag && member.Meters.DefragmentsInFlight.Value > 0;
 
     private HealthCheckResponse.Types.ServingStatus Now() =>
-        member.Host.Status.Leader.IsNone || member.Guard.Reason is not null || member.Standby.WhyNoKeys is not null || IsDefragmenting
+        member.Host.Status is { Leader.IsNone: true } or { CanServe: false }
+        || member.Guard.Reason is not null || member.Standby.WhyNoKeys is not null || IsDefragmenting
         ? HealthCheckResponse.Types.ServingStatus.NotServing
         : HealthCheckResponse.Types.ServingStatus.Serving;
 }

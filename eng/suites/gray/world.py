@@ -23,7 +23,7 @@ class World(Store):
     """Member mN runs on machine N. Clients reach every member through any fault of the links."""
 
     def __init__(self, home: str, logs: str, command: Sequence[str], voters: int) -> None:
-        super().__init__(home, logs, command, [f"m{machine}" for machine in range(1, voters + 1)], own_sessions=False)
+        super().__init__(home, logs, command, [f"m{machine}" for machine in range(1, voters + 1)])
         self.network = Network()
         self.ids: dict[str, int] = {}
         # What has to run until the end for the measurement to count.

@@ -39,10 +39,10 @@ internal static class Channels
             static (_, cause) => new CommandFailedException(ExitCode.Usage, $"cannot read the TLS files: {cause.Message}"));
         if (!settings.SkipVerification)
         {
-            options.RemoteCertificateValidationCallback = static (_, shown, chain, errors) =>
+            options.RemoteCertificateValidationCallback = static (sender, shown, chain, errors) =>
             {
-                SslPolicyErrors remaining = CertificateTrust.RemainingErrors(shown, chain, errors);
-                return remaining == SslPolicyErrors.None ? true : throw Refusal(chain, remaining);
+                (SslPolicyErrors remaining, string? advice) = CertificateTrust.RemainingErrors(sender, shown, chain, errors);
+                return remaining == SslPolicyErrors.None ? true : throw Refusal(chain, remaining, advice);
             };
         }
 
@@ -58,7 +58,7 @@ internal static class Channels
         OwnCertificate(settings)?.ProblemAt(DateTimeOffset.UtcNow) is { } problem ? $"a certificate in --cert {problem}" : null;
 
     /// <summary>Refuses what the framework would, and says which certificate is out of date.</summary>
-    private static AuthenticationException Refusal(X509Chain? chain, SslPolicyErrors errors)
+    private static AuthenticationException Refusal(X509Chain? chain, SslPolicyErrors errors, string? advice)
     {
         foreach ((int place, X509ChainElement element) in chain?.ChainElements.Index() ?? [])
         {
@@ -66,6 +66,11 @@ internal static class Channels
             {
                 return new CertificateOutOfDateException($"{(place == 0 ? "its certificate" : "the certificate of its CA")} {problem}");
             }
+        }
+
+        if (advice is not null)
+        {
+            return new AuthenticationException($"its certificate is refused: {advice}");
         }
 
         return new AuthenticationException(errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors)

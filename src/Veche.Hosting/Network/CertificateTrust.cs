@@ -1,3 +1,4 @@
+using System.Formats.Asn1;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
@@ -19,6 +20,7 @@ internal static class CertificateTrust
 
     /// <summary>Bounds the chains that are built for the certificates that the other side sends.</summary>
     private const int MaxAlternatives = 4;
+    private const int MaxSignatures = 16;
 
     /// <summary>A policy that fetches nothing.</summary>
     /// <param name="authorities">The only CAs to trust; null for the system's.</param>
@@ -35,15 +37,27 @@ internal static class CertificateTrust
     }
 
     /// <summary>The errors of a handshake that remain under this rule. The arguments are those of a validation callback.</summary>
-    public static SslPolicyErrors RemainingErrors(X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
+    /// <returns>With them, what to do about a certificate that the framework alone would accept.</returns>
+    public static (SslPolicyErrors Errors, string? Advice) RemainingErrors(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
     {
-        if (!errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) || shown is not X509Certificate2 certificate || chain is null)
+        if (shown is not X509Certificate2 certificate || chain is null)
         {
-            return errors;
+            return (errors, null);
         }
 
         // The handshake has added the purpose, and the intermediates that were sent, to the chain's policy.
-        return Accepts(chain.ChainPolicy, certificate, static _ => false) ? errors & ~SslPolicyErrors.RemoteCertificateChainErrors : errors;
+        string? flaw = ChainFlaws.Of(chain);
+        if ((flaw is not null || errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors)) && !Accepts(chain.ChainPolicy, certificate, static _ => false))
+        {
+            return (errors | SslPolicyErrors.RemoteCertificateChainErrors, flaw);
+        }
+
+        errors &= ~SslPolicyErrors.RemoteCertificateChainErrors;
+        return errors == SslPolicyErrors.None
+            && sender is SslStream { IsServer: false, TargetHostName: { Length: > 0 } host }
+            && CertificateHosts.ProblemOf(certificate, host) is { } problem
+                ? (SslPolicyErrors.RemoteCertificateNameMismatch, problem)
+                : (errors, null);
     }
 
     /// <summary>Whether a valid chain leads from a certificate to any in the policy's custom trust store, through no revoked CA.</summary>
@@ -52,21 +66,53 @@ internal static class CertificateTrust
         bool LeadsTo(X509Certificate2Collection authorities) => Apart(policy.ExtraStore).DefaultIfEmpty([]).Take(MaxAlternatives)
             .Any(preferred => Accepts(policy, authorities, preferred, shown, isRevokedCa));
 
-        bool LeadsToRenewed(X509Certificate2 child, X509Certificate2 authority)
-        {
-            using X509Certificate2? standIn = isRevokedCa(authority) ? null : StandInFor(authority, child);
-            return standIn is not null && LeadsTo([standIn]);
-        }
-
         try
         {
-            return Apart(policy.CustomTrustStore).Exists(LeadsTo)
-                || policy.ExtraStore.Prepend(shown).Take(MaxAlternatives).Any(child => policy.CustomTrustStore.Any(ca => LeadsToRenewed(child, ca)));
+            return Apart(policy.CustomTrustStore).Exists(LeadsTo) || AcceptsByStandIns(policy, shown, isRevokedCa);
         }
-        catch (CryptographicException)
+        catch (Exception exception) when (exception is CryptographicException or AsnContentException or ArgumentException or InvalidOperationException)
         {
-            // An extension is malformed.
+            // A name or an extension is malformed, an extension is there twice, or a certificate ends before it begins.
             return false;
+        }
+    }
+
+    /// <summary>Finds paths as Go does, by names and signatures alone, and has the framework judge their <see cref="StandIns"/>.</summary>
+    private static bool AcceptsByStandIns(X509ChainPolicy policy, X509Certificate2 shown, Func<X509Certificate2, bool> isRevokedCa)
+    {
+        X509ChainPolicy alone = WithoutPurposeAndStores(policy);
+        int signatures = 0;
+        return policy.CustomTrustStore.Count > 0 && Continues([shown]);
+
+        bool Continues(List<X509Certificate2> path) =>
+            policy.CustomTrustStore.Any(anchor => HasSigned(anchor, path[^1]) && Holds([.. path, anchor]))
+            || policy.ExtraStore.Any(sent => !path.Contains(sent) && HasSigned(sent, path[^1]) && Continues([.. path, sent]));
+
+        bool HasSigned(X509Certificate2 issuer, X509Certificate2 child)
+        {
+            if (!child.IssuerName.RawData.AsSpan().SequenceEqual(issuer.SubjectName.RawData) || isRevokedCa(issuer) || ++signatures > MaxSignatures)
+            {
+                return false;
+            }
+
+            using X509Certificate2 standIn = StandIns.ForIssuer(issuer, child);
+            return Accepts(alone, [standIn], [], child, static _ => false);
+        }
+
+        bool Holds(List<X509Certificate2> path)
+        {
+            if (ChainFlaws.Of(path) is not null || !path.TrueForAll(certificate => Allows(certificate, policy.ApplicationPolicy)))
+            {
+                return false;
+            }
+
+            // Revocation was checked with each signature. No list knows the copies.
+            X509ChainPolicy ofCopies = WithoutPurposeAndStores(policy);
+            ofCopies.RevocationMode = X509RevocationMode.NoCheck;
+            List<X509Certificate2> copies = StandIns.ForPath(path);
+            bool holds = Accepts(ofCopies, [copies[^1]], [.. copies.Skip(1)], copies[0], static _ => false);
+            copies.ForEach(static copy => copy.Dispose());
+            return holds;
         }
     }
 
@@ -100,7 +146,8 @@ internal static class CertificateTrust
             {
                 // OpenSSL does not check the dates of the last certificate in a partial chain.
                 DateTime now = DateTime.UtcNow;
-                return element.Certificate.NotBefore.ToUniversalTime() <= now && now <= element.Certificate.NotAfter.ToUniversalTime();
+                return element.Certificate.NotBefore.ToUniversalTime() <= now && now <= element.Certificate.NotAfter.ToUniversalTime()
+                    && ChainFlaws.Of(chain.ChainElements.Take(i + 1).Select(static one => one.Certificate).ToList()) is null;
             }
         }
 
@@ -131,41 +178,6 @@ internal static class CertificateTrust
         }
 
         return policy;
-    }
-
-    /// <summary>
-    /// A CA that was renewed with its key has a new serial number, and may have a new key identifier. OpenSSL then no longer takes it for the issuer of a
-    /// certificate that names the old ones. The stand-in has the CA's name, key, dates and limits, and fits what the child names.
-    /// </summary>
-    /// <returns>Null when the child names another issuer, or has no authority key identifier.</returns>
-    private static X509Certificate2? StandInFor(X509Certificate2 authority, X509Certificate2 child)
-    {
-        if (!child.IssuerName.RawData.AsSpan().SequenceEqual(authority.SubjectName.RawData)
-            || child.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault() is not { KeyIdentifier: not { IsEmpty: true } } named)
-        {
-            return null;
-        }
-
-        var request = new CertificateRequest(authority.SubjectName, authority.PublicKey, HashAlgorithmName.SHA256);
-        foreach (X509Extension extension in authority.Extensions)
-        {
-            if (extension is not (X509SubjectKeyIdentifierExtension or X509AuthorityKeyIdentifierExtension))
-            {
-                request.CertificateExtensions.Add(extension);
-            }
-        }
-
-        // With an issuer of another key identifier it is not taken for self-signed, so the chain ends at it and its own signature is never checked.
-        ReadOnlySpan<byte> keyId = (named.KeyIdentifier ?? authority.SerialNumberBytes).Span;
-        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(keyId, critical: false));
-        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(SHA256.HashData(keyId)));
-        using var anyKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        return request.Create(
-            named.NamedIssuer ?? authority.IssuerName,
-            X509SignatureGenerator.CreateForECDsa(anyKey),
-            authority.NotBefore,
-            authority.NotAfter,
-            (named.SerialNumber ?? authority.SerialNumberBytes).Span);
     }
 
     /// <summary>

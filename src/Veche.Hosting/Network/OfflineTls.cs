@@ -110,7 +110,7 @@ internal static class OfflineTls
     /// <exception cref="AuthenticationException">The certificate is refused. Returning false would hide why.</exception>
     private static bool Validate(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors)
     {
-        SslPolicyErrors remaining = CertificateTrust.RemainingErrors(shown, chain, errors);
+        (SslPolicyErrors remaining, string? advice) = CertificateTrust.RemainingErrors(sender, shown, chain, errors);
         if (remaining == SslPolicyErrors.None)
         {
             return true;
@@ -119,6 +119,6 @@ internal static class OfflineTls
         string reason = remaining == SslPolicyErrors.RemoteCertificateChainErrors && chain is not null
             ? string.Join(", ", chain.ChainStatus.Select(static status => status.Status).Distinct())
             : remaining.ToString();
-        throw new AuthenticationException($"The remote certificate is invalid: {reason}");
+        throw new AuthenticationException($"The remote certificate is invalid: {advice ?? reason}");
     }
 }

@@ -1,5 +1,4 @@
 using System.Formats.Asn1;
-using System.Net;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Veche.Server.Tls;
@@ -38,26 +37,5 @@ internal static class CertificateNames
         {
             return null;
         }
-    }
-
-    /// <summary>
-    /// Whether it names a host among its alternative names. An asterisk there stands for one whole label, the first; the common name does not count.
-    /// </summary>
-    public static bool IsFor(X509Certificate2 certificate, string host)
-    {
-        List<X509SubjectAlternativeNameExtension> names = [.. certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()];
-        return IPAddress.TryParse(host.StartsWith('[') && host.EndsWith(']') ? host[1..^1] : host, out IPAddress? address)
-            ? names.Exists(name => name.EnumerateIPAddresses().Any(known => known.Equals(address)))
-            : names.Exists(name => name.EnumerateDnsNames().Any(pattern => Matches(pattern, host)));
-    }
-
-    private static bool Matches(string pattern, string host)
-    {
-        string[] asked = host.TrimEnd('.').Split('.'), known = pattern.Split('.');
-        bool isAny = known[0] == "*" && known.Length > 1 && asked[0].Length > 0;
-        return asked.Length == known.Length
-            && (isAny
-                ? asked.Skip(1).SequenceEqual(known.Skip(1), StringComparer.OrdinalIgnoreCase)
-                : asked.SequenceEqual(known, StringComparer.OrdinalIgnoreCase));
     }
 }

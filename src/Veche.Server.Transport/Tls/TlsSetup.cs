@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Veche.Hosting;
+using Veche.Hosting.Network;
 using Veche.Hosting.Peers;
 using Veche.Server.Options;
 
@@ -111,7 +112,8 @@ internal static class TlsSetup
             !files.RequireClientCertificate
             || IsFine(
                 "client certificate authentication failed",
-                WhyNot(files, material, certificate as X509Certificate2, shown => material.Trusts(shown, chain?.ChainPolicy.ExtraStore, ClientAuthentication))),
+                WhyNot(files, material, certificate as X509Certificate2, chain, shown =>
+                    material.Trusts(shown, chain?.ChainPolicy.ExtraStore, ClientAuthentication))),
     };
 
     private static SslClientAuthenticationOptions ClientSide(TlsFiles files, TlsMaterial material, CipherSuitesPolicy? ciphers, string host) => new()
@@ -128,15 +130,17 @@ internal static class TlsSetup
             files.IsSelfSigned
             || IsFine("the member's certificate is refused", errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
                 ? $"it is not for {host}"
-                : WhyNot(files, material, certificate as X509Certificate2, shown =>
-                    files.TrustedCaFile is null ? errors == SslPolicyErrors.None : material.Trusts(shown, chain?.ChainPolicy.ExtraStore, ServerAuthentication))),
+                : WhyNot(files, material, certificate as X509Certificate2, chain, shown => files.TrustedCaFile is null
+                    ? errors == SslPolicyErrors.None && ChainFlaws.Of(chain) is null
+                    : material.Trusts(shown, chain?.ChainPolicy.ExtraStore, ServerAuthentication))
+                ?? CertificateHosts.ProblemOf((X509Certificate2)certificate!, host)),
     };
 
     /// <summary>What is wrong with a certificate; null when nothing is.</summary>
-    private static string? WhyNot(TlsFiles files, TlsMaterial material, X509Certificate2? shown, Func<X509Certificate2, bool> isTrusted) =>
+    private static string? WhyNot(TlsFiles files, TlsMaterial material, X509Certificate2? shown, X509Chain? chain, Func<X509Certificate2, bool> isTrusted) =>
         shown is null ? "none was shown"
         : CertificateValidity.OfChain(string.Empty, [shown]).ProblemAt(DateTimeOffset.UtcNow) is { } outOfDate ? $"it {outOfDate}"
-        : !isTrusted(shown) ? "no trusted CA has signed it, or a CA in its chain has expired, or its key usage does not allow this"
+        : !isTrusted(shown) ? ChainFlaws.Of(chain) ?? "no trusted CA has signed it, or a CA in its chain has expired, or its key usage does not allow this"
         : !IsAllowed(files, shown) ? $"the name '{SafeText.Name(CertificateNames.CommonName(shown))}' is not among those that are allowed"
         : material.IsRevoked(CertificateSerial.Of(shown)) ? "it was revoked"
         : null;
@@ -151,5 +155,5 @@ internal static class TlsSetup
 
     private static bool IsAllowed(TlsFiles files, X509Certificate2 shown) =>
         (files.AllowedCommonNames.Count == 0 || files.AllowedCommonNames.Contains(CertificateNames.CommonName(shown), StringComparer.Ordinal))
-        && (files.AllowedHostnames.Count == 0 || files.AllowedHostnames.Any(host => CertificateNames.IsFor(shown, host)));
+        && (files.AllowedHostnames.Count == 0 || files.AllowedHostnames.Any(host => CertificateHosts.IsFor(shown, host)));
 }

@@ -8,12 +8,16 @@ namespace Veche.Server.Tls;
 /// </summary>
 internal sealed class TlsSource
 {
+    private const int RecheckMs = 1000;
+
+    private readonly FileStamp[] _stamps;
     private readonly TlsFiles _files;
     private readonly string _side;
     private readonly Action<string>? _trouble;
     private readonly Lock _lock = new();
     private TlsMaterial _current;
     private string _stamp;
+    private long _dueAtMs;
     private volatile bool _reloadHasFailed;
 
     /// <param name="files">Which files.</param>
@@ -25,7 +29,9 @@ internal sealed class TlsSource
         _files = files;
         _side = side;
         _trouble = trouble;
-        _stamp = Stamp();
+        string?[] paths = [files.CertificateFile, files.KeyFile, files.ClientCertificateFile, files.ClientKeyFile, files.TrustedCaFile, files.RevocationFile];
+        _stamps = [.. paths.OfType<string>().Select(static path => new FileStamp(path))];
+        _stamp = Stamp(isThorough: true);
         _current = TlsMaterial.Load(files, side);
     }
 
@@ -43,15 +49,22 @@ internal sealed class TlsSource
         {
             lock (_lock)
             {
-                string stamp = Stamp();
-                if (stamp != _stamp)
+                bool isDue = Environment.TickCount64 >= _dueAtMs;
+                _dueAtMs = isDue ? Environment.TickCount64 + RecheckMs : _dueAtMs;
+                string stamp = Stamp(isDue);
+
+                // A load may also fail for a reason that is not in the files, such as too many open ones.
+                if (stamp != _stamp || (_reloadHasFailed && isDue))
                 {
-                    // Told once per change, not once per connection.
-                    _stamp = stamp;
                     List<string> problems = [];
                     _current = _current.Reload(_files, problems);
                     _reloadHasFailed = problems.Count > 0;
-                    problems.ForEach(problem => _trouble?.Invoke(problem));
+                    if (stamp != _stamp)
+                    {
+                        // Told once per change, not once per connection.
+                        _stamp = stamp;
+                        problems.ForEach(problem => _trouble?.Invoke(problem));
+                    }
                 }
 
                 return _current;
@@ -59,26 +72,5 @@ internal sealed class TlsSource
         }
     }
 
-    private string Stamp() =>
-        string.Join(
-            '|',
-            new[] { _files.CertificateFile, _files.KeyFile, _files.ClientCertificateFile, _files.ClientKeyFile, _files.TrustedCaFile, _files.RevocationFile }
-                .OfType<string>()
-                .Select(StampOf));
-
-    private static string StampOf(string path)
-    {
-        try
-        {
-            // Through links, because orchestrators replace a whole directory of files by changing one.
-            var file = new FileInfo(path);
-            FileInfo real = file.ResolveLinkTarget(returnFinalTarget: true) as FileInfo ?? file;
-            return $"{real.FullName} {real.LastWriteTimeUtc.Ticks} {real.Length}";
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
-        {
-            // Gone, for the moment at least: whoever reads it next says so.
-            return "-";
-        }
-    }
+    private string Stamp(bool isThorough) => string.Join('|', _stamps.Select(stamp => stamp.Read(isThorough)));
 }

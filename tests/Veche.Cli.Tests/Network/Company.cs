@@ -58,6 +58,8 @@ internal sealed class Company : IAsyncDisposable
 
     public Func<string, string> EditFile { get; set; } = static text => text;
 
+    public HashAlgorithmName Hash { get; set; } = HashAlgorithmName.SHA256;
+
     public bool HasKeyInCertificateFile { get; set; }
 
     public byte[]? RevocationFile { get; set; }
@@ -136,10 +138,10 @@ internal sealed class Company : IAsyncDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    private X509Certificate2 Sign(string subject, X509Certificate2? issuer, AsymmetricAlgorithm? key, int days, X509Extension[] extensions)
+    public X509Certificate2 Sign(string subject, X509Certificate2? issuer, AsymmetricAlgorithm? key, int days, X509Extension[] extensions)
     {
         key ??= ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest(new X500DistinguishedName(subject), new PublicKey(key), HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(new X500DistinguishedName(subject), new PublicKey(key), Hash);
         string[] urls = [$"http://{_urls.LocalEndpoint}/{Guid.NewGuid()}"];
         request.CertificateExtensions.Add(new X509AuthorityInformationAccessExtension(urls, urls));
         request.CertificateExtensions.Add(CertificateRevocationListBuilder.BuildCrlDistributionPointExtension(urls));
@@ -147,7 +149,7 @@ internal sealed class Company : IAsyncDisposable
         AsymmetricAlgorithm signer = issuer is null ? key : KeyOf(issuer);
         using X509Certificate2 signed = request.Create(
             issuer?.SubjectName ?? request.SubjectName,
-            signer is RSA rsa ? X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pss) : X509SignatureGenerator.CreateForECDsa((ECDsa)signer),
+            new AnyHashSigner(signer, isPss: true),
             DateTimeOffset.UtcNow.AddDays(-9),
             DateTimeOffset.UtcNow.AddDays(days),
             RandomNumberGenerator.GetBytes(16));

@@ -132,6 +132,11 @@ internal static class CompanySetups
         ["it names the root's number, and another key has signed it"] = static it => Show(it, it.Issue(it.Ca("root", null), with: Naming(it.Root))),
         ["its renewed CA has expired"] = static it => Renew(it, static (company, key) => company.Ca("team", null, key, days: -1)),
         ["its renewed CA is no CA"] = static it => Renew(it, static (company, key) => company.Issue(null, key, subject: "O=team")),
+        ["its trusted issuer has no basic constraints"] = static it =>
+        {
+            it.Trusted = [it.Root, it.Sign("O=bare", null, null, 90, [new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, true)])];
+            Show(it, it.Issue(it.Trusted[1]));
+        },
         ["a malformed authority key identifier"] = static it => Show(it, it.Issue(it.Root, with: new X509Extension("2.5.29.35", [5, 0], false))),
     };
 

@@ -56,6 +56,75 @@ public sealed class HandshakeTests : IAsyncDisposable
     }
 
     [Theory]
+    [InlineData(null)]
+    [InlineData("127.0.0.2")]
+    public async Task The_common_name_is_no_host_name(string? address)
+    {
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddIpAddress(IPAddress.Parse("10.0.0.1"));
+        _company.Leaf = _company.Sign($"CN={address ?? _company.Host}", _company.Issuing, null, 90, [names.Build()]);
+        TlsFiles files = _company.Write();
+        _company.Host = address ?? _company.Host;
+        Assert.All(await ShakeAllAsync(files, files), static result => Assert.Contains("Reissue it with that subjectAltName", result.Client?.Message));
+    }
+
+    /// <summary>Without a handshake, because OpenSSL does not send such a certificate.</summary>
+    [Fact]
+    public void A_weak_signature_that_the_framework_accepts_is_refused_with_advice()
+    {
+        _company.Hash = HashAlgorithmName.SHA1;
+        X509Certificate2 leaf = _company.Issue(_company.Root);
+        using var chain = new X509Chain { ChainPolicy = CertificateTrust.PolicyFor([_company.Root]) };
+        chain.Build(leaf);
+        (SslPolicyErrors errors, string? advice) = CertificateTrust.RemainingErrors(this, leaf, chain, SslPolicyErrors.None);
+        Assert.Equal(SslPolicyErrors.RemoteCertificateChainErrors, errors);
+        Assert.Contains("with SHA-256", advice);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_renewal_behind_links_is_loaded_although_times_and_lengths_are_equal(bool swapsFolder)
+    {
+        Platform.NeedsLinux("links need no privilege there");
+        _company.HasKeyInCertificateFile = true;
+        _company.EditFile = static text => text.PadRight(8000, '\n');
+        string home = Path.GetDirectoryName(_company.Write().KeyFile)!, link = $"{home}/current";
+        void Install(string issue, string folder)
+        {
+            _company.Leaf = _company.Issue(_company.Issuing);
+            File.SetLastWriteTimeUtc(_company.Write(issue).CertificateFile, DateTime.UnixEpoch);
+            Directory.CreateDirectory($"{home}/live/{folder}");
+            File.Delete($"{home}/live/{folder}/pem");
+            File.CreateSymbolicLink($"{home}/live/{folder}/pem", $"../../{issue}.crt");
+            File.Delete(link);
+            Directory.CreateSymbolicLink(link, $"live/{folder}");
+        }
+
+        Install("first", "a");
+        var source = new TlsSource(new TlsFiles($"{link}/pem", $"{link}/pem", null, false), string.Empty, null);
+        Assert.Same(source.Current, source.Current);
+        Install("second", swapsFolder ? "b" : "a");
+        Assert.Equal(_company.Leaf.Thumbprint, source.Current.Context.TargetCertificate.Thumbprint);
+    }
+
+    [Fact]
+    public void A_renewed_key_is_loaded_once_it_can_be_read()
+    {
+        var source = new TlsSource(_company.Write(), string.Empty, null);
+        _company.Leaf = _company.Issue(_company.Issuing);
+
+        // Unlike a file's mode, a lock also keeps root out.
+        using (File.Open(_company.Write().KeyFile, FileMode.Open, FileAccess.ReadWrite, FileShare.None))
+        {
+            Assert.NotEqual(_company.Leaf.Thumbprint, source.Current.Context.TargetCertificate.Thumbprint);
+        }
+
+        Assert.Equal(_company.Leaf.Thumbprint, source.Current.Context.TargetCertificate.Thumbprint);
+        Assert.False(source.ReloadHasFailed);
+    }
+
+    [Theory]
     [MemberData(nameof(Revoking))]
     public async Task Every_list_in_the_file_counts(string setup)
     {

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Veche.Hosting.Network;
 using Veche.Server.Options;
 using Veche.Server.Tls;
 using static Veche.Server.Tests.Tls.Certificates;
@@ -115,8 +116,8 @@ public sealed class TrustTests : IDisposable
     public void A_certificate_is_for_the_hosts_among_its_alternative_names(string named, string asked, bool expected)
     {
         using X509Certificate2 certificate = Issue("CN=common.test", null, hosts: named);
-        Assert.Equal(expected, CertificateNames.IsFor(certificate, asked));
-        Assert.False(CertificateNames.IsFor(certificate, "common.test"));
+        Assert.Equal(expected, CertificateHosts.IsFor(certificate, asked));
+        Assert.False(CertificateHosts.IsFor(certificate, "common.test"));
     }
 
     private bool IsTrusted(X509Certificate2 shown, X509Certificate2[] authorities, params X509Certificate2[] sent)

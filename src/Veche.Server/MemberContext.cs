@@ -1,5 +1,6 @@
 using Veche.Api;
 using Veche.Hosting;
+using Veche.Server.Accounts;
 using Veche.Server.Archiving;
 using Veche.Server.Http;
 using Veche.Server.Integrity;
@@ -55,6 +56,8 @@ internal sealed class MemberContext(ServerOptions options, ClusterIdentity ident
     };
 
     public Meters Meters { get; } = new();
+
+    public ClientAccounts Accounts { get; } = new(options.Clock);
 
     /// <summary>The certificates in use. Default: none.</summary>
     public MemberCertificates Certificates { get; init; } = new(new ServerOptions(), reloadFailed: null);

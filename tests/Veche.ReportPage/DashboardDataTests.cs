@@ -9,6 +9,27 @@ public sealed class DashboardDataTests(Browser browser) : IClassFixture<Browser>
 {
     private const string Markup = "<img src=x onerror=alert(1)>";
 
+    [Theory]
+    [InlineData(1280)]
+    [InlineData(360)]
+    public async Task The_load_page_shows_a_loop_without_a_reload(int width)
+    {
+        await using Cluster cluster = await Cluster.StartAsync(1, browser.Directory);
+        await using OpenReport page = await browser.Open(new Uri(cluster.Dashboard, "#load"), width, 800);
+        await page.UntilText("#load", "Busiest prefixes");
+        await UntilAsync(async () =>
+        {
+            await cluster.PutAsync($"jobs/{Markup}/1", "x");
+            return (await page.Text("#load")).Contains($"jobs/{Markup}/", StringComparison.Ordinal);
+        });
+        await page.Screenshot($"dashboard-load-{width}");
+        Assert.Equal(0, await page.Count("main img"));
+        await page.Until("() => document.documentElement.scrollWidth <= innerWidth");
+        await page.Page.EvaluateExpressionAsync("document.querySelector('#load a').click()");
+        await page.UntilText("#load b", "bytes");
+        page.AssertQuiet();
+    }
+
     [Fact]
     public async Task Twenty_thousand_keys_are_counted_searched_and_exported()
     {

@@ -1,4 +1,6 @@
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Veche.Server.Accounts;
 
 namespace Veche.Server.Admission;
 
@@ -7,7 +9,8 @@ internal static class ConnectionShares
 {
     public static void UseConnectionShares(this ListenOptions listen) => listen.Use(static next => connection =>
     {
-        connection.Features.Set(new ClientShare());
+        var origin = new ClientOrigin(connection.RemoteEndPoint, connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate);
+        connection.Features.Set(new ClientShare { Origin = origin });
         return next(connection);
     });
 }

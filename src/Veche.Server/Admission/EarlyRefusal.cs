@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Grpc.Core;
+using Veche.Server.Accounts;
 using Veche.Server.Http;
 
 namespace Veche.Server.Admission;
@@ -27,6 +28,7 @@ internal sealed class EarlyRefusal(MemberContext member, WriteAdmission admissio
         }
 
         metrics.Begin(method, MethodType.Unary).End(Refusal, Stopwatch.GetTimestamp());
+        member.Accounts.Add(client.Origin.NameOf(user: null), key: null, Traffic.Refused);
         return true;
     }
 }

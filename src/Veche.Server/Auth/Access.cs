@@ -48,6 +48,7 @@ internal static class AccessRules
         ["/etcdserverpb.Lease/LeaseLeases"] = Access.User,
         ["/etcdserverpb.Cluster/MemberList"] = Access.User,
         ["/etcdserverpb.Maintenance/Status"] = Access.User,
+        ["/veche.v1.Accounting/Times"] = Access.User,
         ["/veche.v1.Members/Describe"] = Access.User,
         ["/veche.v1.Members/Overview"] = Access.User,
         ["/veche.v1.Standby/Status"] = Access.User,
@@ -67,6 +68,8 @@ internal static class AccessRules
         ["/etcdserverpb.Maintenance/HashKV"] = Access.AdministratorHere,
         ["/etcdserverpb.Maintenance/Snapshot"] = Access.AdministratorHere,
         ["/veche.v1.Members/Usage"] = Access.AdministratorHere,
+        ["/veche.v1.Accounting/Top"] = Access.AdministratorHere,
+        ["/veche.v1.Accounting/Renewers"] = Access.AdministratorHere,
 
         // Administrators' work too, but they are judged by the state at the place in the log where it is done, and not by this member's, which may be behind.
         ["/etcdserverpb.KV/Compact"] = Access.User,

@@ -2,6 +2,7 @@ using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Veche.Api;
 using Veche.Api.Commands;
+using Veche.Server.Accounts;
 using Veche.Server.Reads;
 using Veche.Store;
 using Veche.Store.Auth;
@@ -168,6 +169,10 @@ internal sealed class AuthGate(MemberContext member, Authenticator authenticator
             if (refusal is null)
             {
                 context.SetCaller(caller);
+            }
+            else if (caller is not null)
+            {
+                ClientAccounts.NoteRefusedUser(context, caller.User);
             }
 
             return refusal;

@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Commands;
+using Veche.Server.Accounts;
 using Veche.Server.Direct;
 using Veche.Server.Reads;
 using Veche.Server.Tls;
@@ -35,14 +36,14 @@ internal sealed class Authenticator(MemberContext member, ITokens tokens, Passwo
 
         if (TokenOf(context) is not { } token)
         {
-            return FromCertificate(context);
+            return Charged(FromCertificate(context), context);
         }
 
         token = token.StartsWith(Bearer, StringComparison.Ordinal) ? token[Bearer.Length..] : token;
         Caller? caller = !LocalTokens.IsLocal(token) ? await tokens.FindAsync(token, context.CancellationToken).ConfigureAwait(false)
             : AccessRules.AcceptsLocalToken(context.Method) ? _local.Find(token, member.Store.Auth)
             : null;
-        return caller ?? throw new StoreException(AuthErrors.InvalidToken);
+        return Charged(caller, context) ?? throw new StoreException(AuthErrors.InvalidToken);
     }
 
     /// <summary>Gives a token for a password.</summary>
@@ -80,6 +81,16 @@ internal sealed class Authenticator(MemberContext member, ITokens tokens, Passwo
 
         AuthView auth = await CheckPasswordAsync(name, password, cancellationToken).ConfigureAwait(false);
         return new AuthenticateResponse { Header = member.NewHeader(), Token = _local.Issue(name, auth.Revision) };
+    }
+
+    private static Caller? Charged(Caller? caller, ServerCallContext context)
+    {
+        if (caller is not null && StreamAccount.Of(context) is { } account)
+        {
+            account.User = caller.User;
+        }
+
+        return caller;
     }
 
     /// <returns>The users and roles that the password was checked against.</returns>

@@ -70,6 +70,7 @@ internal static class GatewayRoutes
         ("/lock/unlock", "/v3lockpb.Lock/Unlock"),
 
         // Veche's own, under a name that etcd does not use.
+        ("/veche/accounting/top", "/veche.v1.Accounting/Top"),
         ("/veche/members/describe", "/veche.v1.Members/Describe"),
         ("/veche/members/overview", "/veche.v1.Members/Overview"),
         ("/veche/members/replace", "/veche.v1.Members/Replace"),
@@ -89,6 +90,7 @@ internal static class GatewayRoutes
         Maintenance.BindService(methods, services.GetRequiredService<MaintenanceService>());
         Election.BindService(methods, services.GetRequiredService<ElectionService>());
         Members.BindService(methods, services.GetRequiredService<MembersService>());
+        Veche.Api.Accounts.Accounting.BindService(methods, services.GetRequiredService<AccountingService>());
         Veche.Api.Lock.BindService(methods, services.GetRequiredService<LockService>());
         Veche.Api.Auth.BindService(methods, services.GetRequiredService<AuthService>());
 

@@ -1,25 +1,27 @@
 using System.Diagnostics;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
+using Veche.Server.Accounts;
 using Veche.Server.Services;
 
 namespace Veche.Server.Http;
 
 /// <summary>Counts calls and their messages, before anything may refuse them.</summary>
-internal sealed class CallCounter(CallMetrics metrics) : Interceptor
+internal sealed class CallCounter(CallMetrics metrics, ClientAccounts accounts) : Interceptor
 {
     public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
     {
         CallMetrics.Method method = Begin(MethodType.Unary, context);
-        method.Received(request);
+        long receivedBytes = method.Received(request), sentBytes = 0;
+        TResponse? response = null;
         StatusCode code = StatusCode.Unknown;
         long begunAt = Stopwatch.GetTimestamp();
         try
         {
-            TResponse response = await continuation(request, context).ConfigureAwait(false);
+            response = await continuation(request, context).ConfigureAwait(false);
             code = context.Status.StatusCode;
-            method.Sent(response, LargeAnswer.SentBytes(context));
+            sentBytes = method.Sent(response, LargeAnswer.SentBytes(context));
             return response;
         }
         catch (RpcException exception)
@@ -35,6 +37,7 @@ internal sealed class CallCounter(CallMetrics metrics) : Interceptor
         finally
         {
             method.End(code, begunAt);
+            accounts.AddCall(context, request, response, new Traffic(1, receivedBytes, sentBytes, ClientAccounts.IsRefusal(code) ? 1 : 0));
         }
     }
 
@@ -45,8 +48,9 @@ internal sealed class CallCounter(CallMetrics metrics) : Interceptor
         ServerStreamingServerMethod<TRequest, TResponse> continuation)
     {
         CallMetrics.Method method = Begin(MethodType.ServerStreaming, context);
-        method.Received(request);
-        return CountedAsync(method, context, () => continuation(request, new Writer<TResponse>(responseStream, method), context));
+        var account = new StreamAccount(accounts, context, request);
+        account.Received(request, method.Received(request));
+        return CountedAsync(method, account, context, () => continuation(request, new Writer<TResponse>(responseStream, method, account), context));
     }
 
     public override Task DuplexStreamingServerHandler<TRequest, TResponse>(
@@ -56,8 +60,9 @@ internal sealed class CallCounter(CallMetrics metrics) : Interceptor
         DuplexStreamingServerMethod<TRequest, TResponse> continuation)
     {
         CallMetrics.Method method = Begin(MethodType.DuplexStreaming, context);
-        return CountedAsync(method, context, () =>
-            continuation(new Reader<TRequest>(requestStream, method), new Writer<TResponse>(responseStream, method), context));
+        var account = new StreamAccount(accounts, context, request: null);
+        return CountedAsync(method, account, context, () =>
+            continuation(new Reader<TRequest>(requestStream, method, account), new Writer<TResponse>(responseStream, method, account), context));
     }
 
     private CallMetrics.Method Begin(MethodType type, ServerCallContext context)
@@ -66,7 +71,7 @@ internal sealed class CallCounter(CallMetrics metrics) : Interceptor
         return metrics.Begin(context.Method, type);
     }
 
-    private static async Task CountedAsync(CallMetrics.Method method, ServerCallContext context, Func<Task> call)
+    private static async Task CountedAsync(CallMetrics.Method method, StreamAccount account, ServerCallContext context, Func<Task> call)
     {
         StatusCode code = StatusCode.Unknown;
         var end = new End(method);
@@ -86,6 +91,7 @@ internal sealed class CallCounter(CallMetrics metrics) : Interceptor
         finally
         {
             end.With(code);
+            account.End(context.CancellationToken.IsCancellationRequested ? StatusCode.Cancelled : code);
         }
     }
 
@@ -104,7 +110,7 @@ internal sealed class CallCounter(CallMetrics metrics) : Interceptor
         }
     }
 
-    private sealed class Reader<T>(IAsyncStreamReader<T> inner, CallMetrics.Method method) : IAsyncStreamReader<T>
+    private sealed class Reader<T>(IAsyncStreamReader<T> inner, CallMetrics.Method method, StreamAccount account) : IAsyncStreamReader<T>
     {
         public T Current => inner.Current;
 
@@ -113,14 +119,14 @@ internal sealed class CallCounter(CallMetrics metrics) : Interceptor
             bool more = await inner.MoveNext(cancellationToken).ConfigureAwait(false);
             if (more)
             {
-                method.Received(inner.Current);
+                account.Received(inner.Current, method.Received(inner.Current));
             }
 
             return more;
         }
     }
 
-    private sealed class Writer<T>(IServerStreamWriter<T> inner, CallMetrics.Method method) : IServerStreamWriter<T>
+    private sealed class Writer<T>(IServerStreamWriter<T> inner, CallMetrics.Method method, StreamAccount account) : IServerStreamWriter<T>
     {
         public WriteOptions? WriteOptions
         {
@@ -130,13 +136,13 @@ internal sealed class CallCounter(CallMetrics metrics) : Interceptor
 
         public Task WriteAsync(T message)
         {
-            method.Sent(message);
+            account.Sent(message, method.Sent(message));
             return inner.WriteAsync(message);
         }
 
         public Task WriteAsync(T message, CancellationToken cancellationToken)
         {
-            method.Sent(message);
+            account.Sent(message, method.Sent(message));
             return inner.WriteAsync(message, cancellationToken);
         }
     }

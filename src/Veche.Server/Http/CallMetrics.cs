@@ -114,17 +114,23 @@ internal sealed class CallMetrics(MetricRegistry make, bool areTimed, ClientLoad
         internal double Open => Started.Value - _ended.Sum(static ended => ended?.Value ?? 0);
 
         /// <summary>A message came in.</summary>
-        public void Received(object? message)
+        /// <returns>Its bytes.</returns>
+        public long Received(object? message)
         {
+            long bytes = SizeOf(message);
             _received.Inc();
-            _metrics._receivedBytes.Inc(SizeOf(message));
+            _metrics._receivedBytes.Inc(bytes);
+            return bytes;
         }
 
         /// <summary>A message goes out.</summary>
-        public void Sent(object? message, long bytesBefore = 0)
+        /// <returns>Its bytes.</returns>
+        public long Sent(object? message, long bytesBefore = 0)
         {
+            long bytes = SizeOf(message) + bytesBefore;
             _sent.Inc();
-            _metrics._sentBytes.Inc(SizeOf(message) + bytesBefore);
+            _metrics._sentBytes.Inc(bytes);
+            return bytes;
         }
 
         private static int SizeOf(object? message) => (message as IMessage)?.CalculateSize() ?? 0;

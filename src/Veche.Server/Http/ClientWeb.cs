@@ -91,6 +91,7 @@ internal static class ClientWeb
         web.MapGrpcService<ClusterService>();
         web.MapGrpcService<MaintenanceService>();
         web.MapGrpcService<MembersService>();
+        web.MapGrpcService<AccountingService>();
         web.MapGrpcService<AuthService>();
         web.MapGrpcService<LockService>();
         web.MapGrpcService<ElectionService>();

@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 using Veche.Api;
+using Veche.Server.Accounts;
 using Veche.Server.Direct;
 using Veche.Server.Limits;
 using Veche.Store;
@@ -63,7 +64,9 @@ internal static class LargeAnswer
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task WaitAsync(Task write) => StallTimeout.WaitAsync(write, member.Options.ResponseStallTimeout, member.Clock.Time, ended, CallMemory.Of(context));
         member.Complete(message.Header);
-        await WriteAsync(message, message.Measure(), context, WaitAsync, ended.Token).ConfigureAwait(false);
+        long length = message.Measure();
+        StreamAccount.Of(context)?.Sent(message, length);
+        await WriteAsync(message, length, context, WaitAsync, ended.Token).ConfigureAwait(false);
     }
 
     private static ValueTask<T> ScanAsync<T>(IAnswerMessage message, Func<T> step, ServerCallContext context, CancellationToken cancellationToken) =>

@@ -34,6 +34,7 @@ internal static class ServiceMethods
         services.Bind<ClusterService>(Cluster.BindService);
         services.Bind<MaintenanceService>(Maintenance.BindService);
         services.Bind<MembersService>(Members.BindService);
+        services.Bind<AccountingService>(Api.Accounts.Accounting.BindService);
         services.Bind<AuthService>(Api.Auth.BindService);
         services.Bind<LockService>(Api.Lock.BindService);
         services.Bind<ElectionService>(Election.BindService);

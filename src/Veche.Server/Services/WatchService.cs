@@ -4,6 +4,7 @@ using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Hosting;
+using Veche.Server.Accounts;
 using Veche.Server.Auth;
 using Veche.Server.Gateway;
 using Veche.Server.Limits;
@@ -44,6 +45,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         await reads.AwaitTokenAsync(context).ConfigureAwait(false);
         Channel<byte> signal = Channel.CreateBounded<byte>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
         using WatchStream stream = member.Watches.OpenStream(() => signal.Writer.TryWrite(0), member.Options.MaxRequestBytes + ResponseOverheadBytes);
+        StreamAccount.Of(context)?.CountWatches(stream);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
         TimeSpan interval = member.Options.WatchProgressInterval;
         await using ITimer idle = member.Clock.Time.CreateTimer(_ => stream.NotifyIdle(), null, interval, interval);

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Veche.Hosting;
 using Veche.Hosting.Peers;
 using Veche.Replica;
+using Veche.Server.Accounts;
 using Veche.Server.Admission;
 using Veche.Server.Archiving;
 using Veche.Server.Audit;
@@ -52,6 +53,7 @@ internal sealed class PartsStart
     private readonly MemberObserver _observer;
     private readonly ReclaimWaiters _reclaims;
     private readonly StateWaiters _waiters;
+    private readonly ClusterAccounts _accounts;
     private readonly WriteMetrics _writes = new();
 
     private PartsStart(ServerOptions options, ClusterIdentity identity, KeyValueStore store, ServerLog log, ILoggerFactory loggers)
@@ -75,6 +77,7 @@ internal sealed class PartsStart
         _observer = new MemberObserver(lessor, _guard, _member.Standby, options.Clock, options.ElectionTimeoutMs);
         _reclaims = new ReclaimWaiters(store);
         _waiters = new StateWaiters(store);
+        _accounts = new ClusterAccounts(_member, _directory);
         _collector = new StoreCollector(store, log);
     }
 
@@ -172,6 +175,7 @@ internal sealed class PartsStart
         _store.RemovalFailed = _log.StoreNotRemoved;
         _store.ApplyTimer = _member.Meters.Applies;
         _store.Advanced = _waiters.Advanced;
+        _store.Advanced += _accounts.NoteRevision;
         _store.MembersChanged = _follower.Look;
         _store.StandbyChanged = _member.Standby.Look;
     }
@@ -205,6 +209,7 @@ internal sealed class PartsStart
         [
             new([MembershipChanges.CallKind], (_, request, token) => _changes.HandleAsync(request, token)),
             new([OtherReports.CallKind], (_, request, _) => new(reports.Answer(request.Span))),
+            new(ClusterAccounts.CallPrefix, (_, request, _) => _accounts.AnswerAsync(request)),
             new([RoundTrips.CallKind], (_, _, _) => new(version.Encode())),
             new([StandbyMonitor.CallKind], (_, _, _) => new(_member.Standby.Answer())),
             new([Readiness.CallKind], (_, request, token) => readiness.AnswerAsync(request, token)),
@@ -257,6 +262,8 @@ internal sealed class PartsStart
             .AddSingleton(_changes)
             .AddSingleton(_reclaims)
             .AddSingleton(_waiters)
+            .AddSingleton(_accounts)
+            .AddSingleton(_member.Accounts)
             .AddSingleton(confirmation)
             .AddSingleton(admission)
             .AddSingleton(proposals)

@@ -25,6 +25,9 @@ public sealed class AnonymousTests(AnonymousTests.Fixture fixture) : IClassFixtu
 
         // The cluster's role and lag.
         "veche.v1.Standby/Status",
+
+        // When revisions were made, without their keys.
+        "veche.v1.Accounting/Times",
     ];
 
     private readonly AuthServer _server = fixture.Server;
@@ -43,6 +46,7 @@ public sealed class AnonymousTests(AnonymousTests.Fixture fixture) : IClassFixtu
                 ("etcdserverpb.Watch", 1),
                 ("v3electionpb.Election", 5),
                 ("v3lockpb.Lock", 2),
+                ("veche.v1.Accounting", 3),
                 ("veche.v1.Gateways", 1),
                 ("veche.v1.Members", 7),
                 ("veche.v1.Outcomes", 1),

@@ -15,6 +15,7 @@ import { loadReadableRanges, mayAdminister, readLocally } from "./ranges.js";
 import { session } from "./session.js";
 import { clusterRoleOf } from "./standby.js";
 import { ListPage } from "./table.js";
+import { loadTop } from "./top.js";
 import { loadUsage } from "./usage.js";
 import { loadUsers } from "./users.js";
 
@@ -25,6 +26,7 @@ const pages = {
   cluster: { show: () => cluster.show(history), leave: () => {} },
   keys: new KeysPage(),
   leases: new ListPage(find("#leases"), loadLeases),
+  load: new ListPage(find("#load"), loadTop, 2000),
   space: new ListPage(find("#space"), loadUsage),
   users: new ListPage(find("#users"), loadUsers),
 };
@@ -52,6 +54,7 @@ function show() {
   banner.classList.toggle("bad", Boolean(history.staleReason) || !history.leader || clusterRoleOf(history) !== "standby");
   document.body.toggleAttribute("data-stale", Boolean(history.staleReason));
   if (!history.staleReason) readLocally(Boolean(text));
+  find('nav a[href="#load"]').hidden = !mayAdminister();
   find('nav a[href="#space"]').hidden = !mayAdminister();
   if (!find("#cluster").hidden) cluster.show(history);
   document.title = document.hidden ? "Veche" : `${headline(history)[1]} · Veche`;

@@ -31,10 +31,10 @@ export async function pagedTable({ headings, items, nameOf, cellsOf, signal }) {
   return make("div", { hidden: items.length === 0 }, make("table", { class: "list" }, head, body), more);
 }
 
-/** A page that is loaded when it is shown. `load` gets a signal, and returns the page's sections. */
+/** A page that is loaded when it is shown, and then every `refreshMs`, if given. `load` gets a signal, and returns the page's sections. */
 export class ListPage {
-  constructor(element, load) {
-    Object.assign(this, { element, load, stop: null });
+  constructor(element, load, refreshMs) {
+    Object.assign(this, { element, load, refreshMs, stop: null });
   }
 
   async show(rest = this.rest) {
@@ -42,7 +42,18 @@ export class ListPage {
     this.leave();
     const { signal } = this.stop = new AbortController();
     this.element.replaceChildren(make("p", { class: "muted", role: "status" }, "Loading…"));
-    const sections = await this.load(signal, rest).catch(error => [make("p", { class: "notice bad" }, error.message)]);
+    await this.fill(signal);
+    while (this.refreshMs && !signal.aborted) {
+      await new Promise(resolve => { setTimeout(resolve, this.refreshMs); });
+
+      // New rows would take away a selection, or the keyboard's place.
+      const isInUse = !getSelection().isCollapsed || this.element.contains(document.activeElement);
+      if (!signal.aborted && !document.hidden && !isInUse) await this.fill(signal);
+    }
+  }
+
+  async fill(signal) {
+    const sections = await this.load(signal, this.rest).catch(error => [make("p", { class: "notice bad" }, error.message)]);
     const reload = make("button", { onclick: () => this.show() }, "Reload");
     const loadedAt = make("span", { class: "muted" }, `As of ${new Date().toLocaleTimeString("en-GB")}`);
     if (!signal.aborted) this.element.replaceChildren(...sections, make("div", { class: "bar" }, reload, loadedAt));

@@ -12,9 +12,11 @@ using Veche.Cli.Input;
 using Veche.Cli.Keys;
 using Veche.Cli.Lab;
 using Veche.Cli.Leases;
+using Veche.Cli.Load;
 using Veche.Cli.Locks;
 using Veche.Cli.Members;
 using Veche.Cli.Mirrors;
+using Veche.Cli.Past;
 using Veche.Cli.Plan;
 using Veche.Cli.Proxies;
 using Veche.Cli.Rollbacks;
@@ -24,6 +26,7 @@ using Veche.Cli.Snapshots;
 using Veche.Cli.Standby;
 using Veche.Cli.Status;
 using Veche.Cli.Transactions;
+using Veche.Cli.Undo;
 using Veche.Cli.Upkeep;
 using Veche.Cli.Users;
 using Veche.Cli.Watches;
@@ -56,11 +59,13 @@ internal static class CommandLine
             KeyCommands.CreateDelete(),
             TxnCommand.Create(),
             WatchCommand.Create(),
+            HistoryCommand.Create(),
+            UndoCommand.Create(),
             SessionCommands.CreateSession(),
             SessionCommands.CreateOutcome(),
         ]),
-        new("Coordinate processes", [LeaseCommand.Create(), LockCommand.Create(), ElectCommand.Create()]),
-        new("Find a problem", [DoctorCommand.Create(), EndpointCommand.Create(), AlarmCommand.Create()]),
+        new("Coordinate processes", [LeaseCommand.Create(), LockCommand.Create(), ElectCommand.Create(), HoldersCommand.Create()]),
+        new("Find a problem", [DoctorCommand.Create(), TopCommand.Create(), EndpointCommand.Create(), AlarmCommand.Create()]),
         new("Free disk space", [UsageCommand.Create(), CompactCommand.Create(), DefragCommand.Create()]),
         new("Change members", [MemberCommand.Create(), MoveLeaderCommand.Create(), AutopilotCommand.Create(), PlanCommand.Create()]),
         new("Back up and recover",
@@ -126,6 +131,10 @@ internal static class CommandLine
         {
             // It undoes its faults and removes its keys first. Each of its waits has a limit.
             configuration.ProcessTerminationTimeout = Timeout.InfiniteTimeSpan;
+        }
+        else if (parsed.CommandResult.Command.Name == UndoCommand.Name)
+        {
+            configuration.ProcessTerminationTimeout = UndoCommand.TimeToReport;
         }
         else if (PromoteCommand.Is(parsed.CommandResult.Command))
         {

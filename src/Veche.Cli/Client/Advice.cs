@@ -98,6 +98,6 @@ internal static class Advice
                 : ExitCode.Refused, string.Empty),
         };
         string what = detail.Length > 0 ? detail : exception.StatusCode.ToString();
-        return new CommandFailedException(code, next.Length > 0 ? $"{what}. {next}" : $"{what} (asked {endpoint})");
+        return new CommandFailedException(code, next.Length > 0 ? $"{what}. {next}" : $"{what} (asked {endpoint})") { Refusal = exception.Status };
     }
 }

@@ -53,4 +53,7 @@ internal static class JudgeExitCode
 internal sealed class CommandFailedException(int code, string message) : Exception(message)
 {
     public int Code => code;
+
+    /// <summary>What the member answered, if this explains a refusal.</summary>
+    public Grpc.Core.Status? Refusal { get; init; }
 }

@@ -17,7 +17,7 @@ internal static class TypedValues
     private static readonly string[] PathNames =
     [
         "file", "dir", "history", "archive", "--from", "--data-dir", "--key-file", "--dest-cacert", "--dest-cert", "--dest-key", "--report", "--script",
-        "--trace-out",
+        "--trace-out", "--snapshot", "--audit-dir",
     ];
 
     /// <summary>Numbers that count a unit of time. They also take a duration.</summary>

@@ -12,6 +12,14 @@ internal sealed record KeyRange(ByteString Key, ByteString End)
 {
     private static readonly ByteString Zero = ByteString.CopyFrom(0);
 
+    public static KeyRange All => new(Zero, Zero);
+
+    /// <summary>The least key after this one.</summary>
+    public static ByteString After(ByteString key) => ByteString.CopyFrom([.. key.Span, 0]);
+
+    public bool Contains(ByteString key) =>
+        End.IsEmpty ? key == Key : key.Span.SequenceCompareTo(Key.Span) >= 0 && (End == Zero || key.Span.SequenceCompareTo(End.Span) < 0);
+
     /// <exception cref="CommandFailedException">More than one of the three was said.</exception>
     public static KeyRange Of(ByteString key, ByteString? end, bool prefix, bool fromKey)
     {
@@ -55,13 +63,19 @@ internal sealed class KeyRangeArguments
     private readonly Option<bool> _prefix = new("--prefix") { Description = "All keys that begin with KEY." };
     private readonly Option<bool> _fromKey = new("--from-key") { Description = "All keys from KEY on." };
 
-    public KeyRangeArguments(Command command)
+    public KeyRangeArguments(Command command, bool isOptional = false)
     {
+        _key.Arity = isOptional ? ArgumentArity.ZeroOrOne : ArgumentArity.ExactlyOne;
         command.Arguments.Add(_key);
         command.Arguments.Add(_end);
         command.Options.Add(_prefix);
         command.Options.Add(_fromKey);
     }
+
+    /// <summary>Null without a KEY.</summary>
+    public KeyRange? ReadIfGiven(ParseResult parsed) => parsed.GetValue(_key) is not null ? Read(parsed)
+        : parsed.GetValue(_prefix) || parsed.GetValue(_fromKey) ? throw new CommandFailedException(ExitCode.Usage, "--prefix and --from-key need a KEY")
+        : null;
 
     public KeyRange Read(ParseResult parsed) => KeyRange.Of(parsed.GetValue(_key)!, parsed.GetValue(_end), parsed.GetValue(_prefix), parsed.GetValue(_fromKey));
 }

@@ -122,14 +122,8 @@ internal static class PromoteCommand
             return;
         }
 
-        if (Console.IsInputRedirected || !ReferenceEquals(context.Error, Console.Error))
-        {
-            throw new CommandFailedException(ExitCode.Refused, "nothing was changed: there is no terminal to confirm at. Add --yes to accept the loss.");
-        }
-
-        await context.Error.WriteAsync("Promote this cluster and accept the loss? Type yes: ").ConfigureAwait(false);
-        string? answer = await Task.Run(Console.ReadLine, cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
-        if (!string.Equals(answer?.Trim(), "yes", StringComparison.OrdinalIgnoreCase))
+        if (!await Confirmation.AskAsync(context.Error, "Promote this cluster and accept the loss?", "Add --yes to accept the loss.", cancellationToken)
+            .ConfigureAwait(false))
         {
             throw new CommandFailedException(ExitCode.Refused, "not confirmed: nothing was changed, and this cluster is not writable");
         }

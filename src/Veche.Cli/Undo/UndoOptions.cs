@@ -1,0 +1,49 @@
+using System.CommandLine;
+using Veche.Cli.Backups;
+using Veche.Cli.Client;
+using Veche.Cli.Input;
+
+namespace Veche.Cli.Undo;
+
+/// <summary>The options of <c>veche undo</c>.</summary>
+internal static class UndoOptions
+{
+    public static readonly Option<long?> Revision = new Option<long?>("--revision", "--rev") { Description = "Take back this one revision." }.From(2);
+    public static readonly Option<long?> ToRevision = new Option<long?>("--to-revision") { Description = "Return the keys to this revision." }.From(1);
+    public static readonly Option<string?> ToTime = new("--to-time") { Description = "Return the keys to this time, such as 2026-05-04T13:59:59Z." };
+
+    public static readonly Option<long?> Through =
+        new Option<long?>("--through-revision") { Description = "The last revision to take back; keys that changed later are left. Default: the latest." }.From(2);
+
+    public static readonly Option<string?> Archive = new("--from") { Description = "Read the old keys from this archive." };
+    public static readonly Option<string?> Timeline = new("--timeline") { Description = "The archive's timeline. Default: the latest that has the point." };
+    public static readonly Option<string?> ClusterId = new("--cluster-id") { Description = "Whose archive to read. Default: the running cluster's." };
+    public static readonly Option<string[]> KeyFile = ArchiveOptions.KeyFile();
+    public static readonly Option<string?> Snapshot = new("--snapshot") { Description = "Read the old keys from this snapshot, by default at its last revision." };
+    public static readonly Option<bool> OnlyDeleted = new("--only-deleted") { Description = "Only bring back missing keys. Overwrite and delete nothing." };
+    public static readonly Option<bool> Force = new("--force") { Description = "Also return the keys that have changed since." };
+    public static readonly Option<bool> WithoutLease = new("--without-lease") { Description = "Also bring back keys whose lease is gone. They never expire." };
+    public static readonly Option<bool> DryRun = new("--dry-run") { Description = "List the whole plan, and change nothing." };
+    public static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Do not ask for confirmation." };
+
+    public static Option[] All =>
+        [Revision, ToRevision, ToTime, Through, Archive, Timeline, ClusterId, KeyFile, Snapshot, OnlyDeleted, Force, WithoutLease, DryRun, Yes];
+
+    /// <exception cref="CommandFailedException">They contradict each other, or do not say what to undo.</exception>
+    public static void Check(ParseResult parsed, bool hasKeys)
+    {
+        int Given(params Option[] options) => options.Count(option => parsed.GetResult(option) is { Implicit: false });
+        string? problem = Given(Revision, ToRevision, ToTime) > 1 || Given(Revision, ToRevision, ToTime, Snapshot) == 0
+                ? "give one of --revision, --to-revision and --to-time. `veche history KEY --prefix` lists the revisions"
+            : Given(Revision, Through) > 1 ? "--revision is one revision. For several, give --to-revision and --through-revision"
+            : Given(Archive, Snapshot) > 1 ? "give either --from or --snapshot"
+            : Given(Snapshot, ToTime) > 1 ? "a snapshot has no times: give --to-revision, or leave out --to-time"
+            : Given(Archive) == 0 && Given(Timeline, ClusterId, KeyFile) > 0 ? "--timeline, --cluster-id and --key-file need an archive: add --from"
+            : !hasKeys && Given(Revision) == 0 ? "name the keys to return, such as app/ --prefix. For all keys, give '' --prefix"
+            : null;
+        if (problem is not null)
+        {
+            throw new CommandFailedException(ExitCode.Usage, problem);
+        }
+    }
+}

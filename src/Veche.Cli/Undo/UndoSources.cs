@@ -1,0 +1,131 @@
+using Veche.Api;
+using Veche.Archive;
+using Veche.Cli.Backups;
+using Veche.Cli.Client;
+using Veche.Cli.Input;
+using Veche.Cli.Past;
+using Veche.Raft;
+using Veche.Server.Archiving;
+using Veche.Store;
+using Veche.Store.Backups;
+
+namespace Veche.Cli.Undo;
+
+/// <summary>The keys before the mistake, right after it, and now. <c>After</c> is null when all changes up to now are taken back.</summary>
+internal sealed record UndoStates(KeyState Before, KeyState? After, KeyState Now);
+
+/// <summary>Finds the states that the options name: in the cluster's history, or in a backup, which it restores into a temporary directory.</summary>
+internal sealed class UndoSources(ClientContext context, CancellationToken cancellationToken) : IDisposable
+{
+    private readonly List<KeyValueStore> _stores = [];
+    private WorkDirectory? _work;
+
+    public bool IsBackup => _stores.Count > 0;
+
+    public static CommandFailedException Compacted(long revision) => new(
+        ExitCode.Refused, $"revision {revision} is compacted, and nothing was changed. Name a backup that has it: --from ARCHIVE, or --snapshot FILE");
+
+    public async Task<UndoStates> OpenAsync(Keys.KeyRange keys)
+    {
+        long? one = context.Parsed.GetValue(UndoOptions.Revision);
+        long? to = one - 1 ?? context.Parsed.GetValue(UndoOptions.ToRevision), through = one ?? context.Parsed.GetValue(UndoOptions.Through);
+        long? timeMs = context.Parsed.GetValue(UndoOptions.ToTime) is { } time ? Times.Parse(time, UndoOptions.ToTime.Name, TimeZoneInfo.Local) : null;
+        ResponseHeader now = await context.Connection.HeaderAsync(keys, cancellationToken).ConfigureAwait(false);
+        KeyState before;
+        KeyState? after;
+        if (context.Parsed.GetValue(UndoOptions.Archive) is { } location)
+        {
+            string cluster = context.Parsed.GetValue(UndoOptions.ClusterId) ?? Texts.Id(now.ClusterId);
+            using ArchiveReader archive = ArchiveReader.Open(location, cluster, context.Parsed.GetValue(UndoOptions.KeyFile) ?? []);
+            after = through is null ? null : Restore(archive, new ArchiveTarget(through, null));
+            before = Restored(to) ?? Restore(archive, new ArchiveTarget(to, timeMs));
+        }
+        else
+        {
+            before = context.Parsed.GetValue(UndoOptions.Snapshot) is { } snapshot
+                ? Import(snapshot, to)
+                : Live(to ?? await RevisionAtAsync(timeMs!.Value, now.Revision).ConfigureAwait(false), now);
+            after = through is { } last ? Restored(last) ?? Live(last, now) : null;
+        }
+
+        if (through <= before.Revision)
+        {
+            throw new CommandFailedException(ExitCode.Usage, $"--through-revision must be after revision {before.Revision}, to which the keys return");
+        }
+
+        // The cluster may have compacted during a long restore.
+        now = IsBackup ? await context.Connection.HeaderAsync(keys, cancellationToken).ConfigureAwait(false) : now;
+        return new UndoStates(before, after, Live(now.Revision, now));
+    }
+
+    public void Dispose()
+    {
+        _stores.ForEach(static store => store.Dispose());
+        _work?.Dispose();
+    }
+
+    private KeyState Live(long revision, ResponseHeader now) => revision <= now.Revision
+        ? new KeyState(revision, ReadLiveAsync)
+        : throw new CommandFailedException(ExitCode.Refused, $"the cluster is only at revision {now.Revision}. `veche history KEY --prefix` lists the revisions");
+
+    private async Task<RangeResponse> ReadLiveAsync(RangeRequest request)
+    {
+        try
+        {
+            return await context.Connection.RangeAsync(request, cancellationToken).ConfigureAwait(false);
+        }
+        catch (CommandFailedException exception) when (exception.Refusal?.Detail == StoreErrors.Compacted.Message)
+        {
+            throw !IsBackup ? Compacted(request.Revision) : new CommandFailedException(
+                ExitCode.Refused,
+                $"revision {request.Revision} is compacted and not in the backup, and nothing was changed. Name the keys, and return them with --to-revision alone");
+        }
+    }
+
+    private async Task<long> RevisionAtAsync(long timeMs, long current)
+    {
+        RevisionTimes? times = await RevisionTimes.AskAsync(context.Connection, cancellationToken).ConfigureAwait(false);
+        if (times?.At(timeMs, current) is not ( > 0 and long surely, long possibly))
+        {
+            throw new CommandFailedException(
+                ExitCode.Refused,
+                $"no member knows the revision of {ArchiveReader.Text(timeMs)}: Veche's members keep times since their start, and etcd's keep none. "
+                + "Give --to-revision, or add --from ARCHIVE");
+        }
+
+        string doubt = possibly > surely ? $" or up to {possibly}; the plan uses the earliest" : string.Empty;
+        context.Error.WriteLine($"At {ArchiveReader.Text(timeMs)} the cluster was at revision {surely}{doubt}.");
+        return surely;
+    }
+
+    private KeyState? Restored(long? revision) =>
+        _stores.FindLast(store => store.CompactRevision <= revision && revision <= store.CurrentRevision) is { } found
+            ? new KeyState(revision!.Value, request => Task.FromResult(found.Range(request, new Api.Commands.Caller { IsMember = true })))
+            : null;
+
+    private KeyState Restore(ArchiveReader archive, ArchiveTarget target)
+    {
+        _stores.Add(KeyValueStore.Open(NewStore(archive.Location)));
+        RestoredPoint point = archive.Restore(_stores[^1], target with { Timeline = context.Parsed.GetValue(UndoOptions.Timeline) });
+        point.Warnings.ToList().ForEach(warning => context.Error.WriteLine($"warning: {warning}"));
+        return Restored(point.Revision)!;
+    }
+
+    private KeyState Import(string snapshot, long? revision)
+    {
+        using FileStream file = File.OpenRead(snapshot);
+        StoreOptions options = NewStore(snapshot);
+        long last = KeyValueStore.Import(options, BackupFile.Open(file, true), new LogPosition(1, 1));
+        _stores.Add(KeyValueStore.Open(options));
+        return Restored(revision ?? last) ?? throw new CommandFailedException(
+            ExitCode.Refused,
+            $"{snapshot} has revisions {Math.Max(1, _stores[0].CompactRevision)} to {last}, and not {revision}. Name the keys and no revision, to use its last");
+    }
+
+    private StoreOptions NewStore(string source)
+    {
+        context.Error.WriteLine($"reading {source}");
+        _work ??= WorkDirectory.TryCreate(context.Error) ?? throw new IOException("set TMPDIR to a directory with space for the backup's data");
+        return new StoreOptions { DataDirectory = Path.Combine(_work.Path, Texts.Number(_stores.Count)) };
+    }
+}

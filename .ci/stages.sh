@@ -293,6 +293,9 @@ stage_memory() { check_sum "bounded memory" eng/check-memory --binary "$native" 
 stage drill root "native-build etcd-tools" "veche drill finds what weak concerns lose, and nothing with the defaults, on Veche and etcd"
 stage_drill() { check_sum "drills" eng/check-drill --binary "$native" --logs "$results/drill"; }
 
+stage everyday root "native-build etcd-tools" "history, undo, top and holders: on etcd, under Kubernetes, and with a million keys"
+stage_everyday() { check_sum "everyday commands" eng/check-everyday --binary "$native" --logs "$results/everyday"; }
+
 stage deb root "native-build etcd-tools" "the Debian package on three machines"
 stage_deb() { check_sum "Debian package" eng/check-deb --native "$(dirname "$native")"; }
 

@@ -242,7 +242,7 @@ public sealed class HealthTests
     public void A_leader_that_is_slower_than_the_others_or_reaches_fewer_hands_over(Ailments slower, bool reachesFewer)
     {
         CoreHarness node = Leading(illFollowers: [M(2)]);
-        node.Core.Comparison = new PeerComparison { Slower = slower, ReachesFewer = reachesFewer };
+        node.Core.Comparison = new PeerComparison { Slower = slower, BetterConnected = reachesFewer ? M(3) : MemberId.None };
         Assert.Equal(slower, AfterHeartbeats(node, 10, [M(2)]));
         Assert.Equal(M(3), node.Core.TransferTarget);
     }
@@ -261,7 +261,7 @@ public sealed class HealthTests
     public void A_slow_leader_that_was_just_elected_does_not_pass_the_role_on_blindly()
     {
         var node = new CoreHarness(options: Options);
-        node.Core.Comparison = new PeerComparison { ReachesFewer = true };
+        node.Core.Comparison = new PeerComparison { BetterConnected = M(2) };
         node.Lead();
         node.Wait(10);
         Assert.Equal(MemberId.None, node.Core.TransferTarget);

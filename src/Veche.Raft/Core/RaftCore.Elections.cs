@@ -216,7 +216,7 @@ public sealed partial class RaftCore
             QuorumCheckDeadlineNs = _own.NowNs + Math.Max(ElectionTimeoutNs, Comparison.ElectionNs),
 
             // Until the followers have answered a heartbeat, it cannot know that they are no better.
-            NextReliefNs = Comparison is { Slower: Ailments.None, ReachesFewer: false } ? 0 : _own.NowNs + (ElectionTimeoutNs / 2),
+            NextReliefNs = Comparison is { Slower: Ailments.None, BetterConnected.IsNone: true } ? 0 : _own.NowNs + (ElectionTimeoutNs / 2),
         };
         Enter(leader);
 

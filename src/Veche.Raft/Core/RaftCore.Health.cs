@@ -30,7 +30,7 @@ public sealed partial class RaftCore
 
     private bool IsIll => ((_own.Ailments & ~Comparison.Shared) | Comparison.Slower) != Ailments.None;
 
-    private bool ShouldNotLead => IsIll || Comparison.ReachesFewer;
+    private bool ShouldNotLead => IsIll || !Comparison.BetterConnected.IsNone;
 
     private bool IsStateIll => (Ailments & Ailments.State) != 0;
 
@@ -95,7 +95,8 @@ public sealed partial class RaftCore
             return;
         }
 
-        if (BestSuccessor(leader) is { IsIll: false, RecentlyActive: true } successor && successor.Match >= CommitIndex)
+        Progress? successor = IsIll ? BestSuccessor(leader) : leader.Find(Comparison.BetterConnected);
+        if (successor is { IsIll: false, RecentlyActive: true } && MayTakeOver(successor) && successor.Match >= CommitIndex)
         {
             leader.NextReliefNs = _own.NowNs + (TimeoutsToSitOut * ElectionTimeoutNs);
             BeginTransfer(leader, successor);

@@ -13,6 +13,7 @@ internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, long t
 
     private const int CutOffWithoutQuorumAfter = 2;
     private const int BehindAfter = 4;
+    private const int StalledAfter = 3;
     private const int MaxTargets = 4096;
 
     /// <summary>Indexes that a quorum of the others has applied, and when this member should have done so too.</summary>
@@ -28,14 +29,19 @@ internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, long t
     private long _leftOutNs;
     private bool _reachedQuorum;
 
+    /// <summary>How long ago this member should have applied what it still lacks.</summary>
+    public long LagNs { get; private set; }
+
     public bool ReachesLeader { get; private set; }
 
     /// <param name="appliedIndex">Of this member.</param>
+    /// <param name="stalledNs">How long its present sync or batch has taken.</param>
     /// <param name="elapsedNs">How long the process has run since the last call.</param>
     /// <param name="nowNs">The time.</param>
-    public Availability Judge(long appliedIndex, long elapsedNs, long nowNs)
+    public Availability Judge(long appliedIndex, long stalledNs, long elapsedNs, long nowNs)
     {
         _runNs += elapsedNs;
+        LagNs = MeasureLagNs(appliedIndex, nowNs);
         bool reachesQuorum = core.Configuration.HasCommitQuorum(member => peers.Reaches(member, nowNs));
         ReachesLeader = core.Role == Role.Leader ? reachesQuorum : !core.Leader.IsNone && peers.Reaches(core.Leader, nowNs);
         _leaderlessNs = ReachesLeader || reachesQuorum != _reachedQuorum ? 0 : _leaderlessNs + elapsedNs;
@@ -53,13 +59,12 @@ internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, long t
             return _leaderlessNs >= CutOffAfter * electionTimeoutNs ? Availability.CutOff : Availability.Searching;
         }
 
-        long lagNs = MeasureLagNs(appliedIndex, nowNs);
-        if (lagNs >= BehindAfter * timeoutNs)
+        if (LagNs >= BehindAfter * timeoutNs || (LagNs >= timeoutNs && stalledNs >= StalledAfter * timeoutNs))
         {
             return Availability.Behind;
         }
 
-        return CatchesUp(appliedIndex, nowNs) || lagNs >= timeoutNs / 2 || core.Comparison.Slower != Ailments.None ? Availability.Slow : Availability.Serving;
+        return CatchesUp(appliedIndex, nowNs) || LagNs >= timeoutNs / 2 || core.Comparison.Slower != Ailments.None ? Availability.Slow : Availability.Serving;
     }
 
     private bool OthersReachLeader(long nowNs) =>

@@ -26,6 +26,7 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
 
     // Members notice a third one's start or death at different times, so only a difference that holds most of the time counts.
     private readonly Symptom _reachesFewer = new(timeoutNs * 3 / 4, 2 * timeoutNs, drainDivisor: 1);
+    private MemberId _betterConnected;
     private long _ledNs;
     private long _healthyNs;
     private long _nowNs;
@@ -58,28 +59,32 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
 
     /// <param name="elapsedNs">How long the process has run since the last comparison.</param>
     /// <param name="pauseNs">How long it has not.</param>
+    /// <param name="lagNs">How far its state is behind a quorum's.</param>
     /// <param name="nowNs">The time.</param>
-    public PeerComparison Compare(long elapsedNs, long pauseNs, long nowNs)
+    public PeerComparison Compare(long elapsedNs, long pauseNs, long lagNs, long nowNs)
     {
         _nowNs = nowNs;
         _ledNs = core.Role == Role.Leader ? _ledNs + elapsedNs : 0;
         _healthyNs = core.Ailments == Ailments.None && pauseNs < timeoutNs ? _healthyNs + elapsedNs : 0;
         _pauses.Add(pauseNs, nowNs);
         _slowDisk.Observe(IsSlower(Disk.CurrentNs(nowNs) - WorkMarginNs, static report => report.DiskNs), elapsedNs);
-        _slowApply.Observe(IsSlower(Apply.CurrentNs(nowNs) - WorkMarginNs, static report => report.ApplyNs), elapsedNs);
+        bool hasBacklog = Apply.IsBusy && lagNs >= timeoutNs / 2;
+        _slowApply.Observe(hasBacklog || IsSlower(Apply.CurrentNs(nowNs) - WorkMarginNs, static report => report.ApplyNs), elapsedNs);
         _paused.Observe(IsSlower(pauseNs - WorkMarginNs, static report => report.PauseNs), elapsedNs);
 
         // Distance may be intended. A delay beyond a link's best is not, and counts twice.
         long weightedNs = OfQuorum(member => (2 * peers.WorstRoundTripNs(member, nowNs)) - peers.BestRoundTripNs(member));
         _slowLinks.Observe(IsSlower(weightedNs - LinkMarginNs, static report => report.RoundTripNs) && !FillsItsLinks(), elapsedNs);
-        _reachesFewer.Observe(ReachesFewer() && !FillsItsLinks(), elapsedNs);
+        MemberId better = FindBetterConnected();
+        _betterConnected = better.IsNone ? _betterConnected : better;
+        _reachesFewer.Observe(!better.IsNone && !FillsItsLinks(), elapsedNs);
 
         Ailments slower = If(_slowDisk.Persists, Ailments.Disk) | If(_slowApply.Persists, Ailments.Apply)
             | If(_paused.Persists, Ailments.Loop) | If(_slowLinks.Persists, Ailments.Links);
         Ailments shared = If(IsShared(Disk, static report => report.DiskNs), Ailments.Disk)
             | If(IsShared(Apply, static report => report.ApplyNs), Ailments.Apply)
             | If(IsShared(_pauses, static report => report.PauseNs), Ailments.Loop);
-        return new PeerComparison(slower, shared, _reachesFewer.Persists, ElectionNs());
+        return new PeerComparison(slower, shared, _reachesFewer.Persists ? _betterConnected : MemberId.None, ElectionNs());
     }
 
     private static Ailments If(bool holds, Ailments ailment) => holds ? ailment : Ailments.None;
@@ -98,12 +103,16 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
             .All(voter => ReportOf(voter) is { } report && theirsNs(report) >= own.WorstNs(_nowNs) / Factor);
 
     /// <summary>The others count by half this member's limits, so a link near a limit moves no leadership. It hides a difference at one of the two at most.</summary>
-    private bool ReachesFewer() =>
-        ReachesFewer(VotersWithin(LinkMarginNs), static report => report.NearVoters) || ReachesFewer(VotersWithin(timeoutNs), static report => report.ReachedVoters);
-
-    private bool ReachesFewer(int own, Func<HealthReport, long> theirs) => own < Members.Voters.Count && Members.Voters
-        .Where(voter => Members.MayTakeOver(voter) && peers.RoundTripNs(voter, _nowNs) <= LinkMarginNs)
-        .Any(voter => ReportOf(voter) is { } report && theirs(report) > own);
+    private MemberId FindBetterConnected()
+    {
+        int near = Members.Voters.Count(voter => peers.RoundTripNs(voter, _nowNs) <= LinkMarginNs);
+        int reached = Members.Voters.Count(voter => peers.RoundTripNs(voter, _nowNs) <= timeoutNs);
+        return near == Members.Voters.Count ? MemberId.None : Members.Voters
+            .Where(voter => Members.MayTakeOver(voter) && peers.RoundTripNs(voter, _nowNs) <= LinkMarginNs)
+            .Where(voter => ReportOf(voter) is { } report && (report.NearVoters > near || report.ReachedVoters > reached))
+            .OrderByDescending(voter => (ReportOf(voter)!.ReachedVoters, ReportOf(voter)!.NearVoters))
+            .FirstOrDefault();
+    }
 
     /// <summary>A queue of entries would move to the next leader. One try shows that, so a new leader waits before another.</summary>
     private bool FillsItsLinks() =>
@@ -111,7 +120,7 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
         && core.Followers.Any(follower => peers.Reaches(follower.Member, _nowNs)
             && (follower.State == ReplicationState.Snapshot || core.BytesBetween(follower.Match, follower.Next - 1) > BacklogBytes));
 
-    private int VotersWithin(long roundTripNs) => Members.Voters.Count(voter => peers.RoundTripNs(voter, _nowNs) <= roundTripNs);
+    private int VotersWithin(long roundTripNs) => Members.Voters.Count(voter => peers.WorstRoundTripNs(voter, _nowNs) <= roundTripNs);
 
     /// <summary>A round trip, and two syncs each for the candidate and a voter: one is under way already. 0 without a quorum.</summary>
     private long ElectionNs()

@@ -41,7 +41,8 @@ public sealed partial class Replica
         // A member that can serve again does so at once.
         if (isReportDue || elapsedNs > 0 || Availability != Availability.Serving)
         {
-            Availability = _availability.Judge(_state.Applied.Index, elapsedNs, _nowNs);
+            long stalledNs = Math.Max(_health.Disk.AgeNs(_nowNs), _health.Apply.AgeNs(_nowNs));
+            Availability = _availability.Judge(_state.Applied.Index, stalledNs, elapsedNs, _nowNs);
         }
 
         if (isReportDue)
@@ -74,10 +75,10 @@ public sealed partial class Replica
         long elapsedNs = Math.Min(_nowNs - _comparedNs, HealthTimeoutNs / 3);
         _comparedNs = _nowNs;
         _peers.Excuse(pauseNs, _nowNs);
-        PeerComparison comparison = _health.Compare(elapsedNs, pauseNs, _nowNs);
+        PeerComparison comparison = _health.Compare(elapsedNs, pauseNs, _availability.LagNs, _nowNs);
 
         // Without the bound, the operator wants no hand-overs.
-        _core.Comparison = _options.Raft.StallBoundMs is null ? comparison with { Slower = Ailments.None, ReachesFewer = false } : comparison;
+        _core.Comparison = _options.Raft.StallBoundMs is null ? comparison with { Slower = Ailments.None, BetterConnected = default } : comparison;
         return elapsedNs;
     }
 

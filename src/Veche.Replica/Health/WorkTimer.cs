@@ -10,6 +10,8 @@ internal sealed class WorkTimer(long timeoutNs)
     private long _peakNs;
     private long _peakExpiresNs = long.MinValue;
 
+    public bool IsBusy => _beganNs is not null;
+
     public void SetBusy(bool isBusy, long nowNs) => _beganNs = isBusy ? _beganNs ?? nowNs : null;
 
     public void End(long nowNs)

@@ -46,6 +46,7 @@ internal sealed class DirectCall : ServerCallContext
         _stream = stream;
         _running = running;
         Head = head;
+        Client = connection.Features.Get<ClientShare>();
         IsRefused = calls.RefusesAtOnce(head.Method!, Client);
         HasToWait = calls.HaveCallers;
         DeadlineCore = DateTime.MaxValue;
@@ -65,7 +66,7 @@ internal sealed class DirectCall : ServerCallContext
     public bool IsRefused { get; }
 
     /// <summary>The connection's share of the member; null where nobody counts.</summary>
-    public ClientShare? Client => _connection.Features.Get<ClientShare>();
+    public ClientShare? Client { get; }
 
     public CallMemory Memory => _stream.Memory;
 

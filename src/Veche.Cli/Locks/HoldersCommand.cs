@@ -36,6 +36,13 @@ internal static class HoldersCommand
             SortOrder = RangeRequest.Types.SortOrder.Ascend,
         };
         RangeResponse queue = await context.Connection.RangeAsync(request, cancellationToken).ConfigureAwait(false);
+        if (queue.Count == 0 && name.Span.EndsWith("/"u8))
+        {
+            // 'veche top' shows a lock by its prefix.
+            await RunAsync(context, ByteString.CopyFrom(name.Span[..^1]), limit, cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
         long[] ids = [.. queue.Kvs.Select(static kv => kv.Lease).Where(static id => id != 0).Distinct()];
         IList<Renewer> renewers = ids.Length == 0 ? [] : await RenewersAsync(context, ids, cancellationToken).ConfigureAwait(false);
         List<LeaseTimeToLiveResponse> leases = [];

@@ -62,7 +62,8 @@ internal static class HistoryCommand
 
         if (found == 0 || (limit > 0 && found > limit))
         {
-            notes.WriteLine(found == 0 ? "No changes." : $"The latest {limit} of {found} changes; --limit 0 lists all.");
+            string none = keys.End.IsEmpty ? "No changes. For the keys that begin with this one, add --prefix." : "No changes.";
+            notes.WriteLine(found == 0 ? none : $"The latest {limit} of {found} changes; --limit 0 lists all.");
         }
 
         latest.ToList().ForEach(output.Write);

@@ -55,6 +55,11 @@ internal static class UndoCommand
             report.WritePlan(plan, planner.DroppedLeases, listsAll: isDryRun);
         }
 
+        if (plan.Counts is { Writes: 0, Left: 0 } && keys.End.IsEmpty)
+        {
+            context.Error.WriteLine("This key needs no change. For the keys that begin with it, add --prefix.");
+        }
+
         if (isDryRun)
         {
             return ExitCode.Done;

@@ -37,7 +37,6 @@ internal static class UndoOptions
                 ? "give one of --revision, --to-revision and --to-time. `veche history KEY --prefix` lists the revisions"
             : Given(Revision, Through) > 1 ? "--revision is one revision. For several, give --to-revision and --through-revision"
             : Given(Archive, Snapshot) > 1 ? "give either --from or --snapshot"
-            : Given(Snapshot, ToTime) > 1 ? "a snapshot has no times: give --to-revision, or leave out --to-time"
             : Given(Archive) == 0 && Given(Timeline, ClusterId, KeyFile) > 0 ? "--timeline, --cluster-id and --key-file need an archive: add --from"
             : !hasKeys && Given(Revision) == 0 ? "name the keys to return, such as app/ --prefix. For all keys, give '' --prefix"
             : null;

@@ -30,6 +30,11 @@ internal sealed class UndoSources(ClientContext context, CancellationToken cance
         long? one = context.Parsed.GetValue(UndoOptions.Revision);
         long? to = one - 1 ?? context.Parsed.GetValue(UndoOptions.ToRevision), through = one ?? context.Parsed.GetValue(UndoOptions.Through);
         long? timeMs = context.Parsed.GetValue(UndoOptions.ToTime) is { } time ? Times.Parse(time, UndoOptions.ToTime.Name, TimeZoneInfo.Local) : null;
+        if (timeMs > DateTimeOffset.UtcNow.AddMinutes(1).ToUnixTimeMilliseconds())
+        {
+            throw new CommandFailedException(ExitCode.Usage, $"{ArchiveReader.Text(timeMs.Value)} is in the future. Check the time zone of --to-time");
+        }
+
         ResponseHeader now = await context.Connection.HeaderAsync(keys, cancellationToken).ConfigureAwait(false);
         KeyState before;
         KeyState? after;
@@ -42,9 +47,9 @@ internal sealed class UndoSources(ClientContext context, CancellationToken cance
         }
         else
         {
-            before = context.Parsed.GetValue(UndoOptions.Snapshot) is { } snapshot
-                ? Import(snapshot, to)
-                : Live(to ?? await RevisionAtAsync(timeMs!.Value, now.Revision).ConfigureAwait(false), now);
+            // A snapshot has no times, but the members keep theirs through a compaction.
+            to = timeMs is null ? to : await RevisionAtAsync(timeMs.Value, now.Revision).ConfigureAwait(false);
+            before = context.Parsed.GetValue(UndoOptions.Snapshot) is { } snapshot ? Import(snapshot, to) : Live(to!.Value, now);
             after = through is { } last ? Restored(last) ?? Live(last, now) : null;
         }
 

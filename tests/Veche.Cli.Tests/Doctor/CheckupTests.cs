@@ -290,7 +290,8 @@ public sealed class CheckupTests
         string[] ofStandbys = ["A site is lost", "A standby does not follow", "A standby is behind", "A cluster is fenced"];
         string[] ofAutopilot = ["Two histories", "A copy is kept", "Autopilot waits"];
         string[] inKubernetesSuite = ["Recover in Kubernetes"];
-        string[] known = [.. byMetrics, .. likeAnother, .. notForTools, .. ofStandbys, .. ofAutopilot, .. inKubernetesSuite];
+        string[] inLoadTests = ["A client causes load", "A lock is not released"];
+        string[] known = [.. byMetrics, .. likeAnother, .. notForTools, .. ofStandbys, .. ofAutopilot, .. inKubernetesSuite, .. inLoadTests];
         IEnumerable<string> sections = File.ReadLines(Path.Combine(Repository.Root, "docs", "runbooks.md"))
             .Where(static line => line.StartsWith("## ", StringComparison.Ordinal))
             .Select(static line => line[3..]);

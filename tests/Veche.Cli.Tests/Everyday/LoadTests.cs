@@ -43,7 +43,7 @@ public sealed class LoadTests
         string lease = await shop.GrantAsync();
         await shop.AddUsersAsync();
         await shop.DoAsync($"put a/lock/1 x --lease {lease} --user root:r", $"lease keep-alive {lease} --once --user ann:a");
-        Assert.Contains("user ann, 127.0.0.1 port", await shop.DoAsync("holders a/lock --user root:r"));
+        Assert.Contains("user ann, 127.0.0.1 port", await shop.DoAsync("holders a/lock/ --user root:r"));
         Assert.EndsWith("\tunknown\n", await shop.DoAsync("holders a/lock --user ann:a"));
 
         using var stop = new CancellationTokenSource();

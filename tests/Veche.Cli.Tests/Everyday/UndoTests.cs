@@ -57,6 +57,7 @@ public sealed class UndoTests
     [InlineData("k --to-revision 3 --through-revision 2", 2, "must be after")]
     [InlineData("k --to-time noon", 2, "takes a time")]
     [InlineData("k --to-time 2001-01-01T00:00Z", 1, "no member knows")]
+    [InlineData("k --to-time 2201-01-01T00:00Z", 2, "in the future")]
     [InlineData("k --snapshot @/absent", 1, "absent")]
     [InlineData("k --revision 3 --from @", 1, "no archive")]
     public async Task A_refusal_says_what_to_do_and_changes_nothing(string words, int code, string message)
@@ -135,6 +136,19 @@ public sealed class UndoTests
         shop.Options.Advance(TimeSpan.FromSeconds(1));
         await shop.DoAsync("put k late", $"undo k --to-time {between} --yes");
         Assert.Equal("k=early", shop.State());
+
+        await shop.DoAsync("del k", "snapshot save @/now.db", "compact 5", $"undo k --to-time {between} --snapshot @/now.db --yes");
+        Assert.Equal("k=early", shop.State());
+    }
+
+    [Theory]
+    [InlineData("undo app/ --to-revision 1 --yes")]
+    [InlineData("history app/")]
+    public async Task A_forgotten_prefix_gets_a_hint(string command)
+    {
+        await using Shop shop = await Shop.OpenAsync();
+        await shop.DoAsync("put app/k v");
+        Assert.Contains("add --prefix", (await shop.TryAsync(command)).Error);
     }
 
     private static string Text(Model keys) => string.Join(' ', keys.Select(static key => $"{key.Key}={key.Value.Value}").Order(StringComparer.Ordinal));

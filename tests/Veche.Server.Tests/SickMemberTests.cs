@@ -3,7 +3,6 @@ using Grpc.Health.V1;
 using Grpc.Net.Client;
 using Veche.Api;
 using Veche.Client;
-using Veche.Testing;
 
 namespace Veche.Server.Tests;
 

@@ -111,6 +111,10 @@ internal sealed class StatusBoard
         {
             _log.CannotServe(_current.Availability == Veche.Replica.Health.Availability.Behind ? "it is far behind the others" : "it reaches no leader");
         }
+        else if (!old.CanServe && _current.CanServe)
+        {
+            _log.AcceptsCallsAgain();
+        }
 
         if (output.LeadershipChanged)
         {

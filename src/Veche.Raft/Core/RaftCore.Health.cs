@@ -108,9 +108,9 @@ public sealed partial class RaftCore
     /// </summary>
     private void StepDownIfIll(LeaderState leader)
     {
-        // Over slow links, silence says nothing about the others. Their reports have shown that they reach each other.
+        // Over slow links, heartbeats say little about the others. Their reports have shown that they reach each other.
         bool hasSlowLinks = (Comparison.Slower & Ailments.Links) != 0;
-        bool IsWell(MemberId member) => leader.Find(member) is { IsIll: false } follower && (follower.RecentlyActive || hasSlowLinks);
+        bool IsWell(MemberId member) => leader.Find(member) is { } follower && (hasSlowLinks || follower is { RecentlyActive: true, IsIll: false });
         if (IsIll && Configuration.HasElectionQuorum(IsWell) && Configuration.Voters.Any(voter => Configuration.MayTakeOver(voter) && IsWell(voter)))
         {
             BecomeFollower(Term, MemberId.None);

@@ -21,8 +21,8 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
     private readonly Symptom _slowApply = new(timeoutNs * 3 / 4, 2 * timeoutNs);
     private readonly Symptom _paused = new(timeoutNs * 3 / 4, 2 * timeoutNs);
 
-    // Longer, because news that the others' links are just as slow comes over these links.
-    private readonly Symptom _slowLinks = new(timeoutNs * 5 / 4, 2 * timeoutNs);
+    // Longer, because news that the others' links are just as slow comes over these links. Recovery outlasts the good part of a flap.
+    private readonly Symptom _slowLinks = new(timeoutNs * 5 / 4, 4 * timeoutNs);
 
     // Members notice a third one's start or death at different times, so only a difference that holds most of the time counts.
     private readonly Symptom _reachesFewer = new(timeoutNs * 3 / 4, 2 * timeoutNs, drainDivisor: 1);
@@ -74,7 +74,8 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
 
         // Distance may be intended. A delay beyond a link's best is not, and counts twice.
         long weightedNs = OfQuorum(member => (2 * peers.WorstRoundTripNs(member, nowNs)) - peers.BestRoundTripNs(member));
-        _slowLinks.Observe(IsSlower(weightedNs - LinkMarginNs, static report => report.RoundTripNs) && !FillsItsLinks(), elapsedNs);
+        bool hasSlowLinks = IsSlower(weightedNs - LinkMarginNs, static report => report.RoundTripNs) || LeadsOnATrickle();
+        _slowLinks.Observe(hasSlowLinks && !FillsItsLinks(), elapsedNs);
         MemberId better = FindBetterConnected();
         _betterConnected = better.IsNone ? _betterConnected : better;
         _reachesFewer.Observe(!better.IsNone && !FillsItsLinks(), elapsedNs);
@@ -113,6 +114,12 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
             .OrderByDescending(voter => (ReportOf(voter)!.ReachedVoters, ReportOf(voter)!.NearVoters))
             .FirstOrDefault();
     }
+
+    /// <summary>Enough arrives to pass the check of the quorum, which would have deposed it by now, but no recent report.</summary>
+    private bool LeadsOnATrickle() =>
+        core.Role == Role.Leader
+        && OfQuorum(member => peers.RoundTripNs(member, _nowNs)) > timeoutNs * 7 / 4
+        && Members.HasQuorum(member => peers.LastReportOf(member)?.RoundTripNs < LinkMarginNs);
 
     /// <summary>A queue of entries would move to the next leader. One try shows that, so a new leader waits before another.</summary>
     private bool FillsItsLinks() =>

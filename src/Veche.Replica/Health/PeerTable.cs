@@ -46,6 +46,8 @@ internal sealed class PeerTable(MemberId self, long timeoutNs, long startedNs)
     public HealthReport? ReportOf(MemberId member, long nowNs) =>
         _peers.TryGetValue(member, out Peer? peer) && nowNs - Math.Max(peer.HeardNs, peer.AnsweredNs) < timeoutNs * 3 / 2 ? peer.Report : null;
 
+    public HealthReport? LastReportOf(MemberId member) => _peers.GetValueOrDefault(member)?.Report;
+
     /// <summary>It has connected, and sends no reports.</summary>
     public bool RunsEarlierRelease(MemberId member, long nowNs) => _peers.GetValueOrDefault(member) is { Report: null } peer && nowNs - peer.HeardNs > timeoutNs;
 

@@ -35,7 +35,7 @@ public sealed class LeaseRenewal(Lessor lessor, KeyValueStore store, long lease,
         Ended,
     }
 
-    /// <summary>True once the lease's time has begun anew, whether or not its holder may be told.</summary>
+    /// <summary>True once the lease's time has begun anew or its expiry is held off, whether or not its holder may be told.</summary>
     public bool IsRenewed { get; private set; }
 
     /// <summary>Goes on: first to begin, then whenever the last step has been carried out.</summary>
@@ -52,13 +52,16 @@ public sealed class LeaseRenewal(Lessor lessor, KeyValueStore store, long lease,
                 }
 
                 _term = term;
-                if (judge?.Invoke() is not null || Renew(nowNs) is not > 0)
+                bool waitsForLog = lessor.LastIndexConcerning(lease) > store.AppliedIndex;
+
+                // A caller whose permission may have ended only holds off the expiry.
+                if (judge?.Invoke() is not null || Hold(nowNs, renews: !(waitsForLog && store.Auth.IsEnabled)) is not > 0)
                 {
                     // Another member may have acknowledged the grant, or the permission, before this one has applied it.
                     return Confirm(Phase.CaughtUp, nowNs, waitsForLog: true);
                 }
 
-                return Confirm(Phase.Confirmed, nowNs, waitsForLog: lessor.LastIndexConcerning(lease) > store.AppliedIndex);
+                return Confirm(Phase.Confirmed, nowNs, waitsForLog);
 
             case Phase.CaughtUp:
                 if (Judge() is { } denied)
@@ -66,11 +69,11 @@ public sealed class LeaseRenewal(Lessor lessor, KeyValueStore store, long lease,
                     return denied;
                 }
 
-                long? ttlSeconds = Renew(nowNs);
+                long? ttlSeconds = Hold(nowNs, renews: true);
                 return ttlSeconds > 0 ? Confirm(Phase.Confirmed, nowNs, waitsForLog: false) : EndUnrenewed(ttlSeconds);
 
             case Phase.Confirmed:
-                // The permission may have ended before the call, and that has only now arrived here. Then the lease has lived once more.
+                // The permission may have ended before the call, and that has only now arrived here.
                 _phase = Phase.Promise;
                 return Judge() ?? (LeaseRenewalStep)LeaseRenewalStep.Promise.Instance;
 
@@ -111,9 +114,9 @@ public sealed class LeaseRenewal(Lessor lessor, KeyValueStore store, long lease,
         }
     }
 
-    private long? Renew(long nowNs)
+    private long? Hold(long nowNs, bool renews)
     {
-        long? ttlSeconds = lessor.BeginKeepAlive(lease, nowNs);
+        long? ttlSeconds = lessor.BeginKeepAlive(lease, nowNs, renews);
         _isPending = IsRenewed = ttlSeconds > 0;
         return ttlSeconds;
     }

@@ -44,12 +44,12 @@ public sealed partial class Lessor
         }
     }
 
-    /// <summary><see cref="Renew"/>. After a success the lease does not expire before <see cref="EndKeepAlive"/>.</summary>
-    internal long? BeginKeepAlive(long id, long nowNs)
+    /// <summary>Answers as <see cref="Renew"/> does. After a success the lease does not expire before <see cref="EndKeepAlive"/>.</summary>
+    internal long? BeginKeepAlive(long id, long nowNs, bool renews)
     {
         lock (_lock)
         {
-            long? ttlSeconds = Renew(id, nowNs);
+            long? ttlSeconds = Find(id, nowNs, renews);
             if (ttlSeconds > 0)
             {
                 _pending[id] = (_pending.GetValueOrDefault(id).Count + 1, _nowNs + MaxPendingNs);

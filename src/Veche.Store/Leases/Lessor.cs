@@ -91,7 +91,9 @@ public sealed partial class Lessor : ILeaseObserver
     /// Starts a lease's time anew. Returns its time to live in seconds; 0 when there is no such lease here, or it has run out; null when this member
     /// does not count, or not yet. The holder may be told of it when <see cref="MayPromise"/> says so.
     /// </summary>
-    public long? Renew(long id, long nowNs)
+    public long? Renew(long id, long nowNs) => Find(id, nowNs, renews: true);
+
+    private long? Find(long id, long nowNs, bool renews)
     {
         lock (_lock)
         {
@@ -106,7 +108,11 @@ public sealed partial class Lessor : ILeaseObserver
                 return 0;
             }
 
-            Restart(lease);
+            if (renews)
+            {
+                Restart(lease);
+            }
+
             return lease.Record.TtlSeconds;
         }
     }

@@ -145,12 +145,17 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
     {
         foreach (AuthCommand command in commands)
         {
-            _acknowledged.Enqueue(new Command { Auth = command, Caller = new Caller { IsMember = true } });
+            AcknowledgeCommand(new Command { Auth = command, Caller = new Caller { IsMember = true } });
         }
     }
 
     /// <summary>The same of any command.</summary>
-    public void AcknowledgeCommand(Command command) => _acknowledged.Enqueue(command);
+    public void AcknowledgeCommand(Command command)
+    {
+        _acknowledged.Enqueue(command);
+        ReadOnlyMemory<byte> data = CommandHeader.Wrap(Id, 1, command.ToByteArray());
+        _lessor.Appended(new LogWrite { WriteId = 1, Entries = [new Entry(_index + _acknowledged.Count, 1, EntryKind.Command, data)] });
+    }
 
     /// <summary>Everything that was acknowledged arrives.</summary>
     public void CatchUp()

@@ -5,4 +5,5 @@ namespace Veche.Raft;
 /// <param name="Shared">In these no other voter is much faster, so a hand-over would gain nothing.</param>
 /// <param name="BetterConnected">A healthy member that may lead and reaches more voters than this one, or none.</param>
 /// <param name="ElectionNs">How long a quorum's disks and links need for one election.</param>
-internal readonly record struct PeerComparison(Ailments Slower, Ailments Shared, MemberId BetterConnected, long ElectionNs);
+/// <param name="HasSteadyPeer">Another member that may lead has been healthy for a while.</param>
+internal readonly record struct PeerComparison(Ailments Slower, Ailments Shared, MemberId BetterConnected, long ElectionNs, bool HasSteadyPeer);

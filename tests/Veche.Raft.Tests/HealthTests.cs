@@ -248,6 +248,29 @@ public sealed class HealthTests
     }
 
     [Fact]
+    public void A_leader_with_slow_links_steps_down_whatever_it_last_heard_of_its_followers()
+    {
+        CoreHarness node = Leading(illFollowers: [M(2), M(3)]);
+        node.Core.Comparison = new PeerComparison { Slower = Ailments.Links };
+        node.Wait(10);
+        node.Wait(ElectionTimeoutMs);
+        Assert.Equal(Role.Follower, node.Core.Role);
+    }
+
+    [Theory]
+    [InlineData(false, Role.Candidate)]
+    [InlineData(true, Role.Follower)]
+    public void A_member_that_has_just_started_leaves_the_first_election_to_a_steady_one(bool hasSteadyPeer, Role role)
+    {
+        var node = new CoreHarness();
+        node.Core.Comparison = new PeerComparison { HasSteadyPeer = hasSteadyPeer };
+        node.Wait((2 * ElectionTimeoutMs) - 0.001);
+        Assert.Equal(role, node.Core.Role);
+        node.TimeOut();
+        Assert.Equal(Role.Candidate, node.Core.Role);
+    }
+
+    [Fact]
     public void A_leader_stays_when_the_others_stall_too()
     {
         CoreHarness node = Leading();

@@ -17,7 +17,7 @@ public sealed class RegressionSeedTests
     [InlineData(250, null, "log repairs interrupted before their first step")]
     [InlineData(1150, null, "configurations that only a damaged member has at the healing")]
     [InlineData(1293, null, "retries refused after the write was done")]
-    [InlineData(290, "archives", "archived states beyond the archived entries")]
+    [InlineData(12396, "archives", "archived states beyond the archived entries")]
     [InlineData(617, "states", "damaged states hashed after their replacement")]
     [InlineData(39, null, "states of a leader replaced before its lease times were checked")]
     [InlineData(550247709235006443, null, "reports of a wrong state heard under other voters")]

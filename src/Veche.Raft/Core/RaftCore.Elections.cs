@@ -5,7 +5,7 @@ public sealed partial class RaftCore
 {
     private void OnElectionTimeout()
     {
-        if (SitsOut())
+        if (SitsOut() || YieldsFirstElection)
         {
             SeeThatNobodyLeads();
         }

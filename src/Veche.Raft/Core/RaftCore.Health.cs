@@ -30,9 +30,14 @@ public sealed partial class RaftCore
 
     private bool IsIll => ((_own.Ailments & ~Comparison.Shared) | Comparison.Slower) != Ailments.None;
 
+    private bool HasSlowLinks => (Comparison.Slower & Ailments.Links) != 0;
+
     private bool ShouldNotLead => IsIll || !Comparison.BetterConnected.IsNone;
 
     private bool IsStateIll => (Ailments & Ailments.State) != 0;
+
+    /// <summary>It may be in a restart loop. The timeouts of the others end before this does.</summary>
+    private bool YieldsFirstElection => Comparison.HasSteadyPeer && _own.NowNs < _startedNs + (2 * ElectionTimeoutNs);
 
     /// <summary>What some inputs say of this member's health.</summary>
     private void Note(RaftInput input)
@@ -87,6 +92,9 @@ public sealed partial class RaftCore
     private bool AwaitsElection() =>
         _own.NowNs < _own.VotedNs + Comparison.ElectionNs + new SplitMix64(_options.Seed ^ (ulong)Term).Below(3 * Comparison.ElectionNs);
 
+    /// <summary>Over slow links, heartbeats say little about the others. Their reports have shown that they reach each other.</summary>
+    private bool IsWell(Progress follower) => HasSlowLinks || follower is { RecentlyActive: true, IsIll: false };
+
     /// <summary>Only to somebody who is well, answers and has everything that is committed: when there is nobody, an ill leader stays.</summary>
     private void HandOverIfIll(LeaderState leader)
     {
@@ -96,7 +104,7 @@ public sealed partial class RaftCore
         }
 
         Progress? successor = IsIll ? BestSuccessor(leader) : leader.Find(Comparison.BetterConnected);
-        if (successor is { IsIll: false, RecentlyActive: true } && MayTakeOver(successor) && successor.Match >= CommitIndex)
+        if (successor is not null && IsWell(successor) && MayTakeOver(successor) && (HasSlowLinks || successor.Match >= CommitIndex))
         {
             leader.NextReliefNs = _own.NowNs + (TimeoutsToSitOut * ElectionTimeoutNs);
             BeginTransfer(leader, successor);
@@ -108,10 +116,8 @@ public sealed partial class RaftCore
     /// </summary>
     private void StepDownIfIll(LeaderState leader)
     {
-        // Over slow links, heartbeats say little about the others. Their reports have shown that they reach each other.
-        bool hasSlowLinks = (Comparison.Slower & Ailments.Links) != 0;
-        bool IsWell(MemberId member) => leader.Find(member) is { } follower && (hasSlowLinks || follower is { RecentlyActive: true, IsIll: false });
-        if (IsIll && Configuration.HasElectionQuorum(IsWell) && Configuration.Voters.Any(voter => Configuration.MayTakeOver(voter) && IsWell(voter)))
+        bool CanGoOn(MemberId member) => leader.Find(member) is { } follower && IsWell(follower);
+        if (IsIll && Configuration.HasElectionQuorum(CanGoOn) && Configuration.Voters.Any(voter => Configuration.MayTakeOver(voter) && CanGoOn(voter)))
         {
             BecomeFollower(Term, MemberId.None);
         }

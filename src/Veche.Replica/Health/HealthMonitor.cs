@@ -71,11 +71,7 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
         bool hasBacklog = Apply.IsBusy && lagNs >= timeoutNs / 2;
         _slowApply.Observe(hasBacklog || IsSlower(Apply.CurrentNs(nowNs) - WorkMarginNs, static report => report.ApplyNs), elapsedNs);
         _paused.Observe(IsSlower(pauseNs - WorkMarginNs, static report => report.PauseNs), elapsedNs);
-
-        // Distance may be intended. A delay beyond a link's best is not, and counts twice.
-        long weightedNs = OfQuorum(member => (2 * peers.WorstRoundTripNs(member, nowNs)) - peers.BestRoundTripNs(member));
-        bool hasSlowLinks = IsSlower(weightedNs - LinkMarginNs, static report => report.RoundTripNs) || LeadsOnATrickle();
-        _slowLinks.Observe(hasSlowLinks && !FillsItsLinks(), elapsedNs);
+        _slowLinks.Observe(HasSlowLinks() && !FillsItsLinks(), elapsedNs);
         MemberId better = FindBetterConnected();
         _betterConnected = better.IsNone ? _betterConnected : better;
         _reachesFewer.Observe(!better.IsNone && !FillsItsLinks(), elapsedNs);
@@ -85,7 +81,8 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
         Ailments shared = If(IsShared(Disk, static report => report.DiskNs), Ailments.Disk)
             | If(IsShared(Apply, static report => report.ApplyNs), Ailments.Apply)
             | If(IsShared(_pauses, static report => report.PauseNs), Ailments.Loop);
-        return new PeerComparison(slower, shared, _reachesFewer.Persists ? _betterConnected : MemberId.None, ElectionNs());
+        bool hasSteadyPeer = Members.Voters.Any(voter => Members.MayTakeOver(voter) && ReportOf(voter)?.ReachedVoters > 0);
+        return new PeerComparison(slower, shared, _reachesFewer.Persists ? _betterConnected : MemberId.None, ElectionNs(), hasSteadyPeer);
     }
 
     private static Ailments If(bool holds, Ailments ailment) => holds ? ailment : Ailments.None;
@@ -115,11 +112,17 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
             .FirstOrDefault();
     }
 
-    /// <summary>Enough arrives to pass the check of the quorum, which would have deposed it by now, but no recent report.</summary>
-    private bool LeadsOnATrickle() =>
-        core.Role == Role.Leader
-        && OfQuorum(member => peers.RoundTripNs(member, _nowNs)) > timeoutNs * 7 / 4
-        && Members.HasQuorum(member => peers.LastReportOf(member)?.RoundTripNs < LinkMarginNs);
+    /// <summary>Slow links delay reports too, so old ones count, as long as the others are known to run.</summary>
+    private bool HasSlowLinks()
+    {
+        // Distance may be intended. A delay beyond a link's best is not, and counts twice.
+        long ownNs = OfQuorum(member => (2 * peers.WorstRoundTripNs(member, _nowNs)) - peers.BestRoundTripNs(member)) - LinkMarginNs;
+        bool IsFaster(HealthReport? report) => report?.RoundTripNs < ownNs / Factor;
+
+        // Had nothing arrived for so long, the check of the quorum would have deposed it.
+        bool leadsOnATrickle = core.Role == Role.Leader && OfQuorum(member => peers.RoundTripNs(member, _nowNs)) > timeoutNs * 7 / 4;
+        return Members.HasQuorum(member => IsFaster(peers.LastReportOf(member))) && (leadsOnATrickle || Members.Voters.Any(voter => IsFaster(ReportOf(voter))));
+    }
 
     /// <summary>A queue of entries would move to the next leader. One try shows that, so a new leader waits before another.</summary>
     private bool FillsItsLinks() =>

@@ -37,5 +37,5 @@ internal sealed class WorkTimer(long timeoutNs)
     public long CurrentNs(long nowNs) => Math.Max(AgeNs(nowNs), nowNs - _endedNs < timeoutNs / 2 ? Math.Min(_lastNs, _beforeLastNs) : 0);
 
     /// <summary>A high estimate, which it reports. So members that are slow alike never find each other faster.</summary>
-    public long WorstNs(long nowNs) => Math.Max(CurrentNs(nowNs), nowNs < _peakExpiresNs ? _peakNs : 0);
+    public long WorstNs(long nowNs) => Math.Max(AgeNs(nowNs), nowNs < _peakExpiresNs ? _peakNs : _lastNs);
 }

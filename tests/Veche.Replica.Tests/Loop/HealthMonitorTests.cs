@@ -67,6 +67,15 @@ public sealed class HealthMonitorTests
     }
 
     [Fact]
+    public void A_slow_member_that_is_idle_does_not_report_itself_as_fast()
+    {
+        _member.Append(through: 1);
+        Pass(6000, Fast, Fast);
+        _member.Persist();
+        Assert.Equal(6000 * Ms, Sent<HealthReport>(_member.TickAt(60_000 * Ms))[0].DiskNs);
+    }
+
+    [Fact]
     public void One_pause_of_its_own_is_no_reason_to_refuse_calls()
     {
         Pass(1000, Fast, Fast);

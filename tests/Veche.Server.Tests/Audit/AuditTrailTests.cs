@@ -109,7 +109,7 @@ public sealed class AuditTrailTests : IDisposable
     [InlineData("\"key\":\"k4\"", "\"key\":\"k5\"")]
     [InlineData("\"user\":\"u4\"", "\"user\":\"u5\"")]
     [InlineData("\"revision\":4", "\"revision\":5")]
-    [InlineData("2026", "2025")]
+    [InlineData("\"time\":\"2", "\"time\":\"1")]
     public void A_line_that_was_changed_is_found(string what, string instead)
     {
         Write();

@@ -80,7 +80,9 @@ public sealed record MemberStatus
     /// <summary>On the leader, how far each other member is; empty elsewhere. In order of id.</summary>
     public IReadOnlyList<FollowerStatus> Followers { get; init; } = [];
 
-    internal StepContext ContextOf(MemberId self, long nowNs) => new(nowNs, self, Leader, Configuration);
+    internal long ConfigurationIndex { get; init; }
+
+    internal StepContext ContextOf(MemberId self, long nowNs) => new(nowNs, self, Leader, Configuration) { MembersIndex = ConfigurationIndex };
 }
 
 /// <summary>A follower as its leader sees it.</summary>

@@ -12,6 +12,10 @@ namespace Veche.Simulation.Tests;
 /// </summary>
 public sealed class RegressionSeedTests
 {
+    /// <summary>After a forced cluster, a new member replayed an old check and took the only voter's wrong hash of that time for a majority's.</summary>
+    [Fact]
+    public void An_old_check_is_not_decided_by_the_voters_of_today() => AssertReaches("states distrusted", Simulation.Run(SimulationPlan.Draw(14369003753)));
+
     /// <summary>The stage <c>regression-seeds</c> reads these rows.</summary>
     [Theory]
     [InlineData(250, null, "log repairs interrupted before their first step")]

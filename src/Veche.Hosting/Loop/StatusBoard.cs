@@ -192,6 +192,7 @@ internal sealed class StatusBoard
             CopiedIndex = core.CopiedIndex,
             FirstIndex = core.FirstIndex,
             Configuration = core.Configuration,
+            ConfigurationIndex = core.ConfigurationIndex,
             IsConfigurationCommitted = core.ConfigurationIndex <= core.CommitIndex,
             MemberAtIndex = core.Leader.IsNone ? _replica.MemberAtIndex : null,
             IsRecovering = core.IsRecovering,

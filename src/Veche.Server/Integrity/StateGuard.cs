@@ -233,7 +233,7 @@ internal sealed class StateGuard(ServerOptions options, ClusterIdentity identity
 
         if (_host?.Status.ContextOf(identity.Self, MonotonicClock.Read()) is { } context)
         {
-            Step(nowNs => _driver.Hear(hash, index, context.Voters, context.Leads, nowNs));
+            Step(nowNs => _driver.Hear(hash, index, context.VotersOn(hash.Report?.Index), context.Leads, nowNs));
         }
     }
 

@@ -254,8 +254,8 @@ internal sealed partial class Member
     /// <summary>In the middle of applying: what comes of it is seen to right behind.</summary>
     private void Hear(StateHash hash, long index)
     {
-        _world.StateRules.Hears(this, _quarantine!.Vote.State, index);
+        _world.StateRules.Hears(this, _quarantine!.Vote.State, index, hash.Report?.Index);
         StepContext context = Host.Context;
-        _quarantine.Hear(hash, index, context.Voters, context.Leads, LocalNow);
+        _quarantine.Hear(hash, index, context.VotersOn(hash.Report?.Index), context.Leads, LocalNow);
     }
 }

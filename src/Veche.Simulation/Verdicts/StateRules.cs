@@ -67,13 +67,12 @@ internal sealed class StateRules(StoreScenario world)
     }
 
     /// <summary>
-    /// A member hears a report, and goes by a configuration that is further on than the report: whoever it counts by then, this
+    /// A member hears a report, and goes by a configuration that is further on than the check: this
     /// report need not show it anything.
     /// </summary>
-    public void Hears(Member member, ulong state, long index)
+    public void Hears(Member member, ulong state, long index, long? checkIndex)
     {
-        Configuration goesBy = member.Core.Configuration;
-        if ((goesBy.IsJoint || !goesBy.Voters.SequenceEqual(world.Judge.Canon.ConfigurationAt(index).Voters))
+        if (checkIndex < member.Core.ConfigurationIndex
             && _knownWrongAt.TryGetValue((member.Id.Value, state), out SortedSet<long>? known)
             && known.Remove(index))
         {

@@ -13,7 +13,7 @@ internal sealed partial class MemberHost
     /// <summary>Null before the first start.</summary>
     public SpaceDriver? Space { get; private set; }
 
-    public StepContext Context => new(LocalNow, Id, Core.Leader, Core.Configuration);
+    public StepContext Context => new(LocalNow, Id, Core.Leader, Core.Configuration) { MembersIndex = Core.ConfigurationIndex };
 
     /// <summary>False while ordinary commands are refused.</summary>
     public bool HasRoom => Log.HasRoom && !Space!.IsLow;

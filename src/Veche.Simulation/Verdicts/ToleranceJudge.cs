@@ -27,7 +27,15 @@ internal sealed class ToleranceJudge(SimulatedCluster cluster, SimulationRandom 
         cluster.Hosts.ForEach(from => cluster.Hosts.ForEach(to => world.Network.Between(from.Number, to.Number).Blocks = 0));
         bool IsHealthy() => cluster.Leader is { Core: var core } leader && Healthy(leader).Count == core.Configuration.Voters.Count
             && core.Followers.All(static follower => follower.State == ReplicationState.Replicate);
-        bool staysHealthy = world.RunUntil(world.NowNs + whileNs, IsHealthy) && !world.RunUntil(world.NowNs + whileNs, () => !IsHealthy());
+        bool staysHealthy = world.RunUntil(world.NowNs + whileNs, IsHealthy);
+        for (int timeouts = 0; staysHealthy && timeouts < 4; timeouts++)
+        {
+            // A witness stands in for a follower that is still catching up. Status reports that; a plan does not speak of it.
+            long dueIndex = cluster.Leader!.Core.Configuration.Witnesses.Count > 0 ? cluster.Leader.Core.LastPosition.Index : 0;
+            staysHealthy = !world.RunUntil(world.NowNs + (whileNs / 4), () => !IsHealthy())
+                && cluster.Leader!.Core.Followers.All(follower => follower.Match >= dueIndex);
+        }
+
         return staysHealthy ? TakeAway(cluster.Leader!, [], "plan") : null;
     }
 

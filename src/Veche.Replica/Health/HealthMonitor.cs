@@ -8,6 +8,9 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
     /// <summary>"Much slower" is this many times, plus a margin.</summary>
     private const int Factor = 4;
 
+    /// <summary>The same for counts of delays, which vary more.</summary>
+    private const int DelayFactor = 8;
+
     /// <summary>Unacknowledged bytes that may be the cause of a long round trip.</summary>
     private const int BacklogBytes = 256 << 10;
 
@@ -41,6 +44,8 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
 
     private Configuration Members => core.Configuration;
 
+    private long Delays => OfQuorum(member => peers.DelaysOf(member));
+
     public HealthReport Report(long nowNs)
     {
         _nowNs = nowNs;
@@ -49,9 +54,11 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
         {
             SentNs = nowNs,
             DiskNs = Disk.WorstNs(nowNs),
+            IsDiskIdle = Disk.IsIdle(nowNs),
             ApplyNs = Apply.WorstNs(nowNs),
             PauseNs = _pauses.WorstNs(nowNs),
             RoundTripNs = OfQuorum(member => peers.WorstRoundTripNs(member, nowNs)),
+            Delays = Delays,
             NearVoters = isSteady ? VotersWithin(LinkMarginNs / 2) : 0,
             ReachedVoters = isSteady ? VotersWithin(timeoutNs / 2) : 0,
         };
@@ -108,6 +115,7 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
         return near == Members.Voters.Count ? MemberId.None : Members.Voters
             .Where(voter => Members.MayTakeOver(voter) && peers.RoundTripNs(voter, _nowNs) <= LinkMarginNs)
             .Where(voter => ReportOf(voter) is { } report && (report.NearVoters > near || report.ReachedVoters > reached))
+            .Where(voter => ReportOf(voter)!.Delays <= Members.Voters.Max(peers.DelaysOf) / DelayFactor)
             .OrderByDescending(voter => (ReportOf(voter)!.ReachedVoters, ReportOf(voter)!.NearVoters))
             .FirstOrDefault();
     }
@@ -117,7 +125,11 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
     {
         // Distance may be intended. A delay beyond a link's best is not, and counts twice.
         long ownNs = OfQuorum(member => (2 * peers.WorstRoundTripNs(member, _nowNs)) - peers.BestRoundTripNs(member)) - LinkMarginNs;
-        bool IsFaster(HealthReport? report) => report?.RoundTripNs < ownNs / Factor;
+        long delays = Delays;
+
+        // Where all links lose packets, each member is the slowest now and then. So the longer record counts too, and alone if it is clear.
+        bool IsFaster(HealthReport? report) =>
+            report?.Delays <= delays / DelayFactor && (report.RoundTripNs < ownNs / Factor || (delays >= DelayFactor && report.RoundTripNs < ownNs));
 
         // Had nothing arrived for so long, the check of the quorum would have deposed it.
         bool leadsOnATrickle = core.Role == Role.Leader && OfQuorum(member => peers.RoundTripNs(member, _nowNs)) > timeoutNs * 7 / 4;
@@ -135,7 +147,9 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
     /// <summary>A round trip, and two syncs each for the candidate and a voter: one is under way already. 0 without a quorum.</summary>
     private long ElectionNs()
     {
-        long CostNs(MemberId member) => member == core.Id ? 4 * Disk.WorstNs(_nowNs) : peers.RoundTripNs(member, _nowNs) + (4 * (ReportOf(member)?.DiskNs ?? 0));
+        // While all disks are idle no vote waits for one, however long their last syncs took.
+        int syncs = Disk.IsIdle(_nowNs) && Members.Voters.All(voter => ReportOf(voter)?.IsDiskIdle != false) ? 0 : 4;
+        long CostNs(MemberId member) => peers.RoundTripNs(member, _nowNs) + (syncs * (member == core.Id ? Disk.WorstNs(_nowNs) : ReportOf(member)?.DiskNs ?? 0));
 
         long neededNs = OfQuorum(member => peers.Reaches(member, _nowNs) ? CostNs(member) : long.MaxValue);
         return neededNs == long.MaxValue ? 0 : neededNs;

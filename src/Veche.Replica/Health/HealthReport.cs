@@ -15,6 +15,9 @@ internal sealed record HealthReport
     /// <summary>The longest recent write to the log.</summary>
     public long DiskNs { get; init; }
 
+    /// <summary>That write is long past, and no other is under way.</summary>
+    public bool IsDiskIdle { get; init; }
+
     /// <summary>The longest recent batch of the state machine.</summary>
     public long ApplyNs { get; init; }
 
@@ -23,6 +26,9 @@ internal sealed record HealthReport
 
     /// <summary>The round trip to a quorum.</summary>
     public long RoundTripNs { get; init; }
+
+    /// <summary>At how many of its last 64 reports that round trip was well above its best.</summary>
+    public long Delays { get; init; }
 
     /// <summary>How many voters it reaches quickly, itself included; 0 until it has been healthy for a while.</summary>
     public long NearVoters { get; init; }

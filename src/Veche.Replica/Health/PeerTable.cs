@@ -1,3 +1,4 @@
+using System.Numerics;
 using Veche.Raft;
 
 namespace Veche.Replica.Health;
@@ -67,6 +68,17 @@ internal sealed class PeerTable(MemberId self, long timeoutNs, long startedNs)
 
     public long BestRoundTripNs(MemberId member) => _peers.GetValueOrDefault(member)?.BestRoundTripNs ?? 0;
 
+    /// <summary>Notes which links are slower than at their best by half a retransmission or more. Called once for each report.</summary>
+    public void SampleDelays(long nowNs)
+    {
+        foreach ((MemberId member, Peer peer) in _peers)
+        {
+            peer.Delays = (peer.Delays << 1) | (RoundTripNs(member, nowNs) - peer.BestRoundTripNs > timeoutNs / 10 ? 1UL : 0);
+        }
+    }
+
+    public int DelaysOf(MemberId member) => BitOperations.PopCount(_peers.GetValueOrDefault(member)?.Delays ?? 0);
+
     /// <summary>Silence is not held against a member of an earlier release.</summary>
     private long SilenceNs(MemberId member, long nowNs) => _peers.GetValueOrDefault(member) switch
     {
@@ -91,5 +103,8 @@ internal sealed class PeerTable(MemberId self, long timeoutNs, long startedNs)
         public (long Last, long BeforeLast) EarlierNs { get; set; }
 
         public long? BestRoundTripNs { get; set; }
+
+        /// <summary>One bit for each sample.</summary>
+        public ulong Delays { get; set; }
     }
 }

@@ -48,6 +48,7 @@ public sealed partial class Replica
         if (isReportDue)
         {
             _reportDueNs = _nowNs + _peers.ReportIntervalNs;
+            _peers.SampleDelays(_nowNs);
             Configuration members = _core.Configuration;
             SendHealthReports(members.AllMembers.Where(member => member != Id && (members.IsVoter(Id) || members.IsVoter(member))), output);
         }

@@ -36,6 +36,9 @@ internal sealed class WorkTimer(long timeoutNs)
     /// <summary>A low estimate, by which a member judges itself. One slow piece counts only while it lasts.</summary>
     public long CurrentNs(long nowNs) => Math.Max(AgeNs(nowNs), nowNs - _endedNs < timeoutNs / 2 ? Math.Min(_lastNs, _beforeLastNs) : 0);
 
+    /// <summary>Nothing is under way, and the last piece is long past.</summary>
+    public bool IsIdle(long nowNs) => !IsBusy && nowNs >= _peakExpiresNs;
+
     /// <summary>A high estimate, which it reports. So members that are slow alike never find each other faster.</summary>
     public long WorstNs(long nowNs) => Math.Max(AgeNs(nowNs), nowNs < _peakExpiresNs ? _peakNs : _lastNs);
 }

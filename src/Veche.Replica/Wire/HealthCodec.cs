@@ -17,10 +17,12 @@ internal static class HealthCodec
         writer.Int64(report.ApplyNs);
         writer.Int64(report.PauseNs);
         writer.Int64(report.RoundTripNs);
+        writer.Int64(report.Delays);
         writer.Int64(report.NearVoters);
         writer.Int64(report.ReachedVoters);
         writer.Int64(report.AppliedIndex);
         writer.Flag(report.ReachesLeader);
+        writer.Flag(report.IsDiskIdle);
     }
 
     public static HealthReport Read(ref WireReader reader) => new()
@@ -32,9 +34,11 @@ internal static class HealthCodec
         ApplyNs = Math.Min(reader.Natural(), MaxDurationNs),
         PauseNs = reader.Natural(),
         RoundTripNs = reader.Natural(),
+        Delays = reader.Natural(),
         NearVoters = reader.Natural(),
         ReachedVoters = reader.Natural(),
         AppliedIndex = reader.Natural(),
         ReachesLeader = reader.Flag(),
+        IsDiskIdle = reader.Flag(),
     };
 }

@@ -38,6 +38,27 @@ public sealed class HealthMonitorTests
         Assert.Equal(expected, _member.Core.Ailments);
     }
 
+    [Theory]
+    [InlineData(0, Ailments.Links)]
+    [InlineData(10, Ailments.None)]
+    public void Delays_count_only_where_the_others_have_had_far_fewer(int theirs, Ailments expected)
+    {
+        HealthReport others = Fast with { RoundTripNs = 60 * Ms, Delays = theirs };
+        Pass(1000, others, others, roundTripMs: 60);
+        Pass(5000, others, others, roundTripMs: 260);
+        Assert.Equal(expected, _member.Core.Ailments);
+    }
+
+    /// <summary>One past stall of 9 s kept a cluster without a leader for minutes.</summary>
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 36_001)]
+    public void An_election_waits_for_slow_disks_only_while_one_is_at_work(bool isIdle, int electionMs)
+    {
+        Pass(3000, null, Fast with { DiskNs = 9000 * Ms, IsDiskIdle = isIdle });
+        Assert.Equal(electionMs * Ms, _member.Core.Comparison.ElectionNs);
+    }
+
     [Fact]
     public void An_election_changes_nothing_and_a_cut_does()
     {

@@ -333,6 +333,7 @@ stage bench root "build" "the comparison with etcd runs without a failed request
 stage_bench() {
     check "the comparison with etcd, as deployed" eng/bench-vs-etcd --quick --jit
     check "the comparison with etcd, without TLS" eng/bench-vs-etcd --quick --jit --plain
+    check "a failover fails no call" eng/bench-failover --binary "$veche" --systems veche --rounds 1 --only kill freeze
 }
 
 stage bench-embedding any "build" "the embedded engine's benchmark runs, and every member counts every proposal"

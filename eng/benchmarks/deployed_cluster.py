@@ -6,7 +6,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -103,12 +103,25 @@ class DeployedCluster(Store):
         seconds = time.monotonic() - began
         return found | {"CpuUs": 0, "PerSecond": megabytes / seconds, "P50Ms": seconds * 1000, "P99Ms": seconds * 1000}
 
+    def outage(self, members: Sequence[str], fault: Callable[[], None]) -> Json:
+        """What a client of these members sees while `fault` runs. It is at the site of the first."""
+        command = self._command(members[0], ",".join(self.client[name] for name in members), "outage")
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as client:
+            if not (client.stdout and client.stdout.readline()):
+                sys.exit("the client did not start")
+            fault()
+            found: Json = json.loads(client.communicate()[0])
+        return found
+
+    def _command(self, site: str, endpoints: str, workload: str) -> list[str]:
+        return [*self._sites[site], str(program("client")), f"-endpoints={endpoints}", f"-certificates={self._tls}", f"-pids={self.pids}",
+                f"-workload={workload}"]
+
     def _follower_of(self, leader: str) -> str:
         return next(name for name in self.names if name != leader)
 
     def _call(self, site: str, endpoints: str, workload: str, *options: str) -> Json:
-        command = [*self._sites[site], str(program("client")), f"-endpoints={endpoints}", f"-certificates={self._tls}", f"-pids={self.pids}"]
-        done = subprocess.run([*command, f"-workload={workload}", *options], capture_output=True, text=True)
+        done = subprocess.run([*self._command(site, endpoints, workload), *options], capture_output=True, text=True)
         if done.returncode:
             sys.exit(f"the workload {workload} failed: {done.stderr.strip()[-1000:]}\nthe log of {site} ends with: {self.log_text(site)[-1000:]}")
         found: Json = json.loads(done.stdout)

@@ -155,6 +155,8 @@ func main() {
 			must(clients[turn%connections].Get(context.Background(), "any", clientv3.WithSerializable()))
 		}
 		found = measure(clients, prepare(clients))
+	} else if *workloadName == "outage" {
+		found = watchOutage(clients)
 	} else if *workloadName == "status" {
 		found = status(clients[0])
 	} else {

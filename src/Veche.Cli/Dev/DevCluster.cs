@@ -22,6 +22,7 @@ internal sealed record DevMemberState(DevMember Member, int? ProcessId, Endpoint
 internal sealed class DevCluster : IDisposable
 {
     private static readonly TimeSpan AskTimeout = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(4);
     private readonly List<MemberProcess> _members;
     private readonly StatusProbe _probe;
     private readonly OpenStatus _open;
@@ -53,17 +54,37 @@ internal sealed class DevCluster : IDisposable
         return await Task.WhenAll(_members.Select((member, i) => StateOfAsync(member, statuses[i], cancellationToken))).ConfigureAwait(false);
     }
 
-    /// <summary>kill -9 of the leader; says which it was, or null when there is none.</summary>
-    public string? KillLeader(IReadOnlyList<DevMemberState> states)
+    /// <summary>kill -9 of the leader. Returns a line that says which it was, and how long the others could not serve.</summary>
+    public async Task<string> KillLeaderAsync(IReadOnlyList<DevMemberState> states, CancellationToken cancellationToken)
     {
-        DevMemberState? leader = states.FirstOrDefault(static state => state.IsRunning && state.Status.IsLeader);
-        if (leader is null)
+        if (states.FirstOrDefault(static state => state.IsRunning && state.Status.IsLeader)?.Member is not { } leader)
         {
-            return null;
+            return "there is no leader to kill";
         }
 
-        _members.First(member => member.Member == leader.Member).Kill();
-        return leader.Member.Name;
+        DevMemberState[] site = [.. states.Where(state => state.Member.IsOfSecondSite == leader.IsOfSecondSite)];
+        string[] others = [.. site.Where(state => state.IsRunning && state.Member != leader).Select(static state => state.Member.ClientUrl)];
+        MemberProcess process = _members.First(member => member.Member == leader);
+        if (others.Length <= site.Length / 2)
+        {
+            process.Kill();
+            return $"killed {leader.Name}";
+        }
+
+        // This also opens the connection, which is no part of the pause.
+        ulong? before = await _open.ConfirmedTermAsync(others[0], FailoverTimeout, cancellationToken).ConfigureAwait(false);
+        long killed = Stopwatch.GetTimestamp();
+        process.Kill();
+        ulong? after;
+        do
+        {
+            after = await _open.ConfirmedTermAsync(others[0], FailoverTimeout, cancellationToken).ConfigureAwait(false);
+        }
+        while (after <= before && Stopwatch.GetElapsedTime(killed) < FailoverTimeout);
+
+        return after > before
+            ? $"killed {leader.Name}; a new leader committed after {Stopwatch.GetElapsedTime(killed).TotalMilliseconds:F0} ms"
+            : $"killed {leader.Name}; the pause is unknown, because {others[0]} has not named a new leader";
     }
 
     /// <summary>Whether members are without a disk: the others would refuse one that came back.</summary>

@@ -190,7 +190,7 @@ internal static class DevCommand
                     switch (char.ToLowerInvariant(Console.ReadKey(intercept: true).KeyChar))
                     {
                         case 'k':
-                            note = cluster.KillLeader(states) is { } killed ? $"killed {killed}" : "there is no leader to kill";
+                            note = await cluster.KillLeaderAsync(states, stop.Token).ConfigureAwait(false);
                             break;
                         case 'r':
                             note = Restart(cluster);

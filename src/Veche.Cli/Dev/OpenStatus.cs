@@ -38,19 +38,25 @@ internal sealed class OpenStatus(IEnumerable<string> endpoints) : IDisposable
             return refused;
         }
 
+        ulong? term = await ConfirmedTermAsync(refused.Endpoint, timeout, cancellationToken).ConfigureAwait(false);
+        return refused with { Response = Read(metrics, term), Error = null };
+    }
+
+    /// <summary>A member's term, once its leader has committed an entry and confirmed a read. Null without an answer.</summary>
+    public async Task<ulong?> ConfirmedTermAsync(string endpoint, TimeSpan timeout, CancellationToken cancellationToken)
+    {
         try
         {
-            // Answered by a member that has a leader, with the term, which is not among the metrics.
             AuthStatusResponse auth = await _connection.AskAsync(
-                refused.Endpoint,
+                endpoint,
                 static (member, options) => new Auth.AuthClient(member).AuthStatusAsync(new AuthStatusRequest(), options),
                 timeout,
                 cancellationToken).ConfigureAwait(false);
-            return refused with { Response = Read(metrics, auth.Header.RaftTerm), Error = null };
+            return auth.Header.RaftTerm;
         }
         catch (RpcException)
         {
-            return refused with { Response = Read(metrics, term: null), Error = null };
+            return null;
         }
     }
 

@@ -18,6 +18,7 @@ internal static class ExploreCommand
         ("--heartbeats", MoveKind.Heartbeat),
         ("--quorum-checks", MoveKind.CheckQuorum),
         ("--silences", MoveKind.Silence),
+        ("--disconnects", MoveKind.Disconnect),
         ("--reads", MoveKind.Read),
         ("--changes", MoveKind.Change),
         ("--transfers", MoveKind.Transfer),

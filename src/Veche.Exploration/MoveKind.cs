@@ -35,6 +35,9 @@ public enum MoveKind
 
     /// <summary>A leader is asked to hand over to a member.</summary>
     Transfer,
+
+    /// <summary>A follower finds its connections to the leader closed and refused, whether the leader runs or not.</summary>
+    Disconnect,
 }
 
 /// <summary>One thing that happens to one member.</summary>

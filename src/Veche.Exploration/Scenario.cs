@@ -65,6 +65,8 @@ public sealed record Scenario
     /// <summary>Followers commit by themselves, as between distant sites. Default false.</summary>
     internal bool FollowersCommit { get; init; }
 
+    internal bool FastFailover => Limit(MoveKind.Disconnect) > 0;
+
     /// <summary>Members of all kinds.</summary>
     internal int Members => Voters + Joiners;
 
@@ -85,6 +87,7 @@ public sealed record Scenario
         CheckQuorum = CheckQuorum,
         MaxEntriesPerAppend = MaxEntriesPerAppend,
         ReadRequestsConfirm = true,
+        FastFailover = FastFailover,
         FollowerCommitRoundTripMs = FollowersCommit ? 0 : null,
     };
 

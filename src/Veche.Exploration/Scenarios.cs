@@ -250,6 +250,30 @@ public static class Scenarios
             MaxAppends = 1,
             Limits = Bounds((MoveKind.TimeOut, 2), (MoveKind.Silence, 1)),
         },
+        new()
+        {
+            Name = "failover",
+            Description = "followers take a running leader for dead, while a command is replicated",
+            BeginsLed = true,
+            PreVote = true,
+            CheckQuorum = true,
+            MaxTerm = 2,
+            MaxAppends = 2,
+            Limits = Bounds((MoveKind.TimeOut, 0), (MoveKind.Disconnect, 2), (MoveKind.Propose, 1)),
+            Sometimes = [TwoLeaders, ALeaderOfALaterTerm],
+        },
+        new()
+        {
+            Name = "failover-read",
+            Description = "followers take a running leader for dead, while any member reads",
+            BeginsLed = true,
+            PreVote = true,
+            CheckQuorum = true,
+            MaxTerm = 2,
+            MaxAppends = 1,
+            Limits = Bounds((MoveKind.TimeOut, 0), (MoveKind.Disconnect, 2), (MoveKind.Read, 1)),
+            Sometimes = [TwoLeaders, ALeaderOfALaterTerm],
+        },
     ];
 
     private static Dictionary<MoveKind, int> Bounds(params (MoveKind Kind, int Limit)[] bounds) =>

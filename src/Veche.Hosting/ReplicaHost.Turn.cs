@@ -89,6 +89,14 @@ public sealed partial class ReplicaHost
         }
 
         _commands.NoteDispatched(_output.Dispatched);
+        foreach (LostSubmission lost in _output.Lost)
+        {
+            if (_commands.TakeLost(lost) is { } again)
+            {
+                _loop.Submit(again);
+            }
+        }
+
         if (_output.Lineage is { } lineage)
         {
             _logThread.Save(lineage);

@@ -111,7 +111,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
             Identities = () => Roster.Tell(HasEntries()),
         };
         _addresses = new AddressBook<DnsEndPoint>(Roster.AddressesOf);
-        _links = new PeerLinks(options, Roster, _addresses, dialer, _loop, _metrics, HasEntries);
+        _links = new PeerLinks(options, Roster, _addresses, dialer, _loop, _metrics, HasEntries, member => _listener!.IsConnectedFrom(member));
         _probes = new MemberProbes(this, options, Roster, dialer);
         _removal = new RemovalWatch(this, options, _probes, _life, OnRefused);
         var peerCalls = new PeerCalls(calls);
@@ -148,6 +148,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         {
             IsExpelled = () => _life.Failure is MemberExpelledException,
             OtherFounders = OnOtherFounders,
+            Disconnected = member => _links.Find(member)?.Probe(),
             Admit = Roster.Admit,
             Introduce = Introduce,
             History = DescribeHistory,
@@ -168,6 +169,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
                 StallBoundMs = options.LeaderStallMs switch { null => 4 * options.ElectionTimeoutMs, 0 => null, int bound => bound },
                 ReadRequestsConfirm = true,
                 FollowerCommitRoundTripMs = 5,
+                FastFailover = options.Clock.IsSystem,
             },
             IsForWitnesses = stateMachine.IsForWitnesses,
             ReportsDispatch = options.FailFastOnLeaderChange || options.CallersCanFailOver,

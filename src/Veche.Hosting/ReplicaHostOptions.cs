@@ -71,8 +71,9 @@ public sealed record ReplicaHostOptions
     public int RequestTimeoutMs { get; init; } = 7000;
 
     /// <summary>
-    /// A command that was lost with its leader fails with <see cref="OutcomeUnknownException"/> as soon as this member has applied an entry of the next leader,
-    /// or has known no leader for an election timeout. When false, it waits for <see cref="RequestTimeoutMs"/>. Default true.
+    /// A command that was lost with its leader is proposed again. Where it may have taken effect, it fails with <see cref="OutcomeUnknownException"/> once this
+    /// member has applied an entry of the next leader, or has known no leader for an election timeout. When false, it may wait for
+    /// <see cref="RequestTimeoutMs"/>. Default true.
     /// </summary>
     public bool FailFastOnLeaderChange { get; init; } = true;
 

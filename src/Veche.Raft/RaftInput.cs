@@ -69,6 +69,9 @@ public abstract record RaftInput
     /// <summary>Messages to this member are being lost (a broken connection); stop streaming to it until it answers.</summary>
     public sealed record Unreachable(MemberId Member) : RaftInput;
 
+    /// <summary>This member has closed its connections and refuses a new one, as after its process has ended.</summary>
+    internal sealed record Disconnected(MemberId Member) : RaftInput;
+
     /// <summary>Become a follower without a leader, in the same term.</summary>
     [Experimental("VECHE900")]
     public sealed record StepDown : RaftInput;

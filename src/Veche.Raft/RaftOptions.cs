@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Veche.Raft;
 
 /// <summary>Settings of the protocol. Durations are in milliseconds; the core itself measures in nanoseconds of the time handed to it.</summary>
@@ -71,6 +73,10 @@ public sealed record RaftOptions
     /// must be asked for again after a change of leaders. Null, the default, for never.
     /// </summary>
     internal int? FollowerCommitRoundTripMs { get; init; }
+
+    /// <summary>The rules of docs/design/failover.md. They need pre-vote and the check of the quorum. Default false.</summary>
+    [Experimental("VECHE900")]
+    public bool FastFailover { get; init; }
 
     /// <summary>Checks every setting against its range.</summary>
     /// <exception cref="ArgumentException">Says which setting, and what it may be.</exception>

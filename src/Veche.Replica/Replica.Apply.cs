@@ -58,6 +58,7 @@ public sealed partial class Replica
         }
 
         output.Apply = _toApply;
+        _inFlight?.Committed(output.Apply, output.Lost);
     }
 
     /// <summary>Tells the protocol when a batch takes longer than a member may be ill; it is small enough to be done in a fraction of that.</summary>
@@ -84,6 +85,7 @@ public sealed partial class Replica
         }
 
         output.Apply = [.. done.Entries];
+        _inFlight?.Committed(output.Apply, output.Lost);
     }
 
     private void OnApplied(LogPosition through, ReplicaOutput output)
@@ -95,8 +97,10 @@ public sealed partial class Replica
         TellAppliedIfAsked(before, output);
     }
 
-    private void OnInstalled(SnapshotPoint point)
+    private void OnInstalled(SnapshotPoint point, ReplicaOutput output)
     {
+        _inFlight?.Skipped(point.Position.Term, output.Lost);
+        DoubtInFlight();
         _state.EndInstall(point);
         _savedIndex = point.Position.Index;
         _saveRequestedAt = Math.Min(_saveRequestedAt, point.Position.Index);

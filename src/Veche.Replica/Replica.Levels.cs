@@ -6,9 +6,10 @@ namespace Veche.Replica;
 public sealed partial class Replica
 {
     /// <summary>What this release tells other members. A release that adds something that they must know raises it by one.</summary>
-    internal const int FeatureLevel = 6;
+    internal const int FeatureLevel = 7;
 
     private const int OneRoundTripLevel = 6;
+    private const int FailoverLevel = 7;
 
     private readonly Dictionary<MemberId, int> _levels = [];
 
@@ -20,6 +21,11 @@ public sealed partial class Replica
         FollowLevels();
     }
 
-    private void FollowLevels() =>
+    private void FollowLevels()
+    {
         _core.KeepsToPlainRaft = _core.Configuration.AllMembers.Any(member => member != Id && _levels.GetValueOrDefault(member) < OneRoundTripLevel);
+
+        // A member that is down must not slow the next failover.
+        _core.HasMemberWithoutFailover = _core.Configuration.AllMembers.Any(member => _levels.GetValueOrDefault(member, FailoverLevel) < FailoverLevel);
+    }
 }

@@ -26,6 +26,7 @@ public sealed partial class Replica
         {
             case Message raft:
                 Advance(raft, output);
+                FollowInFlight(raft, output);
                 _checking?.Answered.Add(message.From);
                 if (raft is AppendRequest append)
                 {

@@ -34,6 +34,7 @@ public sealed partial class Replica
     private void ProposeOrForward(ReplicaOutput output)
     {
         RefuseThoseOfOtherLeaderships(output);
+        HandBackForwarded(output);
         if (Leads)
         {
             while (_waiting.TryPeek(out WaitingCommand first) && _proposalWrites.Count < WritesInFlightFor(first) && ProposeBatch(output))
@@ -182,7 +183,13 @@ public sealed partial class Replica
 
     private void NoteDispatch(in WaitingCommand command, ReplicaOutput output)
     {
-        if (_options.ReportsDispatch && command.Origin == Id)
+        if (command.Origin != Id)
+        {
+            return;
+        }
+
+        _inFlight?.Add(command.Submission, _core.Leader, _core.Term, _nowNs);
+        if (_options.ReportsDispatch)
         {
             output.Dispatched.Add((command.Submission.Sequence, _core.Term));
         }
@@ -215,7 +222,8 @@ public sealed partial class Replica
 
         _lastForwardSeen[from] = forwarded.Number;
         List<long>? refused = null;
-        bool tooBusy = Leads && _waiting.IsFull;
+        bool accepts = _options.Raft.FastFailover ? LeadsTerm(forwarded.Term) : Leads;
+        bool tooBusy = accepts && _waiting.IsFull;
         for (int i = 0; i < forwarded.Commands.Count; i++)
         {
             ReadOnlyMemory<byte> data = forwarded.Commands[i];
@@ -224,12 +232,13 @@ public sealed partial class Replica
                 continue;
             }
 
-            if (!Leads || tooBusy)
+            if (!accepts || tooBusy)
             {
                 (refused ??= []).Add(sequence);
             }
             else
             {
+                _forwardedTerm = forwarded.Term;
                 _waiting.Add(from, new Submission(sequence, _nowNs + ForwardedPatienceNs, data, forwarded.Rules?[i]));
             }
         }
@@ -253,7 +262,7 @@ public sealed partial class Replica
             _lastRefusalSeen[from] = refused.Number;
         }
 
-        if (!refused.TooBusy)
+        if (!refused.TooBusy && (from == _core.Leader || !_options.Raft.FastFailover))
         {
             // The leader it knows of says it is none. Word of the real one comes with its next heartbeat; asking faster only burns time.
             _forwardPausedUntilNs = _nowNs + (_options.Raft.HeartbeatIntervalMs * 1_000_000L);
@@ -262,7 +271,10 @@ public sealed partial class Replica
         // Whoever runs the replica still holds the payload of each command it waits for and submits it again; only it knows which are still wanted.
         foreach (long sequence in refused.Sequences)
         {
-            output.Refused.Add(new RefusedSubmission(sequence, refused.TooBusy ? SubmissionRefusal.TooBusy : SubmissionRefusal.NotLeading));
+            if (_inFlight?.TakeRefusal(from, sequence, neverLeft: refused.Number == 0) != false)
+            {
+                output.Refused.Add(new RefusedSubmission(sequence, refused.TooBusy ? SubmissionRefusal.TooBusy : SubmissionRefusal.NotLeading));
+            }
         }
     }
 

@@ -45,6 +45,7 @@ public sealed partial class Replica
         // A member that restarts before each save is due would otherwise never trim its log.
         _compactDue = applied.Index >= _core.FirstIndex && _core.BytesBetween(_core.FirstIndex - 1, applied.Index) >= options.SnapshotBytes;
         _waiting = new CommandQueue(options.MaxWaitingCommands, options.MaxWaitingBytes);
+        _inFlight = options.Raft is { FastFailover: true, IsWitness: false } ? new InFlightCommands(Id) : null;
         _forwardNumber = forwardEpoch;
         _lastRaftRead = forwardEpoch;
         _pending = new PendingAcknowledgements(options.MaxPendingAcknowledgements);
@@ -128,7 +129,10 @@ public sealed partial class Replica
                 Advance(new RaftInput.Beat(), output);
                 break;
             case ReplicaInput.Unreachable unreachable:
-                Advance(new RaftInput.Unreachable(unreachable.Member), output);
+                OnUnreachable(unreachable.Member, output);
+                break;
+            case ReplicaInput.Disconnected disconnected:
+                Advance(new RaftInput.Disconnected(disconnected.Member), output);
                 break;
             case ReplicaInput.LevelHeard heard:
                 HearLevel(heard);
@@ -168,7 +172,7 @@ public sealed partial class Replica
                 Advance(new RaftInput.SnapshotReceived(received.From, received.Term, received.Point), output);
                 break;
             case ReplicaInput.Installed installed:
-                OnInstalled(installed.Point);
+                OnInstalled(installed.Point, output);
                 break;
             default:
                 throw new ArgumentException($"Unknown input {input.GetType().Name}.", nameof(input));

@@ -108,6 +108,9 @@ public abstract record ReplicaInput
     /// <summary>A member has connected and named its feature level; 0 when it named none.</summary>
     internal sealed record LevelHeard(MemberId Member, int Level) : ReplicaInput;
 
+    /// <summary>See <see cref="RaftInput.Disconnected"/>.</summary>
+    internal sealed record Disconnected(MemberId Member) : ReplicaInput;
+
     /// <summary>The state is to be saved once, whether or not that is due.</summary>
     internal sealed record SaveWanted : ReplicaInput;
 

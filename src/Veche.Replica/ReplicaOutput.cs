@@ -44,6 +44,9 @@ public sealed class ReplicaOutput
     /// <summary>Reads that may now be served from the state machine.</summary>
     public List<long> ReadyReads { get; } = [];
 
+    /// <summary>To be handled after <see cref="Dispatched"/> and before <see cref="Apply"/>.</summary>
+    internal List<LostSubmission> Lost { get; } = [];
+
     /// <summary>Submissions that were appended or forwarded, each with its leader's term. See <see cref="ReplicaOptions.ReportsDispatch"/>.</summary>
     public List<(long Sequence, long Term)> Dispatched { get; } = [];
 
@@ -89,6 +92,7 @@ public sealed class ReplicaOutput
         Compact = null;
         ReadyReads.Clear();
         Dispatched.Clear();
+        Lost.Clear();
         Refused.Clear();
         Acknowledged.Clear();
         Administration.Clear();

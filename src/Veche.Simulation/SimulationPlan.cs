@@ -161,6 +161,7 @@ public sealed record SimulationPlan
         var distance = new SimulationRandom(seed ^ 0xD16_3DB0);
         member = member with { FollowerCommitRoundTripMs = distance.Chance(0.7) ? distance.Pick([0, 0, 5]) : null };
         member = member with { MonitorsHealth = member.FollowerCommitRoundTripMs is not null && distance.Chance(0.7) };
+        member = member with { FastFailover = member.MonitorsHealth, OddProcesses = member.MonitorsHealth ? distance.Pick([0, 0, 0.4]) : 0 };
 
         // What came later is drawn from luck of its own: what a seed does without it stays what it was.
         var later = new SimulationRandom(seed ^ 0x1A7E_4000);

@@ -32,6 +32,8 @@ public class ScenarioTests
     [InlineData("priority", 357962, 2009573)]
     [InlineData("witness", 198382, 729458)]
     [InlineData("prevote", 137895, 756464)]
+    [InlineData("failover", 298796, 1454090)]
+    [InlineData("failover-read", 222441, 1242985)]
     public void A_large_one_is_explored_completely_and_holds(string name, int states, long transitions) =>
         Is_explored_completely_and_holds(name, states, transitions);
 

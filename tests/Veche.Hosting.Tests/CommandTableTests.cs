@@ -82,6 +82,36 @@ public sealed class CommandTableTests
         Assert.Equal(11L, await cluster[1].ProposeAsync(Adder.Add(10)));
     }
 
+    [Fact]
+    public async Task A_lost_command_is_submitted_again_only_if_it_cannot_commit_and_its_caller_has_no_answer()
+    {
+        var table = new CommandTable(100, new ReplicaMetrics(), MemberClock.System);
+        ValueTask<object?> hidden = Add(table, long.MaxValue);
+        ValueTask<object?> unattended = Add(table, long.MaxValue, new RuleProgress(new ProposalTerms { AwaitsResult = false }));
+        ValueTask<object?> fenced = Add(table, long.MaxValue, new RuleProgress(new ProposalTerms { OnlyInTerm = 1 }));
+        table.NoteDispatched([(101, 1), (102, 1), (103, 1)]);
+        Assert.Null(table.TakeLost(new LostSubmission(101, null)));
+        Assert.Null(table.TakeLost(new LostSubmission(102, 2)));
+        Assert.Equal(1, table.TakeLost(new LostSubmission(103, 2))?.OnlyInTerm);
+        await Assert.ThrowsAsync<OutcomeUnknownException>(async () => await hidden);
+        await Assert.ThrowsAsync<OutcomeUnknownException>(async () => await unattended);
+        table.FailDispatchedBefore(2);
+        Assert.False(fenced.IsCompleted);
+    }
+
+    [Fact]
+    public void What_a_lost_copy_has_reached_does_not_count_for_the_next()
+    {
+        var table = new CommandTable(100, new ReplicaMetrics(), MemberClock.System);
+        ValueTask<object?> answer = Add(table, long.MaxValue, new RuleProgress(new ProposalTerms { Rule = AckRule.All(AckStage.Received) }));
+        table.CompleteAcknowledged([new AcknowledgedSubmission(101, new LogPosition(5, 1))]);
+        table.TakeLost(new LostSubmission(101, 2));
+        table.CompleteAcknowledged([new AcknowledgedSubmission(101, new LogPosition(5, 1))]);
+        Assert.Null(table.TakeApplied(101, "result", 6, 6));
+        table.CompleteAcknowledged([new AcknowledgedSubmission(101, new LogPosition(6, 2))]);
+        Assert.True(answer.IsCompletedSuccessfully);
+    }
+
     private static ValueTask<object?> Add(CommandTable table, long deadlineNs, RuleProgress? progress = null)
     {
         long sequence = table.NextSequence();

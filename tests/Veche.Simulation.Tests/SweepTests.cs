@@ -24,7 +24,8 @@ public sealed class SweepTests
     [InlineData(
         "gray", 1, 150,
         "slow disks", "slow handlers", "slow links", "lossy links", "cut links", "partial links", "pauses", "restart loops", "long catch-ups",
-        "all disks slow", "all handlers slow", "all links slow", "leases that ended under changing leaders", "calls held to a bound")]
+        "all disks slow", "all handlers slow", "all links slow", "leases that ended under changing leaders", "calls held to a bound",
+        "leaders lost under load", "lost commands proposed again", "false hints of a member's end")]
     [InlineData("exceptions", 1, 60, "bad inputs that failed their callers", "stuck members restarted", "changed rules refused", "snapshots installed")]
     [InlineData(
         "archives", 100, 60,

@@ -90,6 +90,10 @@ internal static class Descriptions
                 writer.Number(11);
                 writer.Number(notice.Index);
                 break;
+            case FailoverNotice notice:
+                writer.Number(12);
+                writer.Flag(notice.ReadsByLease);
+                break;
             default:
                 throw new ArgumentException($"Unknown message {message.GetType().Name}.", nameof(message));
         }

@@ -119,6 +119,9 @@ internal sealed class Machine
                 _nowNs += ElectionTimeoutNs;
                 Step(new RaftInput.Received(new TimeoutNow(MemberId.None, MemberId.None, 0)));
                 break;
+            case MoveKind.Disconnect:
+                Step(new RaftInput.Disconnected(Core.Leader));
+                break;
             case MoveKind.Crash:
                 Crash(move.Argument);
                 break;

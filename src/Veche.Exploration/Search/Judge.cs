@@ -17,12 +17,25 @@ internal sealed class Judge(Scenario scenario, Symmetry symmetry)
             past = past.WithReadAsked(symmetry);
         }
 
+        CheckNeed(before, move, moved.Core);
         past = CheckReads(past, answer);
         past = CheckLeader(past, moved);
         past = CheckCommitted(past, before, move.Member, moved);
         CheckLogs(before, move.Member, moved);
         return past;
     }
+
+    private void CheckNeed(GlobalState before, Move move, RaftCore moved)
+    {
+        if (scenario is { FastFailover: true, BeginsLed: true } && HasOnlyHints && moved.Term > 1)
+        {
+            int hints = before.Spent[MoveKind.Disconnect] + (move.Kind == MoveKind.Disconnect ? 1 : 0);
+            Require(hints > scenario.Voters / 2, "a leader that a quorum hears is not deposed", $"{moved.Id} is in term {moved.Term} after {hints} hints");
+        }
+    }
+
+    private bool HasOnlyHints { get; } = new[] { MoveKind.TimeOut, MoveKind.Silence, MoveKind.Crash, MoveKind.Transfer, MoveKind.CheckQuorum, MoveKind.Change }
+        .All(kind => scenario.Limit(kind) == 0);
 
     private Past CheckReads(Past past, Answer answer)
     {

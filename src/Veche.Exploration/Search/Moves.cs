@@ -40,6 +40,7 @@ internal sealed class Moves(Scenario scenario, MessageTable messages)
         if (core.HeardLeaderLately)
         {
             AddOnce(state, MoveKind.Silence, place, moves);
+            AddOnce(state, MoveKind.Disconnect, place, moves);
         }
     }
 

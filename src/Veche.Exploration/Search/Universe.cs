@@ -16,7 +16,9 @@ internal sealed class Universe
     {
         scenario.Validate();
         _scenario = scenario;
-        _symmetry = new Symmetry(scenario.Members, useSymmetry ? Alike(scenario) : []);
+
+        // In a fast failover, ids decide who gives way.
+        _symmetry = new Symmetry(scenario.Members, useSymmetry && !scenario.FastFailover ? Alike(scenario) : []);
         Messages = new MessageTable(_symmetry);
         Members = new MemberTable(scenario, _symmetry, Messages);
         _moves = new Moves(scenario, Messages);

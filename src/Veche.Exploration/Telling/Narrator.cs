@@ -62,6 +62,7 @@ internal static class Narrator
             MoveKind.TimeOut => $"{id} times out",
             MoveKind.Heartbeat => $"{id} sends heartbeats",
             MoveKind.CheckQuorum => $"{id} runs check-quorum",
+            MoveKind.Disconnect => $"{id} finds its connections to the leader closed",
             MoveKind.Silence => $"{id} has not heard its leader for an election timeout",
             MoveKind.Crash => $"{id} crashes and restarts" + (underWay == 0 ? string.Empty : $" ({move.Argument} of {underWay} unfinished writes survive)"),
             MoveKind.Propose => $"{id} is asked to replicate command {move.Argument}",
@@ -138,6 +139,7 @@ internal static class Narrator
             AppendRejected rejected => $"rejection of {rejected.RejectedIndex}, may match at {rejected.Hint}",
             Heartbeat heartbeat =>
                 heartbeat.Round == 0 ? $"notice that {heartbeat.Commit} is committed" : $"heartbeat {heartbeat.Round} with commit {heartbeat.Commit}",
+            FailoverNotice => "notice that the leader needs no lease",
             DurableNotice notice => $"notice that {notice.Index} is durable",
             HeartbeatReply reply => $"reply to heartbeat {reply.Round}",
             VoteRequest request =>

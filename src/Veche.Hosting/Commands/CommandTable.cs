@@ -67,7 +67,31 @@ internal sealed class CommandTable(long firstNumber, ReplicaMetrics metrics, Mem
         }
     }
 
-    /// <summary>Fails the commands that went to the leader of an earlier term and have not been applied here: no result will come for them.</summary>
+    /// <summary>Returns the command if it is to be submitted again, and otherwise fails it. Called by the loop.</summary>
+    public Submission? TakeLost(LostSubmission lost)
+    {
+        if (lost.RetryFromTerm is { } term && BeginsAgain(lost.Sequence, term) && TryTakeBack(lost.Sequence, out Submission again))
+        {
+            return again;
+        }
+
+        CommandWaiter? waiter = Remove(lost.Sequence);
+        waiter?.Fail(new OutcomeUnknownException("this member lost track of the command; it may or may not take effect") { Command = waiter.Identity });
+        return null;
+    }
+
+    /// <summary>A caller that has been answered may have written again since, and the earlier write must not overtake that.</summary>
+    private bool BeginsAgain(long sequence, long term)
+    {
+        lock (_lock)
+        {
+            RuleProgress? progress = _waiters.GetValueOrDefault(sequence)?.Progress;
+            progress?.RetryFrom(term);
+            return progress is not { IsUnattended: true };
+        }
+    }
+
+    /// <summary>Fails the commands that went to the leader of an earlier term, and were neither applied here nor submitted again.</summary>
     public void FailDispatchedBefore(long term)
     {
         if (LostGraceNs == 0)
@@ -130,11 +154,11 @@ internal sealed class CommandTable(long firstNumber, ReplicaMetrics metrics, Mem
     {
         foreach (AcknowledgedSubmission submission in acknowledged)
         {
-            TakeAcknowledged(submission.Sequence)?.Complete(null);
+            TakeAcknowledged(submission.Sequence, submission.Position.Term)?.Complete(null);
         }
     }
 
-    private CommandWaiter? TakeAcknowledged(long sequence)
+    private CommandWaiter? TakeAcknowledged(long sequence, long term)
     {
         lock (_lock)
         {
@@ -143,7 +167,7 @@ internal sealed class CommandTable(long firstNumber, ReplicaMetrics metrics, Mem
                 return null;
             }
 
-            waiter.Progress?.Acknowledged();
+            waiter.Progress?.Acknowledged(term);
             return TakeIfDone(sequence, waiter);
         }
     }
@@ -211,7 +235,7 @@ internal sealed class CommandTable(long firstNumber, ReplicaMetrics metrics, Mem
             if (_waiters.TryGetValue(sequence, out CommandWaiter? waiter))
             {
                 waiter.Dispatch = null;
-                submission = new Submission(sequence, waiter.DeadlineNs, waiter.Data, waiter.Progress?.Rule);
+                submission = new Submission(sequence, waiter.DeadlineNs, waiter.Data, waiter.Progress?.Rule) { OnlyInTerm = waiter.Progress?.OnlyInTerm };
                 return true;
             }
         }

@@ -24,6 +24,7 @@ internal sealed class RuleProgress(ProposalTerms terms)
     private object? _result;
     private long _index;
     private long _copiedIndex;
+    private long _firstTerm;
 
     public void Applied(object? result, long index, long copiedIndex)
     {
@@ -33,5 +34,8 @@ internal sealed class RuleProgress(ProposalTerms terms)
         _copiedIndex = copiedIndex;
     }
 
-    public void Acknowledged() => IsAcknowledged = true;
+    public void Acknowledged(long term) => IsAcknowledged |= term >= _firstTerm;
+
+    /// <summary>What a lost copy has reached says nothing of the next one.</summary>
+    public void RetryFrom(long term) => (_firstTerm, IsAcknowledged) = (term, false);
 }

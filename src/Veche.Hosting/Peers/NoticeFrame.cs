@@ -1,26 +1,26 @@
 using System.Buffers;
+using Veche.Raft;
 using Veche.Replica;
-using Veche.Replica.Health;
 using Veche.Replica.Wire;
 
 namespace Veche.Hosting.Peers;
 
 /// <summary>
 /// A message that its receiver may do without. Like a <see cref="Greeting"/> it is the reply to a call that is never made, number -2, so earlier releases
-/// ignore it. A health report has the number -3, because a release that knows -2 would fail to decode it.
+/// ignore it. Those of feature level 7 have the number -3, because a release that knows -2 would fail to decode them.
 /// </summary>
 internal static class NoticeFrame
 {
     public static ReadOnlySpan<byte> ReplyHeader => [0xFE, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0];
 
-    private static ReadOnlySpan<byte> HealthHeader => [0xFD, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0];
+    private static ReadOnlySpan<byte> Level7Header => [0xFD, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0];
 
-    public static bool Is(ReadOnlySpan<byte> reply) => reply.StartsWith(ReplyHeader) || reply.StartsWith(HealthHeader);
+    public static bool Is(ReadOnlySpan<byte> reply) => reply.StartsWith(ReplyHeader) || reply.StartsWith(Level7Header);
 
     public static void Write(SendBuffer buffer, PeerMessage message)
     {
         int start = buffer.BeginFrame(FrameKind.CallReply);
-        buffer.Write(message.Body is HealthReport ? HealthHeader : ReplyHeader);
+        buffer.Write(message.Body is DurableNotice ? ReplyHeader : Level7Header);
         PeerCodec.Encode(message, buffer);
         buffer.EndFrame(start);
     }

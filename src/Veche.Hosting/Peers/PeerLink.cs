@@ -29,6 +29,7 @@ internal sealed class PeerLink : IAsyncDisposable
     private readonly AddressBook<DnsEndPoint> _addresses;
     private readonly PeerMetrics _metrics;
     private readonly Action<MemberId>? _lost;
+    private readonly Action<MemberId>? _refused;
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _retryNow = new(0);
     private readonly Task _running;
@@ -48,13 +49,15 @@ internal sealed class PeerLink : IAsyncDisposable
     private int _disposed;
 
     /// <summary>Without <paramref name="lost"/> it is the <see cref="Control"/> link of another.</summary>
-    public PeerLink(MemberId peer, PeerDialer dialer, AddressBook<DnsEndPoint> addresses, PeerMetrics metrics, Action<MemberId>? lost)
+    public PeerLink(
+        MemberId peer, PeerDialer dialer, AddressBook<DnsEndPoint> addresses, PeerMetrics metrics, Action<MemberId>? lost, Action<MemberId>? refused = null)
     {
         Peer = peer;
         _dialer = dialer;
         _addresses = addresses;
         _metrics = metrics;
         _lost = lost;
+        _refused = refused;
         _running = Task.Run(RunAsync);
     }
 
@@ -136,7 +139,16 @@ internal sealed class PeerLink : IAsyncDisposable
     public void RetryNow()
     {
         _control?.RetryNow();
-        if (!IsConnected && _retryNow.CurrentCount == 0)
+        if (!IsConnected)
+        {
+            Probe();
+        }
+    }
+
+    /// <summary>The peer may have died. The next dial shows that, so it does not wait, even if the end of this connection is still to come.</summary>
+    public void Probe()
+    {
+        if (_retryNow.CurrentCount == 0)
         {
             _retryNow.Release();
         }
@@ -217,11 +229,13 @@ internal sealed class PeerLink : IAsyncDisposable
         TimeSpan delay = ReconnectDelay;
         while (!_stop.IsCancellationRequested)
         {
+            bool isDialing = true;
             try
             {
                 if (_addresses.CandidatesOf(Peer) is { Count: > 0 } candidates)
                 {
                     using PeerConnection connection = await DialAsync(candidates).ConfigureAwait(false);
+                    isDialing = false;
                     delay = ReconnectDelay;
                     Open(connection);
                     try
@@ -239,6 +253,11 @@ internal sealed class PeerLink : IAsyncDisposable
             catch (Exception exception)
 #pragma warning restore CA1031
             {
+                if (isDialing && IsRefusal(exception))
+                {
+                    _refused?.Invoke(Peer);
+                }
+
                 _dialer.Note(Peer, exception);
             }
 
@@ -254,6 +273,14 @@ internal sealed class PeerLink : IAsyncDisposable
             delay = delay * 2 < MaxReconnectDelay ? delay * 2 : MaxReconnectDelay;
         }
     }
+
+    /// <summary>No process listens. A proxy before it, or a process in its last moment, accepts the connection and closes it.</summary>
+    private static bool IsRefusal(Exception exception) => exception.GetBaseException() switch
+    {
+        SocketException socket => socket.SocketErrorCode
+            is SocketError.ConnectionRefused or SocketError.ConnectionReset or SocketError.Shutdown or SocketError.AddressNotAvailable,
+        var cause => cause is IOException and not PeerRefusedException,
+    };
 
     /// <summary>Connects to the first candidate at which the peer answers. When none does, throws what the first one did.</summary>
     private async Task<PeerConnection> DialAsync(List<DnsEndPoint> candidates)

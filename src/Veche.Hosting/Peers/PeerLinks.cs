@@ -14,7 +14,7 @@ namespace Veche.Hosting.Peers;
 /// </summary>
 internal sealed class PeerLinks(
     ReplicaHostOptions options, IPeerRoster roster, AddressBook<DnsEndPoint> addresses, PeerDialer dialer, ReplicaLoop loop, ReplicaMetrics metrics,
-    Func<bool> hasEntries)
+    Func<bool> hasEntries, Func<MemberId, bool> isConnectedFrom)
 {
     private readonly ConcurrentDictionary<MemberId, PeerLink> _links = [];
     private readonly HashSet<PeerLink> _unflushed = [];
@@ -62,7 +62,7 @@ internal sealed class PeerLinks(
         {
             if (!_links.ContainsKey(member) && !_isClosed)
             {
-                _links[member] = new PeerLink(member, dialer, addresses, metrics.OfPeer(member), lost => loop.Post(new ReplicaInput.Unreachable(lost)));
+                _links[member] = new PeerLink(member, dialer, addresses, metrics.OfPeer(member), OnLost, OnRefused);
             }
         }
     }
@@ -95,7 +95,7 @@ internal sealed class PeerLinks(
 
         if (link is not null && link.Write(message, static (buffer, sent) =>
         {
-            if (sent.Body is DurableNotice or HealthReport)
+            if (sent.Body is DurableNotice or FailoverNotice or HealthReport)
             {
                 NoticeFrame.Write(buffer, sent);
                 return;
@@ -139,6 +139,16 @@ internal sealed class PeerLinks(
         foreach (PeerLink link in links)
         {
             await link.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    private void OnLost(MemberId member) => loop.Post(new ReplicaInput.Unreachable(member));
+
+    private void OnRefused(MemberId member)
+    {
+        if (!isConnectedFrom(member))
+        {
+            loop.Post(new ReplicaInput.Disconnected(member));
         }
     }
 

@@ -53,6 +53,9 @@ internal sealed class PeerListener : IAsyncDisposable
     /// <summary>Told of each connection that was ended for that reason, and where it came from.</summary>
     public Action<string, OtherFoundersException>? OtherFounders { get; init; }
 
+    /// <summary>Called when a member's connection has ended, after its last message was delivered.</summary>
+    public Action<MemberId>? Disconnected { get; init; }
+
     /// <summary>What this member tells a leader that wants to add it.</summary>
     public Func<Handshake, ReadOnlyMemory<byte>>? Introduce { get; init; }
 
@@ -290,12 +293,17 @@ internal sealed class PeerListener : IAsyncDisposable
         }
         finally
         {
+            Caller? ended;
             lock (_lock)
             {
-                _open.Remove(socket);
+                _open.Remove(socket, out ended);
             }
 
             socket.Dispose();
+            if (ended is { HasDelivered: true })
+            {
+                Disconnected?.Invoke(ended.Id);
+            }
         }
     }
 
@@ -349,6 +357,15 @@ internal sealed class PeerListener : IAsyncDisposable
         }
 
         return (stream, handshake);
+    }
+
+    /// <summary>Whether a connection is open on which this member sends messages.</summary>
+    public bool IsConnectedFrom(MemberId member)
+    {
+        lock (_lock)
+        {
+            return _open.Values.Any(caller => caller.Id == member && caller.HasDelivered);
+        }
     }
 
     private bool IsCutOff(MemberId member) => _receiver is null ? !member.IsNone : _options.Hears?.Invoke(member) == false;
@@ -441,6 +458,7 @@ internal sealed class PeerListener : IAsyncDisposable
 
             if (batch.Count > 0)
             {
+                caller.HasDelivered = true;
                 receiver.Deliver(batch);
                 batch.Clear();
             }
@@ -466,6 +484,9 @@ internal sealed class PeerListener : IAsyncDisposable
         public ulong Incarnation { get; init; }
 
         public long Received { get; set; }
+
+        /// <summary>It has brought something for the replica.</summary>
+        public bool HasDelivered { get; set; }
     }
 }
 

@@ -49,6 +49,24 @@ internal struct OwnState(ulong seed, long nowNs)
     /// <summary>See <see cref="RaftCore.KeepsToPlainRaft"/>.</summary>
     public bool KeepsToPlainRaft;
 
+    /// <summary>See <see cref="RaftCore.HasMemberWithoutFailover"/>.</summary>
+    public bool HasMemberWithoutFailover;
+
+    /// <summary>See <see cref="RaftCore.FailoverTerm"/>.</summary>
+    public long FailoverTerm;
+
+    /// <summary>A term whose leader has said that it never reads by lease; 0 for none.</summary>
+    public long LeaselessTerm;
+
+    /// <summary>Until then a leader's lease may rest on this member, whatever its own settings.</summary>
+    public long PromisedUntilNs = long.MinValue;
+
+    /// <summary>The leader whose loss began an ordered pre-vote here, until there is a leader again.</summary>
+    public MemberId LostLeader;
+
+    /// <summary>When a leader repeats its <see cref="FailoverNotice"/>.</summary>
+    public long NoticeDueNs;
+
     /// <summary>Ticks in a row that came late.</summary>
     public int LateTicks;
 

@@ -40,7 +40,12 @@ public sealed partial class RaftCore
 
     private void BeginElection()
     {
-        if (_options.PreVote)
+        if (FollowsFailoverLeader)
+        {
+            _own.LostLeader = Leader;
+            AskInOrder(OrderedRoundDeadline());
+        }
+        else if (_options.PreVote)
         {
             AskBeforehand();
         }
@@ -51,9 +56,10 @@ public sealed partial class RaftCore
     }
 
     /// <summary>thesis §9.6: a member that cannot win must not raise the term, or it would depose a leader that the others still hear.</summary>
-    private void AskBeforehand()
+    private void AskBeforehand() => AskBeforehand(new CandidateState(Role.PreCandidate, NextElectionDeadline()));
+
+    private void AskBeforehand(CandidateState candidate)
     {
-        var candidate = new CandidateState(Role.PreCandidate, NextElectionDeadline());
         Enter(candidate);
         candidate.Granted.Add(Id);
         foreach (MemberId member in Configuration.AllMembers)
@@ -90,6 +96,11 @@ public sealed partial class RaftCore
             return;
         }
 
+        if (request.PreVote && IsInOrderedRound && Precedes(request))
+        {
+            return;
+        }
+
         // Raft §5.2: one vote a term, first come first served. A pre-vote is only about a later term and promises nothing.
         bool free = request.PreVote
             ? request.Term > Term || (_own.Vote.IsNone && Leader.IsNone) || _own.Vote == request.From
@@ -105,6 +116,10 @@ public sealed partial class RaftCore
         if (request.PreVote)
         {
             Send(new VoteReply(Id, request.From, granted ? request.Term : Term, granted, PreVote: true));
+            if (granted && request.Term > Term)
+            {
+                GiveWay();
+            }
         }
         else if (granted)
         {
@@ -164,6 +179,10 @@ public sealed partial class RaftCore
             BecomeFollower(Term, MemberId.None);
             ((FollowerState)_state).ElectionDeadlineNs = NextElectionDeadline();
         }
+        else if (IsSplit(candidate))
+        {
+            AskInOrder(OrderedRoundDeadline());
+        }
     }
 
     private void OnTimeoutNow()
@@ -205,7 +224,9 @@ public sealed partial class RaftCore
         _own.TimeoutsSatOut = 0;
         _own.TimeoutsUnled = 0;
         _own.VotedNs = null;
-        ((FollowerState)_state).ElectionDeadlineNs = NextElectionDeadline();
+        _own.LostLeader = MemberId.None;
+        PromiseLease();
+        ((FollowerState)_state).ElectionDeadlineNs = SilentLeaderDeadline();
     }
 
     private void BecomeLeader()
@@ -227,6 +248,7 @@ public sealed partial class RaftCore
         // Raft §8: an empty entry of its own term, because only that lets it commit what its predecessors left.
         AppendToLog(Term, EntryKind.NoOp, ReadOnlyMemory<byte>.Empty, null);
         Replicate(leader);
+        EndFailover(leader);
         BringUpToDate(leader);
     }
 

@@ -41,6 +41,9 @@ public sealed partial class RaftCore
         writer.Number((long)Role);
         writer.Number(_own.LostThroughTerm ?? -1);
         writer.Flag(HeardLeaderLately);
+        writer.Flag(Term > 0 && FailoverTerm == Term);
+        writer.Flag(OwesLease);
+        writer.Member(_own.LostLeader);
         writer.Member(_own.WaitsForUs);
         writer.Number(Math.Min(_own.TimeoutsUnled, TimeoutsBeforeAsking));
         writer.Number(Math.Max(0, _own.HardStateWrite - _ledger.LastPersisted));

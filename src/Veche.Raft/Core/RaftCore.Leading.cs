@@ -38,6 +38,7 @@ public sealed partial class RaftCore
             return;
         }
 
+        RepeatFirstProbes(leader);
         _out.FirstProposedIndex = LastPosition.Index + 1;
         for (int i = 0; i < commands.Count; i++)
         {
@@ -110,6 +111,7 @@ public sealed partial class RaftCore
             || (follower.State == ReplicationState.Snapshot && follower.Match >= _trail.Base.Index))
         {
             follower.Replicate();
+            SendFailoverNotice(follower);
         }
 
         AdvanceCommit(leader);
@@ -297,6 +299,7 @@ public sealed partial class RaftCore
             Send(new Heartbeat(Id, follower.Member, Term, commit, round) { Copied = CopiedFor(commit) });
         }
 
+        AnnounceFailover(leader);
         ConfirmReads(leader);
     }
 

@@ -53,7 +53,7 @@ public sealed partial class RaftCore
                 // It carries the term that was asked about, which nobody is in yet.
                 return true;
 
-            case DurableNotice:
+            case DurableNotice or FailoverNotice:
                 // This member has no entry of that term.
                 return false;
 
@@ -77,8 +77,9 @@ public sealed partial class RaftCore
 
     /// <summary>A lease may rest on this member's not voting, whatever it has heard of later terms since.</summary>
     private bool OwesLease =>
-        _options.LeaseClockDriftBoundMs is not null
-        && (_own.NowNs < _startedNs + ElectionTimeoutNs || _own.NowNs < _own.HeardLeaderNs + ElectionTimeoutNs);
+        _own.NowNs < _own.PromisedUntilNs
+        || (_options.LeaseClockDriftBoundMs is not null
+            && (_own.NowNs < _startedNs + ElectionTimeoutNs || _own.NowNs < _own.HeardLeaderNs + ElectionTimeoutNs));
 
     private void AnswerEarlierTerm(Message message)
     {
@@ -134,6 +135,9 @@ public sealed partial class RaftCore
                 break;
             case DurableNotice notice:
                 OnDurableNotice(notice);
+                break;
+            case FailoverNotice notice:
+                OnFailoverNotice(notice);
                 break;
             case VoteRequest request:
                 OnVoteRequest(request);

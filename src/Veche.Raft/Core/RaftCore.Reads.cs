@@ -90,7 +90,8 @@ public sealed partial class RaftCore
         long round = Configuration.QuorumIndex(_ackedRoundOf);
         if (leader.Reads.Confirmed(round) is { } sentNs)
         {
-            leader.ConfirmedAtNs = sentNs;
+            bool needsDurableTerm = _options is { FastFailover: true, LeaseClockDriftBoundMs: not null };
+            leader.ConfirmedAtNs = needsDurableTerm && !IsPromisedDurably(round) ? leader.ConfirmedAtNs : sentNs;
             leader.ShortestRoundNs = Math.Min(leader.ShortestRoundNs ?? long.MaxValue, _own.NowNs - sentNs);
         }
 

@@ -63,6 +63,11 @@ public sealed partial class RaftCore
         // There is nobody to hear from, and nobody else to ask: it need not wait, unless a lease may rest on its doing so.
         bool isAlone = Configuration.Voters.Count == 1 && Configuration.HasElectionQuorum(member => member == Id) && options.LeaseClockDriftBoundMs is null;
         _state = new FollowerState(MemberId.None, isAlone ? nowNs : NextElectionDeadline());
+        if (!isAlone && LastPosition.Index > 0)
+        {
+            PromiseLease();
+        }
+
         _matchOf = member => member == Id ? _ledger.PersistedIndex : (_state as LeaderState)?.Find(member)?.Match ?? 0;
         _ackedRoundOf = member => _state is not LeaderState leader ? 0 : member == Id ? leader.Reads.LastRound : leader.Find(member)?.AckedRound ?? 0;
         _isSelf = member => member == Id;
@@ -213,7 +218,7 @@ public sealed partial class RaftCore
                 break;
             case RaftInput.Campaign:
                 // Where there are leases, who has confirmed one has promised not to campaign before it ends.
-                if (Role != Role.Leader && MayCampaign && !IsStateIll && (_options.LeaseClockDriftBoundMs is null || !RefusesElections))
+                if (Role != Role.Leader && MayCampaign && !IsStateIll && !OwesLease)
                 {
                     BeginElection();
                 }
@@ -244,6 +249,9 @@ public sealed partial class RaftCore
             case RaftInput.Unreachable unreachable:
                 OnUnreachable(unreachable.Member);
                 break;
+            case RaftInput.Disconnected disconnected:
+                OnDisconnected(disconnected.Member);
+                break;
             default:
                 throw new ArgumentException($"Unknown input {input.GetType().Name}.", nameof(input));
         }
@@ -265,6 +273,9 @@ public sealed partial class RaftCore
             case CandidateState candidate when _own.NowNs >= candidate.ElectionDeadlineNs:
                 OnElectionTimeout();
                 break;
+            case CandidateState candidate when _own.NowNs >= candidate.AskAgainNs:
+                AskInOrder(candidate.ElectionDeadlineNs);
+                break;
             case LeaderState leader:
                 OnLeaderTick(leader);
                 break;
@@ -274,7 +285,7 @@ public sealed partial class RaftCore
     private long NextDeadline() => _state switch
     {
         FollowerState follower => follower.ElectionDeadlineNs,
-        CandidateState candidate => candidate.ElectionDeadlineNs,
+        CandidateState candidate => Math.Min(candidate.ElectionDeadlineNs, candidate.AskAgainNs ?? long.MaxValue),
         LeaderState leader => Math.Min(
             leader.HeartbeatDeadlineNs,
             Math.Min(leader.QuorumCheckDeadlineNs, leader.TransferTarget.IsNone ? long.MaxValue : leader.TransferDeadlineNs)),

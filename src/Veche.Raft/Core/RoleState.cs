@@ -49,13 +49,16 @@ internal sealed class CandidateState(Role role, long electionDeadlineNs) : RoleS
 {
     public long ElectionDeadlineNs { get; set; } = electionDeadlineNs;
 
+    /// <summary>Null except in the first pre-vote after a leader was lost.</summary>
+    public long? AskAgainNs { get; init; }
+
     public HashSet<MemberId> Granted { get; } = [];
 
     public HashSet<MemberId> Denied { get; } = [];
 
     public override RoleState Fork(RaftOptions options)
     {
-        var copy = new CandidateState(Role, ElectionDeadlineNs);
+        var copy = new CandidateState(Role, ElectionDeadlineNs) { AskAgainNs = AskAgainNs };
         copy.Granted.UnionWith(Granted);
         copy.Denied.UnionWith(Denied);
         return copy;
@@ -63,6 +66,7 @@ internal sealed class CandidateState(Role role, long electionDeadlineNs) : RoleS
 
     public override void Describe(StateWriter writer)
     {
+        writer.Flag(AskAgainNs is not null);
         writer.Members(Granted);
         writer.Members(Denied);
     }

@@ -28,7 +28,7 @@ public sealed partial class Replica
     {
         AppendRequest append => append.Term < _core.Term || AdmitsLeader(message, append.Term),
         Heartbeat heartbeat => heartbeat.Term < _core.Term || (AdmitsLeader(message, heartbeat.Term) && HasAcknowledgedEntries(heartbeat, output)),
-        DurableNotice => message.From == _core.Leader && message.From != ForkedLeader,
+        DurableNotice or FailoverNotice => message.From == _core.Leader && message.From != ForkedLeader,
 
         // Raft itself refuses a candidate that is behind.
         VoteRequest request => request.Last.CompareTo(_core.LastPosition) < 0 || !IsForked(message.Lineage),

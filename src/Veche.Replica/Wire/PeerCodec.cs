@@ -45,6 +45,7 @@ public static class PeerCodec
         // Only sent in a frame that earlier releases ignore.
         DurableNotice = 60,
         HealthReport = 61,
+        FailoverNotice = 62,
     }
 
     /// <summary>Writes a message.</summary>
@@ -104,6 +105,10 @@ public static class PeerCodec
             case DurableNotice notice:
                 Begin(writer, Kind.DurableNotice, notice.Term);
                 writer.Int64(notice.Index);
+                break;
+            case FailoverNotice notice:
+                Begin(writer, Kind.FailoverNotice, notice.Term);
+                writer.Flag(notice.ReadsByLease);
                 break;
             case VoteRequest request:
                 Begin(writer, Kind.VoteRequest, request.Term);
@@ -232,6 +237,7 @@ public static class PeerCodec
                 IsIll = reader.Remaining > 0 && (reader.Flag() ? true : throw new InvalidDataException("a flag that would not have been written"))
             },
             Kind.DurableNotice => new DurableNotice(from, to, term, reader.Natural()),
+            Kind.FailoverNotice => new FailoverNotice(from, to, term, reader.Flag()),
             Kind.VoteRequest => new VoteRequest(from, to, term, reader.Position(), reader.Flag(), reader.Flag()),
             Kind.VoteReply => new VoteReply(from, to, term, reader.Flag(), reader.Flag()),
             Kind.TimeoutNow => new TimeoutNow(from, to, term),

@@ -23,6 +23,9 @@ internal sealed class GrayScenario : Scenario
     /// <summary>A call may take so many of the healthy members' round trips and syncs, and an election timeout.</summary>
     private const int MaxSteps = 10;
 
+    /// <summary>The same across a failover: the first attempt, the election and the second attempt.</summary>
+    private const int FailoverSteps = 20;
+
     private readonly SimulatedCluster _cluster;
     private readonly CallJudge _calls;
 
@@ -66,6 +69,7 @@ internal sealed class GrayScenario : Scenario
             RequestTimeoutMs = 7000,
             StallBoundMs = 4000,
             MonitorsHealth = true,
+            FastFailover = true,
             FollowerCommitRoundTripMs = 5,
             LeaseClockDriftBoundMs = random.Chance(0.3) ? 100 : null,
         },
@@ -93,13 +97,22 @@ internal sealed class GrayScenario : Scenario
             Pass(Second);
         }
 
-        switch (Random.Below(10))
+        switch (Random.Below(14))
         {
             case 0:
                 ChangeLeaders();
                 break;
             case 1 or 2:
                 SlowAllDown();
+                break;
+            case 10 or 11:
+                LoseLeader();
+                break;
+            case 12:
+                MisleadMinority();
+                break;
+            case 13:
+                LosePacketsEverywhere();
                 break;
             default:
                 SickenMinority();
@@ -153,6 +166,65 @@ internal sealed class GrayScenario : Scenario
         Leases.Hold(Random.Pick(Healthy), ttlSeconds: 5 + (MaxSteps * stepNs / Second));
         Pass((Plan.FaultsMs * 1_000_000L) + (MaxSteps * stepNs));
         if (Term != term)
+        {
+            throw Violated("the leadership wanders among members that are slow alike", $"from term {term} to {Term}");
+        }
+    }
+
+    /// <summary>No call at another member fails, not even one that the leader had.</summary>
+    private void LoseLeader()
+    {
+        GrayMember leader = Healthy.Find(static member => member.Host.Leads)!;
+        Healthy.Remove(leader);
+        leader.IsInterrupted = true;
+        bool isKilled = Random.Chance(0.6);
+        Faults.Add(isKilled ? "the leader is killed" : "the leader is frozen");
+        Count("leaders lost under load");
+        Pass(2 * Second);
+        Healthy.ForEach(member => Leases.Hold(member, ttlSeconds: 3));
+        _calls.IntervalNs = 5_000_000;
+        _calls.BoundNs = (FailoverSteps * StepNs) + (Second / 10) + (isKilled && Plan.Member.LeaseClockDriftBoundMs is null ? 0 : Second);
+        _calls.Begin();
+        Later(Random.Below(Second / 2), isKilled ? leader.Host.Kill : leader.Host.Pause);
+        Pass(Second);
+        _calls.IntervalNs = 100_000_000;
+        Pass(5 * Second);
+    }
+
+    /// <summary>The followers take turns in being cut from the leader by a firewall, so a quorum always hears it.</summary>
+    private void MisleadMinority()
+    {
+        MemberHost leader = _cluster.Leader!;
+        long term = Term;
+        Faults.Add("flapping links");
+        Pass(2 * Second);
+        for (int turn = 0; turn < 20; turn++)
+        {
+            List<MemberHost> misled = Hosts.FindAll(host => host != leader);
+            Random.Shuffle(misled);
+            misled[..((Hosts.Count - 1) / 2)].ForEach(host => Delivery.Reject(leader, host));
+            Pass(Random.Between(Second / 5, Second / 2));
+        }
+
+        if (Term != term)
+        {
+            throw Violated("a leader that a quorum hears was deposed", $"from term {term} to {Term}");
+        }
+    }
+
+    /// <summary>The first losses may happen to be the leader's, and a long stall may cost it its quorum. No member is better in the long run.</summary>
+    private void LosePacketsEverywhere()
+    {
+        double loss = Random.Between(5, 50) / 1000.0;
+        Faults.Add($"all links lose {loss:P1}");
+        Members.ForEach(from => Members.ForEach(to => Network.Between(from.Number, to.Number).PacketLoss = loss));
+        _calls.IntervalNs = Second / 2;
+        _calls.Begin();
+        Pass(SettleNs);
+        long term = Term;
+        Pass(30 * Second);
+        Count("elections while all links lose packets", Term - term);
+        if (Term > term + 2)
         {
             throw Violated("the leadership wanders among members that are slow alike", $"from term {term} to {Term}");
         }

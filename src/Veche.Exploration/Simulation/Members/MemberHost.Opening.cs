@@ -11,6 +11,9 @@ namespace Veche.Simulation.Members;
 /// <summary>Opens the member that the disk holds, and closes it.</summary>
 internal sealed partial class MemberHost
 {
+    private const int LevelBeforeFailover = 6;
+
+    private int _level;
     private WriteAheadLog? _log;
     private SnapshotStore? _snapshots;
     private IStateMachine? _state;
@@ -151,7 +154,8 @@ internal sealed partial class MemberHost
         // Under a supervisor, the directory may have run on another machine before.
         long epoch = Supervisor is null ? (long)Incarnation << 40 : _world.NowNs << 20;
         Requests.Begin(epoch);
-        ReplicaOptions options = Options();
+        ReplicaOptions options = Options(isOdd: Plan.OddProcesses > 0 && Random.Chance(Plan.OddProcesses));
+        _level = options.Raft.FastFailover ? Veche.Replica.Replica.FeatureLevel : LevelBeforeFailover;
         LogPosition applied = Application.AwaitsState ? start.Base.Position : _state!.Applied;
         _savedThrough = Application.SavedIndex ?? applied.Index;
         Replica = new Veche.Replica.Replica(options, start, applied, epoch, LocalNow);
@@ -167,7 +171,7 @@ internal sealed partial class MemberHost
         Application.Started();
     }
 
-    private ReplicaOptions Options() => new()
+    private ReplicaOptions Options(bool isOdd) => new()
     {
         Raft = new RaftOptions
         {
@@ -176,7 +180,8 @@ internal sealed partial class MemberHost
             Seed = Random.Next(),
             ElectionTimeoutMs = Plan.ElectionTimeoutMs,
             HeartbeatIntervalMs = Plan.HeartbeatIntervalMs,
-            LeaseClockDriftBoundMs = Plan.LeaseClockDriftBoundMs,
+            LeaseClockDriftBoundMs = isOdd ? null : Plan.LeaseClockDriftBoundMs,
+            FastFailover = Plan.FastFailover && !(isOdd && Plan.LeaseClockDriftBoundMs is null),
             MaxEntriesPerAppend = Plan.MaxEntriesPerAppend,
             ProbeWithoutEntries = Plan.ProbeWithoutEntries,
             StallBoundMs = Plan.StallBoundMs,

@@ -37,6 +37,19 @@ internal sealed partial class MemberHost
             Requests.TakeRead(read)?.Invoke();
         }
 
+        foreach (LostSubmission lost in _output.Lost)
+        {
+            _world.Count(lost.RetryFromTerm is null ? "commands whose outcome is unknown" : "lost commands proposed again");
+            if (lost.RetryFromTerm is null)
+            {
+                After(0, () => Requests.Take(lost.Sequence)?.Then?.Invoke(null));
+            }
+            else if (Requests.Find(lost.Sequence) is { } waiter)
+            {
+                Requests.SubmitNext(waiter.Submission);
+            }
+        }
+
         foreach (RefusedSubmission refused in _output.Refused)
         {
             if (Requests.Find(refused.Sequence) is not { } waiter)

@@ -55,11 +55,11 @@ internal sealed partial class MemberHost
     }
 
     /// <summary>A real member learns the sender's level when that connects, before its first message.</summary>
-    private void Receive(ReplicaInput.Received received)
+    private void Receive(ReplicaInput.Received received, MemberHost sender)
     {
         if (Plan.FollowerCommitRoundTripMs is not null && Replica?.HasHeardLevelOf(received.Message.From) == false)
         {
-            Step(new ReplicaInput.LevelHeard(received.Message.From, Veche.Replica.Replica.FeatureLevel));
+            Step(new ReplicaInput.LevelHeard(received.Message.From, sender._level));
         }
 
         Step(received);

@@ -113,7 +113,7 @@ internal sealed partial class MemberHost
             case EventKind.Deliver:
                 if (!_world.Hosts[(int)next.Number]._isTakenAway)
                 {
-                    Receive((ReplicaInput.Received)next.Payload!);
+                    Receive((ReplicaInput.Received)next.Payload!, _world.Hosts[(int)next.Number]);
                 }
 
                 break;
@@ -173,6 +173,7 @@ internal sealed partial class MemberHost
         CloseParts();
         Disk.ProcessEnded();
         State = MemberState.Down;
+        _world.Hosts.ForEach(peer => _world.Delivery.Disconnect(this, peer));
         _world.Note(Number, "is killed", TraceKind.Stop, TraceRole.Down, FaultKind.Kill);
     }
 

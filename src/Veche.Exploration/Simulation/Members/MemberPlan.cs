@@ -43,6 +43,12 @@ public sealed record MemberPlan
     /// <summary>Members compare their health. False for members of earlier releases.</summary>
     internal bool MonitorsHealth { get; init; }
 
+    /// <summary>See <see cref="Raft.RaftOptions.FastFailover"/>. False for members of earlier releases.</summary>
+    internal bool FastFailover { get; init; }
+
+    /// <summary>The share of processes that start without lease reads or, in a world that has none, without <see cref="FastFailover"/>.</summary>
+    internal double OddProcesses { get; init; }
+
     /// <summary>Bytes of recent entries kept in memory.</summary>
     public long EntryCacheBytes { get; init; } = 1 << 20;
 

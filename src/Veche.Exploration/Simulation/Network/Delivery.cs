@@ -26,6 +26,11 @@ internal sealed class Delivery(SimulatedWorld world)
                 Break(from, message.To);
             }
 
+            if (to.Plan.FastFailover && world.Network.Between(from.Number, to.Number).Blocks > 0 && world.Random.Chance(0.2))
+            {
+                Reject(from, to);
+            }
+
             return;
         }
 
@@ -41,6 +46,23 @@ internal sealed class Delivery(SimulatedWorld world)
             world.Network.Between(from.Number, to.Number).InFlight++;
             world.Queue.Add(again, EventKind.Deliver, to.Number, ProcessOf(to), from.Number, received);
         }
+    }
+
+    /// <summary>A process has ended. The peer sees its connections close, dials it, and is refused.</summary>
+    public void Disconnect(MemberHost ended, MemberHost peer)
+    {
+        if (peer != ended && peer.Plan.FastFailover && world.Network.Arrival(ended.Number, peer.Number, world.NowNs) is { } closedNs)
+        {
+            var hint = new ReplicaInput.Disconnected(ended.Id);
+            peer.After(3 * (closedNs - world.NowNs), () => peer.Step(hint));
+        }
+    }
+
+    /// <summary>A firewall makes it look the same, although the process runs.</summary>
+    public void Reject(MemberHost running, MemberHost peer)
+    {
+        world.Count("false hints of a member's end");
+        peer.After(0, () => peer.Step(new ReplicaInput.Disconnected(running.Id)));
     }
 
     public void SendSnapshot(MemberHost from, MemberHost to, SnapshotSend send, SnapshotPoint point, byte[] content)

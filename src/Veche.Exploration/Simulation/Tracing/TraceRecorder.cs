@@ -106,6 +106,7 @@ public sealed class TraceRecorder(int maxDetails = 0)
             Described(TraceMessage.Append, rejected.Term, $"rejected after {rejected.RejectedIndex}, hint {rejected.Hint}", rejected.RejectedIndex),
         Heartbeat heartbeat =>
             Described(TraceMessage.Heartbeat, heartbeat.Term, $"heartbeat {heartbeat.Round}, commit {heartbeat.Commit}", 0, heartbeat.Commit),
+        FailoverNotice notice => Described(TraceMessage.Heartbeat, notice.Term, notice.ReadsByLease ? "reads by lease" : "needs no lease", 0),
         DurableNotice notice => Described(TraceMessage.Heartbeat, notice.Term, $"durable through {notice.Index}", notice.Index),
         Veche.Replica.Health.HealthReport report =>
             Described(TraceMessage.Heartbeat, 0, $"health: sync {report.DiskNs / 1_000_000} ms, round trip {report.RoundTripNs / 1_000_000} ms"),

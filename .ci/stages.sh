@@ -290,6 +290,9 @@ stage_gray() { check_sum "gray failures" eng/check-gray --binary "$native" --log
 stage memory root "native-build etcd-tools" "a member and its standby in 256 MiB each: large reads, a deletion of everything, and a kill"
 stage_memory() { check_sum "bounded memory" eng/check-memory --binary "$native" --logs "$results/memory"; }
 
+stage crowds root "native-build" "generated crowds of clients against members with little memory"
+stage_crowds() { check_sum "crowds" eng/check-crowds --binary "$native" --logs "$results/crowds"; }
+
 stage drill root "native-build etcd-tools" "veche drill finds what weak concerns lose, and nothing with the defaults, on Veche and etcd"
 stage_drill() { check_sum "drills" eng/check-drill --binary "$native" --logs "$results/drill"; }
 

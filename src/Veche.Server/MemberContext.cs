@@ -4,6 +4,7 @@ using Veche.Server.Accounts;
 using Veche.Server.Archiving;
 using Veche.Server.Http;
 using Veche.Server.Integrity;
+using Veche.Server.Limits;
 using Veche.Server.Options;
 using Veche.Server.Standby;
 using Veche.Server.Tls;
@@ -54,6 +55,12 @@ internal sealed class MemberContext(ServerOptions options, ClusterIdentity ident
         < 0 => long.MaxValue,
         long bytes => bytes,
     };
+
+    public MemoryBudget Budget { get; } = MemoryBudget.Of(options);
+
+    public WriteMemory WriteMemory { get; } = new(MemoryBudget.Of(options).WriteBytes, options);
+
+    public StateMemory StateMemory { get; } = new(MemoryBudget.Of(options), store);
 
     public Meters Meters { get; } = new();
 

@@ -178,11 +178,11 @@ public sealed partial class KeyValueStore
     }
 
     /// <summary>
-    /// The bytes of memory that the answer to a transaction or a deletion would take if it were applied now; 0 for one that the caller may not make;
-    /// null when they are more than <paramref name="memoryBytes"/>.
+    /// The bytes of memory that the answer to a write would take if it were applied now; 0 for one that the caller may not make;
+    /// null when they are more than <paramref name="memoryBytes"/>. With <paramref name="countsBothBranches"/>, whichever way its comparisons go.
     /// </summary>
     /// <exception cref="StoreException">They are more than <see cref="StoreOptions.MaxAnswerBytes"/>.</exception>
-    internal long? EstimateAnswerBytes(Command command, long memoryBytes = long.MaxValue)
+    internal long? EstimateAnswerBytes(Command command, long memoryBytes = long.MaxValue, bool countsBothBranches = false)
     {
         using OpenState state = OpenReading();
         if ((CheckRecent(state.Auth, command.Caller) ?? RequestPermissions.Check(state.Auth, command, static (_, _) => [])) is not null)
@@ -199,7 +199,15 @@ public sealed partial class KeyValueStore
         CommittedKeyValues source = state.KeyValues();
         var budget = new AnswerBudget(Math.Min(memoryBytes, MaxAnswerBytes)) { OnlyMeasures = true };
         var estimate = new AnswerEstimate(source, budget);
-        if (command.Txn is { } transaction)
+        if (command.Put is { } put)
+        {
+            estimate.Add(put);
+        }
+        else if (countsBothBranches && command.Txn is not null)
+        {
+            estimate.AddBothBranches(command.Txn);
+        }
+        else if (command.Txn is { } transaction)
         {
             estimate.Add(Transaction.Choose(transaction, source));
         }

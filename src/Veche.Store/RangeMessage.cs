@@ -57,6 +57,9 @@ public sealed class RangeMessage : IAnswerMessage
     /// <summary>Called once, when the message is disposed. Default: none.</summary>
     internal Action? Ended { get; set; }
 
+    /// <summary>The largest key-value that <see cref="Measure"/> has found. It is in memory whole, whatever <see cref="MaxBeginningBytes"/> is.</summary>
+    internal int MaxKeyValueBytes { get; private set; }
+
     /// <summary>The next <see cref="WriteNext"/> needs nothing from the store.</summary>
     internal bool NextPieceIsRead => _window.Length > 0 || _keysWritten == _keys;
 
@@ -77,6 +80,7 @@ public sealed class RangeMessage : IAnswerMessage
             }
 
             _keys++;
+            MaxKeyValueBytes = Math.Max(MaxKeyValueBytes, ValueReference.FullLength(record));
             bytes += FieldLength(ValueReference.FullLength(record));
             if (_keys == limit)
             {
@@ -283,7 +287,7 @@ public sealed class RangeMessage : IAnswerMessage
             if (_buffer.Length - _used < Math.Max(1, sizeHint))
             {
                 Complete();
-                _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(NextBufferBytes, sizeHint));
+                _buffer = Rent(Math.Max(NextBufferBytes, sizeHint));
             }
 
             return _buffer.AsMemory(_used);
@@ -317,7 +321,7 @@ public sealed class RangeMessage : IAnswerMessage
                 if (_written == next.Length)
                 {
                     _written = 0;
-                    ArrayPool<byte>.Shared.Return(_full.Dequeue().Buffer);
+                    Return(_full.Dequeue().Buffer);
                 }
             }
 
@@ -329,7 +333,18 @@ public sealed class RangeMessage : IAnswerMessage
             Complete();
             while (_full.TryDequeue(out (byte[] Buffer, int Length) next))
             {
-                ArrayPool<byte>.Shared.Return(next.Buffer);
+                Return(next.Buffer);
+            }
+        }
+
+        /// <summary>The pool would keep the buffers of the largest values by the dozen.</summary>
+        private static byte[] Rent(int bytes) => bytes <= LargeBufferBytes ? ArrayPool<byte>.Shared.Rent(bytes) : GC.AllocateUninitializedArray<byte>(bytes);
+
+        private static void Return(byte[] buffer)
+        {
+            if (buffer.Length <= LargeBufferBytes)
+            {
+                ArrayPool<byte>.Shared.Return(buffer);
             }
         }
     }

@@ -5,6 +5,9 @@ internal readonly struct AdmissionTicket(WriteAdmission admission, ClientShare c
 {
     private readonly WriteAdmission? _admission = admission;
 
+    /// <summary>The size of its command.</summary>
+    public long Bytes => bytes;
+
     /// <summary>The write has ended.</summary>
     /// <param name="isCompleted">It was answered.</param>
     public void End(bool isCompleted) => _admission?.Leave(client, bytes, isCompleted, beganMs, Environment.TickCount64);

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Veche.Hosting;
+using Veche.Server.Limits;
 using Veche.Server.Options;
 
 namespace Veche.Server.Http;
@@ -18,9 +19,6 @@ internal static class ClientSockets
 
     private const int GoneAfterMs = 40_000;
 
-    /// <summary>What is read from a socket ahead of the parser. No connection is charged for it.</summary>
-    private const int MaxUnparsedBytes = 128 << 10;
-
     /// <summary>Least time that Kestrel takes for its pings.</summary>
     private static readonly TimeSpan LeastPingTime = TimeSpan.FromSeconds(1);
 
@@ -32,7 +30,7 @@ internal static class ClientSockets
             // Kestrel would wake another thread for each read and each send. PacedInput and FrameSender do so only while other work waits.
             // All of it runs on the pool, never on the thread that watches the sockets.
             sockets.UnsafePreferInlineScheduling = true;
-            sockets.MaxReadBufferSize = MaxUnparsedBytes;
+            sockets.MaxReadBufferSize = MemoryBudget.Of(options).Clients.ReadAheadBytes;
         });
 
     /// <summary>Has the system watch over connections.</summary>

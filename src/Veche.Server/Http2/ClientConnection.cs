@@ -291,7 +291,7 @@ internal sealed class ClientConnection
             Abort("The client does not respond.");
         }
 
-        if (_memory.Waiters > 0)
+        if (_memory.Waiters > 0 || (_memory.IsFull && _memory.Member.Reservations.Waiters > 0))
         {
             _streams.ResetStalledWatches();
         }

@@ -82,6 +82,7 @@ internal sealed partial class ClientStreams
             }
 
             stream.HasResponseHeaders = true;
+            stream.Memory.IsStreaming = true;
             stream.IsResponseComplete = isLast;
             stream.HeadersSent?.TrySetResult();
             if (stream.HasQueued)
@@ -351,6 +352,12 @@ internal sealed partial class ClientStreams
         _connectionWindow -= bytes;
         stream.SendWindow -= bytes;
         stream.StalledSeconds = 0;
+        if (stream.HasQueued)
+        {
+            // A queued frame stays charged until all of it is sent.
+            _memory.Reading.Moved();
+        }
+
         ReturnToKestrel(stream, bytes);
     }
 
@@ -405,7 +412,7 @@ internal sealed partial class ClientStreams
     /// <summary>Charges the connection for what waits for a window or for the socket.</summary>
     private void UpdateCharge()
     {
-        long bytes = (_queuedBytes + _sender.UnsentBytes) / ChargeStepBytes * ChargeStepBytes;
+        long bytes = _queuedBytes + (_sender.UnsentBytes / ChargeStepBytes * ChargeStepBytes);
         if (bytes != _chargedBytes)
         {
             _memory.AddResponseBytes(bytes - _chargedBytes);

@@ -27,7 +27,7 @@ internal sealed partial class ClientStreams
     public ClientStreams(PipeWriter transport, ConnectionMemory memory)
     {
         _memory = memory;
-        _sender = new FrameSender(transport, _lock, OnSent);
+        _sender = new FrameSender(transport, _lock, OnSent, memory.Reading);
     }
 
     /// <summary>The connection to Kestrel; null until a call needs it.</summary>

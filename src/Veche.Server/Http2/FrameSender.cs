@@ -9,7 +9,8 @@ namespace Veche.Server.Http2;
 /// <param name="transport">The connection.</param>
 /// <param name="shared">The lock under which frames are written.</param>
 /// <param name="progressed">Called, under the lock, when <see cref="UnsentBytes"/> or <see cref="IsBehind"/> may have fallen.</param>
-internal sealed class FrameSender(PipeWriter transport, Lock shared, Action progressed) : IThreadPoolWorkItem
+/// <param name="reading">Moves whenever the transport has taken a piece of a long send.</param>
+internal sealed class FrameSender(PipeWriter transport, Lock shared, Action progressed, IdleClock reading) : IThreadPoolWorkItem
 {
     /// <summary>With more than this behind the send in progress, nothing should be made that can wait.</summary>
     private const int MaxWaitingBytes = 256 << 10;
@@ -100,15 +101,18 @@ internal sealed class FrameSender(PipeWriter transport, Lock shared, Action prog
         {
             try
             {
-                // In one buffer: the transport would cut it into blocks of 4 KiB, and pay for each.
-                if (!_isBroken)
+                // In large buffers, which the transport takes from the shared pool: it would cut the frames into blocks of 4 KiB, and pay for each.
+                for (int at = 0; at < length && !_isBroken; at += ResponseBuffers.MaxSharedBytes)
                 {
-                    frames.AsSpan(0, length).CopyTo(transport.GetSpan(length));
-                    transport.Advance(length);
+                    int bytes = Math.Min(length - at, ResponseBuffers.MaxSharedBytes);
+                    frames.AsSpan(at, bytes).CopyTo(transport.GetSpan(bytes));
+                    transport.Advance(bytes);
+                    _isBroken = (await transport.FlushAsync().ConfigureAwait(false)).IsCompleted;
+                    if (bytes < length)
+                    {
+                        reading.Moved();
+                    }
                 }
-
-                ResponseBuffers.Return(frames);
-                _isBroken = _isBroken || (await transport.FlushAsync().ConfigureAwait(false)).IsCompleted;
             }
 #pragma warning disable CA1031 // Each transport has its own exception for a client that is gone. The connection's reader finds out, and ends the connection.
             catch (Exception)
@@ -117,6 +121,7 @@ internal sealed class FrameSender(PipeWriter transport, Lock shared, Action prog
                 _isBroken = true;
             }
 
+            ResponseBuffers.Return(frames);
             if (_length > 0)
             {
                 // Others have written meanwhile. This thread may be the connection's reader, which must not send for them without end.

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
@@ -6,7 +7,7 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Veche.Server.Http2;
 
 /// <summary>Kestrel's end of the <see cref="FallbackConnection"/>. It has the addresses and features of the client's connection.</summary>
-internal sealed class InnerConnection : ConnectionContext, IConnectionHeartbeatFeature, IConnectionLifetimeNotificationFeature, IDisposable
+internal sealed class InnerConnection : ConnectionContext, IConnectionHeartbeatFeature, IConnectionLifetimeNotificationFeature, IMemoryPoolFeature, IDisposable
 {
     private readonly CancellationTokenSource _closed = new();
     private readonly Action _aborted;
@@ -28,6 +29,7 @@ internal sealed class InnerConnection : ConnectionContext, IConnectionHeartbeatF
         // Timeouts and graceful shutdown are the front's.
         Features.Set<IConnectionHeartbeatFeature>(this);
         Features.Set<IConnectionLifetimeNotificationFeature>(this);
+        Features.Set<IMemoryPoolFeature>(this);
     }
 
     public override IDuplexPipe Transport { get; set; }
@@ -43,6 +45,9 @@ internal sealed class InnerConnection : ConnectionContext, IConnectionHeartbeatF
         get => _closed.Token;
         set => throw new NotSupportedException("It ends with the client's connection.");
     }
+
+    /// <summary>The pool of the sockets would keep all the blocks of a burst of large requests, after they are parsed and no call is charged for them.</summary>
+    MemoryPool<byte> IMemoryPoolFeature.MemoryPool => MemoryPool<byte>.Shared;
 
     CancellationToken IConnectionLifetimeNotificationFeature.ConnectionClosedRequested { get; set; }
 

@@ -16,11 +16,14 @@ internal sealed class CallMemory(ConnectionMemory connection, int fixedBytes) : 
     /// <summary>The most that was buffered of the request. It is not released early: the parsed message takes as much.</summary>
     private long _requestBytes = FreeRequestBytes;
     private long _unconsumedBytes;
-    private long _stateBytes;
+    private long _unmeasuredBytes;
     private long _reservedBytes;
     private LargeResponses.Turn? _turn;
 
     public ConnectionMemory Connection => connection;
+
+    /// <summary>The call has sent responses, so a refusal would end what it has begun. Its requests may take the last of the memory.</summary>
+    public bool IsStreaming { get; set; }
 
     /// <summary>The memory of a call; null when it did not come over a client connection.</summary>
     public static CallMemory? Of(ServerCallContext context) =>
@@ -49,7 +52,7 @@ internal sealed class CallMemory(ConnectionMemory connection, int fixedBytes) : 
             return true;
         }
 
-        bool isHeld = connection.TryHold(bytes - _requestBytes);
+        bool isHeld = connection.TryHold(bytes - _requestBytes, IsStreaming ? 0 : bytes);
         if (isHeld)
         {
             _requestBytes = bytes;
@@ -65,23 +68,15 @@ internal sealed class CallMemory(ConnectionMemory connection, int fixedBytes) : 
     /// <summary>The handler has taken bytes of the request out of their buffer.</summary>
     public void Consume(long bytes) => Interlocked.Add(ref _unconsumedBytes, -bytes);
 
-    /// <summary>Charges what a streaming call keeps between messages. False when the call must end.</summary>
-    public bool TrySetStateBytes(long bytes)
+    /// <inheritdoc cref="ClientMemory.TryAddUnmeasured"/>
+    public bool TryAddUnmeasured(long bytes)
     {
-        if (bytes < _stateBytes)
-        {
-            connection.Release(_stateBytes - bytes);
-        }
-        else if (bytes > _stateBytes && !connection.TryHold(bytes - _stateBytes))
-        {
-            return false;
-        }
-
-        _stateBytes = bytes;
-        return true;
+        bool isAdded = connection.Member.TryAddUnmeasured(bytes);
+        _unmeasuredBytes += isAdded ? bytes : 0;
+        return isAdded;
     }
 
-    /// <summary>Charges a response. False when the client has too much to read already.</summary>
+    /// <summary>Charges a response. False when the client has too much to read already, or the member has no memory for it.</summary>
     public bool TryReserveResponse(long bytes)
     {
         bool isReserved = connection.TryReserve(bytes);
@@ -89,7 +84,7 @@ internal sealed class CallMemory(ConnectionMemory connection, int fixedBytes) : 
         return isReserved;
     }
 
-    /// <summary>Waits until the client has read enough, and charges a response that will be made.</summary>
+    /// <summary>Waits until the client has read enough and the member has the memory, and charges a response that will be made.</summary>
     /// <exception cref="OperationCanceledException">The call or the connection has ended.</exception>
     public async Task ReserveResponseAsync(long bytes, CancellationToken cancellationToken)
     {
@@ -105,7 +100,7 @@ internal sealed class CallMemory(ConnectionMemory connection, int fixedBytes) : 
     {
         long more = bytes - _reservedBytes;
         _reservedBytes = bytes;
-        connection.AddResponseBytes(more);
+        connection.AddReserved(more);
     }
 
     /// <summary>Runs a scan that may make a large whole response, in the member's turn for these. The turn lasts until the call ends or waits again.</summary>
@@ -136,13 +131,25 @@ internal sealed class CallMemory(ConnectionMemory connection, int fixedBytes) : 
     /// <summary>The large response has been sent.</summary>
     public void EndTurn() => _turn?.Dispose();
 
+    /// <summary>Gives back all that was set aside for a response.</summary>
+    public void EndResponse()
+    {
+        EndTurn();
+        SetResponseBytes(0);
+        if (_unmeasuredBytes > 0)
+        {
+            connection.Member.RemoveUnmeasured(_unmeasuredBytes);
+            _unmeasuredBytes = 0;
+        }
+    }
+
     /// <summary>Gives up a reference.</summary>
     public void Dispose()
     {
         if (Interlocked.Decrement(ref _references) == 0)
         {
-            EndTurn();
-            connection.EndCall(fixedBytes + _requestBytes - FreeRequestBytes + _stateBytes, _reservedBytes);
+            EndResponse();
+            connection.EndCall(fixedBytes + _requestBytes - FreeRequestBytes);
         }
     }
 }

@@ -19,6 +19,12 @@ internal sealed record ClientLimits(long MemberBytes, long ConnectionBytes)
     /// <summary>A response up to this size does not queue behind larger ones.</summary>
     public const int SmallResponseBytes = 16 << 10;
 
+    /// <summary>A request up to this size may take the last of the memory.</summary>
+    public const int SmallRequestBytes = 8 << 10;
+
+    /// <summary>Requests and responses above this size leave memory for those below it.</summary>
+    public const int LargeMessageBytes = 256 << 10;
+
     private const long MaxConnectionBytes = 256 << 20;
     private const long MaxUnreadBytes = 32 << 20;
     private const long MinParallelResponseBytes = 256 << 10;
@@ -28,6 +34,12 @@ internal sealed record ClientLimits(long MemberBytes, long ConnectionBytes)
 
     /// <summary>With this many bytes of unread responses on a connection, its reads and watches wait.</summary>
     public long UnreadBytes { get; } = Math.Min(ConnectionBytes / 2, MaxUnreadBytes);
+
+    /// <summary>With this many bytes of responses on all connections, the next ones wait.</summary>
+    public long ResponseBytes => MemberBytes / 2;
+
+    /// <summary>What is read from a socket ahead of the parser. No connection is charged for it.</summary>
+    public long ReadAheadBytes => Math.Clamp(MemberBytes / 4096, 32 << 10, 128 << 10);
 
     /// <summary>A range that cannot be sent as it is read is in memory twice, and once of those perhaps as Base64.</summary>
     public long MaxWholeResponseBytes => MemberBytes / 3;

@@ -9,7 +9,6 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Veche.Server.Direct;
 using Veche.Server.Http;
 using Veche.Server.Http2;
-using Veche.Server.Monitoring;
 
 namespace Veche.Server.Limits;
 
@@ -19,14 +18,8 @@ internal static class ClientLimitsMiddleware
     /// <summary>The accounts of a member, with their metrics.</summary>
     public static ClientMemory CreateMemory(MemberContext member, ServerLog log)
     {
-        MetricRegistry metrics = member.Meters.Registry;
-        var limits = ClientLimits.Of(member.Options, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
-        var memory = new ClientMemory(limits, new LimitReport(metrics, log), member.Clock.Time);
-        metrics.CreateGauge("veche_client_memory_limit_bytes", "Bytes that all client connections together may hold.").Set(memory.Limits.MemberBytes);
-        Gauge held = metrics.CreateGauge("veche_client_memory_bytes", "Bytes that client connections hold in calls, requests and unread responses.");
-        Gauge waiting = metrics.CreateGauge("veche_large_responses_waiting", "Calls that wait for their turn to make a large whole response.");
-        metrics.AddBeforeCollectCallback(() => held.Set(memory.Bytes));
-        metrics.AddBeforeCollectCallback(() => waiting.Set(memory.LargeResponses.Waiters));
+        var memory = new ClientMemory(member.Budget.Clients, new LimitReport(member.Meters.Registry, log), member.Clock.Time);
+        MemoryMetrics.Add(member, memory);
         return memory;
     }
 

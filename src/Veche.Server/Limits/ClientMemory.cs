@@ -2,23 +2,57 @@ using System.Net;
 
 namespace Veche.Server.Limits;
 
-/// <summary>The memory that all client connections of a member hold. When it is used up, the connection that holds the most is closed.</summary>
-internal sealed class ClientMemory(ClientLimits limits, LimitReport report, TimeProvider time)
+/// <summary>
+/// The memory that all client connections of a member hold. When it runs short, responses wait before they are made, and large requests are refused. A connection
+/// is closed only for memory that it really holds: a reservation never closes one.
+/// </summary>
+internal sealed class ClientMemory
 {
+    /// <summary>How long a client may read nothing while others wait for the memory of its responses.</summary>
+    public static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(2);
+
+    /// <summary>How long a client may complete no call while others are refused for the memory that it holds. Longer than a write may take.</summary>
+    public static readonly TimeSpan MaxHoldTime = TimeSpan.FromSeconds(30);
+
     private readonly Lock _lock = new();
     private readonly HashSet<ConnectionMemory> _connections = [];
-    private long _bytes;
+    private readonly TimeProvider _time;
+    private readonly ITimer _stallCheck;
+    private bool _isCheckDue;
+    private long _heldBytes;
 
-    public ClientLimits Limits => limits;
+    /// <summary>The part of <see cref="_heldBytes"/> that waits for clients to read it.</summary>
+    private long _unreadBytes;
+    private long _unmeasuredBytes;
 
-    public LimitReport Report => report;
+    public ClientMemory(ClientLimits limits, LimitReport report, TimeProvider time)
+    {
+        Limits = limits;
+        Report = report;
+        LargeResponses = new LargeResponses(time);
+        Reservations = new MemoryQueue((_, bytes) => HasRoomForResponse(bytes));
+        _time = time;
+        _stallCheck = time.CreateTimer(_ => CloseStalled(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
 
-    public LargeResponses LargeResponses { get; } = new(time);
+    public ClientLimits Limits { get; }
 
-    public long Bytes => Volatile.Read(ref _bytes);
+    public LimitReport Report { get; }
 
-    /// <summary>More than half is in use, so connections get their large responses one at a time.</summary>
-    public bool IsScarce => Bytes > limits.MemberBytes / 2;
+    public LargeResponses LargeResponses { get; }
+
+    /// <summary>The responses that handlers make, or hold until they are sent.</summary>
+    public MemoryQueue Reservations { get; }
+
+    public long Bytes => HeldBytes + Reservations.Bytes;
+
+    /// <summary>The part of <see cref="Bytes"/> that responses take, or that is reserved for them.</summary>
+    public long ResponseBytes => Volatile.Read(ref _unreadBytes) + Reservations.Bytes;
+
+    /// <summary>Calls wait, or more than half is in use. Connections then get their large responses one at a time.</summary>
+    public bool IsScarce => Reservations.Waiters > 0 || Bytes > Limits.MemberBytes / 2;
+
+    private long HeldBytes => Volatile.Read(ref _heldBytes);
 
     /// <param name="client">The client's address, for the log.</param>
     /// <param name="abort">Closes the connection. Called on the thread pool.</param>
@@ -41,32 +75,113 @@ internal sealed class ClientMemory(ClientLimits limits, LimitReport report, Time
         }
     }
 
-    public void Add(long bytes) => Interlocked.Add(ref _bytes, bytes);
+    public void Add(long bytes, long unreadBytes)
+    {
+        Interlocked.Add(ref _heldBytes, bytes);
+        if (unreadBytes != 0)
+        {
+            Interlocked.Add(ref _unreadBytes, unreadBytes);
+        }
+
+        if (bytes < 0)
+        {
+            Reservations.Serve();
+        }
+    }
+
+    /// <summary>Counts the most that the answer to a write can take. False when there are so many of these that its real size must be found out.</summary>
+    public bool TryAddUnmeasured(long bytes)
+    {
+        if (Interlocked.Add(ref _unmeasuredBytes, bytes) <= Limits.MaxWholeResponseBytes)
+        {
+            return true;
+        }
+
+        RemoveUnmeasured(bytes);
+        return false;
+    }
+
+    public void RemoveUnmeasured(long bytes) => Interlocked.Add(ref _unmeasuredBytes, -bytes);
+
+    /// <summary>Waits for the memory of a response.</summary>
+    /// <exception cref="OperationCanceledException">Nothing is reserved.</exception>
+    public Task ReserveAsync(long bytes, CancellationToken cancellationToken)
+    {
+        Task reserved = Reservations.TakeAsync(bytes, cancellationToken);
+        ScheduleStallCheck();
+        return reserved;
+    }
 
     /// <summary>
     /// Makes space for more bytes by closing connections that hold more than <paramref name="spareBytes"/>, the largest first. False when that does not
     /// suffice. The caller must not hold the lock of a <see cref="ConnectionMemory"/>.
     /// </summary>
-    public bool TryFree(long bytes, long spareBytes)
+    /// <param name="bytes">What is needed.</param>
+    /// <param name="spareBytes">A connection that holds no more stays open.</param>
+    /// <param name="requestBytes">The size of the request that needs them. One that is not small leaves room for smaller ones, and displaces no busy client.</param>
+    public bool TryFree(long bytes, long spareBytes, long requestBytes = 0)
     {
-        if (Bytes + bytes <= limits.MemberBytes)
+        long headroom = requestBytes switch
         {
-            return true;
-        }
+            <= ClientLimits.SmallRequestBytes => 0,
+            <= ClientLimits.LargeMessageBytes => Limits.MemberBytes / 8,
+            _ => Limits.MemberBytes / 4,
+        };
+        long maxHeldBytes = Limits.MemberBytes - headroom - bytes;
+        return HeldBytes <= maxHeldBytes || TryCloseDownTo(maxHeldBytes, spareBytes, onlyIdle: headroom > 0);
+    }
 
+    private bool TryCloseDownTo(long maxHeldBytes, long spareBytes, bool onlyIdle)
+    {
         lock (_lock)
         {
-            while (Bytes + bytes > limits.MemberBytes)
+            IEnumerable<ConnectionMemory> holders = _connections.Where(one => one.Bytes > spareBytes && (!onlyIdle || one.Releasing.Look(_time) >= MaxHoldTime));
+            while (HeldBytes > maxHeldBytes && holders.MaxBy(static one => one.Bytes) is { } largest)
             {
-                if (_connections.MaxBy(static connection => connection.Bytes) is not { } largest || largest.Bytes <= spareBytes)
-                {
-                    return false;
-                }
-
                 largest.Evict();
             }
 
-            return true;
+            return HeldBytes <= maxHeldBytes;
         }
+    }
+
+    /// <summary>Responses always get a quarter of their share, so that open calls cannot keep them waiting for ever.</summary>
+    private bool HasRoomForResponse(long bytes)
+    {
+        long quarter = Limits.ResponseBytes / 4;
+        long withHeadroom = bytes + (bytes > ClientLimits.LargeMessageBytes ? quarter / 2 : 0);
+        return ResponseBytes < quarter || (ResponseBytes + withHeadroom <= Limits.ResponseBytes && Bytes + withHeadroom <= Limits.MemberBytes - quarter);
+    }
+
+    private void ScheduleStallCheck()
+    {
+        if (Reservations.Waiters > 0 && !Interlocked.Exchange(ref _isCheckDue, true))
+        {
+            _stallCheck.Change(MaxStall / 4, Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    /// <summary>Closes connections that are not read, the largest first, while they hold enough to be the reason why others wait.</summary>
+    private void CloseStalled()
+    {
+        lock (_lock)
+        {
+            List<ConnectionMemory> stalled = [.. _connections.Where(one => one.HasUnread && one.Reading.Look(_time) >= MaxStall)];
+            long bytes = stalled.Sum(static one => one.ResponseBytes);
+            long keptBytes = Math.Max(Limits.ResponseBytes / 8, bytes - (Limits.ResponseBytes / 2));
+            foreach (ConnectionMemory largest in stalled.OrderByDescending(static one => one.ResponseBytes))
+            {
+                if (bytes <= keptBytes || Reservations.Waiters == 0)
+                {
+                    break;
+                }
+
+                bytes -= largest.ResponseBytes;
+                largest.Evict();
+            }
+        }
+
+        Interlocked.Exchange(ref _isCheckDue, false);
+        ScheduleStallCheck();
     }
 }

@@ -15,14 +15,31 @@ internal sealed class ConnectionMemory(ClientMemory member, EndPoint? client, Ac
     private readonly LinkedList<(long Bytes, TaskCompletionSource Reserved)> _waiters = new();
     private long _bytes;
 
-    /// <summary>The part of <see cref="_bytes"/> that responses take, or that is reserved for them.</summary>
-    private long _responseBytes;
+    /// <summary>The part of <see cref="_bytes"/> that waits for the client to read it.</summary>
+    private long _unreadBytes;
+
+    /// <summary>Reserved for responses, with the reservations that still wait in the member's queue.</summary>
+    private long _reservedBytes;
     private int _calls;
     private bool _isClosed;
 
     public ClientLimits Limits => member.Limits;
 
+    public ClientMemory Member => member;
+
+    /// <summary>Calls, requests and unread responses, without reservations.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
+
+    /// <summary>Unread responses and reservations.</summary>
+    public long ResponseBytes => Volatile.Read(ref _unreadBytes) + Volatile.Read(ref _reservedBytes);
+
+    public bool HasUnread => Volatile.Read(ref _unreadBytes) > 0;
+
+    /// <summary>Moves when the client takes some of its responses.</summary>
+    public IdleClock Reading { get; } = new();
+
+    /// <summary>Moves when the connection gives back any memory.</summary>
+    public IdleClock Releasing { get; } = new();
 
     /// <summary>Calls that are open, or cancelled and still running.</summary>
     public int Calls => Volatile.Read(ref _calls);
@@ -31,7 +48,7 @@ internal sealed class ConnectionMemory(ClientMemory member, EndPoint? client, Ac
     public int Waiters => _waiters.Count;
 
     /// <summary>A small response may be sent without a reservation.</summary>
-    public bool TakesSmallResponses => Volatile.Read(ref _responseBytes) < 2 * member.Limits.UnreadBytes;
+    public bool TakesSmallResponses => ResponseBytes < 2 * member.Limits.UnreadBytes;
 
     /// <summary>Takes turns among the reads of many keys.</summary>
     public ScanQueue Scans { get; } = new();
@@ -39,7 +56,7 @@ internal sealed class ConnectionMemory(ClientMemory member, EndPoint? client, Ac
     public LargeResponses LargeResponses => member.LargeResponses;
 
     /// <summary>The client has so much to read that reads and watches wait.</summary>
-    public bool IsFull => Volatile.Read(ref _responseBytes) is var bytes and >= ScarceUnreadBytes && (bytes >= member.Limits.UnreadBytes || member.IsScarce);
+    public bool IsFull => ResponseBytes is var bytes and >= ScarceUnreadBytes && (bytes >= member.Limits.UnreadBytes || member.IsScarce);
 
     /// <summary>Counts that the client has reached a limit, and tells the operator.</summary>
     public void Report(Limit limit) => member.Report.Reached(limit, client);
@@ -59,14 +76,16 @@ internal sealed class ConnectionMemory(ClientMemory member, EndPoint? client, Ac
         return new CallMemory(this, bytes);
     }
 
-    public void EndCall(long bytes, long responseBytes)
+    public void EndCall(long bytes)
     {
         Interlocked.Decrement(ref _calls);
-        Add(-bytes - responseBytes, -responseBytes);
+        Release(bytes);
     }
 
     /// <summary>Charges bytes that can be refused. False when they are.</summary>
-    public bool TryHold(long bytes)
+    /// <param name="bytes">What to charge.</param>
+    /// <param name="requestBytes">See <see cref="ClientMemory.TryFree"/>.</param>
+    public bool TryHold(long bytes, long requestBytes = 0)
     {
         long total = Bytes + bytes;
         if (total > member.Limits.ConnectionBytes)
@@ -76,16 +95,16 @@ internal sealed class ConnectionMemory(ClientMemory member, EndPoint? client, Ac
         }
 
         // Connections of about the same size do not displace each other.
-        if (!member.TryFree(bytes, spareBytes: 2 * total))
+        if (!member.TryFree(bytes, spareBytes: 2 * total, requestBytes))
         {
             Report(Limit.MemberMemory);
             return false;
         }
 
-        return Add(bytes, responseBytes: 0);
+        return Add(bytes, unreadBytes: 0);
     }
 
-    public void Release(long bytes) => Add(-bytes, responseBytes: 0);
+    public void Release(long bytes) => Add(-bytes, unreadBytes: 0);
 
     /// <summary>Charges responses that exist already, or releases them with a negative number.</summary>
     public void AddResponseBytes(long bytes)
@@ -97,26 +116,31 @@ internal sealed class ConnectionMemory(ClientMemory member, EndPoint? client, Ac
     }
 
     /// <summary>Whether a response may take more memory than it needs, to be faster.</summary>
-    public bool HasPlentyFor(long bytes) => !member.IsScarce && Volatile.Read(ref _responseBytes) + bytes <= member.Limits.UnreadBytes / 2;
+    public bool HasPlentyFor(long bytes) =>
+        !member.IsScarce && ResponseBytes + bytes <= Limits.UnreadBytes / 2 && member.ResponseBytes + bytes <= Limits.ResponseBytes / 2;
 
-    /// <summary>Charges a response, unless it would have to wait.</summary>
+    /// <summary>Reserves the memory of a response, unless it would have to wait.</summary>
     public bool TryReserve(long bytes)
     {
         lock (_lock)
         {
-            if (_isClosed || Waiters > 0 || IsFull)
-            {
-                return false;
-            }
-
-            Charge(bytes, bytes);
+            bool isReserved = !_isClosed && Waiters == 0 && !IsFull && member.Reservations.TryTake(bytes);
+            _reservedBytes += isReserved ? bytes : 0;
+            return isReserved;
         }
-
-        member.TryFree(0, spareBytes: 0);
-        return true;
     }
 
-    /// <summary>Charges a response before it is made. Waits, first come first served, while the client is behind.</summary>
+    /// <summary>Changes a reservation at once. It counts until its handler gives it back, also after the connection has closed.</summary>
+    public void AddReserved(long bytes)
+    {
+        if (bytes != 0)
+        {
+            member.Reservations.Add(bytes);
+            AddOwnReserved(bytes);
+        }
+    }
+
+    /// <summary>Reserves the memory of a response before it is made. Waits, first come first served, while the client is behind; and then for the member.</summary>
     /// <exception cref="OperationCanceledException">The call or the connection has ended. Nothing is charged.</exception>
     public async Task ReserveAsync(long bytes, CancellationToken cancellationToken)
     {
@@ -138,7 +162,15 @@ internal sealed class ConnectionMemory(ClientMemory member, EndPoint? client, Ac
             await reserved.ConfigureAwait(false);
         }
 
-        member.TryFree(0, spareBytes: 0);
+        try
+        {
+            await (bytes == 0 ? Task.CompletedTask : member.ReserveAsync(bytes, cancellationToken)).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            AddOwnReserved(-bytes);
+            throw;
+        }
     }
 
     /// <summary>Closes the connection to free its memory.</summary>
@@ -155,20 +187,20 @@ internal sealed class ConnectionMemory(ClientMemory member, EndPoint? client, Ac
         member.Remove(this);
     }
 
-    /// <summary>Releases everything. Calls that end later release nothing.</summary>
+    /// <summary>Releases everything but reservations. Calls that end later release only those.</summary>
     private void Close()
     {
         lock (_lock)
         {
             _isClosed = true;
-            member.Add(-_bytes);
+            member.Add(-_bytes, -_unreadBytes);
             _bytes = 0;
-            _responseBytes = 0;
+            _unreadBytes = 0;
             ServeWaiters();
         }
     }
 
-    private bool Add(long bytes, long responseBytes)
+    private bool Add(long bytes, long unreadBytes)
     {
         lock (_lock)
         {
@@ -177,22 +209,36 @@ internal sealed class ConnectionMemory(ClientMemory member, EndPoint? client, Ac
                 return false;
             }
 
-            Charge(bytes, responseBytes);
+            if (bytes < 0)
+            {
+                Releasing.Moved();
+            }
+
+            if (unreadBytes < 0)
+            {
+                Reading.Moved();
+            }
+
+            _bytes += bytes;
+            _unreadBytes += unreadBytes;
+            member.Add(bytes, unreadBytes);
             ServeWaiters();
             return true;
         }
     }
 
-    private void Charge(long bytes, long responseBytes)
+    private void AddOwnReserved(long bytes)
     {
-        _bytes += bytes;
-        _responseBytes += responseBytes;
-        member.Add(bytes);
+        lock (_lock)
+        {
+            _reservedBytes += bytes;
+            ServeWaiters();
+        }
     }
 
     private void ServeWaiters()
     {
-        while (_waiters.First is { Value: var (bytes, reserved) } && !IsFull)
+        while (_waiters.First is { Value: var (bytes, reserved) } && (_isClosed || !IsFull))
         {
             _waiters.RemoveFirst();
             if (_isClosed)
@@ -201,7 +247,7 @@ internal sealed class ConnectionMemory(ClientMemory member, EndPoint? client, Ac
             }
             else
             {
-                Charge(bytes, bytes);
+                _reservedBytes += bytes;
                 reserved.SetResult();
             }
         }

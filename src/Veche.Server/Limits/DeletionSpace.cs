@@ -16,7 +16,7 @@ internal static class DeletionSpace
 
     public static SpillLimits LimitsOf(ServerOptions options, ServerLog log, CancellationToken stopping)
     {
-        return new SpillLimits(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8, Wait);
+        return new SpillLimits(MemoryBudget.Of(options).DeletionBytes, Wait);
 
         void Wait(int failures)
         {

@@ -15,6 +15,7 @@ internal enum Limit
     UnreadResponses,
     StalledResponse,
     Eviction,
+    Watches,
 }
 
 /// <summary>Counts the limits that clients reach, and logs each kind at most once a minute.</summary>
@@ -33,7 +34,8 @@ internal sealed class LimitReport
         [Limit.MemberMemory] = ("member_memory", "refused a call: clients hold all of --veche-client-memory-bytes"),
         [Limit.UnreadResponses] = ("unread_responses", null),
         [Limit.StalledResponse] = ("stalled_response", "ended a call whose client does not read the response"),
-        [Limit.Eviction] = ("eviction", "closed the connection that held the most: clients hold all of --veche-client-memory-bytes"),
+        [Limit.Eviction] = ("eviction", "closed the connection that held the most: other clients need its part of --veche-client-memory-bytes"),
+        [Limit.Watches] = ("watches", "refused a watch: watches and leases take their whole share of the memory"),
     };
 
     private readonly ServerLog _log;

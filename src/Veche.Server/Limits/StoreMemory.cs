@@ -14,7 +14,7 @@ internal static class StoreMemory
     /// <summary>What the member needs for everything else before its cache grows.</summary>
     private const long ReservedBytes = 128 << 20;
 
-    public static StoreOptions OptionsOf(ServerOptions options) => OptionsOf(options, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+    public static StoreOptions OptionsOf(ServerOptions options) => OptionsOf(options, MemoryBudget.Of(options).HeapBytes);
 
     /// <param name="options">The member's settings.</param>
     /// <param name="availableBytes">The memory that the heap may use: in a cgroup, three quarters of its limit.</param>

@@ -4,27 +4,44 @@ using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Server.Auth;
 using Veche.Server.ExactlyOnce;
+using Veche.Server.Locks;
 using Veche.Server.Reads;
 using Veche.Store;
 
 namespace Veche.Server.Limits;
 
-/// <summary>Refuses a write whose answer would be too large, before it is proposed. Once it is committed, only its answer can be dropped.</summary>
+/// <summary>Finds the memory for the answer to a write before it is proposed. Once it is committed, only its answer can be dropped.</summary>
 internal sealed class WriteAnswers(MemberContext member, ReadConfirmation confirmation)
 {
-    /// <summary>A smaller answer does not wait for memory.</summary>
-    private const int MinReservedBytes = 256 << 10;
-
     /// <summary>So many key-values fit, however large they are.</summary>
     private long MaxUnchecked => member.Store.MaxAnswerBytes / member.Options.MaxRequestBytes;
 
-    /// <summary>Waits until there is memory for the answer to a transaction or a deletion.</summary>
+    /// <summary>Waits until there is memory for the answer to a put, a transaction or a deletion.</summary>
     /// <exception cref="RpcException">The answer would be too large.</exception>
     public Task AdmitAsync(Command command, ServerCallContext context)
     {
-        long keyValues = command.Txn is { } transaction ? MaxKeyValues(transaction) : MaxKeyValues(command.DeleteRange);
-        return keyValues > MaxUnchecked && CallMemory.Of(context) is { } call ? ReserveAsync(command, call, context) : Task.CompletedTask;
+        long keyValues = command switch
+        {
+            { Put: { } put } => put.PrevKv ? 1 : 0,
+            { Txn: { } transaction } => MaxKeyValues(transaction),
+            _ => MaxKeyValues(command.DeleteRange),
+        };
+        if (keyValues == 0 || context is DetachedCallContext || CallMemory.Of(context) is not { } call
+            || (keyValues <= MaxUnchecked && call.TryAddUnmeasured(keyValues * member.Options.MaxRequestBytes)))
+        {
+            return Task.CompletedTask;
+        }
+
+        SessionTerms.Attach(command, context);
+        command.Caller = context.Caller();
+        return keyValues > MaxUnchecked ? ReserveAsync(command, call, context) : ReserveFewAsync(command, call, context);
     }
+
+    private static Task ReserveUnlessSmallAsync(long bytes, CallMemory call, ServerCallContext context) =>
+        bytes <= ClientLimits.SmallResponseBytes || call.TryReserveResponse(bytes) ? Task.CompletedTask : call.ReserveResponseAsync(bytes, context.CancellationToken);
+
+    private static bool ReadsRange(TxnRequest? request) => request is not null
+        && request.Success.Concat(request.Failure).Any(static operation => operation.RequestRange is { RangeEnd.IsEmpty: false } || ReadsRange(operation.RequestTxn));
 
     private static long MaxKeyValues(TxnRequest request) => Math.Max(MaxKeyValues(request.Success), MaxKeyValues(request.Failure));
 
@@ -55,10 +72,17 @@ internal sealed class WriteAnswers(MemberContext member, ReadConfirmation confir
         return count;
     }
 
+    /// <summary>Such an answer always fits by itself. Many clients may race for one key, and those who lose get what the winner has put.</summary>
+    private async Task ReserveFewAsync(Command command, CallMemory call, ServerCallContext context)
+    {
+        long maxBytes = member.Store.MaxAnswerBytes;
+        long Estimate() => member.Store.EstimateAnswerBytes(command, maxBytes, countsBothBranches: true) ?? maxBytes;
+        long bytes = ReadsRange(command.Txn) ? await call.Connection.Scans.RunAsync(Estimate, context.CancellationToken).ConfigureAwait(false) : Estimate();
+        await ReserveUnlessSmallAsync(Math.Max(bytes, command.CalculateSize()), call, context).ConfigureAwait(false);
+    }
+
     private async Task ReserveAsync(Command command, CallMemory call, ServerCallContext context)
     {
-        SessionTerms.Attach(command, context);
-        command.Caller = context.Caller();
         long? EstimateIfSmall() => member.Store.EstimateAnswerBytes(command, call.Connection.Limits.MaxParallelResponseBytes);
         try
         {
@@ -66,9 +90,9 @@ internal sealed class WriteAnswers(MemberContext member, ReadConfirmation confir
             {
                 call.SetResponseBytes(await EstimateLargeAsync(command, call, context.CancellationToken).ConfigureAwait(false));
             }
-            else if (bytes >= MinReservedBytes)
+            else
             {
-                await call.ReserveResponseAsync(bytes, context.CancellationToken).ConfigureAwait(false);
+                await ReserveUnlessSmallAsync(bytes, call, context).ConfigureAwait(false);
             }
         }
         catch (StoreException exception)

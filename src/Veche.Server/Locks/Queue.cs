@@ -8,6 +8,7 @@ using Veche.Hosting;
 using Veche.Server.Auth;
 using Veche.Server.Direct;
 using Veche.Server.Leases;
+using Veche.Server.Limits;
 using Veche.Server.Services;
 using Veche.Store.Auth;
 using Veche.Store.Watching;
@@ -51,6 +52,9 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
         transaction.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = key, Value = value, Lease = lease } });
         transaction.Failure.Add(new RequestOp { RequestRange = new RangeRequest { Key = key } });
         TxnResponse response = await keyValues.Txn(transaction, context).ConfigureAwait(false);
+
+        // This answer is not sent, and the call may now wait for a long time.
+        CallMemory.Of(context)?.EndResponse();
         if (response.Succeeded)
         {
             return new Place(key, response.Header.Revision, lease, null);

@@ -22,6 +22,9 @@ internal sealed class ClusterVersion(MemberContext member, MemberDirectory direc
     /// <summary>See <see cref="MemberVersion.MaxResponseBytes"/>.</summary>
     public long? OwnMaxResponseBytes => member.Identity.IsWitness ? null : StoreMemory.OptionsOf(member.Options).MaxAnswerBytes;
 
+    /// <summary>See <see cref="MemberVersion.MaxLeases"/>.</summary>
+    public long? OwnMaxLeases => member.Identity.IsWitness ? null : member.StateMemory.OwnMaxLeases;
+
     /// <summary>The version of etcd that this member reports.</summary>
     public string Own => member.Options.ReportedEtcdVersion;
 
@@ -40,12 +43,13 @@ internal sealed class ClusterVersion(MemberContext member, MemberDirectory direc
         ShareLimit();
     }
 
-    /// <summary>Gives the store the lowest limit that the other members have named, so that all refuse the same requests.</summary>
+    /// <summary>Adopts the lowest limits that the other members have named, so that all refuse the same requests.</summary>
     public void ShareLimit()
     {
         lock (_limitLock)
         {
             member.Store.LimitAnswers(Others().Min(other => _heard.GetValueOrDefault(other)?.MaxResponseBytes) ?? long.MaxValue);
+            member.StateMemory.LimitLeases(Others().Min(other => _heard.GetValueOrDefault(other)?.MaxLeases) ?? long.MaxValue);
         }
     }
 

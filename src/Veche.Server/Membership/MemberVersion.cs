@@ -21,10 +21,14 @@ internal sealed record MemberVersion(string Etcd, string? Veche, int FeatureLeve
     /// <summary>The largest response that it has the memory to make whole; null for a witness, and for a build that does not say.</summary>
     public long? MaxResponseBytes { get; init; }
 
+    /// <summary>The leases that it has the memory for; null for a witness, and for a build that does not say.</summary>
+    public long? MaxLeases { get; init; }
+
     /// <summary>
     /// All as words. Level 0 ignores the answer, and level 1 takes what is not one version for its own. Later releases may add words.
     /// </summary>
-    public byte[] Encode() => Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Etcd} {Veche} {FeatureLevel} {MaxResponseBytes}").TrimEnd());
+    public byte[] Encode() =>
+        Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Etcd} {Veche} {FeatureLevel} {MaxResponseBytes} {MaxLeases}").TrimEnd());
 
     /// <summary>An answer that cannot be read promises no more than level 1.</summary>
     public static MemberVersion Decode(ReadOnlySpan<byte> answer)
@@ -37,7 +41,7 @@ internal sealed record MemberVersion(string Etcd, string? Veche, int FeatureLeve
         string[] words = Encoding.ASCII.GetString(answer[..Math.Min(answer.Length, MaxAnswerBytes)]).Split(' ');
         string etcd = Version.TryParse(words[0], out Version? version) && version.Build >= 0 ? version.ToString(fieldCount: 3) : EtcdVersion.Server;
         return words.Length >= 3 && int.TryParse(words[2], NumberStyles.None, CultureInfo.InvariantCulture, out int level)
-            ? new MemberVersion(etcd, words[1], level) { MaxResponseBytes = LimitOf(words.ElementAtOrDefault(3)) }
+            ? new MemberVersion(etcd, words[1], level) { MaxResponseBytes = LimitOf(words.ElementAtOrDefault(3)), MaxLeases = LimitOf(words.ElementAtOrDefault(4)) }
             : new MemberVersion(etcd, null, 1);
     }
 

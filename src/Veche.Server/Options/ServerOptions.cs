@@ -203,6 +203,9 @@ public sealed record ServerOptions
     /// </summary>
     public long? ClientMemoryBytes { get; init; }
 
+    /// <summary>Takes the place of the heap's limit in the memory budget. Default: none.</summary>
+    internal long? HeapBytes { get; init; }
+
     /// <summary>
     /// Most bytes of the store's block cache (<c>--veche-cache-bytes</c>). At least 8 MiB. Default null: an eighth of what the process may use beyond 128 MiB,
     /// and 256 MiB at most.

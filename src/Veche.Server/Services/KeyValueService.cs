@@ -126,13 +126,14 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
         {
             if (call is not null)
             {
-                await call.ReserveResponseAsync(StreamedPieceBytes, ended.Token).ConfigureAwait(false);
+                await call.ReserveResponseAsync(StreamedPieceBytes + member.Options.MaxRequestBytes, ended.Token).ConfigureAwait(false);
             }
 
             using RangeScan scan = member.Store.OpenRange(request, context.Caller());
             while (!scan.IsComplete)
             {
                 RangeResponse piece = await ScanQueue.RunAsync(context, () => scan.Next(StreamedPieceBytes), ended.Token).ConfigureAwait(false);
+                call?.SetResponseBytes(Math.Max(StreamedPieceBytes, piece.CalculateSize()));
                 if (piece.Header is { } header)
                 {
                     member.Complete(header);
@@ -156,7 +157,9 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
     public override async Task<PutResponse> Put(PutRequest request, ServerCallContext context)
     {
         Refuse(RequestValidator.Check(request, member.Limits));
-        PutResponse response = await proposals.ProposeAsync<PutResponse>(new Command { Put = request }, context).ConfigureAwait(false);
+        var command = new Command { Put = request };
+        await _answers.AdmitAsync(command, context).ConfigureAwait(false);
+        PutResponse response = await proposals.ProposeAsync<PutResponse>(command, context).ConfigureAwait(false);
         member.Complete(response.Header);
         reads.SayWritten(response.Header, context);
         return response;

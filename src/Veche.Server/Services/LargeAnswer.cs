@@ -40,10 +40,13 @@ internal static class LargeAnswer
         try
         {
             CallMemory call = CallMemory.Of(context) ?? throw new InvalidOperationException("A large answer needs a client connection.");
-            await call.ReserveResponseAsync(MinBufferBytes, ended.Token).ConfigureAwait(false);
+
+            // Until the message is measured, it may have a value of any size.
+            long reservedBytes = MinBufferBytes + member.Options.MaxRequestBytes;
+            await call.ReserveResponseAsync(reservedBytes, ended.Token).ConfigureAwait(false);
             using IAnswerMessage message = open();
             complete(message.Header);
-            long length = await ScanAsync(message, () => Measure(message, call), context, ended.Token).ConfigureAwait(false);
+            long length = await ScanAsync(message, () => Measure(message, call, reservedBytes), context, ended.Token).ConfigureAwait(false);
             await WriteAsync(
                 message, length, context, write => StallTimeout.WaitAsync(write, member.Options.ResponseStallTimeout, member.Clock.Time, ended, call), ended.Token)
                 .ConfigureAwait(false);
@@ -75,18 +78,18 @@ internal static class LargeAnswer
             : ScanQueue.RunAsync(context, step, cancellationToken);
 
     /// <summary>A message keeps what it reads while it is measured. When memory is short it keeps little, and reads the rest twice.</summary>
-    private static long Measure(IAnswerMessage message, CallMemory call)
+    private static long Measure(IAnswerMessage message, CallMemory call, long reservedBytes)
     {
         int bufferBytes = MaxBufferBytes;
-        if (message is RangeMessage range && !call.Connection.HasPlentyFor(MaxBufferBytes))
+        if (message is RangeMessage range && !call.Connection.HasPlentyFor(MaxBufferBytes - reservedBytes))
         {
             bufferBytes = MinBufferBytes;
             range.MaxBeginningBytes = MinBufferBytes;
         }
 
-        call.SetResponseBytes(bufferBytes);
+        call.SetResponseBytes(Math.Max(bufferBytes, reservedBytes));
         long length = message.Measure();
-        call.SetResponseBytes(Math.Min(length, bufferBytes));
+        call.SetResponseBytes(Math.Min(length, bufferBytes + ((message as RangeMessage)?.MaxKeyValueBytes ?? 0)));
         return length;
     }
 

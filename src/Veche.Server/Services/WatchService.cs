@@ -21,18 +21,13 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
     /// <summary>Room for what is around the events in a response.</summary>
     private const int ResponseOverheadBytes = 512 << 10;
 
-    /// <summary>Reserved for a batch, whose size is known only when it has been taken.</summary>
-    private const int ReservedBytes = 1 << 20;
-
-    /// <summary>The objects of a large revision's events take several times their encoding, so those beyond the first are charged.</summary>
-    private const int EventOverheadBytes = 160;
-    private const int FreeEvents = 1000;
-
     /// <summary>A client resumes its watches one after the other. For so long they share one round trip to the leader.</summary>
     private const long SharedConfirmationNs = 100_000_000;
 
     /// <summary>Cancelling a write resets the stream, and the client would get Cancelled instead of the reason. So a write under way may finish.</summary>
     private static readonly TimeSpan LastWriteLimit = TimeSpan.FromSeconds(2);
+
+    private static readonly StoreError NoMemory = new(StoreErrorCode.ResourceExhausted, Errors.TooManyRequestsText);
 
     private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
 
@@ -53,8 +48,9 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         CallMemory? call = CallMemory.Of(context);
         using Deadline lastWrite = member.Clock.Limit(Timeout.InfiniteTimeSpan, context.CancellationToken);
         var access = new WatchAccess(member.Store, stream, isShared: context.RequestHeaders.Get(SharedWatches.Header) is not null);
-        Task sending = SendAsync(access, signal.Reader, responseStream, call, context, lastWrite.Token, ended.Token);
-        Task receiving = ReceiveAsync(access, requestStream, call, context, ended.Token);
+        using var memory = new WatchMemory(member.StateMemory, stream);
+        Task sending = SendAsync(access, memory, signal.Reader, responseStream, call, context, lastWrite.Token, ended.Token);
+        Task receiving = ReceiveAsync(access, memory, requestStream, context, ended.Token);
 
         // Neither ends before the call does, unless it fails; the other must not go on without it then.
         await Task.WhenAny(sending, receiving, hidden).ConfigureAwait(false);
@@ -103,7 +99,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
     /// watches by giving up the call.
     /// </summary>
     private async Task ReceiveAsync(
-        WatchAccess access, IAsyncStreamReader<WatchRequest> requests, CallMemory? call, ServerCallContext context, CancellationToken cancellationToken)
+        WatchAccess access, WatchMemory memory, IAsyncStreamReader<WatchRequest> requests, ServerCallContext context, CancellationToken cancellationToken)
     {
         WatchStream stream = access.Stream;
         long confirmedUntilNs = long.MinValue;
@@ -112,6 +108,10 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
             WatchRequest request = requests.Current;
             switch (request.RequestUnionCase)
             {
+                case WatchRequest.RequestUnionOneofCase.CreateRequest when !await memory.AdmitAsync(request.CreateRequest, cancellationToken).ConfigureAwait(false):
+                    CallMemory.Of(context)?.Connection.Report(Limit.Watches);
+                    stream.Create(request.CreateRequest, unrecognised: NoMemory);
+                    break;
                 case WatchRequest.RequestUnionOneofCase.CreateRequest:
                     if (member.Clock.NowNs >= confirmedUntilNs || !ResumesWithoutUsers(request.CreateRequest))
                     {
@@ -129,10 +129,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
                     break;
             }
 
-            if (call?.TrySetStateBytes(stream.StateBytes) == false)
-            {
-                throw Errors.TooManyRequests();
-            }
+            memory.Update();
         }
 
         await Pause.ForAsync(Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
@@ -191,6 +188,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
 
     private async Task SendAsync(
         WatchAccess access,
+        WatchMemory memory,
         ChannelReader<byte> signal,
         IServerStreamWriter<WatchResponse> responses,
         CallMemory? call,
@@ -200,47 +198,73 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
     {
         List<WatchResponse> batch = [];
         RevisionMessage? large = null;
-        access.Stream.ReadsMessagesWhole = context is GatewayCallContext;
-        bool Pump() => access.Pump(batch, takesMessage: call is not null, out large);
+        WatchStream stream = access.Stream;
+        stream.ReadsMessagesWhole = context is GatewayCallContext;
+        long reservedBytes = 0;
+        bool Pump()
+        {
+            // Only now, so that a stream holds no memory that it may not need while it waits for its turn.
+            stream.MaxPumpBytes = call is null ? long.MaxValue : ReserveBatch(call, reservedBytes);
+            bool more = access.Pump(batch, takesMessage: call is not null, out large);
+            call?.SetResponseBytes(stream.PumpedBytes);
+            return more;
+        }
+
         while (await signal.WaitToReadAsync(cancellationToken).ConfigureAwait(false))
         {
             signal.TryRead(out _);
             bool more;
             do
             {
-                if (call is not null && !call.TryReserveResponse(ReservedBytes))
+                reservedBytes = stream.NeededBytes;
+                if (call is not null && (reservedBytes > 0 || !call.Connection.TakesSmallResponses))
                 {
-                    await call.ReserveResponseAsync(ReservedBytes, cancellationToken).ConfigureAwait(false);
+                    await call.ReserveResponseAsync(reservedBytes, cancellationToken).ConfigureAwait(false);
                 }
 
                 // A stream that catches up reads the store, so it takes turns with its connection's other scans.
-                more = access.Stream.BehindCount == 0 ? Pump() : await ScanQueue.RunAsync(context, Pump, cancellationToken).ConfigureAwait(false);
+                more = stream.BehindCount == 0 ? Pump() : await ScanQueue.RunAsync(context, Pump, cancellationToken).ConfigureAwait(false);
+                if (batch.Exists(static response => response.Events.Count == 0))
+                {
+                    memory.AnswersPumped();
+                }
+
                 using (large)
                 {
                     // Nothing that was taken after the end may leave: the state may have been found wrong.
                     cancellationToken.ThrowIfCancellationRequested();
-                    await WriteAsync(batch, responses, call, writeCancellation).ConfigureAwait(false);
-                    if (large is not null && access.Stream.ReadsMessagesWhole)
+                    await WriteAsync(batch, responses, writeCancellation).ConfigureAwait(false);
+                    batch.Clear();
+                    if (large is not null && stream.ReadsMessagesWhole)
                     {
                         await WriteWholeAsync(large, responses, call!, writeCancellation).ConfigureAwait(false);
                     }
                     else if (large is not null)
                     {
+                        call!.SetResponseBytes(2L * large.MaxPieceBytes);
                         member.Meters.EventsSent.Inc(large.Events);
                         await LargeAnswer.SendInStreamAsync(member, large, context, writeCancellation).ConfigureAwait(false);
                     }
                 }
 
+                call?.SetResponseBytes(0);
                 if (more && ThreadPool.PendingWorkItemCount > 0)
                 {
                     // A busy stream takes turns with other clients' calls.
                     await Task.Yield();
                 }
-
-                batch.Clear();
             }
             while (more);
         }
+    }
+
+    /// <summary>The memory that the next batch may take. While that is short, a stream goes on in small batches, and waits only for a revision that is larger.</summary>
+    private static long ReserveBatch(CallMemory call, long reservedBytes)
+    {
+        long more = WatchStream.MaxPartBytes - reservedBytes;
+        return more > 0 && call.Connection.HasPlentyFor(0) && call.TryReserveResponse(more)
+            ? WatchStream.MaxPartBytes
+            : Math.Max(reservedBytes, ClientLimits.SmallResponseBytes);
     }
 
     private async Task WriteWholeAsync(RevisionMessage large, IServerStreamWriter<WatchResponse> responses, CallMemory call, CancellationToken cancellationToken)
@@ -248,40 +272,26 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         WatchResponse whole = large.WholeBytes > call.Connection.Limits.MaxParallelResponseBytes
             ? await call.MakeLargeAsync(large.ReadWhole, cancellationToken).ConfigureAwait(false)
             : await call.Connection.Scans.RunAsync(large.ReadWhole, cancellationToken).ConfigureAwait(false);
-        await WriteAsync([whole], responses, call, cancellationToken).ConfigureAwait(false);
+        call.SetResponseBytes(large.WholeBytes);
+        await WriteAsync([whole], responses, cancellationToken).ConfigureAwait(false);
 
         // The stream's loop still refers to the message.
         whole.Events.Clear();
         call.EndTurn();
     }
 
-    /// <summary>The reservation is corrected to the batch's size only when the batch has to wait for the client.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    private async ValueTask WriteAsync(
-        List<WatchResponse> batch, IServerStreamWriter<WatchResponse> responses, CallMemory? call, CancellationToken cancellationToken)
+    private async ValueTask WriteAsync(List<WatchResponse> batch, IServerStreamWriter<WatchResponse> responses, CancellationToken cancellationToken)
     {
-        bool isCharged = false;
         for (int i = 0; i < batch.Count; i++)
         {
             // What goes out together is flushed together, with the last of it.
             responses.WriteOptions = i < batch.Count - 1 ? Buffered : null;
             Complete(batch[i]);
             member.Meters.EventsSent.Inc(batch[i].Events.Count);
-            Task write = responses.WriteAsync(batch[i], cancellationToken);
-            if (!write.IsCompleted && !isCharged)
-            {
-                isCharged = true;
-                call?.SetResponseBytes(batch.Sum(BytesOf));
-            }
-
-            await write.ConfigureAwait(false);
+            await responses.WriteAsync(batch[i], cancellationToken).ConfigureAwait(false);
         }
-
-        call?.SetResponseBytes(0);
     }
-
-    private static long BytesOf(WatchResponse response) =>
-        response.CalculateSize() + (Math.Max(0L, response.Events.Count - FreeEvents) * EventOverheadBytes);
 
     private void Complete(WatchResponse response) => member.Complete(response.Header);
 }

@@ -15,6 +15,7 @@ using Veche.Server.Dashboard;
 using Veche.Server.Http;
 using Veche.Server.Integrity;
 using Veche.Server.Leases;
+using Veche.Server.Limits;
 using Veche.Server.Membership;
 using Veche.Server.Options;
 using Veche.Server.Reads;
@@ -65,7 +66,8 @@ internal sealed class PartsStart
         _loggers = loggers;
         var lessor = new Lessor();
         _guard = new StateGuard(options, identity, store, log, _stop);
-        _member = new MemberContext(options, identity, store, new WatchHub(store), lessor, _guard)
+        var watches = new WatchHub(store) { Memory = new EventMemory(MemoryBudget.Of(options).EventBytes), KeepsUnaffectedSynced = true };
+        _member = new MemberContext(options, identity, store, watches, lessor, _guard)
         {
             Certificates = new MemberCertificates(options, log.CertificatesNotUsed),
         };
@@ -204,7 +206,7 @@ internal sealed class PartsStart
     private PeerCall[] CallsOfPeers(OtherReports reports)
     {
         var readiness = new Readiness(_member, new Sources(_member));
-        MemberVersion version = MemberVersion.Own with { Etcd = _versions.Own, MaxResponseBytes = _versions.OwnMaxResponseBytes };
+        MemberVersion version = MemberVersion.Own with { Etcd = _versions.Own, MaxResponseBytes = _versions.OwnMaxResponseBytes, MaxLeases = _versions.OwnMaxLeases };
         return
         [
             new([MembershipChanges.CallKind], (_, request, token) => _changes.HandleAsync(request, token)),

@@ -55,6 +55,7 @@ internal sealed class Proposals
         where TResponse : class
     {
         bool isCompleted = false;
+        long heldBytes = 0;
         try
         {
             if (call is not DetachedCallContext && IsTooFarBehindFor(command))
@@ -62,6 +63,13 @@ internal sealed class Proposals
                 throw Errors.TooManyRequests();
             }
 
+            if (command.LeaseGrant is not null)
+            {
+                _member.StateMemory.AdmitLease();
+            }
+
+            await _member.WriteMemory.TakeAsync(ticket.Bytes, cancellationToken).ConfigureAwait(false);
+            heldBytes = ticket.Bytes;
             await _quota.CheckAsync(command, cancellationToken).ConfigureAwait(false);
 
             // From here on a client that leaves ends nothing: its write still loads the member, and a lock's cleanup must know the outcome.
@@ -112,6 +120,7 @@ internal sealed class Proposals
         }
         finally
         {
+            _member.WriteMemory.Release(heldBytes);
             ticket.End(isCompleted);
         }
     }

@@ -12,21 +12,32 @@ internal sealed class AnswerEstimate(IKeyValues source, AnswerBudget budget)
     {
         for (int i = 0; i < transaction.Operations.Count && !budget.IsExceeded; i++)
         {
-            switch (transaction.Operations[i])
+            if (transaction.Operations[i].RequestTxn is null)
             {
-                case { RequestRange: { } range }:
-                    Add(range);
-                    break;
-                case { RequestPut: { PrevKv: true } put }:
-                    AddPrevious(put.Key, ByteString.Empty);
-                    break;
-                case { RequestDeleteRange: { } deletion }:
-                    Add(deletion);
-                    break;
-                case { RequestTxn: not null }:
-                    Add(transaction.NestedAt(i));
-                    break;
+                Add(transaction.Operations[i]);
             }
+            else
+            {
+                Add(transaction.NestedAt(i));
+            }
+        }
+    }
+
+    /// <summary>An upper bound for a transaction whose comparisons may change before it is applied.</summary>
+    public void AddBothBranches(TxnRequest request)
+    {
+        foreach (RequestOp operation in request.Success.Concat(request.Failure))
+        {
+            _deleted.Clear();
+            Add(operation);
+        }
+    }
+
+    public void Add(PutRequest put)
+    {
+        if (put.PrevKv)
+        {
+            AddPrevious(put.Key, ByteString.Empty);
         }
     }
 
@@ -40,6 +51,25 @@ internal sealed class AnswerEstimate(IKeyValues source, AnswerBudget budget)
         if (!deletion.RangeEnd.IsEmpty)
         {
             _deleted.Add(new KeyRange(deletion.Key, deletion.RangeEnd));
+        }
+    }
+
+    private void Add(RequestOp operation)
+    {
+        switch (operation)
+        {
+            case { RequestRange: { } range }:
+                Add(range);
+                break;
+            case { RequestPut: { } put }:
+                Add(put);
+                break;
+            case { RequestDeleteRange: { } deletion }:
+                Add(deletion);
+                break;
+            case { RequestTxn: { } nested }:
+                AddBothBranches(nested);
+                break;
         }
     }
 

@@ -18,6 +18,12 @@ internal sealed class EventPage(Watcher watcher, int maxEvents, long maxRevision
 
     public List<Event> Events { get; } = [];
 
+    /// <summary>The memory that the page may take, unless its first revision alone takes more. Default: any.</summary>
+    public long MaxBytes { get; init; } = long.MaxValue;
+
+    /// <summary>The memory that the events take.</summary>
+    public long Bytes { get; private set; }
+
     /// <summary>Where the next page begins, when this one is full.</summary>
     public Revision? Next { get; private set; }
 
@@ -42,9 +48,11 @@ internal sealed class EventPage(Watcher watcher, int maxEvents, long maxRevision
         }
 
         _bytes += bytes;
-        _revisionBytes += bytes + ((found.PrevKv is null ? 1 : 2) * AnswerBudget.OverheadBytes);
-        if (Events.Count == _revisionStart || _revisionBytes <= maxRevisionBytes)
+        bytes += (found.PrevKv is null ? 1 : 2) * AnswerBudget.OverheadBytes;
+        if ((Events.Count == _revisionStart || _revisionBytes + bytes <= maxRevisionBytes) && (_revisionStart == 0 || Bytes + bytes <= MaxBytes))
         {
+            _revisionBytes += bytes;
+            Bytes += bytes;
             Events.Add(found);
             return true;
         }
@@ -52,6 +60,7 @@ internal sealed class EventPage(Watcher watcher, int maxEvents, long maxRevision
         if (_revisionStart > 0)
         {
             // The large revision begins a page of its own.
+            Bytes -= _revisionBytes;
             Events.RemoveRange(_revisionStart, Events.Count - _revisionStart);
             Next = at with { Sub = 0 };
             return false;

@@ -37,6 +37,9 @@ internal sealed class RevisionMessage : IAnswerMessage
     /// <summary>What <see cref="ReadWhole"/> takes.</summary>
     public long WholeBytes { get; private set; }
 
+    /// <summary>The most that one <see cref="WriteNext"/> writes.</summary>
+    public int MaxPieceBytes { get; private set; }
+
     /// <summary>The message, which then owns the state; null when it would be too long for gRPC, or take more than so many bytes as a whole.</summary>
     public static RevisionMessage? TryOpen(OpenState state, Watcher watcher, long revision, long maxWholeBytes)
     {
@@ -47,6 +50,7 @@ internal sealed class RevisionMessage : IAnswerMessage
             WatchResponse page = message.ReadPage(ref next);
             int bytes = page.CalculateSize();
             message._eventBytes += bytes;
+            message.MaxPieceBytes = Math.Max(message.MaxPieceBytes, bytes);
             message.Events += page.Events.Count;
             message.WholeBytes += bytes + page.Events.Sum(static one => (one.PrevKv is null ? 1 : 2) * AnswerBudget.OverheadBytes);
         }

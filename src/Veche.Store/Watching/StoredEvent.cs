@@ -33,6 +33,9 @@ public sealed class StoredEvent(Event.Types.EventType type, KeyValue kv, KeyValu
 
     internal CurrentRecord Before { get; private set; } = new(previous);
 
+    /// <summary>The streams in whose queues it waits. Under the hub's lock.</summary>
+    internal int Queues { get; set; }
+
     /// <summary>The previous value has not been read.</summary>
     internal bool LacksPrevious => Before.Reference is not null;
 

@@ -7,7 +7,7 @@ namespace Veche.Store.Watching;
 /// <summary>
 /// Gives every change to those who watch. The thread that applies only puts shared events into the queues of streams that have a synced watcher for
 /// them; everything else is done by whoever pumps a stream. A stream that does not keep up loses its queue and reads the history instead, so
-/// memory per stream is bounded and nobody waits for anybody.
+/// memory is bounded and nobody waits for anybody.
 /// </summary>
 public sealed class WatchHub(IEventHistory history) : IEventSink
 {
@@ -75,6 +75,12 @@ public sealed class WatchHub(IEventHistory history) : IEventSink
         }
     }
 
+    /// <summary>Bounds the queues of all streams together. Default: no bound.</summary>
+    internal EventMemory Memory { get; init; } = new(long.MaxValue);
+
+    /// <summary>When a queue is dropped, the stream's watchers that have missed nothing stay synced, so a compaction cannot cancel them. Default false.</summary>
+    internal bool KeepsUnaffectedSynced { get; init; }
+
     internal IEventHistory History => history;
 
     internal System.Threading.Lock Lock => _lock;
@@ -128,7 +134,7 @@ public sealed class WatchHub(IEventHistory history) : IEventSink
             _published = history.CurrentRevision;
             foreach (WatchStream stream in _streams)
             {
-                stream.FallBehind();
+                stream.FallBehind(includesUnaffected: true);
             }
         }
     }
@@ -165,7 +171,11 @@ public sealed class WatchHub(IEventHistory history) : IEventSink
         lock (_lock)
         {
             _published = revision;
-            _overfull.AddRange(_streams.Where(stream => stream.Watches(keys)));
+            foreach (WatchStream stream in _streams)
+            {
+                stream.Miss(keys);
+            }
+
             EndRevision(revision);
         }
     }
@@ -233,11 +243,24 @@ public sealed class WatchHub(IEventHistory history) : IEventSink
         GivenThrough = revision - 1;
         foreach (WatchStream stream in _overfull)
         {
-            stream.FallBehind();
+            stream.FallBehind(includesUnaffected: !KeepsUnaffectedSynced);
         }
 
         _overfull.Clear();
         GivenThrough = revision;
+        if (Memory.Bytes > Memory.MaxBytes / 4 * 3)
+        {
+            DropLargestQueues();
+        }
+    }
+
+    /// <summary>Makes space before the next revision needs it, so that streams that keep up do not pay for those that do not.</summary>
+    private void DropLargestQueues()
+    {
+        foreach (WatchStream stream in _streams.OrderByDescending(static stream => stream.HeldBytes).TakeWhile(_ => Memory.Bytes > Memory.MaxBytes / 2))
+        {
+            stream.FallBehind(includesUnaffected: false);
+        }
     }
 
     private void FindNeedingPrevious(IReadOnlyList<StoredEvent> events)

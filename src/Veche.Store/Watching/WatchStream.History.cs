@@ -7,7 +7,7 @@ namespace Veche.Store.Watching;
 public sealed partial class WatchStream
 {
     /// <summary>A revision whose events take more memory is sent as it is read, where the watcher or the caller allows it.</summary>
-    private const long MaxPartBytes = 2 << 20;
+    internal const long MaxPartBytes = 2 << 20;
 
     /// <summary>
     /// A revision of which fragments have been sent, and where it goes on. Clients join fragments without looking at their watch, so nothing else is sent until
@@ -27,11 +27,21 @@ public sealed partial class WatchStream
     private RevisionMessage? ReadUp(Watcher watcher, Revision from, long through, List<WatchResponse> into, bool takesMessage)
     {
         long maxBytes = _hub.History.MaxRevisionBytes;
-        var page = new EventPage(watcher, HistoryEventsPerPump, watcher.WantsFragments || takesMessage ? Math.Min(MaxPartBytes, maxBytes) : maxBytes);
+        var page = new EventPage(watcher, HistoryEventsPerPump, watcher.WantsFragments || takesMessage ? Math.Min(MaxPartBytes, maxBytes) : maxBytes)
+        {
+            MaxBytes = MaxPumpBytes,
+        };
         Revision? reached;
         try
         {
             Revision next = from.Main <= through ? _hub.History.Fill(page, watcher, from, through) : from;
+            if (page.Bytes > MaxPumpBytes)
+            {
+                NeededBytes = Math.Max(NeededBytes, page.Bytes);
+                return null;
+            }
+
+            PumpedBytes += page.Bytes;
             if (page.IsPartial && !watcher.WantsFragments && takesMessage
                 && _hub.History.OpenRevision(watcher, next.Main, ReadsMessagesWhole ? maxBytes : long.MaxValue) is { } message)
             {

@@ -24,17 +24,18 @@ public sealed partial class WatchStream : IDisposable
     /// <summary>About what a watch takes without its keys, or a response that confirms a request.</summary>
     private const int EntryBytes = 256;
 
+    /// <summary>A queue up to this size takes events even while the hub's memory is used up.</summary>
+    private const int SmallQueueBytes = 4 << 10;
+
     private readonly WatchHub _hub;
     private readonly Action _wake;
     private readonly int _maxResponseBytes;
     private readonly SortedDictionary<long, Watcher> _watchers = [];
     private readonly Queue<WatchResponse> _control = new();
     private readonly LinkedList<Watcher> _behind = new();
-    private List<(Watcher Watcher, long Revision, StoredEvent Event)> _queue = [];
-    private List<(Watcher Watcher, long Revision, StoredEvent Event)> _spare = [];
+    private readonly EventQueue _queue;
     private long _nextId;
     private readonly Dictionary<Watcher, OpenResponse> _open = [];
-    private long _queuedBytes;
     private long _keyBytes;
     private bool _isOverfull;
     private bool _awake;
@@ -44,6 +45,7 @@ public sealed partial class WatchStream : IDisposable
     internal WatchStream(WatchHub hub, Action wake, int maxResponseBytes)
     {
         _hub = hub;
+        _queue = new EventQueue(hub.Memory);
         _wake = wake;
         _maxResponseBytes = maxResponseBytes;
     }
@@ -66,8 +68,22 @@ public sealed partial class WatchStream : IDisposable
 
     internal int QueuedCount => _queue.Count;
 
-    /// <summary>Events that wait in the stream before it is made to read the history instead. Default 16,384.</summary>
-    internal int MaxQueuedEvents { get; set; } = 16 << 10;
+    internal long HeldBytes => _queue.HeldBytes;
+
+    /// <summary>Responses to requests wait for the next pump.</summary>
+    internal bool HasUnsentAnswers => _control.Count > 0;
+
+    /// <summary>The memory that the events of a pump may take: once for the queue, and once for the history. Default: any.</summary>
+    internal long MaxPumpBytes { get; set; } = long.MaxValue;
+
+    /// <summary>The memory that the events of the last pump take until they are sent.</summary>
+    internal long PumpedBytes { get; private set; }
+
+    /// <summary>The <see cref="MaxPumpBytes"/> for a revision that the last pump had to leave; 0 when there was none.</summary>
+    internal long NeededBytes { get; private set; }
+
+    /// <summary>Events that wait in the stream before it is made to read the history instead. Default 65,536: more than a revision has whose events are kept.</summary>
+    internal int MaxQueuedEvents { get; set; } = 64 << 10;
 
     /// <summary>Bytes that events keep in memory while they wait, before the stream is made to read the history instead. Default 8 MiB.</summary>
     internal long MaxQueuedBytes { get; set; } = 8 << 20;
@@ -143,6 +159,9 @@ public sealed partial class WatchStream : IDisposable
         }
     }
 
+    /// <summary>What a new watch adds to <see cref="StateBytes"/>.</summary>
+    internal static long BytesOf(WatchCreateRequest request) => (2 * EntryBytes) + Math.Max(1, request.Key.Length) + request.RangeEnd.Length;
+
     /// <summary>The ranges that are watched now.</summary>
     internal List<(ByteString Key, ByteString RangeEnd)> Ranges()
     {
@@ -176,13 +195,15 @@ public sealed partial class WatchStream : IDisposable
     internal bool Pump(List<WatchResponse> into, bool takesMessage, out RevisionMessage? large)
     {
         large = null;
+        PumpedBytes = 0;
+        NeededBytes = 0;
         if (_unfinished is (Watcher fragmented, Revision next))
         {
             ReadUp(fragmented, next, next.Main, into, takesMessage: false);
             return true;
         }
 
-        List<(Watcher Watcher, long Revision, StoredEvent Event)> queue;
+        List<QueuedEvent> queue;
         Watcher? reader;
         long through;
         lock (_hub.Lock)
@@ -193,16 +214,14 @@ public sealed partial class WatchStream : IDisposable
                 into.Add(response);
             }
 
-            queue = _queue;
-            _queue = _spare;
-            _queuedBytes = 0;
+            queue = _queue.Take(MaxPumpBytes, out long bytes);
+            (PumpedBytes, NeededBytes) = queue.Count > 0 ? (bytes, 0L) : (0L, bytes);
             reader = _behind.First?.Value;
             through = _hub.Published;
         }
 
         Deliver(queue, into);
         queue.Clear();
-        _spare = queue;
         if (reader is not null)
         {
             large = ReadUp(reader, new Revision(reader.NextRevision, 0), through, into, takesMessage);
@@ -210,6 +229,11 @@ public sealed partial class WatchStream : IDisposable
 
         lock (_hub.Lock)
         {
+            if (!_closed)
+            {
+                _queue.Reuse(queue);
+            }
+
             bool more = large is not null || _behind.Count > 0 || _queue.Count > 0 || _control.Count > 0;
             if (_progressRequested && !more)
             {
@@ -234,32 +258,34 @@ public sealed partial class WatchStream : IDisposable
         watcher.WasTold = true;
         if (_isOverfull)
         {
+            watcher.HasMissedEvents = true;
             return;
         }
 
-        if (_queue.Count == 0 || !ReferenceEquals(_queue[^1].Event, stored))
+        _queue.Add(new QueuedEvent(watcher, revision, stored));
+        if (IsQueueFull() || (watcher.WantsPrevious && stored.LacksPrevious))
         {
-            // All watchers share an event, and get it one after the other.
-            _queuedBytes += stored.Bytes(withPrevious: true);
-        }
-
-        _queue.Add((watcher, revision, stored));
-        if (_queue.Count > MaxQueuedEvents || _queuedBytes > MaxQueuedBytes || (watcher.WantsPrevious && stored.LacksPrevious))
-        {
-            _isOverfull = true;
-            _hub.AddOverfull(this);
+            SetOverfull();
         }
 
         Wake();
     }
 
-    /// <summary>Whether one of its synced watchers may want a key of a range.</summary>
-    internal bool Watches(KeyRange keys) => _watchers.Values.Any(watcher => watcher.IsSynced && keys.Overlaps(new KeyRange(watcher.Key, watcher.RangeEnd)));
+    /// <summary>The revision that is being given out has no events in memory, and changes keys of this range.</summary>
+    internal void Miss(KeyRange keys)
+    {
+        foreach (Watcher watcher in _watchers.Values.Where(watcher => watcher.IsSynced && keys.Overlaps(new KeyRange(watcher.Key, watcher.RangeEnd))))
+        {
+            watcher.HasMissedEvents = true;
+            SetOverfull();
+        }
+    }
 
     /// <summary>Drops the queue; every watcher reads from the history what it has not been given.</summary>
-    internal void FallBehind()
+    /// <param name="includesUnaffected">Also the watchers that are not known to have missed an event.</param>
+    internal void FallBehind(bool includesUnaffected)
     {
-        foreach ((Watcher watcher, long revision, _) in _queue)
+        foreach ((Watcher watcher, long revision, _) in _queue.Entries)
         {
             if (watcher.IsSynced)
             {
@@ -269,11 +295,10 @@ public sealed partial class WatchStream : IDisposable
         }
 
         _queue.Clear();
-        _queuedBytes = 0;
         _isOverfull = false;
         foreach (Watcher watcher in _watchers.Values)
         {
-            if (watcher.IsSynced)
+            if (watcher.IsSynced && (includesUnaffected || watcher.HasMissedEvents))
             {
                 // Nothing waited for it, so it has everything so far.
                 watcher.NextRevision = Math.Max(watcher.NextRevision, Math.Min(_hub.GivenThrough, _hub.Published) + 1);
@@ -303,8 +328,21 @@ public sealed partial class WatchStream : IDisposable
 
     private static ResponseHeader Header(long revision) => new() { Revision = revision };
 
+    private bool IsQueueFull() =>
+        _queue.Count > MaxQueuedEvents || _queue.PayloadBytes > MaxQueuedBytes || (_hub.Memory.Bytes > _hub.Memory.MaxBytes && HeldBytes > SmallQueueBytes);
+
+    private void SetOverfull()
+    {
+        if (!_isOverfull)
+        {
+            _isOverfull = true;
+            _hub.AddOverfull(this);
+        }
+    }
+
     private void MoveBehind(Watcher watcher)
     {
+        watcher.HasMissedEvents = false;
         _hub.RemoveSynced(watcher);
         _behind.AddLast(watcher.BehindNode);
     }
@@ -332,7 +370,7 @@ public sealed partial class WatchStream : IDisposable
         }
     }
 
-    private void Deliver(List<(Watcher Watcher, long Revision, StoredEvent Event)> queue, List<WatchResponse> into)
+    private void Deliver(List<QueuedEvent> queue, List<WatchResponse> into)
     {
         bool mayCut = false;
         foreach ((Watcher watcher, long revision, StoredEvent stored) in queue)

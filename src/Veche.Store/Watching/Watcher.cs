@@ -39,6 +39,9 @@ internal sealed class Watcher(WatchStream stream, long id, ByteString key, ByteS
     /// <summary>Its place in its stream's list of watchers that are behind.</summary>
     public LinkedListNode<Watcher> BehindNode => field ??= new(this);
 
+    /// <summary>Its stream's queue has not taken all its events of the revision that is being given out.</summary>
+    public bool HasMissedEvents { get; set; }
+
     public bool IsCanceled { get; set; }
 
     /// <summary>It has been told something since the last look, so it is not idle.</summary>

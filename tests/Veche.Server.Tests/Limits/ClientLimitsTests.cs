@@ -172,7 +172,7 @@ public sealed class ClientLimitsTests : IAsyncDisposable
     {
         await StartAsync(path);
         await Other.PutAsync(new PutRequest { Key = B("k"), Value = ByteString.CopyFrom(new byte[300_000]) });
-        using FramedClient client = Connect(window: 0);
+        using FramedClient client = Connect(window: 1000);
         var create = new WatchRequest { CreateRequest = new WatchCreateRequest { Key = B("k"), StartRevision = 1 } };
         FramedClient.Answer[] watches = [.. Ids(60).Select(id => client.Call(id, Watch, create, isLast: false))];
         await UntilAsync(async () => await MemberMetrics.ReachedAsync(_server, "unread_responses") > 0);
@@ -213,26 +213,6 @@ public sealed class ClientLimitsTests : IAsyncDisposable
         FramedClient.Answer[] reads = [client.Call(1, Range, sorted), client.Call(3, Range, new RangeRequest { Key = B("k"), RangeEnd = B("l") })];
         client.ReadUntil(() => reads.All(static read => read.HasEnded));
         Assert.Equal(["8", "0"], reads.Select(static read => read.GrpcStatus));
-    }
-
-    [Fact]
-    public async Task Watches_are_charged_for_their_keys()
-    {
-        await StartAsync(CallPath.Fallback);
-        using var call = new Api.Watch.WatchClient(_channel).Watch();
-        var create = new WatchRequest { CreateRequest = new WatchCreateRequest { Key = ByteString.CopyFrom(new byte[500_000]) } };
-        Grpc.Core.RpcException refusal = await Assert.ThrowsAsync<Grpc.Core.RpcException>(async () =>
-        {
-            for (int watches = 0; watches < 20; watches++)
-            {
-                // A write that the refusal cuts short fails as cancelled. The status is in the response.
-                await call.RequestStream.WriteAsync(create)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-                await call.ResponseStream.MoveNext(CancellationToken.None);
-            }
-        });
-        Assert.Equal(Grpc.Core.StatusCode.ResourceExhausted, refusal.StatusCode);
-        await AssertAllIsReleasedAsync();
     }
 
     [Theory]

@@ -24,13 +24,14 @@ public sealed class ClientMemoryTests
     public void A_call_stays_charged_until_its_stream_and_its_handler_have_ended()
     {
         CallMemory call = Open().TryBeginCall(1000)!;
-        Assert.True(call.TryShare() && call.TryHoldRequest(MiB) && call.TrySetStateBytes(500));
+        Assert.True(call.TryShare() && call.TryHoldRequest(MiB) && call.TryAddUnmeasured(5 * MiB));
         call.SetResponseBytes(700);
         call.Dispose();
         Assert.Equal(1, call.Connection.Calls);
         call.Dispose();
         Assert.True(call.TryHoldRequest(2 * MiB));
         Assert.Equal((0, 0, false), (_member.Bytes, call.Connection.Calls, call.TryShare()));
+        Assert.Equal((true, false), (_member.TryAddUnmeasured(5 * MiB), _member.TryAddUnmeasured(MiB)));
     }
 
     [Fact]
@@ -80,10 +81,89 @@ public sealed class ClientMemoryTests
 
         connection.AddResponseBytes(-2 * MiB);
         await first;
-        Assert.Equal((2 * MiB, 1), (connection.Bytes, connection.Waiters));
+        Assert.Equal((2 * MiB, 1), (connection.ResponseBytes, connection.Waiters));
         connection.Dispose();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
+        connection.AddReserved(-2 * MiB);
         Assert.Equal(0, _member.Bytes);
+    }
+
+    [Fact]
+    public async Task Reservations_of_many_connections_wait_and_close_none()
+    {
+        CallMemory[] calls = [.. Enumerable.Range(0, 100).Select(_ => Open().TryBeginCall(1)!)];
+        Task[] reserved = [.. calls.Select(static call => call.ReserveResponseAsync(MiB, CancellationToken.None))];
+        Assert.Equal(93, _member.Reservations.Waiters);
+        using (CallMemory modest = Open().TryBeginCall(1)!)
+        {
+            Assert.True(modest.ReserveResponseAsync(100_000, CancellationToken.None).IsCompletedSuccessfully);
+        }
+
+        foreach ((CallMemory call, Task wait) in calls.Zip(reserved))
+        {
+            await wait;
+            call.Dispose();
+        }
+
+        Assert.Equal((0, 0), (_member.Bytes, _member.Report.Count(Limit.Eviction)));
+    }
+
+    [Fact]
+    public async Task A_client_that_reads_nothing_is_closed_only_while_others_wait_and_a_slow_one_is_not()
+    {
+        var time = new FakeTimeProvider();
+        ClientMemory member = Create(16 * MiB, 8 * MiB, time);
+        ConnectionMemory stalled = member.Open(client: null, static () => { }), slow = member.Open(client: null, static () => { });
+        stalled.AddResponseBytes(3 * MiB);
+        slow.AddResponseBytes(4 * MiB);
+        time.Advance(10 * ClientMemory.MaxStall);
+        Task waiting = member.Open(client: null, static () => { }).ReserveAsync(MiB, CancellationToken.None);
+        for (int checks = 0; checks < 5; checks++)
+        {
+            Assert.Equal(1, member.Reservations.Waiters);
+            slow.AddResponseBytes(-1);
+            time.Advance(ClientMemory.MaxStall / 4);
+        }
+
+        Assert.Equal((false, true), (stalled.HasUnread, slow.HasUnread));
+        await waiting;
+    }
+
+    [Fact]
+    public void Large_requests_leave_room_for_smaller_ones_and_displace_only_a_client_that_completes_nothing()
+    {
+        var time = new FakeTimeProvider();
+        ClientMemory member = Create(16 * MiB, 8 * MiB, time);
+        CallMemory Begin() => member.Open(client: null, static () => { }).TryBeginCall(1000)!;
+        CallMemory busy = Begin(), idle = Begin();
+        Assert.True(busy.TryHoldRequest(7 * MiB) && idle.TryHoldRequest(5 * MiB));
+        Assert.Equal((false, true), (Begin().TryHoldRequest(MiB), Begin().TryHoldRequest(100_000)));
+
+        time.Advance(ClientMemory.MaxHoldTime);
+        busy.Connection.TryBeginCall(1)!.Dispose();
+        Assert.True(Begin().TryHoldRequest(MiB));
+        Assert.Equal((true, false), (busy.Connection.Bytes > 0, idle.Connection.Bytes > 0));
+    }
+
+    [Fact]
+    public async Task Small_demands_overtake_a_large_one_but_not_for_ever()
+    {
+        var queue = new MemoryQueue(static (taken, bytes) => taken + bytes <= 1000);
+        queue.Add(1);
+        Task large = queue.TakeAsync(1000, CancellationToken.None);
+        using var cancel = new CancellationTokenSource();
+        Task small;
+        for (int served = 0; (small = queue.TakeAsync(100, cancel.Token)).IsCompleted; served++)
+        {
+            Assert.InRange(served, 0, 20);
+            queue.Add(-100);
+        }
+
+        queue.Add(-1);
+        await large;
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => small);
+        Assert.Equal((1000, 0), (queue.Bytes, queue.Waiters));
     }
 
     [Fact]

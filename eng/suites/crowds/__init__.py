@@ -1,0 +1,1 @@
+"""Crowds of clients against members with little memory: eng/check-crowds."""

@@ -1,0 +1,41 @@
+using Veche.Server.Monitoring;
+
+namespace Veche.Server.Limits;
+
+/// <summary>Shows the memory budget by use.</summary>
+internal static class MemoryMetrics
+{
+    public static void Add(MemberContext member, ClientMemory clients)
+    {
+        MetricRegistry metrics = member.Meters.Registry;
+        MemoryBudget budget = member.Budget;
+        Gauge used = metrics.CreateGauge("veche_memory_bytes", "Bytes that clients make the member hold, by use.", "use");
+        Gauge limit = metrics.CreateGauge("veche_memory_limit_bytes", "The share of each use in the member's memory budget.", "use");
+        Gauge waiting = metrics.CreateGauge("veche_memory_waiting", "Calls that wait for the member's memory, by use.", "use");
+        Use("requests", budget.Clients.MemberBytes, () => clients.Bytes - clients.ResponseBytes);
+        Use("responses", budget.Clients.ResponseBytes, () => clients.ResponseBytes);
+        Use("writes", budget.WriteBytes, () => member.WriteMemory.Bytes);
+        Use("events", budget.EventBytes, () => member.Watches.Memory.Bytes);
+        Use("watches", budget.WatchBytes, () => member.StateMemory.WatchBytes);
+        Use("leases", budget.StateBytes, () => member.StateMemory.LeaseBytes);
+        Follow(waiting.WithLabels("responses"), () => clients.Reservations.Waiters);
+        Follow(waiting.WithLabels("writes"), () => member.WriteMemory.Waiters);
+        Follow(
+            metrics.CreateGauge("veche_heap_live_bytes", "Bytes that survived the last full garbage collection."),
+            static () => GC.GetGCMemoryInfo(GCKind.FullBlocking).PromotedBytes);
+
+        metrics.CreateGauge("veche_client_memory_limit_bytes", "Bytes that all client connections together may hold.").Set(budget.Clients.MemberBytes);
+        Follow(metrics.CreateGauge("veche_client_memory_bytes", "Bytes that client connections hold in calls, requests and unread responses."), () => clients.Bytes);
+        Follow(
+            metrics.CreateGauge("veche_large_responses_waiting", "Calls that wait for their turn to make a large whole response."),
+            () => clients.LargeResponses.Waiters);
+
+        void Use(string name, long limitBytes, Func<long> read)
+        {
+            limit.WithLabels(name).Set(limitBytes);
+            Follow(used.WithLabels(name), read);
+        }
+
+        void Follow(Gauge gauge, Func<long> read) => metrics.AddBeforeCollectCallback(() => gauge.Set(read()));
+    }
+}

@@ -9,14 +9,22 @@ namespace Veche.Proxy.Watching;
 /// One client's watches, and what waits to be sent to it. That is bounded: a watch of a client that does not keep up reads from the cluster later what it
 /// missed.
 /// </summary>
-internal sealed class ClientStream
+/// <param name="shared">The bound that it shares with other streams. Default: none.</param>
+internal sealed class ClientStream(QueueMemory? shared = null)
 {
     private const long MostBytes = 8 << 20;
     private const int MostResponses = 16 << 10;
 
+    /// <summary>What may wait while other streams have used up the shared memory.</summary>
+    private const long MinBytes = 16 << 10;
+
+    /// <summary>About what the objects of a response take.</summary>
+    private const int ResponseOverheadBytes = 256;
+
     private readonly System.Threading.Lock _lock = new();
     private readonly Queue<(WatchResponse Response, long Bytes)> _waiting = new();
     private readonly Channel<byte> _signal = Channel.CreateBounded<byte>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private QueueMemory? _shared = shared;
     private long _bytes;
     private TaskCompletionSource? _room;
 
@@ -42,6 +50,8 @@ internal sealed class ClientStream
 
     public ChannelReader<byte> Signal => _signal.Reader;
 
+    private long HeldBytes => _bytes + ((long)_waiting.Count * ResponseOverheadBytes);
+
     /// <summary>What has to be told in any case, and is small.</summary>
     public void Post(WatchResponse response) => Post(response, response.CalculateSize(), always: true);
 
@@ -54,6 +64,7 @@ internal sealed class ClientStream
         {
             bool taken = _waiting.TryDequeue(out (WatchResponse Response, long Bytes) next);
             _bytes -= next.Bytes;
+            _shared?.Add(taken ? -next.Bytes - ResponseOverheadBytes : 0);
             response = next.Response;
             isLast = _waiting.Count == 0;
             if (isLast)
@@ -84,19 +95,31 @@ internal sealed class ClientStream
         Wake();
     }
 
+    /// <summary>Nothing more is sent, so what waits no longer counts against other streams.</summary>
+    public void ReleaseShared()
+    {
+        lock (_lock)
+        {
+            _shared?.Add(-HeldBytes);
+            _shared = null;
+        }
+    }
+
     public void Wake() => _signal.Writer.TryWrite(0);
 
     private bool Post(WatchResponse response, long bytes, bool always)
     {
         lock (_lock)
         {
-            if (!always && _waiting.Count > 0 && (_bytes + bytes > MostBytes || _waiting.Count >= MostResponses))
+            bool isCrowdedOut = _shared is { IsUsedUp: true } && HeldBytes + bytes > MinBytes;
+            if (!always && _waiting.Count > 0 && (isCrowdedOut || _bytes + bytes > MostBytes || _waiting.Count >= MostResponses))
             {
                 return false;
             }
 
             _waiting.Enqueue((response, bytes));
             _bytes += bytes;
+            _shared?.Add(bytes + ResponseOverheadBytes);
         }
 
         Wake();

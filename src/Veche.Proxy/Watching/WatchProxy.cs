@@ -12,10 +12,12 @@ internal sealed class WatchProxy(WatchHub hub, ProxyLife life) : Watch.WatchBase
 
     private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
 
+    private readonly QueueMemory _memory = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4);
+
     public override async Task Watch(
         IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
     {
-        var stream = new ClientStream();
+        var stream = new ClientStream(_memory);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, life.Stopping);
         Task sending = SendAsync(stream, responseStream, over.Token);
         Task receiving = ReceiveAsync(stream, requestStream, Caller.Of(context), over.Token);
@@ -23,6 +25,7 @@ internal sealed class WatchProxy(WatchHub hub, ProxyLife life) : Watch.WatchBase
         await over.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(sending, receiving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         hub.Close(stream);
+        stream.ReleaseShared();
         life.ThrowIfStopping();
         context.Status = stream.Ended ?? new Status(StatusCode.Cancelled, "the client disconnected");
     }

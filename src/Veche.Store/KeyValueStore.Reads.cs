@@ -145,9 +145,10 @@ public sealed partial class KeyValueStore
             throw new ArgumentException("The transaction does not only read.", nameof(request));
         }
 
+        StoreState before = Volatile.Read(ref _state);
         using OpenState state = OpenData();
         Refuse(CheckRecent(state.Auth, caller) ?? RequestPermissions.Check(state.Auth, caller, request, static (_, _) => []));
-        CommittedKeyValues source = state.KeyValues();
+        CommittedKeyValues source = state.KeyValues(key => FindRecent(key, before));
         Transaction transaction = Transaction.Choose(request, source);
         Refuse(transaction.Check(source));
         var budget = new AnswerBudget(Math.Min(memoryBytes, MaxAnswerBytes)) { MaxPayloadBytes = maxBytes };
@@ -269,6 +270,15 @@ public sealed partial class KeyValueStore
             bool isKnown = _recent.TryGet(key.Span, out CurrentRecord record) && record.Reference is null;
             found = record.Kv;
             return isKnown;
+        }
+    }
+
+    /// <summary>What a key is in a state, if that is still the newest, and the key is known without looking into the engine.</summary>
+    private CurrentRecord? FindRecent(ByteString key, StoreState state)
+    {
+        lock (_stateLock)
+        {
+            return ReferenceEquals(state, _state) && _recent.TryGet(key.Span, out CurrentRecord record) ? record : null;
         }
     }
 

@@ -18,7 +18,8 @@ internal sealed record StoreState(IKeyValueEngine Engine, long Revision, long Co
 /// <summary>One state to read: a view of the engine, and the revisions that belong to it.</summary>
 internal readonly record struct OpenState(IEngineView View, long Revision, long CompactRevision, AuthView Auth, ReadCaches Caches) : IDisposable
 {
-    public CommittedKeyValues KeyValues() => new(View, Revision, CompactRevision, Caches.Keys);
+    public CommittedKeyValues KeyValues(Func<Google.Protobuf.ByteString, CurrentRecord?>? recent = null) =>
+        new(View, Revision, CompactRevision, Caches.Keys) { Recent = recent, Values = Caches.Values };
 
     public void Dispose() => View.Dispose();
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Net;
@@ -31,7 +30,8 @@ internal sealed class DirectCall : ServerCallContext
     private readonly ClientStream _stream;
     private readonly RunningCalls _running;
     private readonly Timer? _timer;
-    private ArrayBufferWriter<byte>? _body;
+    private byte[]? _body;
+    private int _bodyBytes;
     private Metadata? _trailers;
     private Dictionary<object, object>? _state;
     private CancellationTokenSource? _cancel;
@@ -60,7 +60,7 @@ internal sealed class DirectCall : ServerCallContext
     public RequestHead Head { get; }
 
     /// <summary>What has come of the body, where it did not come in one piece, or has to be read by somebody else.</summary>
-    public ReadOnlySpan<byte> Body => _body is null ? default : _body.WrittenSpan;
+    public ReadOnlySpan<byte> Body => _body is null ? default : _body.AsSpan(0, _bodyBytes);
 
     /// <summary>The member is overloaded. The body is dropped as it comes.</summary>
     public bool IsRefused { get; }
@@ -143,16 +143,7 @@ internal sealed class DirectCall : ServerCallContext
     }
 
     /// <summary>The memory that the request takes once <see cref="Take"/> has had this piece.</summary>
-    public int BufferBytesWith(ReadOnlySpan<byte> data, bool isLast)
-    {
-        if (_body is null)
-        {
-            return isLast ? data.Length : FirstCapacity(data);
-        }
-
-        // ArrayBufferWriter at least doubles.
-        return data.Length <= _body.FreeCapacity ? _body.Capacity : _body.Capacity + Math.Max(_body.Capacity, data.Length);
-    }
+    public int BufferBytesWith(ReadOnlySpan<byte> data, bool isLast) => _body is null && isLast ? data.Length : CapacityWith(data);
 
     /// <summary>A handler begins. False when the call has ended meanwhile, at its deadline.</summary>
     public bool TryBegin()
@@ -216,8 +207,18 @@ internal sealed class DirectCall : ServerCallContext
     private static bool IsPlain(ReadOnlySpan<byte> body) => body[0] == 0 && LengthOf(body) <= MaxMessageBytes && body.Length <= PrefixBytes + LengthOf(body);
 
     /// <summary>Memory follows what has come: five bytes can announce half a mebibyte.</summary>
-    private static int FirstCapacity(ReadOnlySpan<byte> data) =>
-        Math.Max(1, data.Length >= PrefixBytes && IsPlain(data) ? Math.Min(PrefixBytes + (int)LengthOf(data), 4 * data.Length) : data.Length);
+    private int CapacityWith(ReadOnlySpan<byte> data)
+    {
+        int needed = Body.Length + data.Length;
+        if (needed <= _body?.Length)
+        {
+            return _body.Length;
+        }
+
+        ReadOnlySpan<byte> start = Body.IsEmpty ? data : Body;
+        int announced = start.Length >= PrefixBytes && IsPlain(start) ? PrefixBytes + (int)LengthOf(start) : 0;
+        return Math.Clamp(announced, needed, (Body.IsEmpty ? 4 : 8) * needed);
+    }
 
     private void EndHandler()
     {
@@ -230,9 +231,17 @@ internal sealed class DirectCall : ServerCallContext
 
     private ReadOnlySpan<byte> Keep(ReadOnlySpan<byte> data)
     {
-        _body ??= new ArrayBufferWriter<byte>(FirstCapacity(data));
-        _body.Write(data);
-        return _body.WrittenSpan;
+        int capacity = CapacityWith(data);
+        if (capacity != _body?.Length)
+        {
+            byte[] larger = GC.AllocateUninitializedArray<byte>(capacity);
+            Body.CopyTo(larger);
+            _body = larger;
+        }
+
+        data.CopyTo(_body.AsSpan(_bodyBytes));
+        _bodyBytes += data.Length;
+        return Body;
     }
 
     private void Refuse(RpcException refusal)

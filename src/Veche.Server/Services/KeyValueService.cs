@@ -26,6 +26,9 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
     /// <summary>Answers with more than so many bytes of keys and values are sent as they are read.</summary>
     private const int LargeAnswerBytes = 256 << 10;
 
+    /// <summary>The same for a transaction. It is higher because each single key of a larger answer is read three times.</summary>
+    private const int LargeTransactionBytes = 1 << 20;
+
     private readonly WriteAnswers _answers = new(member, confirmation);
 
     public override Task<RangeResponse> Range(RangeRequest request, ServerCallContext context) =>
@@ -218,7 +221,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
             if (context is not GatewayCallContext && CallMemory.Of(context) is { } call)
             {
                 TxnResponse? Read() =>
-                    member.Store.ReadTransactionWithin(LargeAnswerBytes, call.Connection.Limits.MaxParallelResponseBytes, request, context.Caller());
+                    member.Store.ReadTransactionWithin(LargeTransactionBytes, call.Connection.Limits.MaxParallelResponseBytes, request, context.Caller());
                 response = await PacedReads.RunAsync(call, Read, context.CancellationToken).ConfigureAwait(false);
             }
             else

@@ -13,10 +13,20 @@ internal sealed class CommittedKeyValues(IEngineView view, long currentRevision,
 
     public long CompactRevision => compactRevision;
 
+    /// <summary>What a key is in this state; null when that is not in memory. Default: nothing is.</summary>
+    public Func<ByteString, CurrentRecord?>? Recent { get; init; }
+
+    /// <summary>For a reader whose results go only into a response. Default: none.</summary>
+    public RecentValues? Values { get; init; }
+
     /// <inheritdoc cref="IEngineView.ForLongWalk"/>
     public CommittedKeyValues ForLongWalk() => new(view.ForLongWalk(), currentRevision, compactRevision, counts);
 
-    public KeyValue? Current(ByteString key, bool withValue) => MvccReader.Current(view, key.Span, withValue);
+    public KeyValue? Current(ByteString key, bool withValue)
+    {
+        CurrentRecord found = Recent?.Invoke(key) ?? (MvccReader.CurrentRecord(view, key.Span) is { } stored ? CurrentRecord.Read(stored) : default);
+        return withValue && found.Reference is { } reference ? Values?.Find(reference) ?? UsualMessages.ParseKeyValue(Resolve(reference)) : found.Kv;
+    }
 
     public void ForEach(KeyRange range, long revision, MvccReader.RecordVisitor visit)
     {

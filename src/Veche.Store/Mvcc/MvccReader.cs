@@ -12,7 +12,8 @@ internal static class MvccReader
     public static KeyValue? Current(IEngineView view, ReadOnlySpan<byte> key, bool withValue) =>
         CurrentRecord(view, key) is { } record ? Parse(view, record, withValue) : null;
 
-    private static byte[]? CurrentRecord(IEngineView view, ReadOnlySpan<byte> key)
+    /// <summary>The same as it is kept.</summary>
+    public static byte[]? CurrentRecord(IEngineView view, ReadOnlySpan<byte> key)
     {
         byte[]? rented = null;
         Span<byte> room = KeyLayout.CurrentLength(key.Length) <= 256 ? stackalloc byte[256] : rented = ArrayPool<byte>.Shared.Rent(KeyLayout.CurrentLength(key.Length));

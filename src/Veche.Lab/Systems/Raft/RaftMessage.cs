@@ -9,9 +9,9 @@ internal sealed record RaftMessage(Veche.Raft.Message Inner) : Message
     public override TraceMessage Kind => Inner switch
     {
         AppendRequest or AppendAccepted or AppendReceived or AppendRejected => TraceMessage.Append,
-        Heartbeat or HeartbeatReply => TraceMessage.Heartbeat,
+        ReadIndexRequest or ReadIndexReply => TraceMessage.Read,
         VoteRequest or VoteReply or TimeoutNow => TraceMessage.Vote,
-        _ => TraceMessage.Read,
+        _ => TraceMessage.Heartbeat,
     };
 
     public override string Text => Inner switch

@@ -15,6 +15,7 @@
 //   W2  Above majority it is answered when it is committed and also on disk in two zones, at K members, or at every member.
 //   W3  A read waits for ReadIndex, for nothing while the leader's lease holds, for the client's last revision, or for nothing at all.
 //   W4  A leader whose disk makes no progress for veche-leader-stall-ms hands over to a healthy follower (docs/members.md).
+//   W5  Followers that lose their leader campaign after one election timeout, in an order that all know (docs/design/failover.md).
 using Veche.Lab.Clients;
 using Veche.Lab.Settings;
 using Veche.Raft;
@@ -55,10 +56,11 @@ internal sealed class VecheNode(IReadOnlyList<int> members, Func<int, int> zoneO
         }
     }
 
-    /// <summary>W3 and W4, which are inside the core.</summary>
+    /// <summary>W3 to W5, which are inside the core.</summary>
     protected override RaftOptions Tuned(RaftOptions options) => options with
     {
         LeaseClockDriftBoundMs = options.ElectionTimeoutMs / 10,
+        FastFailover = true,
         StallBoundMs = _stallMs switch { < 0 => 4 * options.ElectionTimeoutMs, 0 => null, _ => (int)_stallMs },
     };
 

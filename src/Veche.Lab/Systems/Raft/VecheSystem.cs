@@ -38,7 +38,8 @@ public sealed class VecheSystem : LabSystem
     public override string Scope =>
         "Veche's own RaftCore, with a model of its write and read concerns. An unhealthy leader hands over, and a member that lost its disk is refused. "
         + "Left out: +applied, named concerns, bounded reads, forwarding to the leader, priorities, flexible quorums, witnesses, snapshots, changes of "
-        + "members, autopilot, a state machine that stalls, and clocks that drift, so leases are always on and always hold.";
+        + "members, autopilot, a state machine that stalls, and clocks that drift, so leases are always on and always hold. A failover therefore "
+        + "takes an election timeout, also when only a process has died.";
 
     /// <inheritdoc/>
     public override IReadOnlyList<Setting> Settings { get; } =

@@ -10,6 +10,9 @@ internal sealed class PreferenceRules(StoreScenario world)
     /// <summary>Far more than the election timeouts that an offer of leadership and its repetition take.</summary>
     private const int MostTimeoutsToGiveWay = 40;
 
+    /// <summary>Members that compare their health do not hand over to one that has just been as slow.</summary>
+    private const int TimeoutsThatAStallIsReported = 10;
+
     private readonly HashSet<long> _ledByOneThatIsNotTo = [];
 
     /// <summary>Nothing but disks that stall: then an ill leader has no excuse.</summary>
@@ -19,6 +22,7 @@ internal sealed class PreferenceRules(StoreScenario world)
 
     private MemberId _leader;
     private long _othersWellSinceNs;
+    private long _slowAlikeUntilNs;
 
     private long ElectionTimeoutNs => world.Plan.Member.ElectionTimeoutMs * 1_000_000L;
 
@@ -59,6 +63,12 @@ internal sealed class PreferenceRules(StoreScenario world)
             && world.Find(id) is { State: MemberState.Up, Host.LogThread.IsBusy: var isBusy } other
             && !world.Faults.IsStalled(other.Host)
             && (!isBusy || world.NowNs - other.Host.LogThread.BusySinceNs < ElectionTimeoutNs / 2));
+        if (!othersAreWell && world.Plan.Member.MonitorsHealth)
+        {
+            _slowAlikeUntilNs = world.NowNs + (TimeoutsThatAStallIsReported * Math.Max(ElectionTimeoutNs, 1_000_000_000));
+        }
+
+        othersAreWell &= world.NowNs >= _slowAlikeUntilNs;
         if (_leader != core.Id || !othersAreWell || !member.Host.LogThread.IsBusy || !world.Faults.IsStalled(member.Host))
         {
             (_leader, _othersWellSinceNs) = (core.Id, world.NowNs);

@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace Veche.Analyzers;
 
-/// <summary>What belongs to a process and not to the replicated state: its culture, its time zone and its static fields.</summary>
+/// <summary>What belongs to a process and not to the replicated state: its culture, its time zone, its static fields and objects changed in place.</summary>
 internal static class ProcessState
 {
     private static readonly HashSet<string> Formatted = ["Decimal", "Double", "Single", "DateTime", "DateTimeOffset", "DateOnly", "TimeOnly"];
@@ -20,6 +20,8 @@ internal static class ProcessState
         IInterpolationOperation { Parent: IInterpolatedStringOperation text } hole when IsFormatted(hole.Expression.Type)
             && text.Parent is not IConversionOperation { Type.Name: "FormattableString" } => Rules.Culture,
         IFieldReferenceOperation { Field.IsStatic: true } or IPropertyReferenceOperation { Property.IsStatic: true } when IsChanged(operation) => Rules.Static,
+        IPropertyReferenceOperation { Property: { Name: "State", ContainingType.Name: "ImmutableStateMachine" } } state
+            when state.Parent is not (IAssignmentOperation or IIncrementOrDecrementOperation) && IsChanged(state) => Rules.InPlace,
         _ => null,
     };
 

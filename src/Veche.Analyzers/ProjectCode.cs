@@ -35,6 +35,10 @@ internal sealed class ProjectCode(Compilation compilation)
     public IEnumerable<ISymbol> RunInPlaceOf(ISymbol member) => member switch
     {
         IPropertySymbol property => new[] { property.GetMethod, property.SetMethod }.OfType<ISymbol>(),
+
+        // EF Core calls the overrides of a context, such as SaveChanges(bool), from its own code.
+        IMethodSymbol { MethodKind: MethodKind.Constructor, ContainingType: var context } when IsDbContext(context) =>
+            context.GetMembers("SaveChanges").Where(static method => method.IsOverride),
         { ContainingType.TypeKind: TypeKind.Interface } =>
             from type in _types.Value
             from declared in type.AllInterfaces.SelectMany(implemented => implemented.GetMembers(member.Name))
@@ -47,6 +51,8 @@ internal sealed class ProjectCode(Compilation compilation)
             .Where(method => SymbolEqualityComparer.Default.Equals(method.OverriddenMethod?.OriginalDefinition, member)),
         _ => [],
     };
+
+    private static bool IsDbContext(INamedTypeSymbol? type) => type is not null && (type.Name == "DbContext" || IsDbContext(type.BaseType));
 
     private static IEnumerable<INamedTypeSymbol> TypesIn(INamespaceOrTypeSymbol scope) =>
         scope.GetMembers().OfType<INamespaceOrTypeSymbol>().SelectMany(TypesIn).Concat(scope.GetTypeMembers());

@@ -78,6 +78,14 @@ internal static class Rules
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true);
 
+    public static readonly DiagnosticDescriptor InPlace = new(
+        "VECHE010",
+        "An immutable state is changed in place",
+        "{0} is changed in place, which a failed command cannot roll back and a snapshot may see half done; use immutable types, and assign a new State",
+        "Determinism",
+        DiagnosticSeverity.Warning,
+        isEnabledByDefault: true);
+
     public static readonly ImmutableArray<DiagnosticDescriptor> All =
-        ImmutableArray.Create(Clock, Randomness, HashCode, Order, Threads, Outside, Culture, TimeZone, Static);
+        ImmutableArray.Create(Clock, Randomness, HashCode, Order, Threads, Outside, Culture, TimeZone, Static, InPlace);
 }

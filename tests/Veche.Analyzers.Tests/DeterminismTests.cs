@@ -209,6 +209,29 @@ public sealed partial class DeterminismTests
     }
 
     [Fact]
+    public Task A_change_in_place_of_an_immutable_state_and_what_EF_Core_calls_are_found() => FindsInFileAsync("""
+        public sealed record Basket(List<long> Items, System.Collections.Immutable.ImmutableList<long> Paid);
+        public sealed class Machine() : ImmutableStateMachine<Basket>(null!, null!)
+        {
+            private void Apply(long item)
+            {
+                State.Items.Add(item); // VECHE010
+                State.Items[0]++; // VECHE010
+                State = State with { Items = [.. State.Items, item], Paid = State.Paid.Add(item) };
+                _ = new Context();
+            }
+        }
+        public class DbContext
+        {
+            public virtual object SaveChanges(bool accepts) => 0;
+        }
+        public sealed class Context : DbContext
+        {
+            public override object SaveChanges(bool accepts) => Guid.NewGuid(); // VECHE002
+        }
+        """);
+
+    [Fact]
     public async Task The_message_says_what_to_do_instead()
     {
         ImmutableArray<Diagnostic> found = await AnalyzeAsync(ClassOf("protected override object? Apply(ReadOnlySpan<byte> command) => DateTime.UtcNow;"));

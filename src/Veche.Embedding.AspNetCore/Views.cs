@@ -28,6 +28,7 @@ internal static class Views
             ["codeVersion"] = replica.Versions?.Code,
             ["activeVersion"] = replica.Versions?.Active,
             ["awaitsActivation"] = replica.Versions?.AwaitsActivation,
+            ["failedMigration"] = replica.MigrationFailure?.Message,
             ["autopilot"] = replica.Autopilot?.ToString(),
         };
     }

@@ -19,6 +19,16 @@ internal static class Content
         .Where(static each => !SqlRules.IsOfTheEngine(each.Name))
         .ToDictionary(static each => $"{each.Type} {each.Name}", static each => SqlRules.Normalize(each.Sql));
 
+    /// <summary>The first object that differs; null when none does.</summary>
+    public static string? SchemaDifference(LentConnection stored, LentConnection ofCode)
+    {
+        Dictionary<string, string> made = SchemaOf(ofCode);
+        Dictionary<string, string> found = SchemaOf(stored);
+        return found.Keys.Union(made.Keys).FirstOrDefault(name => found.GetValueOrDefault(name) != made.GetValueOrDefault(name)) is { } changed
+            ? $"the {changed} is `{found.GetValueOrDefault(changed, "missing")}`, and `{made.GetValueOrDefault(changed, "missing")}` in this code"
+            : null;
+    }
+
     public static Dictionary<string, ulong> Hash(LentConnection database, CancellationToken cancellationToken)
     {
         Dictionary<string, ulong> parts = new() { [".sqlite_schema"] = StateHasher.FormatOf(SchemaOf(database).Values) };

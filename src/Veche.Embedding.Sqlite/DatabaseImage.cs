@@ -1,7 +1,7 @@
+using System.Diagnostics;
 using System.Text;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
-using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Integrity;
@@ -19,15 +19,16 @@ internal sealed class DatabaseImage(ReaderPool readers, string scratchDirectory,
     /// <summary>Fills one block of a transfer, which is sent only when it is full.</summary>
     private const int PaddingBytes = 256 << 10;
     private const int PagesPerKeepAlive = 8192;
+    private const int MaxSilenceMs = 1000;
 
-    private LentConnection? _pinned = readers.Take();
+    private LentConnection? _pinned = readers.Take(isImage: true);
 
     public LogPosition Applied => applied;
 
     private static ReadOnlySpan<byte> Magic => "vechesq1"u8;
 
     /// <summary>The database is not touched until all of the image has been read.</summary>
-    public static void Load(Stream source, Writer writer, string scratchDirectory) => WithScratchFile(scratchDirectory, path =>
+    public static void Load(Stream source, Writer writer, string scratchDirectory) => ScratchFile.Use(scratchDirectory, path =>
     {
         using var reader = new BinaryReader(source, Encoding.UTF8, leaveOpen: true);
         if (!Magic.SequenceEqual(reader.ReadBytes(Magic.Length)))
@@ -54,8 +55,8 @@ internal sealed class DatabaseImage(ReaderPool readers, string scratchDirectory,
         writer.Replace(received);
     });
 
-    /// <summary>Loads a copy of another state machine's database, with its checkpoint moved into the engine's table. One without a checkpoint has no state.</summary>
-    public static void Adopt(string foreign, string checkpointTable, Writer writer, string scratchDirectory) => WithScratchFile(scratchDirectory, path =>
+    /// <summary>Loads a copy of another state machine's database, with its checkpoint moved into the engine's table. An empty one is ignored.</summary>
+    public static void Adopt(string foreign, string checkpointTable, Writer writer, string scratchDirectory) => ScratchFile.Use(scratchDirectory, path =>
     {
         using SqliteConnection original = Open(foreign, SqliteOpenMode.ReadOnly);
         var copy = new LentConnection(path, SqliteOpenMode.ReadWriteCreate);
@@ -73,6 +74,10 @@ internal sealed class DatabaseImage(ReaderPool readers, string scratchDirectory,
             {
                 throw new IOException($"The table {table} of {foreign} has more than a checkpoint. Name the one that Commit wrote to.");
             }
+            else if (HasRows(copy))
+            {
+                throw new IOException($"{foreign} has rows, and no checkpoint in {table}. Import it with {nameof(SqliteReplicas.ImportDatabaseAsync)}, or move it away.");
+            }
         }
         finally
         {
@@ -80,29 +85,46 @@ internal sealed class DatabaseImage(ReaderPool readers, string scratchDirectory,
         }
     });
 
-    public void WriteTo(Stream destination) => WithScratchFile(scratchDirectory, path =>
+    public void WriteTo(Stream destination) => ScratchFile.Use(scratchDirectory, path =>
     {
         using var writer = new BinaryWriter(destination, Encoding.UTF8, leaveOpen: true);
         writer.Write(Magic);
-        using (SqliteConnection copy = Open(path))
-        {
-            using var unsynced = new SqliteCommand("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF", copy);
-            unsynced.ExecuteNonQuery();
-            Copy(_pinned!.Handle!, copy.Handle!, () => writer.Write(new byte[sizeof(long) + PaddingBytes]));
-        }
-
+        CopyTo(path, () => writer.Write(new byte[sizeof(long) + PaddingBytes]));
         using FileStream file = File.OpenRead(path);
         writer.Write(file.Length);
         file.CopyTo(destination);
     });
 
-    public Dictionary<string, ulong> HashParts(CancellationToken cancellationToken) => Content.Hash(_pinned!, cancellationToken);
+    /// <summary>Checks the database, and copies it to a new file.</summary>
+    public void CopyTo(string path, Action keepAlive)
+    {
+        var silence = Stopwatch.StartNew();
+        Check(() =>
+        {
+            if (silence.ElapsedMilliseconds >= MaxSilenceMs)
+            {
+                keepAlive();
+                silence.Restart();
+            }
+        });
+
+        using SqliteConnection copy = Open(path);
+        using var unsynced = new SqliteCommand("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF", copy);
+        unsynced.ExecuteNonQuery();
+        Copy(_pinned!.Handle!, copy.Handle!, keepAlive);
+    }
+
+    public Dictionary<string, ulong> HashParts(CancellationToken cancellationToken)
+    {
+        Check(cancellationToken.ThrowIfCancellationRequested);
+        return Content.Hash(_pinned!, cancellationToken);
+    }
 
     public void Dispose()
     {
         if (Interlocked.Exchange(ref _pinned, null) is { } pinned)
         {
-            readers.Return(pinned);
+            readers.Return(pinned, isImage: true);
         }
     }
 
@@ -125,21 +147,20 @@ internal sealed class DatabaseImage(ReaderPool readers, string scratchDirectory,
         return connection;
     }
 
-    private static void WithScratchFile(string directory, Action<string> use)
+    private static bool HasRows(LentConnection database) => database
+        .Query("SELECT name FROM pragma_table_list WHERE type = 'table' AND name NOT GLOB 'sqlite_*'", static row => row.GetString(0))
+        .Exists(table => database.Run($"SELECT 1 FROM {SqlRules.Quote(table)}") is not null);
+
+    private void Check(Action meanwhile)
     {
-        DurablePath.CreateDirectory(directory);
-        string path = Path.Combine(directory, Path.GetRandomFileName());
         try
         {
-            use(path);
+            IntegrityCheck.Require(_pinned!, meanwhile);
         }
-        catch (SqliteException exception)
+        catch (SqliteException error)
         {
-            throw new IOException($"The database could not be copied: {exception.Message}", exception);
-        }
-        finally
-        {
-            File.Delete(path);
+            _pinned!.OnError?.Invoke(error);
+            throw;
         }
     }
 }

@@ -18,15 +18,47 @@ internal sealed class LentConnection : SqliteConnection
     /// <summary>The thread that has it; 0 for none.</summary>
     private int _borrower;
 
-    public LentConnection(string path, SqliteOpenMode mode)
+    public LentConnection(string path, SqliteOpenMode mode, Action<SqliteConnection>? configure = null)
         : base(new SqliteConnectionStringBuilder { DataSource = path, Mode = mode, Pooling = false, DefaultTimeout = 5 }.ToString())
     {
         Lend();
         Open();
+        try
+        {
+            configure?.Invoke(this);
+        }
+        catch
+        {
+            Release();
+            throw;
+        }
+
         _borrower = 0;
     }
 
     public bool IsLentHere => _borrower == Environment.CurrentManagedThreadId;
+
+    public bool IsLent => Volatile.Read(ref _borrower) != 0;
+
+    /// <summary>A read has changed a setting or made a temporary object, which no later read is to meet.</summary>
+    public bool IsAltered { get; set; }
+
+    /// <summary>To be told of a reader's errors, which may show damage.</summary>
+    public Action<SqliteException>? OnError { get; set; }
+
+    /// <summary>Opens a connection for one call.</summary>
+    public static T With<T>(string path, SqliteOpenMode mode, Action<SqliteConnection>? configure, Func<LentConnection, T> use)
+    {
+        var connection = new LentConnection(path, mode, configure);
+        try
+        {
+            return use(connection);
+        }
+        finally
+        {
+            connection.Release();
+        }
+    }
 
     public static T? FirstValue<T>(SqliteCommand command)
     {

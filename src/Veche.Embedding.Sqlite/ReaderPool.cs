@@ -1,10 +1,13 @@
 using Microsoft.Data.Sqlite;
+using SQLitePCL;
 using static SQLitePCL.raw;
 
 namespace Veche.Embedding.Sqlite;
 
 /// <summary>Read-only connections. Each sees the last commit before it was taken, until it is returned. Thread-safe.</summary>
-internal sealed class ReaderPool(string path) : IDisposable
+/// <param name="path">Of the database.</param>
+/// <param name="configure">Prepares each new connection.</param>
+internal sealed class ReaderPool(string path, Action<SqliteConnection> configure) : IDisposable
 {
     private const int MaxIdle = 8;
 
@@ -12,7 +15,12 @@ internal sealed class ReaderPool(string path) : IDisposable
     private readonly Stack<LentConnection> _idle = new();
     private bool _isDisposed;
 
-    public LentConnection Take()
+    /// <summary>Given to each connection that is taken from now on.</summary>
+    public Action<SqliteException>? OnError { get; set; }
+
+    public WalLimit Wal { get; } = new($"{path}-wal");
+
+    public LentConnection Take(bool isImage = false)
     {
         LentConnection? reader;
         lock (_lock)
@@ -20,21 +28,36 @@ internal sealed class ReaderPool(string path) : IDisposable
             _idle.TryPop(out reader);
         }
 
-        reader ??= new LentConnection(path, SqliteOpenMode.ReadOnly);
+        reader ??= Open();
+        reader.OnError = OnError;
         try
         {
             // The first read fixes what the transaction sees.
             reader.Run("BEGIN; SELECT count FROM veche_counter");
+            Wal.CountReader(isImage, 1);
             return reader;
         }
-        catch
+        catch (SqliteException error)
         {
+            OnError?.Invoke(error);
             reader.Release();
             throw;
         }
     }
 
-    public void Return(LentConnection reader)
+    public void Return(LentConnection reader, bool isImage = false)
+    {
+        try
+        {
+            KeepOrRelease(reader);
+        }
+        finally
+        {
+            Wal.CountReader(isImage, -1);
+        }
+    }
+
+    private void KeepOrRelease(LentConnection reader)
     {
         reader.TakeBack();
 
@@ -42,7 +65,7 @@ internal sealed class ReaderPool(string path) : IDisposable
         bool isClean = sqlite3_exec(reader.Handle, "ROLLBACK") == SQLITE_OK && !IsReading(reader);
         lock (_lock)
         {
-            if (isClean && !_isDisposed && _idle.Count < MaxIdle)
+            if (isClean && !reader.IsAltered && !_isDisposed && _idle.Count < MaxIdle)
             {
                 _idle.Push(reader);
                 return;
@@ -60,6 +83,19 @@ internal sealed class ReaderPool(string path) : IDisposable
         {
             reader.Release();
         }
+    }
+
+    private LentConnection Open()
+    {
+        var reader = new LentConnection(path, SqliteOpenMode.ReadOnly, configure);
+        int Watch(object state, int action, string first, string second, string database, string trigger)
+        {
+            reader.IsAltered |= reader.IsLent && SqlRules.Refusal(action, first, second, database, isMigration: false) is not null;
+            return SQLITE_OK;
+        }
+
+        sqlite3_set_authorizer(reader.Handle, (strdelegate_authorizer)Watch, null);
+        return reader;
     }
 
     /// <summary>The bindings lack sqlite3_txn_state. A checkpoint is refused here in any case, but as locked only within a read.</summary>

@@ -40,6 +40,18 @@ internal static partial class SqlRules
         _ => null,
     };
 
+    /// <summary>What a generated script has around its statements, and the engine does for every migration.</summary>
+    public static bool IsScriptFrame(int action, string? first) =>
+        (action == SQLITE_TRANSACTION && first != "ROLLBACK") || (action == SQLITE_PRAGMA && "foreign_keys".Equals(first, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Whether an index, or a generated column of a table, calls a function.</summary>
+    public static bool DerivesWith(string function, string definition, bool isIndex)
+    {
+        string sql = Normalize(Quoted().Replace(definition, static text => text.Value[0] == '"' ? text.Value.Trim('"').Replace('(', '_').Replace(')', '_') : " "));
+        IEnumerable<string> expressions = isIndex ? [sql] : Generated().Matches(sql).Select(static match => match.Value);
+        return expressions.Any(expression => expression.Contains($" {function} (", StringComparison.OrdinalIgnoreCase));
+    }
+
     public static string Quote(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     public static bool IsOfTheEngine(string? name) => name?.StartsWith(EnginePrefix, StringComparison.OrdinalIgnoreCase) == true;
@@ -53,6 +65,9 @@ internal static partial class SqlRules
 
     [GeneratedRegex(@"\b(OR\s|CONFLICT\s|RAISE\s*\()\s*ROLLBACK\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Rollback();
+
+    [GeneratedRegex(@"\bAS \((?>[^()]+|(?<open>\()|(?<-open>\)))*", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Generated();
 
     [GeneratedRegex("""'[^']*'|"[^"]*"|--[^\n]*|/\*.*?\*/""", RegexOptions.Singleline)]
     private static partial Regex Quoted();

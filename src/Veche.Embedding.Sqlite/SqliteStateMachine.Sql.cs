@@ -1,4 +1,7 @@
+using System.Runtime.ExceptionServices;
+using System.Text.RegularExpressions;
 using Microsoft.Data.Sqlite;
+using Veche.Replica;
 
 namespace Veche.Embedding.Sqlite;
 
@@ -12,6 +15,11 @@ public abstract partial class SqliteStateMachine
     /// <summary>For a test that calls the state machine without a member.</summary>
     private LentConnection? _outside;
 
+    /// <summary>A read may catch the error, or get it wrapped.</summary>
+    static SqliteStateMachine() => AppDomain.CurrentDomain.FirstChanceException += NoteErrorOfRead;
+
+    internal WalLimit Wal => _readers.Wal;
+
     internal sealed override int? PinnedVersion => OwnRead?.Version;
 
     /// <summary>
@@ -20,7 +28,7 @@ public abstract partial class SqliteStateMachine
     /// </summary>
     protected SqliteConnection Database => Current;
 
-    private LentConnection Current => _writer.Connection.IsLentHere ? _writer.Connection : OwnRead?.Connection ?? WhileCommitted(LendOutside);
+    private LentConnection Current => _writer.Connection.IsLentHere ? _writer.Connection : OwnRead?.Connection ?? Outside();
 
     private PinnedRead? OwnRead
     {
@@ -56,6 +64,23 @@ public abstract partial class SqliteStateMachine
     /// <param name="values">As in <see cref="Execute"/>.</param>
     protected IReadOnlyList<T> Query<T>(string sql, Func<SqliteDataReader, T> map, params ReadOnlySpan<object?> values) => Current.Query(sql, map, values);
 
+    /// <summary>
+    /// Registers functions and collations on each new connection, for handlers and reads alike. They must be deterministic. It first runs before the body of
+    /// your constructor, and later on any thread.
+    /// </summary>
+    protected virtual void ConfigureConnection(SqliteConnection connection)
+    {
+    }
+
+    /// <summary>A read within a read would wait for itself.</summary>
+    internal sealed override void BeforeRead()
+    {
+        if (Wal.IsExceeded && OwnRead is null && Damage is null && !IsBroken)
+        {
+            Wal.Enforce(() => WhileCommitted(TruncateWal));
+        }
+    }
+
     internal sealed override IDisposable PinForRead()
     {
         _read = WhileCommitted(() => new PinnedRead(this, _readers.Take(), Active?.Version ?? 1, _read));
@@ -63,17 +88,44 @@ public abstract partial class SqliteStateMachine
         return _read;
     }
 
+    private static void NoteErrorOfRead(object? sender, FirstChanceExceptionEventArgs thrown)
+    {
+        if (thrown.Exception is SqliteException error)
+        {
+            _read?.Connection.OnError?.Invoke(error);
+        }
+    }
+
+    private void Configure(SqliteConnection connection)
+    {
+        // As EF Core defines it. Otherwise a connection would have it only after a DbContext has used it.
+        connection.CreateFunction(
+            "regexp",
+            static (string? pattern, string? input) => pattern is null || input is null ? (bool?)null : Regex.IsMatch(input, pattern, default, TimeSpan.FromSeconds(1)),
+            isDeterministic: true);
+        ConfigureConnection(connection);
+    }
+
+    /// <summary>A handler may be waiting for this thread, and holds the lock.</summary>
+    private LentConnection Outside() => _writer.Connection.IsLent
+        ? throw new InvalidOperationException("The database is for the thread of a handler or a read. Use no await, task or lazy query there.")
+        : WhileCommitted(LendOutside);
+
     private LentConnection LendOutside()
     {
-        _outside ??= new LentConnection(_writer.Connection.DataSource, SqliteOpenMode.ReadOnly);
+        _outside ??= new LentConnection(_writer.Connection.DataSource, SqliteOpenMode.ReadOnly, Configure);
         _outside.Lend();
         return _outside;
     }
 
     private sealed record PinnedRead(SqliteStateMachine Owner, LentConnection Connection, int Version, PinnedRead? Outer) : IDisposable
     {
+        /// <summary>EF Core's collation of decimals parses in the current culture.</summary>
+        private readonly InvariantCultureScope _culture = InvariantCultureScope.Enter();
+
         public void Dispose()
         {
+            _culture.Dispose();
             _read = Outer;
             Owner._readers.Return(Connection);
         }

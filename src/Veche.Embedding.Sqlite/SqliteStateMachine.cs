@@ -14,19 +14,22 @@ public abstract partial class SqliteStateMachine : DurableStateMachine, IDisposa
 {
     /// <summary>Bounds the pause of a commit, the write-ahead log, and the replay after a crash.</summary>
     private const int MaxCommandsPerCommit = 1000;
+    private const int MaxBytesPerCommit = 16 << 20;
 
+    private readonly string _path;
     private readonly string _schema;
     private readonly string _scratchDirectory;
     private readonly Checkpoints _checkpoints;
     private readonly ReaderPool _readers;
     private Writer _writer;
+    private int _loads;
 
     /// <summary>Opens or creates the database. Commands and results are serialized as JSON.</summary>
     /// <param name="directory">Holds <c>state.db</c>. <c>AddReplica</c> passes it to the derived class's constructor.</param>
     /// <param name="formats">Has a <see cref="JsonSerializableAttribute"/> for every command and result type.</param>
     /// <param name="schema">The SQL that creates version 1. It must never change: see <see cref="MigrateTo(int, string)"/>.</param>
     /// <param name="limits">Bounds the results kept for retries; null for the defaults.</param>
-    /// <exception cref="IOException">The database is in use, damaged, or not one of a member.</exception>
+    /// <exception cref="IOException">The database is in use, has a damaged schema, or is not one of a member.</exception>
     /// <exception cref="ArgumentException">The schema is invalid or refused.</exception>
     protected SqliteStateMachine(StateDirectory directory, JsonSerializerContext formats, string schema, ResultRetention? limits = null)
         : base(formats, limits)
@@ -41,16 +44,23 @@ public abstract partial class SqliteStateMachine : DurableStateMachine, IDisposa
             AtomicFile.Write(path, [], ownerOnly: true);
         }
 
+        _path = path;
         _schema = schema;
         _scratchDirectory = $"{path}-images";
-        _readers = new ReaderPool(path);
+        _readers = new ReaderPool(path, Configure);
+        WatchForDamage();
         Journal = new ResultJournal();
         NoteScript(version: 1, schema);
         try
         {
-            _writer = new Writer(path);
+            _writer = new Writer(path, Configure);
             _checkpoints = new Checkpoints(_writer.Connection, this);
-            Open(path);
+            BreakOnFailure(() => Open(path));
+        }
+        catch (StateDamagedException damaged) when (_writer is not null && _checkpoints is not null)
+        {
+            // The member starts without a state, and takes another's.
+            Damage = damaged.Message;
         }
         catch (SqliteException exception)
         {
@@ -67,7 +77,10 @@ public abstract partial class SqliteStateMachine : DurableStateMachine, IDisposa
     /// <summary>Always true.</summary>
     public sealed override bool IsolatesFailures => true;
 
-    internal sealed override bool IsCommitDue => Journal!.Count >= MaxCommandsPerCommit || !_checkpoints.HasSchema;
+    internal sealed override bool IsCommitDue =>
+        Math.Max(Journal!.Count, _uncommitted.Count) >= MaxCommandsPerCommit || _uncommittedBytes >= MaxBytesPerCommit || !_checkpoints.HasSchema;
+
+    internal sealed override bool NeedsContext => true;
 
     /// <summary>Closes the database. What was not committed is applied again from the log.</summary>
     public void Dispose()
@@ -100,13 +113,23 @@ public abstract partial class SqliteStateMachine : DurableStateMachine, IDisposa
     /// </summary>
     /// <param name="path">It is only read. Without its checkpoint's table, it must have this class's schema.</param>
     /// <param name="checkpointTable">Has at most one row, whose only blob is the checkpoint.</param>
-    /// <exception cref="IOException">The file or that table cannot be read.</exception>
+    /// <exception cref="IOException">The file or that table cannot be read, or there are rows without a checkpoint.</exception>
     protected void Adopt(string path, string checkpointTable)
     {
         ArgumentException.ThrowIfNullOrEmpty(checkpointTable);
-        if (Applied.Index == 0 && File.Exists(path))
+        if (Applied.Index == 0 && Damage is null && File.Exists(path))
         {
-            DatabaseImage.Adopt(path, checkpointTable, _writer, _scratchDirectory);
+            try
+            {
+                DatabaseImage.Adopt(path, checkpointTable, _writer, _scratchDirectory);
+            }
+            catch (IOException)
+            {
+                // The constructor fails, so no caller can dispose of this.
+                _writer.Dispose();
+                throw;
+            }
+
             _checkpoints.TryResume(Resume);
             Flush();
         }
@@ -123,6 +146,7 @@ public abstract partial class SqliteStateMachine : DurableStateMachine, IDisposa
     {
         DatabaseImage.Load(source, _writer, _scratchDirectory);
         _checkpoints.Reset();
+        WatchForDamage();
     }
 
     internal sealed override IStateImage CaptureValues(Func<Stream>? spillTo) => WhileCommitted(OpenImage);
@@ -132,35 +156,42 @@ public abstract partial class SqliteStateMachine : DurableStateMachine, IDisposa
         if (_checkpoints.TryWrite() || syncs)
         {
             _writer.Commit(syncs);
+            _uncommitted.Clear();
+            _uncommittedBytes = 0;
+            Measure();
         }
     }
 
-    internal sealed override void BeginChange(bool isMigration) => _writer.Begin(isMigration);
+    internal sealed override string? DamageIn(Exception exception) => SqliteErrors.DamageIn(exception);
 
-    internal sealed override void EndChange() => _writer.End();
+    /// <summary>Migrations that ran before <see cref="Capabilities.Context"/> saw the last version as active.</summary>
+    internal sealed override string? FindSchemaChange() =>
+        WhileLocked(() => CompareSchema(inSteps: true) is { } change && CompareSchema(inSteps: false) is not null ? change : null);
 
-    internal sealed override bool TryRollBack(ref Exception thrown) => _writer.TryRollBack(ref thrown);
-
-    /// <summary>Builds the active version's schema in an empty database, as a new member would.</summary>
-    internal sealed override string? FindSchemaChange() => WhileLocked(() =>
+    /// <summary>Builds the active version's schema in an empty database. A migration that needs rows fails there, which says nothing against the code.</summary>
+    private string? CompareSchema(bool inSteps)
     {
         const string Advice = "Leave the schema and the migrations of earlier releases as they were, and add a MigrateTo with a new CodeVersion";
         Writer stored = _writer;
-        using var empty = new Writer(":memory:");
+        using var empty = new Writer(":memory:", Configure);
         _writer = empty;
-        Exception? failure = TryCreateSchema(ActiveVersion);
+        Exception? failure = TryCreateSchema(ActiveVersion, inSteps, DateTimeOffset.UnixEpoch);
         _writer = stored;
-        if (failure is not null)
-        {
-            return $"its schema and migrations fail on an empty database ({failure.Message}). {Advice}";
-        }
+        return failure is null && Content.SchemaDifference(stored.Connection, empty.Connection) is { } difference ? $"{difference}. {Advice}" : null;
+    }
 
-        Dictionary<string, string> made = Content.SchemaOf(empty.Connection);
-        Dictionary<string, string> found = Content.SchemaOf(stored.Connection);
-        return found.Keys.Union(made.Keys).FirstOrDefault(name => found.GetValueOrDefault(name) != made.GetValueOrDefault(name)) is { } changed
-            ? $"the {changed} is `{found.GetValueOrDefault(changed, "missing")}`, and `{made.GetValueOrDefault(changed, "missing")}` in this code. {Advice}"
-            : null;
-    });
+    /// <summary>A read that is under way keeps the pages of a replaced database. What it finds says nothing of the new one.</summary>
+    private void WatchForDamage()
+    {
+        int loads = Interlocked.Increment(ref _loads);
+        _readers.OnError = error =>
+        {
+            if (loads == Volatile.Read(ref _loads) && DamageIn(error) is { } damage)
+            {
+                Damage = damage;
+            }
+        };
+    }
 
     private void NoteScript(int version, string sql) =>
         Scripts.Add(($"the SQL of version {version}", $"{StateHasher.FormatOf([SqlRules.Normalize(sql).TrimEnd(';', ' ')]):x}"));
@@ -180,21 +211,22 @@ public abstract partial class SqliteStateMachine : DurableStateMachine, IDisposa
         }
         else if (Content.SchemaOf(_writer.Connection).Count > 0)
         {
-            throw new IOException($"{path} was not written by a member. Rename it, and import its rows with commands or {nameof(Adopt)}.");
+            throw new IOException($"{path} was not written by a member. Rename it, and import it with {nameof(SqliteReplicas.ImportDatabaseAsync)}.");
         }
-        else if (TryCreateSchema(version: 1) is { } failure)
+        else if (TryCreateSchema(version: 1, inSteps: true, now: null) is { } failure)
         {
             throw failure as IOException ?? (Exception)new ArgumentException($"The schema of {GetType().Name} cannot be created: {failure.Message}", failure);
         }
     }
 
-    private Exception? TryCreateSchema(int version)
+    private Exception? TryCreateSchema(int version, bool inSteps, DateTimeOffset? now)
     {
-        _writer.Begin(isMigration: true);
+        using var culture = InvariantCultureScope.Enter();
+        _writer.Begin(isMigration: true, now, DefaultMaxSteps);
         try
         {
             Execute(_schema);
-            RunMigrations(after: 1, through: version);
+            RunMigrations(after: 1, through: version, inSteps);
             _writer.End();
             return null;
         }

@@ -11,12 +11,16 @@ internal sealed class Writer : IDisposable
     /// <summary>Its one row is written when a write is needed for its side effect.</summary>
     public const string CreateTable = "CREATE TABLE IF NOT EXISTS veche_counter (count INTEGER NOT NULL)";
 
+    private const int StepsPerCall = 10_000;
+
     [ThreadStatic]
     private static Writer? _running;
 
     private readonly DeterministicFunctions _functions;
     private bool _isMigration;
     private bool _mayCommit;
+    private long _stepsLeft;
+    private bool _isExhausted;
     private string? _refusal;
     private string? _tableWithMaxRowId;
     private SqliteException? _localError;
@@ -24,15 +28,15 @@ internal sealed class Writer : IDisposable
     /// <summary>A handler that catches a violated constraint would also catch a full disk, and make a result of it. SQLite has no hook for errors.</summary>
     static Writer() => AppDomain.CurrentDomain.FirstChanceException += NoteLocalError;
 
-    public Writer(string path)
+    public Writer(string path, Action<SqliteConnection> configure)
     {
-        Connection = new LentConnection(path, SqliteOpenMode.ReadWriteCreate);
+        Connection = new LentConnection(path, SqliteOpenMode.ReadWriteCreate, configure);
         _functions = new DeterministicFunctions(Connection);
         try
         {
             Connection.Run($"""
                 PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA fullfsync = ON; PRAGMA foreign_keys = ON;
-                PRAGMA journal_size_limit = 67108864; PRAGMA cache_size = -32768;
+                PRAGMA journal_size_limit = {WalLimit.MaxBytes / 2}; PRAGMA cache_size = -32768;
                 BEGIN IMMEDIATE;
                 {CreateTable}
                 """);
@@ -45,6 +49,7 @@ internal sealed class Writer : IDisposable
 
         sqlite3_set_authorizer(Handle, (strdelegate_authorizer)Authorize, null);
         sqlite3_update_hook(Handle, (delegate_update)NoteRow, null);
+        sqlite3_progress_handler(Handle, StepsPerCall, CountSteps, null);
 
         // After some errors SQLite ends the transaction, and would commit each later statement by itself.
         sqlite3_commit_hook(Handle, _ => _mayCommit ? 0 : 1, null);
@@ -56,7 +61,7 @@ internal sealed class Writer : IDisposable
 
     private bool HasTransaction => sqlite3_get_autocommit(Handle) == 0;
 
-    public void Begin(bool isMigration)
+    public void Begin(bool isMigration, DateTimeOffset? now, long maxSteps)
     {
         // Otherwise last_insert_rowid() and changes() would tell what this member did before.
         if (sqlite3_last_insert_rowid(Handle) != 0)
@@ -68,6 +73,9 @@ internal sealed class Writer : IDisposable
         _refusal = null;
         _localError = null;
         _tableWithMaxRowId = null;
+        _stepsLeft = maxSteps;
+        _isExhausted = false;
+        _functions.Begin(now, isMigration);
         SetMigration(isMigration);
         _running = this;
         Connection.Lend();
@@ -76,7 +84,7 @@ internal sealed class Writer : IDisposable
     public void End()
     {
         Connection.TakeBack();
-        if (_localError is not null || !HasTransaction)
+        if (_localError is not null || _isExhausted || !HasTransaction)
         {
             throw new InvalidOperationException("The handler has caught an error of the database that it cannot recover from.");
         }
@@ -91,6 +99,12 @@ internal sealed class Writer : IDisposable
         _running = null;
         SetMigration(false);
     }
+
+    /// <summary>Rolls back a command that has met nothing but a violated constraint.</summary>
+    public bool TryReject(Exception thrown) => SqliteErrors.IsConstraint(thrown) && _localError is null && !_isExhausted && HasTransaction && TryRollBack(ref thrown);
+
+    /// <summary>After SQLite itself has rolled back all commands since the last commit, as it does for an interrupted write.</summary>
+    public bool TryBeginAgain() => _localError is null && !HasTransaction && sqlite3_exec(Handle, "BEGIN IMMEDIATE") == SQLITE_OK;
 
     public bool TryRollBack(ref Exception thrown)
     {
@@ -115,6 +129,10 @@ internal sealed class Writer : IDisposable
         {
             thrown = new IOException($"The database has failed: {_localError.Message}", _localError);
         }
+        else if (_isExhausted)
+        {
+            thrown = new InvalidOperationException("The SQL has not ended within MaxStepsPerCommand. Look for an endless recursion, or raise that limit.", thrown);
+        }
         else if (_refusal is not null)
         {
             thrown = new NotSupportedException($"The SQL is refused: {_refusal}.", thrown);
@@ -135,7 +153,14 @@ internal sealed class Writer : IDisposable
     });
 
     /// <summary>Replaces every page in one transaction. Reads that are under way keep the old ones.</summary>
-    public void Replace(SqliteConnection source) => Between(HasTransaction ? "ROLLBACK" : string.Empty, () => source.BackupDatabase(Connection));
+    public void Replace(SqliteConnection source) => Between(HasTransaction ? "ROLLBACK" : string.Empty, () =>
+    {
+        _functions.Begin(now: null, changesSchema: true);
+        source.BackupDatabase(Connection);
+    });
+
+    /// <summary>Call it after a commit. It leaves the write-ahead log as it is while a read uses it, or when the disk is full.</summary>
+    public void TruncateWal() => Between("ROLLBACK", () => sqlite3_wal_checkpoint_v2(Handle, "main", SQLITE_CHECKPOINT_TRUNCATE, out _, out _));
 
     public void Dispose()
     {
@@ -145,8 +170,7 @@ internal sealed class Writer : IDisposable
 
     private static void NoteLocalError(object? sender, FirstChanceExceptionEventArgs thrown)
     {
-        if (_running is { } writer && thrown.Exception is SqliteException error
-            && error.SqliteErrorCode is not (SQLITE_ERROR or SQLITE_CONSTRAINT or SQLITE_MISMATCH or SQLITE_TOOBIG or SQLITE_RANGE or SQLITE_AUTH))
+        if (_running is { } writer && thrown.Exception is SqliteException error && SqliteErrors.IsLocal(error))
         {
             writer._localError ??= error;
         }
@@ -199,8 +223,27 @@ internal sealed class Writer : IDisposable
             return SQLITE_OK;
         }
 
+        if (_isMigration && SqlRules.IsScriptFrame(action, first))
+        {
+            return SQLITE_IGNORE;
+        }
+
         _refusal = refusal;
         return SQLITE_DENY;
+    }
+
+    private int CountSteps(object state)
+    {
+        _stepsLeft -= StepsPerCall;
+        if (_stepsLeft >= 0 || !Connection.IsLentHere)
+        {
+            return 0;
+        }
+
+        // The handler still has to end its savepoints.
+        _stepsLeft = 100 * StepsPerCall;
+        _isExhausted = true;
+        return 1;
     }
 
     private void NoteRow(object state, int action, utf8z database, utf8z table, long rowId)

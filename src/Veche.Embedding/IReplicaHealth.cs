@@ -20,6 +20,9 @@ internal interface IReplicaHealth
     /// <summary>Null unless the state machine is typed.</summary>
     (int Code, int Active, bool AwaitsActivation)? Versions { get; }
 
+    /// <summary>What a migration of this code has thrown in this process; null when none has.</summary>
+    Exception? MigrationFailure => null;
+
     /// <summary>Null when it is off.</summary>
     AutopilotStatus? Autopilot { get; }
 

@@ -55,6 +55,11 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
 
     public (int Code, int Active, bool AwaitsActivation)? Versions => _typed is null ? null : (_typed.CodeVersion, _typed.Active?.Version ?? 1, _typed.AwaitsActivation);
 
+    /// <summary>For calls that take their own locks.</summary>
+    public TypedStateMachine? Typed => _typed;
+
+    public Exception? MigrationFailure => _typed?.MigrationFailure;
+
     public IReplicaHost Host => Member;
 
     public MemberStatus? Status => _host?.Status;

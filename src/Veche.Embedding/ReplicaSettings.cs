@@ -45,6 +45,9 @@ public sealed class ReplicaSettings
     /// <summary>With it, <see cref="Id"/> and <see cref="Members"/> are needed only for data from before it was on, and for a restore.</summary>
     public AutopilotSettings Autopilot { get; set; } = new();
 
+    /// <summary>Without it, every process that reaches a member's port can read and change the state. Default off.</summary>
+    public PeerTlsSettings Tls { get; set; } = new();
+
     /// <summary>How long members wait for a silent leader before they elect another. Default 1 second. Raise it for distant members.</summary>
     public TimeSpan ElectionTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
@@ -67,7 +70,7 @@ public sealed class ReplicaSettings
     public bool IsolatesFailures { get; set; }
 
     /// <summary>
-    /// Changes what has no place in configuration, such as TLS between members or how often snapshots are taken. Several are applied in order.
+    /// Changes what has no place in configuration, such as how often snapshots are taken. Several are applied in order.
     /// </summary>
     public ReplicaSettings Change(Func<ReplicaHostOptions, ReplicaHostOptions> change)
     {
@@ -121,6 +124,7 @@ public sealed class ReplicaSettings
             Listen = [ListenAt(Listen is null ? members[self] : ParseAddress(Listen, nameof(Listen)))],
             DataDirectory = DataDirectory,
             Join = Join,
+            Tls = Tls.ToOptions(),
             ElectionTimeoutMs = electionTimeoutMs,
             HeartbeatIntervalMs = electionTimeoutMs / HeartbeatsPerElectionTimeout,
             RequestTimeoutMs = (int)RequestTimeout.TotalMilliseconds,

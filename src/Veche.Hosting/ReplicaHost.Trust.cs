@@ -16,7 +16,10 @@ public sealed partial class ReplicaHost
     {
         _agreement?.Enter(reason, isReplaced ? RepairCause.Unverified : RepairCause.Distrusted);
         _loop.Post(new ReplicaInput.StateDistrusted(isReplaced));
-        FailEverybody(new OutcomeUnknownException($"the member's state is not to be trusted: {reason}"));
+
+        // An application takes a read that is refused as Stopping for the member's end.
+        var unknown = new OutcomeUnknownException($"the member's state is not to be trusted: {reason}");
+        FailEverybody(unknown, ofReads: _agreement is null ? null : new RefusedException(RefusalReason.StateDiffers, unknown.Message));
         if (!isReplaced)
         {
             _observer?.StateDamaged(reason);
@@ -25,6 +28,9 @@ public sealed partial class ReplicaHost
 
     /// <inheritdoc/>
     public void StateVerified() => _loop.Post(new ReplicaInput.StateVerified());
+
+    /// <summary>Serves nothing, also after a restart, until another member's state has replaced this one.</summary>
+    internal void Repair(string reason) => _agreement?.Enter(reason, RepairCause.Found);
 
     internal void SaveSoon() => _loop.Post(new ReplicaInput.SaveWanted());
 

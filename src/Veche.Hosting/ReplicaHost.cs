@@ -230,6 +230,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     public static ReplicaHost Start(
         ReplicaHostOptions options, IStateMachine stateMachine, ICallHandler? calls = null, IReplicaObserver? observer = null, ILogger? logger = null)
     {
+        options = stateMachine.Unwrapped is DurableStateMachine { Damage: not null } ? options with { StateIsLost = true } : options;
         OpenedStorage storage = OpenedStorage.Open(options, stateMachine, new HostLog(logger, options.Id));
         options = storage.IsStateDamaged ? options with { StateIsLost = true } : options;
         ReplicaHost host;
@@ -519,10 +520,10 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _observer?.Failed(exception);
     }
 
-    private void FailEverybody(Exception exception)
+    private void FailEverybody(Exception exception, RefusedException? ofReads = null)
     {
         _commands.FailAll(exception);
-        _reads.FailAll(exception);
+        _reads.FailAll(ofReads ?? exception);
         _administration.FailAll(exception);
         _calls.FailAll(exception);
     }

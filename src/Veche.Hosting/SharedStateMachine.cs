@@ -51,6 +51,7 @@ public sealed class SharedStateMachine<TStateMachine>(TStateMachine inner) : ISt
     public TResult Read<TResult>(Func<TStateMachine, TResult> read)
     {
         ArgumentNullException.ThrowIfNull(read);
+        (inner as TypedStateMachine)?.BeforeRead();
         IDisposable? pinned;
         _lock.EnterReadLock();
         try

@@ -13,7 +13,8 @@ public sealed class StateMachineFailedException : Exception
     /// <param name="at">The entry, or the first one of those that were applied together.</param>
     /// <param name="thrown">What it threw.</param>
     public StateMachineFailedException(Type stateMachine, LogPosition at, Exception thrown)
-        : base($"{stateMachine.Name} threw {thrown.GetType().Name} when it applied entry {at.Index}: {thrown.Message.TrimEnd('.')}. The same happens at every member with this code and after every start, until Apply takes this entry. With IsolatesFailures at all members, an operator can see and skip it.", thrown) => At = at;
+        : base($"{stateMachine.Name} threw {thrown.GetType().Name} when it applied entry {at.Index}: {thrown.Message.TrimEnd('.')}. {Advice(thrown)}", thrown) =>
+        At = at;
 
     /// <summary>The entry, or the first one of those that were applied together.</summary>
     public LogPosition At { get; }
@@ -23,4 +24,9 @@ public sealed class StateMachineFailedException : Exception
 
     /// <summary>The state is as it was before that entry.</summary>
     internal bool IsRolledBack { get; init; }
+
+    private static string Advice(Exception thrown) => Failures.LocalFailures.Include(thrown)
+        ? "Check this member's disk, memory and build, and restart it."
+        : "The same happens at every member with this code and after every start, until Apply takes this entry. "
+            + "With IsolatesFailures at all members, an operator can see and skip it.";
 }

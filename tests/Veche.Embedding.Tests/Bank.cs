@@ -29,7 +29,7 @@ internal sealed record Release(bool HasBonus = false, int Version = 1, long Ungu
     public void Deploy(Cluster<Bank> cluster) => cluster.Services = (_, services) => services.AddSingleton(this);
 }
 
-internal sealed class Bank : ImmutableStateMachine<long>
+internal class Bank : ImmutableStateMachine<long>
 {
     private readonly Release _release;
 

@@ -8,11 +8,11 @@ using Veche.Replica;
 namespace Veche.Embedding.Tests;
 
 /// <summary>Applications numbered from 1, each with a directory of its own. Those beyond the first members join, and know only their own address.</summary>
-internal sealed class Cluster<TStateMachine>(int size) : IAsyncDisposable
+internal sealed class Cluster<TStateMachine>(int size, int spares = 3) : IAsyncDisposable
     where TStateMachine : class, IStateMachine
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("veche-embedding-").FullName;
-    private readonly int[] _ports = TestPorts.Free(size + 3);
+    private readonly int[] _ports = TestPorts.Free(size + spares);
     private readonly Dictionary<int, IHost> _hosts = [];
 
     public Applications Applications { get; } = new();

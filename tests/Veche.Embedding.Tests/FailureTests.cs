@@ -6,7 +6,7 @@ using Veche.Replica;
 
 namespace Veche.Embedding.Tests;
 
-/// <summary>Handlers that throw at all members, at some, or in a state that cannot be rolled back.</summary>
+/// <summary>Handlers that throw at all members, or in a state that cannot be rolled back.</summary>
 public sealed class FailureTests
 {
     private static readonly Deposit Bad = new(13);
@@ -60,23 +60,32 @@ public sealed class FailureTests
         await AssertTotalAsync(cluster, 0, 1, 2, 3);
     }
 
-    [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public async Task An_exception_at_only_some_members_is_no_result_and_cannot_be_skipped(int throwing)
+    [Fact]
+    public async Task A_member_that_hangs_delays_only_the_first_failure()
     {
-        _thrown = id => id <= throwing ? new InvalidOperationException() : null;
-        await using Cluster<Purse> cluster = await StartAsync<Purse>(3);
-        Task proposal = cluster[1].ProposeAsync(Bad, "key").AsTask();
-        await UntilAsync(() => cluster[1].Stuck is not null || proposal.IsCompleted);
-        Assert.Contains("has applied it", (await cluster.HealthAsync(1)).Description, StringComparison.Ordinal);
-        await Assert.ThrowsAsync<InvalidOperationException>(() => cluster[1].SkipAsync(cluster[1].Stuck!.Index));
-        Assert.Equal(13, await cluster[3].ProposeAsync(Bad, "key"));
+        await using Cluster<Purse> cluster = await StartAsync<Purse>(3, requestTimeoutMs: 3_600_000);
+        int leader = await cluster.LeaderAsync();
+        var mayGoOn = new TaskCompletionSource();
+        _thrown = id =>
+        {
+            (id == 1 + (leader % 3) ? mayGoOn.Task : Task.CompletedTask).Wait();
+            return new OverflowException();
+        };
+        Task first = cluster[leader].ProposeAsync(Bad).AsTask();
+        await UntilAsync(async () =>
+        {
+            // The leader must hear the others between two steps, or it would step down.
+            await cluster[leader].Host.ReadBarrierAsync(new ReadBarrier { MaxEntriesBehind = long.MaxValue });
+            await ManualHosts.AdvanceAsync(cluster[leader].Host, TimeSpan.FromMilliseconds(200));
+            return first.IsCompleted;
+        });
 
-        _thrown = static _ => null;
-        await cluster.RestartAsync(1, 2);
-        Assert.IsNotType<CommandFailedException>(await Record.ExceptionAsync(() => proposal));
-        await AssertTotalAsync(cluster, 13, 1, 2, 3);
+        // The clocks stand still from here on.
+        Exception? second = await Record.ExceptionAsync(async () => await cluster[leader].ProposeAsync(Bad));
+        mayGoOn.SetResult();
+        await Assert.ThrowsAsync<CommandFailedException>(() => first);
+        Assert.IsType<CommandFailedException>(second);
+        await AssertTotalAsync(cluster, 0, 1, 2, 3);
     }
 
     [Theory]
@@ -137,12 +146,13 @@ public sealed class FailureTests
         }
     }
 
-    private async Task<Cluster<T>> StartAsync<T>(int size)
+    private async Task<Cluster<T>> StartAsync<T>(int size, int? requestTimeoutMs = null)
         where T : TypedStateMachine
     {
         var cluster = new Cluster<T>(size)
         {
             Services = (id, services) => services.AddSingleton<Func<Deposit, Exception?>>(deposit => deposit == Bad ? _thrown(id) : null),
+            Options = options => options with { RequestTimeoutMs = requestTimeoutMs ?? options.RequestTimeoutMs },
         };
         await cluster.StartAsync([.. Enumerable.Range(1, size)]);
         await cluster.ConnectedAsync();

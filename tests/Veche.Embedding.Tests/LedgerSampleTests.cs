@@ -52,6 +52,18 @@ public sealed class LedgerSampleTests : IDisposable
     }
 
     [Fact]
+    public void Rows_without_a_checkpoint_are_not_ignored()
+    {
+        using (var old = new SqliteConnection($"Data Source={Path.Combine(_directory, "ledger.db")};Pooling=false"))
+        {
+            old.Open();
+            new SqliteCommand("CREATE TABLE checkpoint (bytes); CREATE TABLE accounts AS SELECT 'ann', 5", old).ExecuteNonQuery();
+        }
+
+        Assert.Contains("has rows", Assert.Throws<IOException>(() => new Ledger(_directory)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Half_a_batch_is_never_committed()
     {
         using (var ledger = new Ledger(_directory))

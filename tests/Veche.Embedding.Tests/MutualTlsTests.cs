@@ -1,6 +1,8 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Veche.Hosting;
 using Veche.Raft;
 
@@ -45,6 +47,27 @@ public sealed class MutualTlsTests
         Assert.Equal(isAdmitted, IsConnected());
 
         bool IsConnected() => cluster[1].Host.IsConnected(new MemberId(2));
+    }
+
+    [Fact]
+    public async Task Settings_name_files_that_are_checked_at_the_start_and_read_for_each_connection()
+    {
+        using X509Certificate2 own = NewCertificate(), other = NewCertificate();
+        await using var cluster = new Cluster<Tally>(2);
+        string PathOf(string name) => Path.Combine(Directory.CreateDirectory(cluster.DirectoryOf(0)).FullName, name);
+        cluster.Services = (_, services) => services.Configure<ReplicaSettings>(settings =>
+            settings.Tls = new PeerTlsSettings { CertificateFile = PathOf("own"), KeyFile = PathOf("key"), CaFile = PathOf("ca") });
+        await Assert.ThrowsAsync<OptionsValidationException>(() => cluster.StartAsync(1));
+
+        await File.WriteAllTextAsync(PathOf("own"), own.ExportCertificatePem());
+        await File.WriteAllTextAsync(PathOf("key"), own.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem());
+        await File.WriteAllTextAsync(PathOf("ca"), other.ExportCertificatePem());
+        await cluster.StartAsync(1, 2);
+        await UntilAsync(() => cluster.Applications.Logged.Any(static line => line.Contains("rejected connection", StringComparison.Ordinal)));
+        Assert.False(cluster[1].Host.IsConnected(new MemberId(2)));
+
+        await File.WriteAllTextAsync(PathOf("ca"), own.ExportCertificatePem());
+        await cluster.ConnectedAsync();
     }
 
     private static PeerTls AsInTheManual(X509Certificate2 own, X509Certificate2 authority)

@@ -93,7 +93,7 @@ public sealed partial class ReleaseTests : IAsyncDisposable
     {
         var bank = Start(new Bank(new Release()));
         await new CommandProposer(_host, bank, TimeSpan.FromHours(1)).ProposeAsync(new Deposit(100));
-        Assert.Contains("'deposit' at index 3", await JoinAsync(new Bank(new Release(UnguardedFee: 1))), StringComparison.Ordinal);
+        Assert.Contains("'deposit' at index 3", await JoinAsync(new OtherBuild(new Release(UnguardedFee: 1))), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -226,6 +226,8 @@ public sealed partial class ReleaseTests : IAsyncDisposable
         _host = ReplicaHost.Start(_hosts.Include(options) with { StateCheckInterval = _checkInterval }, code);
         return code;
     }
+
+    private sealed class OtherBuild(Release release) : Bank(release);
 
     private sealed record Account(long Balance, Tier Tier = Tier.Gold);
 

@@ -34,6 +34,31 @@ public sealed class FailureDriverTests
     }
 
     [Fact]
+    public void A_member_that_was_waited_for_in_vain_counts_as_down_until_it_keeps_up()
+    {
+        FailureDriver driver = Stuck("");
+        Assert.True(MaySkip(driver, "Threw", "Behind", "late", isOrdered: false));
+        driver.Heard(Members[2], new FailureReport(EntryFate.Skipping));
+        Assert.True(MaySkip(driver, "Threw", "Behind", "", isOrdered: false));
+        Assert.Equal((false, true), (driver.Awaits(Members[2], driver.Stuck!, 0), driver.Awaits(Members[2], driver.Stuck!, FailureDriver.PatienceNs)));
+        driver.Heard(Members[2], new FailureReport(EntryFate.Threw));
+        Assert.False(MaySkip(driver, "Threw", "Behind", "", isOrdered: false));
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("local", true)]
+    [InlineData("mutable", true)]
+    [InlineData("local, mutable", false)]
+    public void A_state_is_taken_only_when_a_trusted_one_has_the_entry_and_then_after_a_pause(string circumstances, bool takes)
+    {
+        FailureDriver driver = Stuck(circumstances);
+        bool TakesAt(long nowNs) => driver.TakesState(driver.Stuck!, [new(EntryFate.Applied)], nowNs);
+        Assert.False(driver.TakesState(driver.Stuck!, [FailureReport.AppliedInDoubt, new(EntryFate.Threw)], 0));
+        Assert.Equal((takes, false, takes), (TakesAt(0), TakesAt(1), TakesAt(FailureDriver.PatienceNs)));
+    }
+
+    [Fact]
     public void A_member_that_has_applied_it_still_counts_when_it_is_gone()
     {
         FailureDriver driver = Stuck("");

@@ -25,8 +25,8 @@ internal sealed class SerializationCheck(Subject subject)
 
         foreach (object handler in (IEnumerable)typeof(TypedStateMachine).GetField("_handlers", Private)!.GetValue(machine)!)
         {
-            FieldInfo apply = handler.GetType().GetFields(Private).Single(static field => TypeLayout.IsGeneric(field.FieldType, typeof(Func<,>)));
-            MethodInfo wrap = typeof(SerializationCheck).GetMethod(nameof(Wrap), Private)!.MakeGenericMethod(apply.FieldType.GenericTypeArguments);
+            FieldInfo apply = handler.GetType().GetFields(Private).Single(static field => TypeLayout.IsGeneric(field.FieldType, typeof(Func<,,>)));
+            MethodInfo wrap = typeof(SerializationCheck).GetMethod(nameof(Wrap), Private)!.MakeGenericMethod(handler.GetType().GenericTypeArguments);
             apply.SetValue(handler, wrap.Invoke(this, [apply.GetValue(handler)]));
         }
     }
@@ -68,10 +68,10 @@ internal sealed class SerializationCheck(Subject subject)
 
     private Value Copy(object? value) => ValueCopier.Readable(value, subject.IsIgnored, keepsOrder: true);
 
-    private Func<TCommand, TResult> Wrap<TCommand, TResult>(Func<TCommand, TResult> apply) => command =>
+    private Func<TCommand, CommandContext, TResult> Wrap<TCommand, TResult>(Func<TCommand, CommandContext, TResult> apply) => (command, context) =>
     {
         Value received = Copy(command);
-        TResult result = apply(command);
+        TResult result = apply(command, context);
         _handled = (received, Copy(result));
         return result;
     };

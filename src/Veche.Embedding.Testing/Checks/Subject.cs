@@ -41,7 +41,8 @@ internal sealed record Subject(string Name, Func<SimulatedMember, IStateMachine>
     public bool IsTyped => Encoder is null;
 
     /// <summary>Otherwise an activation changes nothing, and would only lengthen the histories.</summary>
-    public bool BeginsActivated(IStateMachine machine) => machine is TypedStateMachine typed && (typed.CodeVersion > 1 || CreateUpgraded is not null);
+    public bool BeginsActivated(IStateMachine machine) =>
+        machine is TypedStateMachine typed && (typed.CodeVersion > 1 || typed.NeedsContext || CreateUpgraded is not null);
 
     /// <summary>Ignoring <c>Hits</c> also ignores the field <c>_hits</c> behind it.</summary>
     public bool IsIgnored(string member) =>
@@ -56,7 +57,7 @@ internal sealed record Subject(string Name, Func<SimulatedMember, IStateMachine>
 
         // Sessions grow with the requests, as version 7 UUIDs do. A blind retry does not remember its request id.
         Guid session = RequestId.SessionAt(Request.Epoch.ToUnixTimeMilliseconds() + request.Number, RetriesBlindly ? (ulong)attempt : 0);
-        return ((TypedStateMachine)machine).Encode((ICommand)command, new RequestId(session)).Memory.ToArray();
+        return ((TypedStateMachine)machine).EncodeAt((ICommand)command, new RequestId(session), request.Now.ToUnixTimeMilliseconds()).Memory.ToArray();
     });
 
     /// <summary>What a caller gets for the result in a batch.</summary>

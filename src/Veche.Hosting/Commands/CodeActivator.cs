@@ -19,7 +19,7 @@ internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMac
 
     public ReadOnlySpan<byte> Magic => "\0veche.capabilities.1\0"u8;
 
-    public byte[] Answer(MemberId from, Stream request) => stateMachine.Own.ToBytes();
+    public byte[] Answer(MemberId from, Stream request) => stateMachine.Offer.ToBytes();
 
     public void Sweep()
     {
@@ -91,7 +91,7 @@ internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMac
             null when step.IsHeld => $"{nameof(options.HoldsActivation)} is set. Call {nameof(host.ActivateAsync)}",
             null => null,
             (var member, null) => $"member {member.Value} does not answer, or runs an earlier version of Veche. Upgrade, start or remove it",
-            var (member, theirs) => $"member {member.Value} lacks {theirs.Lacks(stateMachine.Own)}",
+            var (member, theirs) => $"member {member.Value} lacks {theirs.Lacks(stateMachine.Offer)}",
         };
     }
 }

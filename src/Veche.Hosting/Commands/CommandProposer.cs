@@ -133,7 +133,8 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
     private static Guid SessionAfter(Guid expired) =>
         Guid.CreateVersion7(DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), RequestId.UnixMsOf(expired) + 1)));
 
-    private static CommandOutcome UnlessFailed(CommandOutcome outcome) => outcome.Status == CommandStatus.Failed ? throw new CommandFailedException(null) : outcome;
+    private static CommandOutcome UnlessFailed(CommandOutcome outcome) =>
+        outcome.Status == CommandStatus.Failed ? throw new CommandFailedException(outcome.Rejection) : outcome;
 
     private long Deadline() => _clock.NowNs + (long)timeout.TotalNanoseconds;
 

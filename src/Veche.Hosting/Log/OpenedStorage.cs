@@ -117,6 +117,7 @@ internal sealed class OpenedStorage : IDisposable
                 storage.SavedIndex = stateMachine.Applied.Index;
             }
 
+            (stateMachine.Unwrapped as TypedStateMachine)?.ProposalClock = static () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
             storage.IsolateFailures(stateMachine, options);
             storage.IsStateDamaged = !options.StateIsLost && storage.Replay?.Replay(stateMachine, storage) == false;
             roster.Recover(storage.Log, storage.Start);

@@ -13,6 +13,7 @@ namespace Veche.Hosting;
 internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, HostLog log, Lifetime life) : IEngineCalls
 {
     private const int MaxPauseMs = 256;
+    private const int LongCommandSeconds = 30;
 
     private readonly Lock _lock = new();
 
@@ -22,9 +23,12 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
     /// <summary>Set once the members have had the time to skip the entry themselves, so that a bad input fails no health check.</summary>
     private StuckEntry? _shown;
 
+    /// <summary>The batch that the state machine has not returned from.</summary>
+    private (IStateMachine StateMachine, List<Entry> Entries, long SinceNs)? _running;
+
     public ReadOnlySpan<byte> Magic => "\0veche.failures.1\0"u8;
 
-    public StuckEntry? Stuck => Locked(() => driver.Stuck?.Entry.Index == _shown?.Index ? _shown : null);
+    public StuckEntry? Stuck => Locked(() => driver.Stuck?.Entry.Index == _shown?.Index ? _shown : null) ?? Locked(DescribeRunning);
 
     public bool IsHalfChanged => Locked(() => driver.IsHalfChanged);
 
@@ -45,6 +49,7 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
         {
             driver.Prepare(batch);
             _awaitedIndex = batch.Count == 0 ? entries[0].Index : 0;
+            _running = (stateMachine, entries, host.Clock.NowNs);
         }
 
         try
@@ -61,6 +66,11 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
             _awaitedIndex = failure.At.Index;
             StuckCommand stuck = driver.Stuck!;
             _ = Task.Run(() => ResolveAsync(stuck));
+        }
+        finally
+        {
+            using Lock.Scope locked = _lock.EnterScope();
+            _running = null;
         }
     }
 
@@ -83,6 +93,11 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
         }
 
         FailureReport report = Locked(() => driver.Report(index, host.Clock.NowNs));
+        if (report.Fate == EntryFate.Applied && (life.Failure is not null || host.Status.Trust != StateTrust.Trusted))
+        {
+            return FailureReport.AppliedInDoubt.ToBytes();
+        }
+
         return (life.Failure is not null && report.Fate == EntryFate.Behind ? new FailureReport(EntryFate.Absent) : report).ToBytes();
     }
 
@@ -114,9 +129,9 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
         }
     }
 
-    private static StuckEntry Describe(StuckCommand stuck, string advice)
+    private static StuckEntry Describe(Entry entry, Exception thrown, string advice)
     {
-        ReadOnlyMemory<byte> content = stuck.Entry.Data[CommandHeader.Length..];
+        ReadOnlyMemory<byte> content = entry.Data[CommandHeader.Length..];
         string name = "$bytes";
         if (CommandEnvelope.TryRead(content.Span, out CommandEnvelope command))
         {
@@ -124,7 +139,22 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
             content = content[command.Head.Length..];
         }
 
-        return new StuckEntry(stuck.Entry.Index, name, content, stuck.Failure.InnerException!, advice);
+        return new StuckEntry(entry.Index, name, content, thrown, advice);
+    }
+
+    /// <summary>It cannot be skipped, because its handler may still return and its caller be answered.</summary>
+    private StuckEntry? DescribeRunning()
+    {
+        if (_running is not var (stateMachine, entries, sinceNs) || host.Clock.NowNs - sinceNs < LongCommandSeconds * 1_000_000_000L)
+        {
+            return null;
+        }
+
+        const string Advice = "It is still running. If it cannot end, deploy a handler that throws at it";
+        long index = stateMachine.Applied.Index + 1;
+        return entries.Find(entry => entry.Index == index) is { Kind: EntryKind.Command, Data.Length: >= CommandHeader.Length } running
+            ? Describe(running, new TimeoutException($"No command was answered for {LongCommandSeconds} seconds."), Advice)
+            : null;
     }
 
     private async Task ResolveAsync(StuckCommand stuck)
@@ -137,7 +167,8 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
             string advice = await AttemptAsync(stuck, isOrdered: false).ConfigureAwait(false) ?? "The leader is asked to skip it";
             if (advice != logged && Locked(() => driver.IsOverdue(stuck, host.Clock.NowNs)))
             {
-                log.EntryIsStuck(logged is null ? stuck.Failure.InnerException : null, Locked(() => _shown = Describe(stuck, advice)));
+                Exception thrown = stuck.Failure.InnerException!;
+                log.EntryIsStuck(logged is null ? thrown : null, Locked(() => _shown = Describe(stuck.Entry, thrown, advice)));
                 logged = advice;
             }
 
@@ -149,14 +180,34 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
     private async Task<string?> AttemptAsync(StuckCommand stuck, bool isOrdered)
     {
         MemberId[] others = host.Context.Others;
-        FailureReport[] reports = await Task.WhenAll(others.Select(other => AskAsync(other, stuck.Entry.Index, appends: false))).ConfigureAwait(false);
+        FailureReport[] reports = await Task.WhenAll(others.Select(other => ReportOfAsync(other, stuck, isOrdered))).ConfigureAwait(false);
         string? obstacle = Locked(() => driver.Obstacle(stuck, others.Zip(reports).ToDictionary(), host.Context, isOrdered));
         if (obstacle is null)
         {
             await AskAsync(host.Context.Leader, stuck.Entry.Index, appends: true).ConfigureAwait(false);
         }
+        else if (host.Status.Trust != StateTrust.Reseeding && Locked(() => driver.TakesState(stuck, reports, host.Clock.NowNs)))
+        {
+            // Not marked on disk: this state is only behind, so a restart with a fix can go on from it.
+            log.TakesState(stuck.Failure.InnerException, stuck.Entry.Index);
+            host.Distrust($"it cannot apply entry {stuck.Entry.Index}");
+        }
 
         return obstacle;
+    }
+
+    private Task<FailureReport> ReportOfAsync(MemberId member, StuckCommand stuck, bool isOrdered)
+    {
+        Task<FailureReport> asked = HearAsync();
+        return isOrdered || Locked(() => driver.Awaits(member, stuck, host.Clock.NowNs)) ? asked : Task.FromResult(new FailureReport(EntryFate.Behind));
+
+        async Task<FailureReport> HearAsync()
+        {
+            FailureReport report = await AskAsync(member, stuck.Entry.Index, appends: false).ConfigureAwait(false);
+            using Lock.Scope locked = _lock.EnterScope();
+            driver.Heard(member, report);
+            return report;
+        }
     }
 
     private async Task<FailureReport> AskAsync(MemberId member, long index, bool appends)

@@ -30,6 +30,9 @@ internal sealed partial class HostLog
     [LoggerMessage(EventId = 776, Level = LogLevel.Error, Message = "this member applies no more entries: {Entry}")]
     public partial void EntryIsStuck(Exception? thrown, StuckEntry entry);
 
+    [LoggerMessage(EventId = 775, Level = LogLevel.Warning, Message = "entry {Index} throws here, and another member has applied it; taking that member's state")]
+    public partial void TakesState(Exception? thrown, long index);
+
     [LoggerMessage(EventId = 777, Level = LogLevel.Warning, Message = "entry {Index} is skipped at all members, because its handler threw {Thrown}")]
     public partial void EntrySkipped(long index, string thrown);
 

@@ -92,7 +92,15 @@ internal sealed class RecordExchange(ReplicaHost host, ReplayGuard own, HostLog 
     {
         _hasMissedSkip |= own.Code.RollsBack
             && batch.Entries.Any(entry => entry.Kind == EntryKind.Command && record.Results[entry.Position] == AppliedRecord.Skipped);
-        return _hasMissedSkip ? null : VerifiedReplay.FirstDifference(own.Code, batch, position => record.Results[position]);
+        string? difference = _hasMissedSkip ? null : VerifiedReplay.FirstDifference(own.Code, batch, position => record.Results[position]);
+        if (difference is not null && own.Code.IsBuildOf(record.Types))
+        {
+            // The others run this build too. They have these entries in their snapshots, and will never replay them.
+            host.Repair("this build replays old commands differently than the one that applied them");
+            return null;
+        }
+
+        return difference;
     }
 
     private async Task<Record?> AskAsync(LogPosition[] positions)

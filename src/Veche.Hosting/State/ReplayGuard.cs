@@ -7,9 +7,6 @@ namespace Veche.Hosting;
 /// <summary>Keeps a typed state machine's <see cref="AppliedRecord"/>, and has its code prove itself against that at the start.</summary>
 internal sealed class ReplayGuard : IDisposable
 {
-    /// <summary>Among the types. Another build may read the same types differently.</summary>
-    private const string Build = "@build";
-
     /// <summary>Among the types: the code has a <c>Save</c> of its own that is compared. A record without it may be of a <c>Save</c> that never was.</summary>
     private const string ComparesSave = "@save";
 
@@ -30,7 +27,8 @@ internal sealed class ReplayGuard : IDisposable
         _record = new AppliedRecord(storage.Disk, storage.Incarnation.Value);
         _types = code.Types;
         Type[] involved = [code.GetType(), .. code.StateShape?.Shapes.Select(static shape => shape.Info.Type) ?? []];
-        _types[Build] = $"{code.GetType()} {string.Join(' ', involved.Select(static type => type.Module.ModuleVersionId).Distinct())}";
+        code.Build = $"{code.GetType()} {string.Join(' ', involved.Select(static type => type.Module.ModuleVersionId).Distinct())}";
+        _types[CodeChanges.Build] = code.Build;
         if (code is { StateShape: null, IsDurable: false } && options.StateComparison != StateComparison.ResultsOnly)
         {
             _types[ComparesSave] = string.Empty;

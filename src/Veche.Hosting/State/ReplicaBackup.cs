@@ -59,17 +59,17 @@ public static class ReplicaBackup
         }
 
         uint random = BitConverter.ToUInt32(RandomNumberGenerator.GetBytes(sizeof(uint)));
-        try
-        {
-            (_, SnapshotPoint restored) = await SnapshotTransfer.ReceiveAsync(
-                backup, (point, image) => restore.Run(point.Position, image, random, SaveIncarnation), cancellationToken)
-                .ConfigureAwait(false);
-            return restored.Position.Index;
-        }
-        catch (Exception exception) when (exception is InvalidDataException or EndOfStreamException)
-        {
-            throw new InvalidDataException(Damaged, exception);
-        }
+        return await ReadSnapshotAsync(backup, (point, image) => restore.Run(point.Position, image, random, SaveIncarnation), cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Reads a backup to its end, and checks all of its checksums. Returns the index of its last entry.</summary>
+    /// <exception cref="InvalidDataException">It is no backup, or is damaged or incomplete.</exception>
+    public static async Task<long> VerifyAsync(Stream backup, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(backup);
+        await ReadHeadAsync(backup, cancellationToken).ConfigureAwait(false);
+        return await ReadSnapshotAsync(backup, static (_, image) => image.CopyTo(Stream.Null), cancellationToken).ConfigureAwait(false);
     }
 
     internal static async Task WriteAsync(
@@ -85,6 +85,19 @@ public static class ReplicaBackup
         await SnapshotTransfer.WriteBlocksAsync(
             block => destination.WriteAsync(block.ToArray(), cancellationToken).AsTask().GetAwaiter().GetResult(), state.Image.WriteTo).ConfigureAwait(false);
         await destination.FlushAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private static async Task<long> ReadSnapshotAsync(Stream backup, Action<SnapshotPoint, Stream> read, CancellationToken cancellationToken)
+    {
+        try
+        {
+            (_, SnapshotPoint point) = await SnapshotTransfer.ReceiveAsync(backup, read, cancellationToken).ConfigureAwait(false);
+            return point.Position.Index;
+        }
+        catch (Exception exception) when (exception is InvalidDataException or EndOfStreamException)
+        {
+            throw new InvalidDataException(Damaged, exception);
+        }
     }
 
     private static byte[] WithLength(byte[] table)

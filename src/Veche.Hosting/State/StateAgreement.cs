@@ -104,7 +104,11 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
         }
     }
 
-    public void Sweep() => Step(context => _checks.Tick(context, host.Status.AppliedIndex, host.Status.CommitIndex));
+    public void Sweep() => Step(context =>
+    {
+        EnterIfDamaged(context);
+        _checks.Tick(context, host.Status.AppliedIndex, host.Status.CommitIndex);
+    });
 
     public void Enter(string reason, RepairCause cause) => Step(context => _checks.Driver.Enter(reason, cause, context.NowNs));
 
@@ -140,6 +144,7 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
             }
 
             storage.Replay?.Hashed(index, report?.Recorded, log);
+            Step(EnterIfDamaged);
             Step(context => _checks.Hashed(report, Since(beganNs), context));
         });
     }
@@ -166,6 +171,14 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
             ? durable.WhileCommitted<Func<Dictionary<string, ulong>?>?>(static () => null)
             : StateHasher.PinParts(code, storage.Snapshots.OpenScratch, cancellationToken));
         return () => storage.Replay!.Hashed(index, hash is null ? null : TrySave(hash), log);
+    }
+
+    private void EnterIfDamaged(StepContext context)
+    {
+        if (stateMachine.Unwrapped is DurableStateMachine { Damage: { } damage })
+        {
+            _checks.Driver.Enter(damage, RepairCause.Found, context.NowNs);
+        }
     }
 
     private long Since(long beganNs) => host.Clock.IsSystem ? MonotonicClock.Read() - beganNs : 0;

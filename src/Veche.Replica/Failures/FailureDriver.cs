@@ -38,6 +38,10 @@ internal sealed class FailureDriver(SkipLog skips, long appliedIndex, long lastI
     public const long PatienceNs = 3_000_000_000;
 
     private readonly HashSet<long> _obeyed = [];
+
+    /// <summary>Members that were waited for in vain. They count as down until they keep up again, or each failure would stop all commands anew.</summary>
+    private readonly HashSet<MemberId> _silent = [];
+    private long _takesStateFromNs = long.MinValue;
     private long _appliedIndex = appliedIndex;
 
     /// <summary>After this index, <see cref="_obeyed"/> has every command that the state lacks.</summary>
@@ -146,6 +150,30 @@ internal sealed class FailureDriver(SkipLog skips, long appliedIndex, long lastI
     public bool IsOverdue(StuckCommand stuck, long nowNs) =>
         stuck == Stuck && (stuck.IsLocal || IsHalfChanged || !stuck.AppliedAt.IsNone || nowNs - stuck.SinceNs > 2 * PatienceNs);
 
+    /// <summary>False for a member whose answer is not worth waiting for, unless the entry cannot be decided without it.</summary>
+    public bool Awaits(MemberId member, StuckCommand stuck, long nowNs) => !_silent.Contains(member) || nowNs - stuck.SinceNs >= PatienceNs;
+
+    /// <summary>Call it for every answer, also for one that was not awaited.</summary>
+    public void Heard(MemberId member, FailureReport report)
+    {
+        if (report.Fate is EntryFate.Threw or EntryFate.Applied)
+        {
+            _silent.Remove(member);
+        }
+    }
+
+    /// <summary>
+    /// True when this member is to take the state of one that has applied the entry, whose caller may have its result. A store that the machine has failed
+    /// could not load it. The pause bounds what a member costs the others when it throws at every command.
+    /// </summary>
+    public bool TakesState(StuckCommand stuck, IEnumerable<FailureReport> reports, long nowNs)
+    {
+        bool takes = stuck == Stuck && !skips.Has(stuck.Entry.Index) && !(stuck.IsLocal && IsHalfChanged) && nowNs >= _takesStateFromNs
+            && reports.Contains(new FailureReport(EntryFate.Applied));
+        _takesStateFromNs = takes ? nowNs + PatienceNs : _takesStateFromNs;
+        return takes;
+    }
+
     /// <summary>Another member asks this one to append a skip.</summary>
     public bool MayAppend(long index, StepContext context) => context.Leads && Report(index, context.NowNs).Fate == EntryFate.Threw;
 
@@ -156,7 +184,9 @@ internal sealed class FailureDriver(SkipLog skips, long appliedIndex, long lastI
     /// <param name="isOrdered">By an operator.</param>
     public string? Obstacle(StuckCommand stuck, IReadOnlyDictionary<MemberId, FailureReport> reports, StepContext context, bool isOrdered)
     {
-        FailureReport Of(MemberId member) => reports.GetValueOrDefault(member) ?? new FailureReport(EntryFate.Behind);
+        FailureReport Of(MemberId member) => reports.GetValueOrDefault(member) is { Fate: not EntryFate.Behind } report
+            ? report
+            : new FailureReport(_silent.Contains(member) ? EntryFate.Absent : EntryFate.Behind);
         MemberId First(Func<FailureReport, bool> matches) => context.Others.FirstOrDefault(other => matches(Of(other)));
 
         if (skips.IsCommitted(stuck.Entry.Index) && !stuck.Failure.IsRolledBack)
@@ -172,7 +202,7 @@ internal sealed class FailureDriver(SkipLog skips, long appliedIndex, long lastI
         stuck.AppliedAt = stuck.AppliedAt.IsNone ? First(static report => report.Fate == EntryFate.Applied) : stuck.AppliedAt;
         if (!stuck.AppliedAt.IsNone)
         {
-            return $"Member {stuck.AppliedAt.Value} has applied it, so the cause is at this member. Fix that, and restart this member";
+            return $"Member {stuck.AppliedAt.Value} has applied it, so the cause is at this member. If this lasts, fix its disk, memory or build, and restart it";
         }
 
         if (First(static report => report.Fate == EntryFate.DoesNotIsolate) is { IsNone: false } unaware)
@@ -187,6 +217,11 @@ internal sealed class FailureDriver(SkipLog skips, long appliedIndex, long lastI
             return "No majority of the voters has thrown at it yet. Start the members that are down";
         }
 
+        if (context.NowNs - stuck.SinceNs >= PatienceNs)
+        {
+            _silent.UnionWith([.. context.Others.Where(other => Of(other).Fate == EntryFate.Behind)]);
+        }
+
         return isOrdered ? null : ObstacleWithoutOperator(stuck, First, context);
     }
 
@@ -194,7 +229,7 @@ internal sealed class FailureDriver(SkipLog skips, long appliedIndex, long lastI
     {
         if (stuck.IsLocal)
         {
-            return "The machine may be the cause. Fix it and restart this member, or skip the entry";
+            return "The machine may be the cause. Check its disk and memory and restart this member, or skip the entry";
         }
 
         if (!stuck.Failure.IsRolledBack)

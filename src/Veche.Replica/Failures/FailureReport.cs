@@ -26,6 +26,9 @@ internal enum EntryFate : byte
 /// <summary>A member's answer about an entry: the fate (1 byte), then the type of the exception in UTF-8.</summary>
 internal sealed record FailureReport(EntryFate Fate, string Thrown = "")
 {
+    /// <summary>From a member whose own state is in doubt, so that it gives it to no other.</summary>
+    public static FailureReport AppliedInDoubt { get; } = new(EntryFate.Applied, "in doubt");
+
     public static FailureReport Read(ReadOnlySpan<byte> bytes) =>
         bytes.IsEmpty ? new(EntryFate.DoesNotIsolate) : new((EntryFate)bytes[0], Encoding.UTF8.GetString(bytes[1..]));
 

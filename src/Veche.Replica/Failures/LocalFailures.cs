@@ -7,7 +7,7 @@ internal static class LocalFailures
     {
         null or EndOfStreamException => false,
         OutOfMemoryException or InsufficientExecutionStackException or IOException or UnauthorizedAccessException or TimeoutException => true,
-        OperationCanceledException or ObjectDisposedException or System.ComponentModel.Win32Exception => true,
+        OperationCanceledException or System.ComponentModel.Win32Exception => true,
         TypeLoadException or TypeInitializationException or MissingMemberException or BadImageFormatException => true,
         AggregateException several => several.InnerExceptions.Any(Include),
         _ => Include(exception.InnerException),

@@ -56,18 +56,6 @@ internal sealed class StateDigest(bool isExact, JsonShape? shape, CancellationTo
         .Select(static part => Capabilities.State + part.Key)
         .Min(StringComparer.Ordinal);
 
-    /// <summary>Of what stands between the commas and brackets of JSON, in any order.</summary>
-    public static ulong OfTokens(ReadOnlySpan<byte> json)
-    {
-        ulong hash = 0;
-        foreach (Range token in json.SplitAny(",[]{}"u8))
-        {
-            hash += Mix(InOrder(json[token]));
-        }
-
-        return hash;
-    }
-
     /// <summary>The finalizer of SplitMix64.</summary>
     public static ulong Mix(ulong value)
     {

@@ -60,7 +60,7 @@ internal sealed class StateHasher
             // A duplicate's result may have been kept by older code.
             if (batch.ResultOf(i) is CommandOutcome { Status: CommandStatus.Applied } outcome && _typed is not null)
             {
-                _results.Hash = StateDigest.Mix(StateDigest.InAnyOrder(outcome.Result.Span, _results.Hash));
+                _results.Hash = StateDigest.Mix(_results.Hash + (_typed.HandlerOf(batch.Entries[i])?.HashOf(outcome.Result.Span) ?? 0));
             }
             else if (IsCheck(entries[i]))
             {
@@ -80,8 +80,9 @@ internal sealed class StateHasher
     /// <summary>Pins the state at a check. What it returns hashes the state, once, on any thread.</summary>
     public Func<HashReport<byte>> Capture(MemberId self, ulong state, Func<Stream>? spillTo, CancellationToken cancellationToken)
     {
+        ulong resultFormat = FormatOf((_typed?.ResultNames ?? _build).Append(ResultDigest.Format));
         var report = new HashReport<byte>(
-            self.Value, state, _stateMachine.Applied.Index, NotCompared, 0, 0, FormatOf(_typed?.ResultNames ?? _build), _lastResults.Since, _lastResults.Hash);
+            self.Value, state, _stateMachine.Applied.Index, NotCompared, 0, 0, resultFormat, _lastResults.Since, _lastResults.Hash);
         if (_comparison == StateComparison.ResultsOnly || _isSaveUnstable)
         {
             return () => report;

@@ -19,6 +19,8 @@ internal sealed class ActivationDriver(TypedStateMachine stateMachine, long star
     /// <summary>Only an operator's call activates anything. The first activation is not held: it notes what the cluster runs.</summary>
     private bool IsHeld => (holds && stateMachine.Active is not null) || stateMachine.HasFailedActivation;
 
+    public static string NameOfScript(string script, string hash) => $"{script} with the hash {hash}";
+
     /// <summary>True when the other members are to be asked now.</summary>
     public bool Tick(StepContext context)
     {
@@ -41,10 +43,16 @@ internal sealed class ActivationDriver(TypedStateMachine stateMachine, long star
             return new ActivationStep(Command: default, Obstacle: null) { IsHeld = true };
         }
 
+        // A corrected migration would succeed at the members that have it, and fail at the others.
+        if (context.Others.FirstOrDefault(other => HasOtherScript(answers.GetValueOrDefault(other))) is { IsNone: false } differing)
+        {
+            return new ActivationStep(Command: default, new(differing, answers[differing]));
+        }
+
         Capabilities own = stateMachine.Own;
         List<VersionObstacle<MemberId, Capabilities>> obstacles =
             VersionGate.Obstacles(context.Others.Select(other => (other, answers.GetValueOrDefault(other))), theirs => theirs.Includes(own));
-        if (stateMachine.IsUnused && (isNeeded || own.Version > 1))
+        if (stateMachine.IsUnused && (isNeeded || own.Version > 1 || own.HasContext))
         {
             // A new cluster starts with the newest rules, and need not wait for a member that has not started yet.
             obstacles.RemoveAll(obstacle => obstacle.Version is null && !isConnected(obstacle.Member));
@@ -57,4 +65,8 @@ internal sealed class ActivationDriver(TypedStateMachine stateMachine, long star
 
         return new ActivationStep(stateMachine.Activation([own, .. answers.Values.OfType<Capabilities>()]), obstacles.FirstOrDefault());
     }
+
+    /// <summary>Earlier versions of Veche name no scripts.</summary>
+    private bool HasOtherScript(Capabilities? theirs) => theirs is not null && stateMachine.Scripts.Exists(script => theirs.Names.Any(
+        name => name.StartsWith(NameOfScript(script.Path, string.Empty), StringComparison.Ordinal) && name != NameOfScript(script.Path, script.Value)));
 }

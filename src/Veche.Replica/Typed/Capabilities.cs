@@ -11,12 +11,20 @@ internal sealed class Capabilities(int version, IEnumerable<string> names)
     /// <summary>The engine's own: requests under any string.</summary>
     public const string StringKeys = "$keys";
 
+    /// <summary>
+    /// The engine's own: commands carry a time, handlers run in the invariant culture, each migration sees its own version, and a store's rejection is a
+    /// result. Only code that needs it has it, because earlier versions of Veche cannot follow.
+    /// </summary>
+    public const string Context = "$context";
+
     /// <summary>The paths in the state begin with this.</summary>
     public const string State = "$state";
 
     public int Version => version;
 
     public ImmutableSortedSet<string> Names { get; } = names.ToImmutableSortedSet(StringComparer.Ordinal);
+
+    public bool HasContext { get; } = names.Contains(Context, StringComparer.Ordinal);
 
     public static Capabilities CommonTo(IEnumerable<Capabilities> members) =>
         members.Aggregate(static (one, other) => new Capabilities(Math.Min(one.Version, other.Version), one.Names.Intersect(other.Names)));

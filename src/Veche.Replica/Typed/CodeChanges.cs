@@ -11,12 +11,17 @@ internal static class CodeChanges
     /// <summary>Among the types, it begins the subject of a <see cref="JsonMeaning"/>.</summary>
     public const string MeaningOf = "@meaning ";
 
+    /// <summary>Among the types. Another build may read the same types differently.</summary>
+    public const string Build = "@build";
+
     /// <summary>The first such change, and what to do; null when there is none.</summary>
     /// <param name="code">Has applied all that its member had.</param>
     /// <param name="before">The <see cref="TypedStateMachine.Types"/> of the code that is active; empty when they are not known.</param>
     public static string? Find(TypedStateMachine code, IReadOnlyDictionary<string, string> before)
     {
-        if (code.FindSchemaChange() is { } schemaChange)
+        // A migration in C# may build another schema on an empty store. That must not keep out the build that has run it.
+        bool hasBuiltStore = code.Scripts.Count > 0 && code.IsBuildOf(before);
+        if (!hasBuiltStore && code.FindSchemaChange() is { } schemaChange)
         {
             return schemaChange;
         }
@@ -88,7 +93,13 @@ internal static class CodeChanges
             }
         }
 
-        return null;
+        if (code.HasActivePaths && !code.MigratesAfter(code.ActiveVersion) && code.FindEarlyValue() is { } early && !code.IsChangeAllowed(early, since))
+        {
+            return $"{early} is new, and has values before it is active, so members would differ. Raise CodeVersion, and fill it only under that "
+                + "ActiveVersion or with MigrateTo";
+        }
+
+        return ResultChanges.Find(before, types, path => code.IsChangeAllowed(path, since));
 
         bool Exists(string path) => path.TrimEnd('[', ']') is var named && (named == Capabilities.State || active.Names.Contains(named));
     }

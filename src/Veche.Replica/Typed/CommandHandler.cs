@@ -21,8 +21,16 @@ internal abstract class CommandHandler(string name)
     /// <summary>Null unless the command is JSON.</summary>
     public abstract JsonShape? Shape { get; }
 
+    /// <summary>Null unless the result is JSON.</summary>
+    public abstract JsonShape? ResultShape { get; }
+
+    public bool UsesContext { get; init; }
+
     /// <summary>Differs when equal results would be written with other properties. Never 0.</summary>
-    public uint ResultFormat => _resultFormat ??= (uint)StateHasher.FormatOf(ResultNames.Where(static path => !path.Contains('=', StringComparison.Ordinal))) | 1;
+    public uint ResultFormat => _resultFormat ??=
+        (uint)StateHasher.FormatOf(ResultNames.Where(static path => !path.Contains('=', StringComparison.Ordinal)).Append(ResultDigest.Format)) | 1;
+
+    public ulong HashOf(ReadOnlySpan<byte> result) => ResultShape is { } shape ? ResultDigest.Of(result, shape) : StateDigest.InAnyOrder(result);
 
     /// <exception cref="ArgumentException">The command does not survive serialization.</exception>
     public abstract byte[] Serialize(ICommand command);
@@ -32,15 +40,17 @@ internal abstract class CommandHandler(string name)
     public abstract byte[] Restrict(byte[] command, Capabilities active);
 
     /// <summary>Runs the handler and serializes its result, which therefore never refers to the state.</summary>
-    public abstract byte[] Apply(ReadOnlySpan<byte> command, bool dropsUnknown);
+    public abstract byte[] Apply(ReadOnlySpan<byte> command, CommandContext context, bool dropsUnknown);
 
     public abstract object? ReadResult(ReadOnlySpan<byte> result);
 }
 
-internal sealed class CommandHandler<TCommand, TResult>(string name, ICommandSerializer serializer, Func<TCommand, TResult> apply) : CommandHandler(name)
+internal sealed class CommandHandler<TCommand, TResult>(string name, ICommandSerializer serializer, Func<TCommand, CommandContext, TResult> apply)
+    : CommandHandler(name)
     where TCommand : ICommand<TResult>
 {
     private readonly JsonCommandSerializer? _json = serializer as JsonCommandSerializer;
+    private JsonShape? _resultShape;
 
     public override IEnumerable<string> Names => NamesOf<TCommand>().Concat((Shape?.KeyPaths ?? []).Select(path => Name + path));
 
@@ -48,12 +58,14 @@ internal sealed class CommandHandler<TCommand, TResult>(string name, ICommandSer
 
     public override JsonShape? Shape => _json?.ShapeOf<TCommand>();
 
+    public override JsonShape? ResultShape => _resultShape ??= _json?.ShapeOf<TResult>();
+
     public override byte[] Serialize(ICommand command)
     {
         try
         {
             // A committed command that cannot be read would stop every member, so the proposer reads it first.
-            byte[] bytes = serializer.Serialize((TCommand)command);
+            byte[] bytes = _json?.SerializeCommand((TCommand)command) ?? serializer.Serialize((TCommand)command);
             Read(bytes);
             return bytes;
         }
@@ -67,8 +79,8 @@ internal sealed class CommandHandler<TCommand, TResult>(string name, ICommandSer
     public override byte[] Restrict(byte[] command, Capabilities active) =>
         active.Names.Contains(Name) ? _json?.Restrict<TCommand>(command, Name, active) ?? command : throw new NotActiveException(Name);
 
-    public override byte[] Apply(ReadOnlySpan<byte> command, bool dropsUnknown) =>
-        serializer.Serialize(apply(dropsUnknown ? serializer.Deserialize<TCommand>(command) : Read(command)));
+    public override byte[] Apply(ReadOnlySpan<byte> command, CommandContext context, bool dropsUnknown) =>
+        serializer.Serialize(apply(dropsUnknown ? serializer.Deserialize<TCommand>(command) : Read(command), context));
 
     public override object? ReadResult(ReadOnlySpan<byte> result) => serializer.Deserialize<TResult>(result);
 

@@ -15,7 +15,7 @@ public enum CommandStatus
     /// <summary>The request id was used for another kind of command. The handler did not run.</summary>
     Mismatch,
 
-    /// <summary>The request was skipped, because its handler had thrown. It has no effect, and the handler did not run again.</summary>
+    /// <summary>Its handler has thrown, now or at an earlier attempt. The request has no effect.</summary>
     Failed,
 }
 
@@ -26,6 +26,9 @@ public sealed record CommandOutcome(CommandStatus Status, ReadOnlyMemory<byte> R
 {
     /// <summary>The largest session id that has expired; set for <see cref="CommandStatus.Expired"/>. A new session needs a larger one.</summary>
     internal Guid ExpiredThrough { get; init; }
+
+    /// <summary>Why the store has rejected the command at this entry; null for any other outcome, and for a retry.</summary>
+    internal Exception? Rejection { get; init; }
 
     /// <summary>Compares the status and the bytes of the result.</summary>
     public bool Equals(CommandOutcome? other) => other is not null && Status == other.Status && Result.Span.SequenceEqual(other.Result.Span);

@@ -19,6 +19,7 @@ public abstract class DurableStateMachine : TypedStateMachine
 
     /// <summary>A call into the store has thrown, so the open transaction may be incomplete or rolled back. It must not be committed or built on.</summary>
     private bool _isBroken;
+    private volatile string? _damage;
 
     /// <inheritdoc cref="TypedStateMachine(JsonSerializerContext, ResultRetention?)"/>
     protected DurableStateMachine(JsonSerializerContext formats, ResultRetention? limits = null)
@@ -72,6 +73,7 @@ public abstract class DurableStateMachine : TypedStateMachine
         {
             BreakOnFailure(() => base.Restore(image, applied));
             _isBroken = false;
+            _damage = null;
             CommitCheckpoint();
         }
     }
@@ -109,7 +111,20 @@ public abstract class DurableStateMachine : TypedStateMachine
     /// <summary>Not used: <see cref="OpenImage"/> takes its place.</summary>
     protected sealed override Action<Stream>? Freeze() => null;
 
-    internal sealed override bool IsBroken => _isBroken;
+    internal sealed override bool IsBroken => _isBroken && _damage is null;
+
+    /// <summary>What was found wrong with the store, on any thread; null for nothing. The host then has the state replaced.</summary>
+    internal string? Damage
+    {
+        get => _damage;
+        set => _damage = value;
+    }
+
+    /// <summary>The damage to the store that an exception shows; null for none.</summary>
+    internal virtual string? DamageIn(Exception exception) => null;
+
+    /// <summary>At the last commit; null when they are not known. Read by any thread.</summary>
+    internal virtual (long Bytes, long FreeBytes, long WalBytes)? FileSizes => null;
 
     internal sealed override IStateImage CaptureState(Func<Stream>? spillTo)
     {
@@ -168,21 +183,21 @@ public abstract class DurableStateMachine : TypedStateMachine
         return checkpoint.ToArray();
     }
 
-    private void CommitCheckpoint(bool syncs = true)
+    private protected void CommitCheckpoint(bool syncs = true)
     {
         try
         {
             BreakOnFailure(() => Store(syncs));
             Volatile.Write(ref _durableIndex, syncs ? Applied.Index : _durableIndex);
         }
-        catch (Exception exception)
+        catch (Exception exception) when (exception is not StateDamagedException || _damage is null)
         {
             // Not an IOException, after which the host would go on and save again later.
             throw new InvalidOperationException($"{GetType().Name} could not save its state: {exception.Message}", exception);
         }
     }
 
-    private void BreakOnFailure(Action call)
+    private protected void BreakOnFailure(Action call)
     {
         try
         {
@@ -191,12 +206,23 @@ public abstract class DurableStateMachine : TypedStateMachine
         catch (Exception exception) when (exception is not StateMachineFailedException { IsRolledBack: true })
         {
             _isBroken = true;
+            if (DamageIn(exception) is { } damage)
+            {
+                _damage = damage;
+                throw new StateDamagedException(damage, exception);
+            }
+
             throw;
         }
     }
 
     private void ThrowIfBroken()
     {
+        if (_isBroken && _damage is { } damage)
+        {
+            throw new StateDamagedException(damage);
+        }
+
         if (_isBroken)
         {
             throw new InvalidOperationException($"The store of {GetType().Name} has failed. Restart the member: it continues from the last checkpoint.");

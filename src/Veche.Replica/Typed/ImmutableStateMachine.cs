@@ -76,6 +76,8 @@ public abstract class ImmutableStateMachine<TState> : TypedStateMachine
         return new StateImage(Applied, destination => JsonSerializer.Serialize(destination, frozen, _format), owned: null);
     }
 
+    internal sealed override string? FindEarlyValue() => EarlyValues.Find(State, StateShape, Active!);
+
     internal sealed override void BeginChange(bool isMigration) => _beforeChange = State;
 
     internal sealed override void EndChange() => _beforeChange = default;

@@ -17,6 +17,7 @@ internal sealed class JsonCommandSerializer : ICommandSerializer
     private readonly string _context;
     private readonly JsonSerializerOptions _options;
     private readonly JsonSerializerOptions _strict;
+    private readonly JsonSerializerOptions _zoneless;
 
     private JsonCommandSerializer(JsonSerializerContext context)
     {
@@ -30,6 +31,8 @@ internal sealed class JsonCommandSerializer : ICommandSerializer
         _options.MakeReadOnly();
         _strict = new JsonSerializerOptions(_options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
         _strict.MakeReadOnly();
+        _zoneless = new JsonSerializerOptions(_options) { Converters = { new ZonelessTimeConverter() } };
+        _zoneless.MakeReadOnly();
     }
 
     /// <summary>One for each context, because a simulation creates thousands of state machines.</summary>
@@ -39,6 +42,8 @@ internal sealed class JsonCommandSerializer : ICommandSerializer
     public void Require<T>() => _required.GetValue(typeof(T), _ => JsonLosses.Find(InfoOf<T>()) is { } loss
         ? throw new InvalidOperationException($"{typeof(T).Name} cannot be replicated as JSON: {loss}.")
         : InfoOf<T>());
+
+    public byte[] SerializeCommand<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, (JsonTypeInfo<T>)_zoneless.GetTypeInfo(typeof(T)));
 
     public byte[] Serialize<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, InfoOf<T>());
 

@@ -37,6 +37,12 @@ internal sealed class JsonShape
     /// <summary>It is or contains a set or a dictionary.</summary>
     public bool HasKeys { get; private set; }
 
+    /// <summary>A path is <see cref="Computed"/>; set at the root only.</summary>
+    public bool HasComputed { get; private set; }
+
+    /// <summary>As <see cref="Types"/> would name it.</summary>
+    public string TypeName => NameOf(Info.Type, Info.Options);
+
     public string Path { get; }
 
     /// <summary>The order of its elements means nothing, and may differ between equal values.</summary>
@@ -206,6 +212,7 @@ internal sealed class JsonShape
         {
             bool isValueStored = isStored && (owner is null || JsonLosses.IsCarried(owner, info));
             root.Paths.Add(path);
+            root.HasComputed |= !isValueStored;
             root.Types[path] = isValueStored ? name : Computed;
             return (path, type is null ? null : Within(path, type, owner, isValueStored));
         }

@@ -8,7 +8,9 @@ public abstract partial class TypedStateMachine
 {
     private bool _isChanging;
     private int _migratingTo;
-    private volatile bool _hasFailedActivation;
+    private bool _isMigrating;
+    private volatile Exception? _migrationFailure;
+    private Exception? _rejection;
 
     /// <summary>
     /// Whether a member outlives an exception of a handler. Where the state can be rolled back, as an immutable one, a command that throws at the other members
@@ -20,7 +22,9 @@ public abstract partial class TypedStateMachine
     internal bool RollsBack { get; set; }
 
     /// <summary>A migration of this code has thrown, and would throw again.</summary>
-    internal bool HasFailedActivation => _hasFailedActivation;
+    internal bool HasFailedActivation => _migrationFailure is not null;
+
+    internal Exception? MigrationFailure => _migrationFailure;
 
     /// <summary>Notes the state before a handler or the migrations run.</summary>
     internal virtual void BeginChange(bool isMigration)
@@ -35,18 +39,69 @@ public abstract partial class TypedStateMachine
     /// <summary>Goes back to the state at <see cref="BeginChange"/>; false when it cannot. May put the real cause in the exception's place.</summary>
     internal virtual bool TryRollBack(ref Exception thrown) => false;
 
-    private byte[] Run(CommandHandler handler, ReadOnlySpan<byte> command)
+    /// <summary>Rolls back if the exception follows from the state and the command alone, as a violated constraint does. No member needs to be asked then.</summary>
+    internal virtual bool TryReject(Exception thrown) => false;
+
+    /// <summary>Called between two entries, before a command.</summary>
+    internal virtual void BeforeCommand()
     {
+    }
+
+    /// <summary>A handler has returned.</summary>
+    internal virtual void Handled(in Committed entry)
+    {
+    }
+
+    /// <summary>Runs a handler again, for a store that has lost its changes. Nothing was activated since.</summary>
+    internal void Redo(in Committed entry)
+    {
+        if (!CommandEnvelope.TryRead(entry.Data.Span, out CommandEnvelope command))
+        {
+            RunBytes(entry.Data.Span);
+        }
+        else if (Run(HandlerOf(command.Name), command.Payload, ContextAt(entry.Position.Index, command.UnixMs, command.Session)) is null)
+        {
+            throw new InvalidOperationException($"Entry {entry.Position.Index} was applied, and is rejected now.", _rejection);
+        }
+    }
+
+    /// <summary>Null when the command is rejected.</summary>
+    private byte[]? Run(CommandHandler handler, ReadOnlySpan<byte> command, CommandContext context)
+    {
+        using InvariantCultureScope culture = Enter(context);
         BeginChange(isMigration: false);
         _isChanging = true;
-        byte[] result = handler.Apply(command, DropsPropertiesOf(handler));
-        EndChange();
+        byte[]? result;
+        try
+        {
+            result = handler.Apply(command, context, DropsPropertiesOf(handler));
+            EndChange();
+        }
+        catch (Exception exception) when (context.IsActive && RollsBack)
+        {
+            if (!TryReject(exception))
+            {
+                throw;
+            }
+
+            _rejection = exception;
+            result = null;
+        }
+
         _isChanging = false;
         return result;
     }
 
-    private object? ApplyBytes(ReadOnlySpan<byte> command)
+    private object? ApplyBytes(in Committed entry)
     {
+        object? result = RunBytes(entry.Data.Span);
+        Handled(entry);
+        return result;
+    }
+
+    private object? RunBytes(ReadOnlySpan<byte> command)
+    {
+        using InvariantCultureScope culture = Enter(CommandContext.Inactive);
         BeginChange(isMigration: false);
         _isChanging = true;
         object? result = Apply(command);
@@ -55,26 +110,26 @@ public abstract partial class TypedStateMachine
         return result;
     }
 
-    private void Migrate(int version)
+    private void Migrate(int version, CommandContext context)
     {
-        int before = ActiveVersion;
+        using InvariantCultureScope culture = Enter(context);
         BeginChange(isMigration: true);
         _isChanging = true;
-        _migratingTo = version;
-        RunMigrations(after: before, through: version);
+        _isMigrating = true;
+        RunMigrations(after: ActiveVersion, through: version, inSteps: context.IsActive);
         EndChange();
         _isChanging = false;
-        _migratingTo = 0;
-        _hasFailedActivation = false;
+        _isMigrating = false;
+        _migrationFailure = null;
     }
 
     private StateMachineFailedException Failure(LogPosition at, Exception thrown)
     {
         bool isOfHandler = _isChanging;
         _isChanging = false;
-        _hasFailedActivation |= _migratingTo > 0;
-        _migratingTo = 0;
         bool isRolledBack = isOfHandler && TryRollBack(ref thrown) && RollsBack;
+        _migrationFailure = _isMigrating ? thrown : _migrationFailure;
+        _isMigrating = false;
         return new StateMachineFailedException(GetType(), at, thrown) { IsOfHandler = isOfHandler, IsRolledBack = isRolledBack };
     }
 

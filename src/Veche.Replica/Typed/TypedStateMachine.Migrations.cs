@@ -37,7 +37,11 @@ public abstract partial class TypedStateMachine
         .Where(static each => each.Shape is not null)!;
 
     internal IEnumerable<JsonMeaning> Meanings => Shapes.SelectMany(static each => each.Shape.Meanings.Select(
-        meaning => new JsonMeaning(each.Prefix + meaning.Subject, each.Prefix + meaning.Path, meaning.Value)));
+        meaning => new JsonMeaning(each.Prefix + meaning.Subject, each.Prefix + meaning.Path, meaning.Value)))
+        .Concat(_handlers.SelectMany(ResultChanges.MeaningsOf));
+
+    /// <summary>Identifies the compiled code. Set by a host that records it.</summary>
+    internal string? Build { get; set; }
 
     /// <summary>A name and a hash for each script that builds the store. A new member runs them too, so one that has run must not change.</summary>
     internal List<(string Path, string Value)> Scripts { get; } = [];
@@ -46,6 +50,7 @@ public abstract partial class TypedStateMachine
     internal SortedDictionary<string, string> Types => new(
         Shapes.SelectMany(static each => each.Shape.Types.Select(type => (Path: each.Prefix + type.Key, type.Value)))
             .Concat(Scripts)
+            .Concat(_handlers.SelectMany(ResultChanges.TypesOf))
             .Concat(Meanings.Select(static meaning => (Path: CodeChanges.MeaningOf + meaning.Subject, meaning.Value)))
             .Append((Path: CodeChanges.Version, Value: CodeVersion.ToString(CultureInfo.InvariantCulture)))
             .DistinctBy(static each => each.Path)
@@ -73,16 +78,34 @@ public abstract partial class TypedStateMachine
         _allowedChanges.Add((version, path));
     }
 
-    internal void RunMigrations(int after, int through)
+    /// <param name="after">The version of the state.</param>
+    /// <param name="through">The version to reach.</param>
+    /// <param name="inSteps">Each sees its own version as active. Otherwise all see the last, as before <see cref="Capabilities.Context"/>.</param>
+    internal void RunMigrations(int after, int through, bool inSteps)
     {
-        foreach ((_, Action migrate) in _migrations.Where(migration => migration.Key > after && migration.Key <= through))
+        try
         {
-            migrate();
+            foreach ((int version, Action migrate) in _migrations.Where(migration => migration.Key > after && migration.Key <= through))
+            {
+                _migratingTo = inSteps ? version : through;
+                migrate();
+            }
+        }
+        finally
+        {
+            _migratingTo = 0;
         }
     }
 
+    /// <summary>These types were recorded by this very code.</summary>
+    internal bool IsBuildOf(IReadOnlyDictionary<string, string> types) =>
+        types.TryGetValue(CodeChanges.Build, out string? build) && build == Build && Types.All(type => types.GetValueOrDefault(type.Key) == type.Value);
+
     /// <summary>How the store's schema differs from the one that this code makes, and what to do; null when it does not.</summary>
     internal virtual string? FindSchemaChange() => null;
+
+    /// <inheritdoc cref="EarlyValues.Find"/>
+    internal virtual string? FindEarlyValue() => null;
 
     internal bool MigratesAfter(int version) => _migrations.Keys.Any(migration => migration > version);
 

@@ -21,7 +21,7 @@ public abstract partial class TypedStateMachine
     /// The rules in force after the last applied entry. It rises to <see cref="CodeVersion"/> at one position of the log, once all members have that, and is
     /// part of the state. A handler that branches on it replays each command by the rules that were in force for it.
     /// </summary>
-    public int ActiveVersion => PinnedVersion ?? Math.Max(_migratingTo, _active?.Version ?? 1);
+    public int ActiveVersion => PinnedVersion ?? (_migratingTo is > 0 and int migrating ? migrating : _active?.Version ?? 1);
 
     /// <summary>That of the state which the calling thread has pinned (<see cref="PinForRead"/>); otherwise null.</summary>
     internal virtual int? PinnedVersion => null;
@@ -33,7 +33,11 @@ public abstract partial class TypedStateMachine
         CodeVersion >= 1 ? CodeVersion : throw new InvalidOperationException($"{GetType().Name}.{nameof(CodeVersion)} is {CodeVersion}; versions begin at 1."),
         _handlers.SelectMany(static handler => handler.Names)
             .Concat((StateShape?.Paths ?? []).Select(static path => Capabilities.State + path))
+            .Concat(NeedsContext ? [Capabilities.Context] : [])
             .Append(Capabilities.StringKeys));
+
+    /// <summary>What this member tells the others: also the hashes of its scripts, which are compared and never activated.</summary>
+    internal Capabilities Offer => new(Own.Version, Own.Names.Concat(Scripts.Select(static script => ActivationDriver.NameOfScript(script.Path, script.Value))));
 
     /// <summary>No typed command has been applied, and nothing was activated.</summary>
     internal bool IsUnused => _active is null && _sessions.IsUnused;
@@ -58,14 +62,16 @@ public abstract partial class TypedStateMachine
             throw new InvariantBrokenException("An activation has something that a member lacks.");
         }
 
-        return _active?.Includes(common) == true ? default(CommandBuffer?) : CommandEnvelope.Write(default, _limits, name: [], common.ToBytes());
+        return _active?.Includes(common) == true
+            ? default(CommandBuffer?)
+            : CommandEnvelope.Write(default, _limits, name: [], common.ToBytes(), TimeUnder(common));
     }
 
     /// <exception cref="InvalidDataException">This code lacks something that is active, so it would misread commands or drop a part of the state.</exception>
     internal void Require(Capabilities? active)
     {
-        // Also with nothing active, so that a bad CodeVersion is refused at the start.
-        Capabilities own = Own;
+        // Also with nothing active, so that a bad CodeVersion is refused at the start. Code that no longer uses a context still understands it.
+        var own = new Capabilities(Own.Version, Own.Names.Add(Capabilities.Context));
         RequireDeclaredVersions();
         if (active is not null && !own.Includes(active))
         {
@@ -82,7 +88,7 @@ public abstract partial class TypedStateMachine
         return isComplete;
     }
 
-    private CommandOutcome Activate(ReadOnlySpan<byte> payload)
+    private CommandOutcome Activate(ReadOnlySpan<byte> payload, long unixMs)
     {
         using var bytes = new MemoryStream(payload.ToArray());
         var activation = Capabilities.Read(bytes);
@@ -90,22 +96,29 @@ public abstract partial class TypedStateMachine
         bool isNewVersion = activation.Version > ActiveVersion;
         if (isNewVersion)
         {
-            Migrate(activation.Version);
+            Migrate(activation.Version, activation.HasContext ? new CommandContext(unixMs, session: 0, Applied.Index + 1) : CommandContext.Inactive);
         }
 
         // Also for a new property: what was stored without it would follow its default in every later release.
         WantsSnapshot |= isNewVersion ? !IsUnused : _active?.Includes(activation) == false;
 
         // Only now: a migration may be rolled back, and until then no command of the new version may be proposed.
+        _activatedUnixMs = _active?.Includes(activation) == true ? _activatedUnixMs : unixMs;
         _active = _active?.After(activation) ?? activation;
         return new CommandOutcome(CommandStatus.Applied, default);
     }
 
     /// <summary>Before the first activation nothing is known of the other members, and every command is let through.</summary>
-    private CommandBuffer EncodeActive(ICommand command, RequestId id)
+    private CommandBuffer EncodeActive(ICommand command, RequestId id, long? unixMs)
     {
         CommandHandler handler = HandlerOf(command);
         byte[] payload = handler.Serialize(command);
-        return CommandEnvelope.Write(id, _limits, handler.Utf8Name, _active is { } active && AwaitsActivation ? handler.Restrict(payload, active) : payload);
+        if (handler.UsesContext && unixMs is null && _active is null)
+        {
+            throw new NotActiveException(Capabilities.Context);
+        }
+
+        payload = _active is { } active && AwaitsActivation ? handler.Restrict(payload, active) : payload;
+        return CommandEnvelope.Write(id, _limits, handler.Utf8Name, payload, unixMs);
     }
 }

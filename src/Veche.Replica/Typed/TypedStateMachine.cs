@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Text;
 using System.Text.Json.Serialization;
 using Veche.Raft;
@@ -8,7 +9,7 @@ namespace Veche.Replica;
 
 /// <summary>
 /// A state machine with typed commands and results, in which a retried request is applied once and returns its first result. The constructor of a derived
-/// class registers a handler for each command with <see cref="Handle"/>.
+/// class registers a handler for each command with <c>Handle</c>.
 /// </summary>
 public abstract partial class TypedStateMachine : IStateMachine
 {
@@ -50,7 +51,7 @@ public abstract partial class TypedStateMachine : IStateMachine
 
     /// <summary>
     /// Begins a snapshot that has tables before the state. One without is what <see cref="InMemoryStateMachine"/> writes too. The next byte is the format: 1
-    /// for the sessions alone, 2 with the active capabilities and the string keys after them.
+    /// for the sessions alone, 2 with the active capabilities and the string keys after them. With <see cref="Capabilities.Context"/> a time (8) follows.
     /// </summary>
     private static ReadOnlySpan<byte> Magic => [0xFF, 0x56, 0x65, 0x63, 0x68, 0x65, 0xD3];
 
@@ -66,7 +67,7 @@ public abstract partial class TypedStateMachine : IStateMachine
 
         ArgumentOutOfRangeException.ThrowIfNegative(id.CompletedBelow);
         ArgumentOutOfRangeException.ThrowIfLessThan(id.Sequence, id.CompletedBelow);
-        return EncodeActive(command, id);
+        return EncodeActive(command, id, TimeUnder(_active));
     }
 
     /// <summary>The same under any string. A retry is recognized for as long as the first result is kept (<see cref="ResultRetention"/>).</summary>
@@ -75,7 +76,7 @@ public abstract partial class TypedStateMachine : IStateMachine
     public CommandBuffer Encode(ICommand command, string key)
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
-        return _active is null ? throw new NotActiveException(Capabilities.StringKeys) : EncodeActive(command, CommandEnvelope.IdOf(key));
+        return _active is null ? throw new NotActiveException(Capabilities.StringKeys) : EncodeActive(command, CommandEnvelope.IdOf(key), TimeUnder(_active));
     }
 
     /// <summary>Deserializes the result of a command. Does not touch the state, and may be called from any thread.</summary>
@@ -93,9 +94,10 @@ public abstract partial class TypedStateMachine : IStateMachine
             Committed entry = batch.Entries[i];
             if (entry.Kind == EntryKind.Command)
             {
+                BeforeCommand();
                 try
                 {
-                    batch.SetResult(i, CommandEnvelope.TryRead(entry.Data.Span, out CommandEnvelope command) ? Apply(command) : ApplyBytes(entry.Data.Span));
+                    batch.SetResult(i, CommandEnvelope.TryRead(entry.Data.Span, out CommandEnvelope command) ? Apply(entry, command) : ApplyBytes(entry));
                 }
                 catch (Exception exception) when (exception is not StateDamagedException)
                 {
@@ -133,7 +135,7 @@ public abstract partial class TypedStateMachine : IStateMachine
             throw new InvalidDataException($"the snapshot has format {format}, of a later version of Veche. Run that version");
         }
 
-        (RetainedResults, Capabilities?, RetainedResults) before = (_sessions, _active, _stringKeys);
+        (RetainedResults, Capabilities?, RetainedResults, long) before = (_sessions, _active, _stringKeys, _activatedUnixMs);
         try
         {
             // First, so that Load sees the version under which the state was saved.
@@ -160,11 +162,12 @@ public abstract partial class TypedStateMachine : IStateMachine
         }
         catch
         {
-            (_sessions, _active, _stringKeys) = before;
+            (_sessions, _active, _stringKeys, _activatedUnixMs) = before;
             throw;
         }
 
         Applied = applied;
+        _migrationFailure = ActiveVersion < CodeVersion ? _migrationFailure : null;
     }
 
     /// <summary>Registers the handler of a command. Call it in the constructor.</summary>
@@ -176,9 +179,24 @@ public abstract partial class TypedStateMachine : IStateMachine
     protected void Handle<TCommand, TResult>(string name, Func<TCommand, TResult> apply)
         where TCommand : ICommand<TResult>
     {
-        ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(apply);
-        var handler = new CommandHandler<TCommand, TResult>(name, _serializer, apply);
+        AddHandler<TCommand, TResult>(name, (command, _) => apply(command), usesContext: false);
+    }
+
+    /// <summary>The same for a handler that needs the time or new ids. Once one is active, all handlers run in the invariant culture.</summary>
+    /// <inheritdoc cref="Handle{TCommand, TResult}(string, Func{TCommand, TResult})"/>
+    protected void Handle<TCommand, TResult>(string name, Func<TCommand, CommandContext, TResult> apply)
+        where TCommand : ICommand<TResult>
+    {
+        ArgumentNullException.ThrowIfNull(apply);
+        AddHandler(name, apply, usesContext: true);
+    }
+
+    private void AddHandler<TCommand, TResult>(string name, Func<TCommand, CommandContext, TResult> apply, bool usesContext)
+        where TCommand : ICommand<TResult>
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        var handler = new CommandHandler<TCommand, TResult>(name, _serializer, apply) { UsesContext = usesContext };
         ArgumentOutOfRangeException.ThrowIfGreaterThan(handler.Utf8Name.Length, byte.MaxValue, nameof(name));
         _serializer.Require<TCommand>();
         _serializer.Require<TResult>();
@@ -221,24 +239,40 @@ public abstract partial class TypedStateMachine : IStateMachine
     /// <summary>Lets the calling thread read this state beside later commands, until it is disposed of. Null when commands have to wait for a read.</summary>
     internal virtual IDisposable? PinForRead() => null;
 
+    /// <summary>Called before <see cref="PinForRead"/>, outside all locks. It may wait.</summary>
+    internal virtual void BeforeRead()
+    {
+    }
+
     internal RetainedResults ResultsOf(CommandEnvelope command) => command.HasStringKey ? _stringKeys : _sessions;
 
     /// <summary>Null for an entry that is no typed command.</summary>
     internal CommandHandler? HandlerOf(in Committed entry) =>
         CommandEnvelope.TryRead(entry.Data.Span, out CommandEnvelope command) && !command.Name.IsEmpty ? HandlerOf(command.Name) : null;
 
-    /// <summary>The format of a result in the upper half, and its hash in the lower. The format is 0 unless a handler has returned.</summary>
+    /// <summary>The format of a result in the upper half, and its hash in the lower. The format is 0 unless a handler has run.</summary>
     internal ulong HashOfResult(in Committed entry, object? result) => result switch
     {
         CommandOutcome { Status: CommandStatus.Applied, Result: var bytes } when HandlerOf(entry) is { } handler =>
-            ((ulong)handler.ResultFormat << 32) | (uint)(_serializer is JsonCommandSerializer ? StateDigest.OfTokens(bytes.Span) : StateDigest.InAnyOrder(bytes.Span)),
+            ((ulong)handler.ResultFormat << 32) | (uint)handler.HashOf(bytes.Span),
+        CommandOutcome { Rejection: not null } => (ulong)HandlerOf(entry)!.ResultFormat << 32,
         SkippedCommand => AppliedRecord.Skipped,
         _ => 0,
     };
 
     /// <summary>Copies the tables now, and returns what writes the copy.</summary>
-    private protected Action<Stream> FreezeTables() =>
-        _active is { } active ? _sessions.Freeze() + (destination => destination.Write(active.ToBytes())) + _stringKeys.Freeze() : _sessions.Freeze();
+    private protected Action<Stream> FreezeTables()
+    {
+        if (_active is not { } active)
+        {
+            return _sessions.Freeze();
+        }
+
+        byte[] time = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(time, _activatedUnixMs);
+        Action<Stream> write = _sessions.Freeze() + (destination => destination.Write(active.ToBytes())) + _stringKeys.Freeze();
+        return active.HasContext ? write + (destination => destination.Write(time)) : write;
+    }
 
     /// <param name="source">What <see cref="FreezeTables"/> wrote; null for empty tables.</param>
     /// <param name="hasActive">Asked after the sessions.</param>
@@ -247,21 +281,36 @@ public abstract partial class TypedStateMachine : IStateMachine
         _sessions = source is null ? new RetainedResults() : RetainedResults.Read(source);
         _active = source is not null && hasActive() ? Capabilities.Read(source) : null;
         _stringKeys = _active is null ? new RetainedResults(byArrival: true) : RetainedResults.Read(source!, byArrival: true);
+        Span<byte> time = stackalloc byte[sizeof(long)];
+        if (_active is { HasContext: true })
+        {
+            source!.ReadExactly(time);
+            _activatedUnixMs = BinaryPrimitives.ReadInt64LittleEndian(time);
+        }
     }
 
-    private CommandOutcome Apply(CommandEnvelope command)
+    private CommandOutcome Apply(in Committed entry, CommandEnvelope command)
     {
         if (command.Name.IsEmpty)
         {
-            return Activate(command.Payload);
+            return Activate(command.Payload, command.UnixMs ?? 0);
         }
 
         RequireRules();
         CommandHandler handler = HandlerOf(command.Name);
+        _rejection = null;
         CommandOutcome outcome = ResultsOf(command).Apply(
-            command, handler.Name, (Code: this, Handler: handler), static (payload, call) => call.Code.Run(call.Handler, payload));
+            command,
+            handler.Name,
+            (Code: this, Handler: handler, Context: ContextAt(entry.Position.Index, command.UnixMs, command.Session)),
+            static (payload, call) => call.Code.Run(call.Handler, payload, call.Context));
         Journal?.Add(command, outcome);
-        return outcome;
+        if (outcome.Status == CommandStatus.Applied)
+        {
+            Handled(entry);
+        }
+
+        return _rejection is null ? outcome : outcome with { Rejection = _rejection };
     }
 
     private IStateImage CaptureOrSpill(Func<Stream>? spillTo)

@@ -62,7 +62,7 @@ public sealed class CheckpointTests : IDisposable
         using IStateImage image = source.Capture();
         using var sent = new WatchedStream(() =>
         {
-            Run("INSERT INTO stamps VALUES (2, 2)");
+            Run("REPLACE INTO stamps (rowid, at, dice) VALUES (2, 2, 2)");
             source.Flush();
         });
         image.WriteTo(sent);

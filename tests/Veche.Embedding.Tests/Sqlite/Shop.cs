@@ -15,6 +15,10 @@ internal sealed record Place(string[] Names) : ICommand<long?>;
 /// <summary>Runs <see cref="ShopRelease.Handler"/>.</summary>
 internal sealed record Custom : ICommand<string?>;
 
+/// <summary>Stores and returns its time and two new ids.</summary>
+internal sealed record Stamp : ICommand<string?>;
+
+[JsonSerializable(typeof(Stamp))]
 [JsonSerializable(typeof(Sql)), JsonSerializable(typeof(Place)), JsonSerializable(typeof(Custom)), JsonSerializable(typeof(long?))]
 internal sealed partial class ShopFormats : JsonSerializerContext;
 
@@ -28,6 +32,11 @@ internal sealed record ShopRelease(string Schema = ShopRelease.First, string? Mi
         """;
 
     public Func<SqliteConnection, string?> Handler { get; init; } = static _ => null;
+
+    /// <summary>Of the versions from 3 on.</summary>
+    public Action<Shop>[] Later { get; init; } = [];
+
+    public int Oldest { get; init; } = 1;
 }
 
 internal sealed class Shop : SqliteStateMachine
@@ -35,7 +44,10 @@ internal sealed class Shop : SqliteStateMachine
     public Shop(StateDirectory directory, ShopRelease release)
         : base(directory, ShopFormats.Default, release.Schema, new ResultRetention(MaxSessions: 3000))
     {
-        CodeVersion = release.Migration is null ? 1 : 2;
+        CodeVersion = release.Migration is null ? 1 : 2 + release.Later.Length;
+        OldestCodeVersion = release.Oldest;
+        Handle("stamp", (Stamp _, CommandContext context) => Scalar<string>(
+            "INSERT INTO stamps VALUES ($1, $2) RETURNING at || ' ' || dice", context.Now.ToUnixTimeMilliseconds(), $"{context.NewId()} {context.NewId()}"));
         Handle("sql", (Sql sql) => Scalar<string>(sql.Text, sql.Value));
         Handle("custom", (Custom _) => release.Handler(Database));
         Handle<Place, long?>("place", Apply);
@@ -43,9 +55,18 @@ internal sealed class Shop : SqliteStateMachine
         {
             MigrateTo(2, release.Migration);
         }
+
+        foreach ((int index, Action<Shop> migrate) in release.Later.Index())
+        {
+            MigrateTo(3 + index, () => migrate(this));
+        }
     }
 
     public override int CodeVersion { get; }
+
+    public override int OldestCodeVersion { get; }
+
+    protected override long MaxStepsPerCommand => 5_000_000;
 
     public string? Ask(string sql) => Scalar<string>(sql);
 
@@ -58,6 +79,9 @@ internal sealed class Shop : SqliteStateMachine
         using var context = new ShopContext(Database);
         return context.Orders.Count();
     }
+
+    protected override void ConfigureConnection(SqliteConnection connection) =>
+        connection.CreateFunction("fold", static (string text) => text.ToUpperInvariant(), isDeterministic: true);
 
     private long? Apply(Place place)
     {
@@ -75,14 +99,14 @@ internal sealed class Shop : SqliteStateMachine
         }
     }
 
-    private sealed class Order
+    internal sealed class Order
     {
         public long Id { get; set; }
 
         public required string Name { get; set; }
     }
 
-    private sealed class ShopContext(SqliteConnection database) : DbContext(new DbContextOptionsBuilder().UseSqlite(database).Options)
+    internal sealed class ShopContext(SqliteConnection database) : DbContext(new DbContextOptionsBuilder().UseSqlite(database).Options)
     {
         public DbSet<Order> Orders => Set<Order>();
     }

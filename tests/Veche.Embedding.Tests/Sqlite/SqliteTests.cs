@@ -5,7 +5,7 @@ using Veche.Hosting;
 namespace Veche.Embedding.Tests.Sqlite;
 
 /// <summary>Members whose state is a SQLite database.</summary>
-public sealed class SqliteTests : IAsyncLifetime
+public sealed partial class SqliteTests : IAsyncLifetime
 {
     private readonly Cluster<Shop> _cluster = new(1);
     private ShopRelease _release = new();
@@ -22,10 +22,8 @@ public sealed class SqliteTests : IAsyncLifetime
 
     [Theory]
     [InlineData(
-        "would differ", "SELECT random()", "SELECT RandomBlob(4)", "SELECT CURRENT_TIMESTAMP", "SELECT current_date", "SELECT current_time", "SELECT date()",
-        "SELECT datetime('now')", "SELECT julianday($1)", "SELECT unixepoch('subsec')", "SELECT strftime('%s')", "SELECT time(CAST('now' AS BLOB))",
-        "SELECT date('now' || char(0) || 'x')", "SELECT timediff('2020-01-01', $1)", "SELECT datetime(0, 'unixepoch', 'localtime')",
-        "SELECT datetime('2020-01-01', 'utc')", "INSERT INTO stamps (dice) VALUES (1)", "INSERT INTO stamps (at) VALUES (1)", "SELECT total_changes()",
+        "would differ", "SELECT random()", "SELECT RandomBlob(4)", "SELECT datetime(0, 'unixepoch', 'localtime')", "SELECT datetime('2020-01-01', 'utc')",
+        "SELECT datetime($1, 'localtime')", "INSERT INTO stamps (at) VALUES (1)", "SELECT total_changes()",
         "SELECT sqlite_version()", "SELECT 1; SELECT random()")]
     [InlineData(
         "is refused", "COMMIT", "ROLLBACK", "END", "RELEASE veche_command", "ATTACH ':memory:' AS other", "CREATE TEMP TABLE t (a)", "CREATE TABLE t (a)",
@@ -137,6 +135,7 @@ public sealed class SqliteTests : IAsyncLifetime
         Task proposal = _cluster[1].ProposeAsync(new Custom(), "key").AsTask();
         await UntilAsync(() => _cluster[1].Stuck is not null || proposal.IsCompleted);
         Assert.IsType<IOException>(_cluster[1].Stuck?.Exception);
+        Assert.Contains("disk", (await _cluster.HealthAsync(1)).Description, StringComparison.Ordinal);
 
         await DeployAsync(new ShopRelease { Handler = static _ => "written" });
         Assert.Equal("written", await _cluster[1].ProposeAsync(new Custom(), "key"));

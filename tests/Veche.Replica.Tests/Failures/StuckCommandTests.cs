@@ -132,12 +132,13 @@ public sealed class StuckCommandTests
         Exception[] local =
         [
             new OutOfMemoryException(), new InsufficientExecutionStackException(), new IOException(), new UnauthorizedAccessException(),
-            new TimeoutException(), new OperationCanceledException(), new ObjectDisposedException("store"), new System.ComponentModel.Win32Exception(5),
+            new TimeoutException(), new OperationCanceledException(), new System.ComponentModel.Win32Exception(5),
             new TypeLoadException(), new TypeInitializationException("type", null), new MissingMemberException(), new BadImageFormatException(),
         ];
         static bool IsLocal(Exception cause) => LocalFailures.Include(new AggregateException(new FormatException(), new FormatException("outer", cause)));
         Assert.All(local, static cause => Assert.True(IsLocal(cause)));
         Assert.False(IsLocal(new EndOfStreamException()));
+        Assert.False(IsLocal(new ObjectDisposedException("context")));
     }
 
     internal static Entry Skip(long index, long target) => new(index, 1, EntryKind.Command, SkipLog.EntryFor(target));

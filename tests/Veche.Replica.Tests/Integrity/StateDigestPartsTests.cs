@@ -11,13 +11,6 @@ public sealed partial class StateDigestPartsTests
     public void The_hash_functions_are_the_published_ones() =>
         Assert.Equal((0xE220A8397B1DCDAF, 0x85944171F73967E8), (StateDigest.Mix(0x9E3779B97F4A7C15), StateDigest.InOrder("foobar"u8)));
 
-    [Fact]
-    public void Tokens_count_in_any_order()
-    {
-        Assert.Equal(StateDigest.OfTokens("[12,3]"u8), StateDigest.OfTokens("[3,12]"u8));
-        Assert.NotEqual(StateDigest.OfTokens("[12,3]"u8), StateDigest.OfTokens("[21,3]"u8));
-    }
-
     [Theory]
     [InlineData("1F8B08")]
     [InlineData("789C")]

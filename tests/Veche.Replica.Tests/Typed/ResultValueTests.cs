@@ -1,0 +1,99 @@
+using System.Text;
+using System.Text.Json.Serialization;
+using static Veche.Replica.Tests.Typed.Releases;
+
+namespace Veche.Replica.Tests.Typed;
+
+/// <summary>What a start compares of results and of new properties.</summary>
+public sealed partial class ResultValueTests
+{
+    private enum Verdict { Accepted, Declined }
+
+    private enum Inserted { Pending, Accepted, Declined }
+
+    private enum Appended { Accepted, Declined, Pending }
+
+    [Theory]
+    [InlineData("""{ "Id": 7, "Note": null, "IsLate": true }""", """{"IsLate":false,"Id":7}""", true)]
+    [InlineData("""{"Note":"\u0041"}""", """{"Note":"A"}""", true)]
+    [InlineData("""{"Lines":[12,3]}""", """{"Lines":[3,12]}""", true)]
+    [InlineData("""{"Lines":[12,3]}""", """{"Lines":[21,3]}""", false)]
+    [InlineData("""{"Lines":[0]}""", """{"Lines":[]}""", false)]
+    [InlineData("""{"Id":7}""", """{"Id":0}""", false)]
+    [InlineData("""{"Note":"0"}""", """{"Note":null}""", false)]
+    public void Only_the_stored_values_of_a_result_count(string one, string other, bool areEqual)
+    {
+        Release<Holdings> code = Returning<Receipt>();
+        ulong Hash(string json) => code.HashOfResult(
+            BatchAfter(0, Command("pay", "{}")).Entries[0], new CommandOutcome(CommandStatus.Applied, Encoding.UTF8.GetBytes(json)));
+        Assert.Equal(areEqual, Hash(one) == Hash(other));
+    }
+
+    [Fact]
+    public void A_result_that_a_retry_would_misread_is_refused()
+    {
+        AssertBegins("$result:pay=0 was Accepted and is Pending", Change<Verdict, Inserted>());
+        AssertBegins("$result:pay.Id is gone and $result:pay.Number is new", Change<Brief, Renamed>());
+        AssertBegins("$result:pay was Boolean", Change<bool, Brief>());
+        Assert.Null(CodeChanges.Find(Returning<Inserted>(version: 2).Allowing(2, "$result:pay").Activated(1), Returning<Verdict>().Types));
+    }
+
+    [Fact]
+    public void A_result_may_grow_and_the_previous_build_may_return() => Assert.All(
+        [Change<Verdict, Appended>(), Change<Appended, Verdict>(), Change<Brief, Receipt>(), Change<Receipt, Brief>(), Change<bool, bool?>(), Change<Verdict, Verdict?>()],
+        Assert.Null);
+
+    [Theory]
+    [InlineData(0, 5, null)]
+    [InlineData(1, 5, "$state.Count")]
+    [InlineData(0, 6, "$state.Limit")]
+    public void A_new_property_must_have_its_default_until_it_is_active(int count, int limit, string? refused)
+    {
+        var old = new Release<Holdings>(new(1), ResultFormats.Default).Activated();
+        var next = new Release<Counted>(new(0), ResultFormats.Default).RestoredFrom(old);
+        next.Set(new(2, count, limit));
+        Assert.Equal(refused, CodeChanges.Find(next, old.Types)?.Split(' ')[0]);
+        Assert.Null(CodeChanges.Find(next.Activated(), old.Types));
+    }
+
+    [Theory]
+    [InlineData(DateTimeKind.Local, "2020-01-02T21:28:00")]
+    [InlineData(DateTimeKind.Utc, "2020-01-02T21:28:00Z")]
+    public void A_time_in_a_command_is_converted_to_no_members_zone(DateTimeKind kind, string stored)
+    {
+        var code = new Release<Holdings>(new(0), ResultFormats.Default).On("book", static (Book book) => $"{book.At:yyyy-MM-ddTHH:mm:ssK}");
+        Assert.Equal($"Applied \"{stored}\"", code.Feed(code.Encode(new Book(new DateTime(2020, 1, 2, 21, 28, 0, kind)), Request(1))));
+    }
+
+    private static Release<Holdings> Returning<T>(int version = 1) =>
+        new Release<Holdings>(new(0), ResultFormats.Default, version).On("pay", static (Pay<T> _) => default(T)!);
+
+    private static string? Change<TOld, TNew>() => CodeChanges.Find(Returning<TNew>().Activated(), Returning<TOld>().Types);
+
+    private sealed record Pay<T> : ICommand<T>;
+
+    private sealed record Book(DateTime? At) : ICommand<string>;
+
+    private sealed record Brief(int Id);
+
+    private sealed record Renamed(int Number);
+
+    private sealed record Counted(int Total, int Count = 0, int Limit = 5);
+
+    private sealed record Receipt(int Id, string? Note, int[] Lines)
+    {
+        public bool IsLate => Id > 0;
+    }
+
+    [JsonSerializable(typeof(Holdings)), JsonSerializable(typeof(Counted)), JsonSerializable(typeof(Book))]
+    [JsonSerializable(typeof(Verdict)), JsonSerializable(typeof(Pay<Verdict>))]
+    [JsonSerializable(typeof(Verdict?)), JsonSerializable(typeof(Pay<Verdict?>))]
+    [JsonSerializable(typeof(Inserted)), JsonSerializable(typeof(Pay<Inserted>))]
+    [JsonSerializable(typeof(Appended)), JsonSerializable(typeof(Pay<Appended>))]
+    [JsonSerializable(typeof(Brief)), JsonSerializable(typeof(Pay<Brief>))]
+    [JsonSerializable(typeof(Renamed)), JsonSerializable(typeof(Pay<Renamed>))]
+    [JsonSerializable(typeof(Receipt)), JsonSerializable(typeof(Pay<Receipt>))]
+    [JsonSerializable(typeof(bool)), JsonSerializable(typeof(Pay<bool>))]
+    [JsonSerializable(typeof(bool?)), JsonSerializable(typeof(Pay<bool?>))]
+    private sealed partial class ResultFormats : JsonSerializerContext;
+}

@@ -323,6 +323,9 @@ stage_arm64() { check_sum "ARM64 under QEMU" eng/check-platform arm64; }
 stage tutorials root "build" "the commands of the tutorials print what their pages show"
 stage_tutorials() { check_sum "tutorials" eng/check-tutorials --no-build; }
 
+stage tutorial-sqlite root "build" "the template with SQLite does what its tutorial shows"
+stage_tutorial_sqlite() { check_sum "tutorial of SQLite" eng/check-tutorials --no-build --only sqlite; }
+
 stage api-reference any "build" "the API reference renders without a warning or a broken link"
 stage_api_reference() { check "the API reference" eng/api-reference "$results/api"; }
 

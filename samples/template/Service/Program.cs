@@ -18,6 +18,7 @@ builder.Services.AddProblemDetails().AddExceptionHandler(errors => errors.Status
 {
     RefusedException or OutcomeUnknownException => StatusCodes.Status503ServiceUnavailable, // Retry with the same key, at any member.
     RequestExpiredException or ArgumentException or BadHttpRequestException => StatusCodes.Status400BadRequest,
+    CommandFailedException => StatusCodes.Status422UnprocessableEntity, // It had no effect, and a retry fails too.
     _ => StatusCodes.Status500InternalServerError,
 });
 

@@ -68,7 +68,7 @@ internal sealed class DevCluster : IDisposable
         if (others.Length <= site.Length / 2)
         {
             process.Kill();
-            return $"killed {leader.Name}";
+            return $"killed {leader.Name}; no quorum is left";
         }
 
         // This also opens the connection, which is no part of the pause.

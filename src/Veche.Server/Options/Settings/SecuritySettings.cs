@@ -79,6 +79,6 @@ internal static class SecuritySettings
             { See = "semantics.md" },
         new("veche-read-rules", Text, ReadsAndWrites, null, "read concerns by key prefix, as PREFIX=CONCERN;PREFIX=CONCERN (default: none)"),
         new("veche-lease-clock-drift-ms", Number, ReadsAndWrites, null,
-            "maximum clock drift between members in one election timeout; enables lease reads, and must be set on every member (default: none)"),
+            "maximum clock drift between members in one election timeout; enables lease reads at this member, and slows a failover (default: none)"),
     ];
 }

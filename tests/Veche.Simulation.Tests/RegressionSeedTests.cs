@@ -12,6 +12,11 @@ namespace Veche.Simulation.Tests;
 /// </summary>
 public sealed class RegressionSeedTests
 {
+    /// <summary>After one failed hand-over, a leader that lost a third of its incoming packets stayed long enough to expire a renewed lease.</summary>
+    [Fact]
+    public void A_leader_with_slow_links_does_not_wait_to_try_again() =>
+        AssertReaches("lossy links", Simulation.Run(Scenarios.Shape(SimulationPlan.Draw(27010312978), "gray")));
+
     /// <summary>After a forced cluster, a new member replayed an old check and took the only voter's wrong hash of that time for a majority's.</summary>
     [Fact]
     public void An_old_check_is_not_decided_by_the_voters_of_today() => AssertReaches("states distrusted", Simulation.Run(SimulationPlan.Draw(14369003753)));

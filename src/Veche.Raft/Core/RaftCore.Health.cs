@@ -98,7 +98,8 @@ public sealed partial class RaftCore
     /// <summary>Only to somebody who is well, answers and has everything that is committed: when there is nobody, an ill leader stays.</summary>
     private void HandOverIfIll(LeaderState leader)
     {
-        if (!ShouldNotLead || !leader.TransferTarget.IsNone || _own.NowNs < leader.NextReliefNs)
+        // Over slow links it misses keep-alives, so it does not wait after an earlier attempt. If this one fails too, it steps down.
+        if (!ShouldNotLead || !leader.TransferTarget.IsNone || (_own.NowNs < leader.NextReliefNs && !HasSlowLinks))
         {
             return;
         }

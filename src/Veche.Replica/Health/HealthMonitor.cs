@@ -142,7 +142,9 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
         && core.Followers.Any(follower => peers.Reaches(follower.Member, _nowNs)
             && (follower.State == ReplicationState.Snapshot || core.BytesBetween(follower.Match, follower.Next - 1) > BacklogBytes));
 
-    private int VotersWithin(long roundTripNs) => Members.Voters.Count(voter => peers.WorstRoundTripNs(voter, _nowNs) <= roundTripNs);
+    /// <summary>A lossy link has good moments. If they counted, the leadership would follow them from member to member.</summary>
+    private int VotersWithin(long roundTripNs) =>
+        Members.Voters.Count(voter => peers.WorstRoundTripNs(voter, _nowNs) <= roundTripNs && peers.DelaysOf(voter) < DelayFactor);
 
     /// <summary>A round trip, and two syncs each for the candidate and a voter: one is under way already. 0 without a quorum.</summary>
     private long ElectionNs()

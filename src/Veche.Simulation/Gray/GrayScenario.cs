@@ -198,6 +198,8 @@ internal sealed class GrayScenario : Scenario
         long term = Term;
         Faults.Add("flapping links");
         Pass(2 * Second);
+        _calls.BoundNs = (MaxSteps * StepNs) + Second;
+        _calls.Begin();
         for (int turn = 0; turn < 20; turn++)
         {
             List<MemberHost> misled = Hosts.FindAll(host => host != leader);

@@ -57,7 +57,12 @@ func watchOutage(clients []*clientv3.Client) *outage {
 		go func() { defer running.Done(); found.call(clients[0], put(smallBytes), true) }()
 		go func() { defer running.Done(); found.call(clients[1], get, false) }()
 	}
-	running.Wait()
+	// The wait for calls that still hang is no pause: no puts begin in it.
+	found.lock.Lock()
 	found.endPause()
+	pauseMs := found.PauseMs
+	found.lock.Unlock()
+	running.Wait()
+	found.PauseMs = pauseMs
 	return found
 }

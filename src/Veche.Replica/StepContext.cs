@@ -17,7 +17,7 @@ internal readonly record struct StepContext(long NowNs, MemberId Self, MemberId 
     public ulong[] Voters => [.. Members.Voters.Where(HasState).Select(static voter => voter.Value)];
 
     /// <summary>
-    /// Whose hashes decide the check at an index. Nobody's, if the members have changed since: a voter that was outvoted then may be a majority now.
+    /// The voters whose hashes decide the check at an index. None after a change of members: a voter that was outvoted then may be a majority now.
     /// </summary>
     public ulong[] VotersOn(long? checkIndex) => checkIndex < MembersIndex ? [] : Voters;
 

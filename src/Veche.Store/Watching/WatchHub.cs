@@ -7,7 +7,7 @@ namespace Veche.Store.Watching;
 /// <summary>
 /// Gives every change to those who watch. The thread that applies only puts shared events into the queues of streams that have a synced watcher for
 /// them; everything else is done by whoever pumps a stream. A stream that does not keep up loses its queue and reads the history instead, so
-/// memory is bounded and nobody waits for anybody.
+/// memory is bounded and a slow stream delays no other.
 /// </summary>
 public sealed class WatchHub(IEventHistory history) : IEventSink
 {

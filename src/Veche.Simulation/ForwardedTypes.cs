@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-// These were released in this assembly, and belong to the simulated cluster in Veche.Exploration.
+// These were released in this assembly, and belong to the simulated cluster in Veche.Simulation.Core.
 [assembly: TypeForwardedTo(typeof(Veche.Simulation.Clients.OperationKind))]
 [assembly: TypeForwardedTo(typeof(Veche.Simulation.Clients.Outcome))]
 [assembly: TypeForwardedTo(typeof(Veche.Simulation.Disks.CrashPlan))]

@@ -24,7 +24,6 @@ internal static class Scope
         "src/Veche.Cli/Drills/FaultEvidence",
 
         // The proof of an embedded engine's new code. Its rules are in Veche.Replica.
-        "src/Veche.Hosting/State/ReplayGuard",
         "src/Veche.Hosting/State/RecordExchange",
     ];
 

@@ -7,9 +7,10 @@ using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Primitives;
 using Veche.Hosting;
 using Veche.Hosting.Peers;
+using Veche.Log;
 using Veche.Raft;
 using Veche.Replica.Autopilot;
-using Veche.Replica.Recovery;
+using Veche.Replica.Storage;
 
 namespace Veche.Embedding;
 
@@ -31,11 +32,12 @@ internal sealed class EmbeddedAutopilot(string name, ReplicaSettings settings, I
     public async Task<ReplicaHostOptions> FindPlaceAsync(ReplicaHostOptions options, bool hasState, ILogger log, CancellationToken cancellationToken)
     {
         _changes = _configuration?.GetReloadToken();
-        Runner = new AutopilotRunner(ReadOptions, options, new AutopilotFiles(options.DataDirectory, []), log);
+        var files = new AutopilotFiles(options.DataDirectory is { } directory ? DataFiles.OfEmbedded(directory) : null);
+        Runner = new AutopilotRunner(ReadOptions, options, files, log);
         AutopilotState state;
         try
         {
-            state = await Runner.FindPlaceAsync(known => FindStored(options, known, hasState), cancellationToken).ConfigureAwait(false);
+            state = await Runner.FindPlaceAsync(known => FindStored(files, options, known, hasState), cancellationToken).ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -61,19 +63,14 @@ internal sealed class EmbeddedAutopilot(string name, ReplicaSettings settings, I
     /// <summary>A state machine cannot be emptied, so it takes a new process to join under a new id.</summary>
     public void StopApplication() => services.GetService<IHostApplicationLifetime>()?.StopApplication();
 
-    private static StoredMember? FindStored(ReplicaHostOptions options, AutopilotState known, bool hasState)
+    private static StoredMember? FindStored(AutopilotFiles files, ReplicaHostOptions options, AutopilotState known, bool hasState)
     {
-        bool hasLog = Directory.Exists(options.DataDirectory)
-            && Directory.EnumerateFiles(options.DataDirectory).Any(static path => RestoredFounders.IsOfAMember(Path.GetFileName(path)));
-        return !hasLog && (hasState || options.ForceNewCluster)
+        StoredMember? stored = files.FindEmbedded(known, new LogIdentity(options.ClusterId, options.Id));
+        return stored is null && (hasState || options.ForceNewCluster)
             ? throw new HostStartException(hasState
                 ? "the state machine holds a state, and this process has no log: it was removed, or has lost its log. Empty the state machine's own files."
                 : "the data directory has no log, so this member cannot continue the cluster. Use a member that has its data, or restore a backup.")
-            : !hasLog ? null
-            : known.Phase == AutopilotPhase.Member ? new StoredMember(known.Id, known.ClusterId)
-            : !options.Id.IsNone ? new StoredMember(options.Id, options.ClusterId)
-            : throw new HostStartException(
-                $"{options.DataDirectory} holds a log that autopilot does not know. Keep the Id and Members that it was made with in the settings.");
+            : stored;
     }
 
     private AutopilotOptions ReadOptions()

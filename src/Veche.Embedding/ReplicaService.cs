@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Hosting;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Storage;
 
 namespace Veche.Embedding;
 
@@ -172,7 +173,7 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
     public Task<long> RestoreAsync(Stream backup, CancellationToken cancellationToken = default)
     {
         ThrowIfStarted();
-        if (_options.Id.IsNone || (Pilot is not null && File.Exists(Path.Combine(_options.DataDirectory ?? string.Empty, AutopilotFiles.FileName))))
+        if (_options.Id.IsNone || (Pilot is not null && File.Exists(DataFiles.OfEmbedded(_options.DataDirectory ?? string.Empty).Autopilot)))
         {
             throw new InvalidOperationException("With autopilot, restore into an empty directory, and set Id and Members for the restored members.");
         }

@@ -147,6 +147,12 @@ internal sealed partial class HostLog(ILogger? logger, MemberId self) : IPeerLog
         Message = "the log was damaged and is being copied from the other members; until that is done, this member does not vote")]
     public partial void LogIsRefilled();
 
+    [LoggerMessage(
+        EventId = 879,
+        Level = LogLevel.Warning,
+        Message = "{Path} is damaged; until a leader has replaced it, this member may not recognize another history. See docs/design/forks.md")]
+    public partial void LineageDamaged(string path);
+
     [LoggerMessage(EventId = 840, Level = LogLevel.Warning, Message = "stalled for {Milliseconds} ms in {Cause}; GC pauses took {PausedMs} ms of that")]
     public partial void Stalled(long milliseconds, string cause, long pausedMs);
 }

@@ -11,7 +11,7 @@ public sealed partial class ReplicaHost
 {
     private const string RemovedMessage = "the member has been permanently removed from the cluster";
 
-    internal IPeerRoster Roster => _storage.Roster;
+    internal IPeerRoster Roster => _opened.Roster;
 
     internal bool KeepsToPlainRaft => _replica.Core.KeepsToPlainRaft;
 
@@ -104,7 +104,7 @@ public sealed partial class ReplicaHost
         {
             if (HasEntries())
             {
-                _storage.Incarnation.Renounce();
+                _storage.Incarnation.Renounce(_storage.Settings.Random());
             }
         }
         finally

@@ -6,6 +6,7 @@ using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Peers;
 using Veche.Replica.Recovery;
+using Veche.Replica.Start;
 
 namespace Veche.Hosting;
 
@@ -27,7 +28,8 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     private readonly ReplicaMetrics _metrics = new();
     private readonly HostLog _log;
     private readonly Lifetime _life;
-    private readonly OpenedStorage _storage;
+    private readonly OpenedStorage _opened;
+    private readonly OpenedMember _storage;
 
     // Callers who wait.
     private readonly CommandTable _commands;
@@ -63,14 +65,15 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     private readonly FailureIsolation? _failures;
 
     private ReplicaHost(
-        ReplicaHostOptions options, IStateMachine stateMachine, ICallHandler? calls, IReplicaObserver? observer, ILogger? logger, OpenedStorage storage)
+        ReplicaHostOptions options, IStateMachine stateMachine, ICallHandler? calls, IReplicaObserver? observer, ILogger? logger, OpenedStorage opened)
     {
         _options = options;
         _observer = observer;
-        _storage = storage;
+        _opened = opened;
+        OpenedMember storage = _storage = opened.Member;
         _log = new HostLog(logger, options.Id);
         _life = new Lifetime(OnFailed);
-        _replica = CreateReplica(options, stateMachine, storage);
+        _replica = storage.CreateReplica(storage.ReplicaOptions, Clock.NowNs);
         if (storage.TornTailBytesCut > 0)
         {
             _log.TornTailCut(storage.Log.Last.Index);
@@ -155,41 +158,6 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         };
     }
 
-    private static Veche.Replica.Replica CreateReplica(ReplicaHostOptions options, IStateMachine stateMachine, OpenedStorage storage) => new(
-        new ReplicaOptions
-        {
-            Raft = new RaftOptions
-            {
-                Id = options.Id,
-                IsWitness = options.IsWitness,
-                Seed = (ulong)Random.Shared.NextInt64(),
-                ElectionTimeoutMs = options.ElectionTimeoutMs,
-                HeartbeatIntervalMs = options.HeartbeatIntervalMs,
-                LeaseClockDriftBoundMs = options.LeaseClockDriftBoundMs,
-                StallBoundMs = options.LeaderStallMs switch { null => 4 * options.ElectionTimeoutMs, 0 => null, int bound => bound },
-                ReadRequestsConfirm = true,
-                FollowerCommitRoundTripMs = 5,
-                FastFailover = options.Clock.IsSystem,
-            },
-            IsForWitnesses = stateMachine.IsForWitnesses,
-            ReportsDispatch = options.FailFastOnLeaderChange || options.CallersCanFailOver,
-            MonitorsHealth = options.Clock.IsSystem,
-            SnapshotEntries = options.SnapshotEntries,
-            SnapshotBytes = options.SnapshotBytes,
-            TrailingEntries = options.TrailingEntries,
-            LogIsRead = options.LogIsRead,
-            EntryCacheBytes = options.EntryCacheBytes,
-            StateIsDurable = stateMachine.IsDurable,
-            SavedLineage = storage.Lineage,
-            ReportsLostEntries = true,
-            StartsSuspendedWhenAlone = options.Autopilot is not null,
-            SavedIndex = options.StateIsLost ? null : storage.SavedIndex,
-        },
-        storage.Start,
-        options.StateIsLost ? storage.Start.Base.Position : stateMachine.Applied,
-        storage.Incarnation.FirstNumber,
-        options.Clock.NowNs);
-
     /// <inheritdoc/>
     public MemberId Id => _options.Id;
 
@@ -230,9 +198,8 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     public static ReplicaHost Start(
         ReplicaHostOptions options, IStateMachine stateMachine, ICallHandler? calls = null, IReplicaObserver? observer = null, ILogger? logger = null)
     {
-        options = stateMachine.Unwrapped is DurableStateMachine { Damage: not null } ? options with { StateIsLost = true } : options;
         OpenedStorage storage = OpenedStorage.Open(options, stateMachine, new HostLog(logger, options.Id));
-        options = storage.IsStateDamaged ? options with { StateIsLost = true } : options;
+        options = storage.Member.Settings.StateIsLost ? options with { StateIsLost = true } : options;
         ReplicaHost host;
         try
         {
@@ -448,7 +415,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         await (_agreement?.EndAsync(_stopsCleanly) ?? Task.CompletedTask).ConfigureAwait(false);
         _logThread.NoteAppliedAtStop(_state.AppliedIndex);
         FailEverybody(new RefusedException(RefusalReason.Stopping, "the member is stopping"));
-        _storage.Dispose();
+        _opened.Dispose();
         _exchange.Dispose();
         _space.Dispose();
         _life.Dispose();

@@ -11,7 +11,7 @@ namespace Veche.Log;
 /// </summary>
 public static class CommitHint
 {
-    private const string FileName = "commit-hint";
+    private const string FileName = LogFiles.CommitHint;
     private const int ContentLength = 24;
     private const int Length = ContentLength + sizeof(uint);
 

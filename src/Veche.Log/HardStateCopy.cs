@@ -10,7 +10,7 @@ namespace Veche.Log;
 /// </summary>
 internal sealed class HardStateCopy : IDisposable
 {
-    public const string FileName = "term-and-vote";
+    public const string FileName = LogFiles.TermAndVote;
 
     private const uint FormatVersion = 1;
     private const int SlotLength = 56;

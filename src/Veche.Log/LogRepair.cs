@@ -23,9 +23,9 @@ public enum RepairPhase
 /// </summary>
 public static class LogRepair
 {
-    private const string FileName = "repair";
-    private const string NewFileName = "repair-new";
-    private const string AsidePrefix = "damaged-";
+    private const string FileName = LogFiles.Repair;
+    private const string NewFileName = LogFiles.Repair + "-new";
+    private const string AsidePrefix = LogFiles.Damaged;
     private const string EarlierPrefix = AsidePrefix + "before-term";
     private const string WhatToDo = "Remove this member and add it anew with an empty directory.";
     private const uint FormatVersion = 1;

@@ -5,8 +5,8 @@ namespace Veche.Log;
 /// <summary>One file of the log.</summary>
 internal sealed class Segment(long sequence, IDiskFile file, long length) : IDisposable
 {
-    public const string SpareName = "wal-spare";
-    private const string Prefix = "wal-";
+    public const string SpareName = LogFiles.Segment + "spare";
+    private const string Prefix = LogFiles.Segment;
     private const string Suffix = ".log";
 
     public long Sequence { get; } = sequence;

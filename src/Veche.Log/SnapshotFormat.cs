@@ -14,7 +14,7 @@ internal static class SnapshotFormat
     public const uint FormatVersion = 1;
     public const int BlockBytes = 64 << 10;
     public const string TemporarySuffix = ".tmp";
-    private const string Prefix = "snap-";
+    private const string Prefix = LogFiles.Snapshot;
     private const string Suffix = ".snap";
     private const int FixedLength = 52;
     private const int MaxHeadLength = 64 << 10;

@@ -1,11 +1,9 @@
-using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Storage;
+using Veche.Store.Directories;
 using Veche.Store.Engine;
-using Veche.Store.Engine.Rocks;
-
-// Directories are chosen and swapped here; the data in them is the engine's.
-#pragma warning disable RS0030
+using static Veche.Replica.Storage.DataFiles;
 
 namespace Veche.Store;
 
@@ -59,8 +57,10 @@ internal interface IStagedStores
 /// A directory, or memory. A restored state is loaded into a directory of its own, and becomes the one in use with one rename
 /// of the file that names it.
 /// </summary>
-internal sealed partial class StoreHome(string? directory) : IStoreHome
+internal sealed partial class StoreHome(string? directory, StoreVolume? volume = null) : IStoreHome
 {
+    private readonly StoreVolume _volume = volume ?? StoreVolume.Real;
+
     /// <summary>Only to look at: nothing in the directory is changed.</summary>
     private readonly bool _isOnlyRead;
 
@@ -74,20 +74,10 @@ internal sealed partial class StoreHome(string? directory) : IStoreHome
     public static StoreHome? ToRead(string directory)
     {
         var home = new StoreHome(directory, isOnlyRead: true);
-        return Directory.Exists(directory) && Directory.Exists(Path.Combine(directory, home.ReadCurrent())) ? home : null;
+        return home.Files.DirectoryExists(Path.Combine(directory, home.ReadCurrent())) ? home : null;
     }
 
-    private const string CurrentFile = "CURRENT-STORE";
-    private const string Prefix = "store-";
-
-    /// <summary>Names a directory that was found to be damaged.</summary>
-    private const string DamagedFile = "DAMAGED-STORE";
-
-    /// <summary>Names a directory that is still to get its data from another member.</summary>
-    private const string AwaitingFile = "AWAITING-STORE";
-
-    /// <summary>Before the name of a directory that is kept for whoever wants to know what happened to it.</summary>
-    private const string AsidePrefix = "damaged-";
+    private IFileSystem Files => _volume.Files;
 
     /// <inheritdoc/>
     public IKeyValueEngine OpenEngine()
@@ -99,10 +89,10 @@ internal sealed partial class StoreHome(string? directory) : IStoreHome
 
         if (_isOnlyRead)
         {
-            return new RocksEngine(Path.Combine(directory, ReadCurrent()), isOnlyRead: true);
+            return _volume.OpenEngine(Path.Combine(directory, ReadCurrent()), isOnlyRead: true);
         }
 
-        PrivateDirectory.Create(directory);
+        Files.CreateDirectory(directory);
         string name = ReadCurrent();
         string? damaged = ReadName(DamagedFile);
         if (damaged == name)
@@ -111,17 +101,17 @@ internal sealed partial class StoreHome(string? directory) : IStoreHome
         }
 
         string[] others = [.. Leftovers(name).Select(Path.GetFileName).OfType<string>().Where(other => other != damaged).Order(StringComparer.Ordinal)];
-        if (others.Length > 0 && !Directory.Exists(Path.Combine(directory, name)) && ReadName(AwaitingFile) != name)
+        if (others.Length > 0 && !Files.DirectoryExists(Path.Combine(directory, name)) && ReadName(AwaitingFile) != name)
         {
             string file = Path.Combine(directory, CurrentFile);
-            string state = File.Exists(file) ? $"names {name}, which is missing" : "is missing";
+            string state = Files.FileExists(file) ? $"names {name}, which is missing" : "is missing";
             throw new IOException($"{file} {state}, and there is {string.Join(" and ", others)}. "
                 + $"Nothing was deleted. Write the name of the store that was in use into that file: echo {others[0]} > {file}");
         }
 
         // This also syncs the name of the current store, which a killed process may have left unsynced, before any other store is deleted.
-        PrivateDirectory.Create(Path.Combine(directory, name));
-        foreach (string path in Directory.EnumerateDirectories(directory, Prefix + "*"))
+        Files.CreateDirectory(Path.Combine(directory, name));
+        foreach (string path in Files.Directories(directory, EnginePrefix))
         {
             if (Path.GetFileName(path) == damaged)
             {
@@ -130,18 +120,18 @@ internal sealed partial class StoreHome(string? directory) : IStoreHome
             else if (Path.GetFileName(path) == name)
             {
                 // A crash right after an install leaves it.
-                Unlink(Path.Combine(path, StagedFile));
+                DeleteStagedMark(Files, path);
             }
         }
 
         // Without the file, the choice is a guess until the log has confirmed it.
         if (ReadName(CurrentFile) is not null)
         {
-            Leftovers(name).ForEach(static path => Directory.Delete(path, recursive: true));
+            Leftovers(name).ForEach(path => DeleteEngine(Files, path));
         }
 
-        File.Delete(Path.Combine(directory, DamagedFile));
-        return new RocksEngine(Path.Combine(directory, name));
+        DeleteDamagedMark(Files, directory);
+        return _volume.OpenEngine(Path.Combine(directory, name));
     }
 
     /// <inheritdoc/>
@@ -164,14 +154,14 @@ internal sealed partial class StoreHome(string? directory) : IStoreHome
                 }
 
                 path = Path.Combine(directory, NextName());
-                PrivateDirectory.Create(path);
+                Files.CreateDirectory(path);
             }
 
-            return (new RocksEngine(path), () => WriteName(CurrentFile, Path.GetFileName(path)));
+            return (_volume.OpenEngine(path), () => WriteName(CurrentFile, Path.GetFileName(path)));
         }
-        catch (IOException) when (Directory.Exists(path))
+        catch (IOException) when (path is not null && Files.DirectoryExists(path))
         {
-            Directory.Delete(path, recursive: true);
+            DeleteEngine(Files, path);
             throw;
         }
     }
@@ -179,7 +169,7 @@ internal sealed partial class StoreHome(string? directory) : IStoreHome
     /// <inheritdoc/>
     public void Remove(IKeyValueEngine engine)
     {
-        if (engine is not RocksEngine { Location: var path } || !Directory.Exists(path))
+        if (engine.Location is not { } path || !Files.DirectoryExists(path))
         {
             return;
         }
@@ -203,7 +193,7 @@ internal sealed partial class StoreHome(string? directory) : IStoreHome
         }
         else
         {
-            Directory.Delete(path, recursive: true);
+            DeleteEngine(Files, path);
         }
     }
 
@@ -212,7 +202,7 @@ internal sealed partial class StoreHome(string? directory) : IStoreHome
     {
         if (directory is not null && !_isOnlyRead && ReadName(CurrentFile) is null)
         {
-            Leftovers(ReadCurrent()).ForEach(static path => Directory.Delete(path, recursive: true));
+            Leftovers(ReadCurrent()).ForEach(path => DeleteEngine(Files, path));
         }
     }
 
@@ -235,8 +225,8 @@ internal sealed partial class StoreHome(string? directory) : IStoreHome
 
         // First, so that a crash in between leaves a store that is known to be damaged, and not one that is empty and takes itself for whole.
         WriteName(DamagedFile, current);
-        string aside = Path.Combine(directory!, AsidePrefix + current);
-        if (Directory.Exists(Path.Combine(directory!, current)))
+        string aside = Path.Combine(directory!, DamagedPrefix + current);
+        if (Files.DirectoryExists(Path.Combine(directory!, current)))
         {
             aside = MoveAside(current);
         }
@@ -247,63 +237,44 @@ internal sealed partial class StoreHome(string? directory) : IStoreHome
         return aside;
     }
 
-    /// <summary>Removes the name of a file, if it is there.</summary>
-    /// <exception cref="IOException">It cannot be removed.</exception>
-    public static void Unlink(string path)
-    {
-        try
-        {
-            File.Delete(path);
-        }
-        catch (UnauthorizedAccessException exception)
-        {
-            throw new IOException(exception.Message, exception);
-        }
-    }
-
     /// <summary>The stores that are neither in use nor staged.</summary>
     private List<string> Leftovers(string current) =>
-        [.. Directory.GetDirectories(directory!, Prefix + "*").Where(path => Path.GetFileName(path) != current && StagedAt(path) is null)];
+        [.. Files.Directories(directory!, EnginePrefix).Where(path => Path.GetFileName(path) != current && StagedAt(path) is null)];
 
     /// <summary>A name that no directory has, and no file names.</summary>
     private string NextName()
     {
         string?[] taken =
-            [ReadCurrent(), ReadName(DamagedFile), ReadName(AwaitingFile), .. Directory.EnumerateDirectories(directory!, Prefix + "*").Select(Path.GetFileName)];
-        int last = taken.Max(static name => name is not null && int.TryParse(name.AsSpan(Prefix.Length), out int number) ? number : 0);
-        return Prefix + (last + 1).ToString(System.Globalization.CultureInfo.InvariantCulture);
+            [ReadCurrent(), ReadName(DamagedFile), ReadName(AwaitingFile), .. Files.Directories(directory!, EnginePrefix).Select(Path.GetFileName)];
+        int last = taken.Max(static name => name is not null && int.TryParse(name.AsSpan(EnginePrefix.Length), out int number) ? number : 0);
+        return EnginePrefix + (last + 1).ToString(System.Globalization.CultureInfo.InvariantCulture);
     }
 
     private string MoveAside(string name)
     {
         // One that never got its data is no better than the damaged one before it.
-        foreach (string older in ReadName(AwaitingFile) == name ? [] : Directory.GetDirectories(directory!, AsidePrefix + "*"))
+        foreach (string older in ReadName(AwaitingFile) == name ? [] : Files.Directories(directory!, DamagedPrefix))
         {
-            Directory.Delete(older, recursive: true);
+            DeleteEngine(Files, older);
         }
 
-        string aside = Path.Combine(directory!, AsidePrefix + name);
-        DurablePath.Move(Path.Combine(directory!, name), aside);
-        return aside;
+        return PutEngineAside(Files, directory!, name);
     }
 
-    private string ReadCurrent() => ReadName(CurrentFile) ?? Prefix + "1";
+    private string ReadCurrent() => ReadName(CurrentFile) ?? EnginePrefix + "1";
 
     private string? ReadName(string file)
     {
         string path = Path.Combine(directory!, file);
-        if (!File.Exists(path))
+        if (Files.ReadText(path)?.Trim() is not { } name)
         {
             return null;
         }
 
-        // Another thread may just be renaming it. Windows then admits only a reader that shares deletion.
-        using var reader = new StreamReader(path, new FileStreamOptions { Share = FileShare.Read | FileShare.Delete });
-        string name = reader.ReadToEnd().Trim();
-        return name.StartsWith(Prefix, StringComparison.Ordinal) && int.TryParse(name.AsSpan(Prefix.Length), out _)
+        return name.StartsWith(EnginePrefix, StringComparison.Ordinal) && int.TryParse(name.AsSpan(EnginePrefix.Length), out _)
             ? name
-            : throw new IOException($"{path} is damaged: it should name a directory such as {Prefix}1. Put the name of the newest one there.");
+            : throw new IOException($"{path} is damaged: it should name a directory such as {EnginePrefix}1. Put the name of the newest one there.");
     }
 
-    private void WriteName(string file, string name) => AtomicFile.Write(Path.Combine(directory!, file), System.Text.Encoding.ASCII.GetBytes(name));
+    private void WriteName(string file, string name) => Files.Write(Path.Combine(directory!, file), System.Text.Encoding.ASCII.GetBytes(name));
 }

@@ -1,5 +1,6 @@
 using Veche.Log;
 using Veche.Raft;
+using Veche.Replica.Start;
 
 namespace Veche.Hosting.Tests;
 
@@ -88,8 +89,8 @@ public sealed class IncarnationTests : IDisposable
     public void A_process_numbers_on_above_the_one_before_though_the_clock_was_set_back()
     {
         var disk = new MemoryDisk(canCrash: true);
-        long first = Incarnation.Open(disk, Start, 1L << 50).FirstNumber;
-        long second = Incarnation.Open(disk.Crash(static () => false), Start, 1L << 49).FirstNumber;
+        long first = Open(disk, Start, 1L << 50).FirstNumber;
+        long second = Open(disk.Crash(static () => false), Start, 1L << 49).FirstNumber;
         Assert.Equal(1L << 50, first);
         Assert.True(second > first + (1L << 32), $"{second} after {first}");
     }
@@ -99,27 +100,30 @@ public sealed class IncarnationTests : IDisposable
     {
         var disk = new MemoryDisk(canCrash: true);
         var blank = new RaftStart { Base = new SnapshotPoint(LogPosition.Zero, Start.Base.Configuration) };
-        Incarnation made = Incarnation.Open(disk, blank, 1);
-        Assert.Equal(made.Value, Incarnation.Open(disk.Crash(static () => false), blank, 1).Value);
+        Incarnation made = Open(disk, blank, 1);
+        Assert.Equal(made.Value, Open(disk.Crash(static () => false), blank, 1).Value);
         made.MarkEstablished();
-        Assert.Throws<HostStartException>(() => Incarnation.Open(disk.Crash(static () => false), blank, 1));
+        Assert.Throws<StartRefusedException>(() => Open(disk.Crash(static () => false), blank, 1));
         made.Resume(77);
-        Assert.Equal(77ul, Incarnation.Open(disk.Crash(static () => false), Start, 1).Value);
+        Assert.Equal(77ul, Open(disk.Crash(static () => false), Start, 1).Value);
     }
 
     [Fact]
     public void An_empty_disk_gets_another_number() =>
-        Assert.NotEqual(Incarnation.Open(new MemoryDisk(), Start, 1).Value, Incarnation.Open(new MemoryDisk(), Start, 1).Value);
+        Assert.NotEqual(Open(new MemoryDisk(), Start, 1).Value, Open(new MemoryDisk(), Start, 1).Value);
 
     [Fact]
     public void Its_number_stays_the_same_whatever_else_is_written_beside_it()
     {
         var disk = new MemoryDisk();
-        Incarnation made = Incarnation.Open(disk, Start, 7L << 50);
+        Incarnation made = Open(disk, Start, 7L << 50);
         made.MarkEstablished();
-        Incarnation again = Incarnation.Open(disk, Start, 1);
+        Incarnation again = Open(disk, Start, 1);
         Assert.Equal(made.Value, again.Value);
         Assert.True(again.FirstNumber > made.FirstNumber);
-        Assert.Throws<HostStartException>(() => Incarnation.Open(disk, new RaftStart { Base = new SnapshotPoint(LogPosition.Zero, Start.Base.Configuration) }, 1));
+        Assert.Throws<StartRefusedException>(() => Open(disk, new RaftStart { Base = new SnapshotPoint(LogPosition.Zero, Start.Base.Configuration) }, 1));
     }
+
+    private static Incarnation Open(IDisk disk, RaftStart start, long numbersByClock) =>
+        Incarnation.Open(disk, start, numbersByClock, OpenedStorage.SettingsOf(ReplayGuardTests.Options).Random);
 }

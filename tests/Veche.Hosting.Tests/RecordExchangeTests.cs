@@ -2,6 +2,7 @@ using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Integrity;
+using Veche.Replica.Start;
 using static Veche.Hosting.Tests.GuardedTally;
 
 namespace Veche.Hosting.Tests;
@@ -27,7 +28,7 @@ public sealed class RecordExchangeTests : IAsyncDisposable
         var code = new GuardedTally();
         (RecordExchange exchange, ReplayGuard guard) = Join(code, host);
         ApplyBatch batch = code.Run(EntryAt(1), EntryAt(2));
-        guard.Applied(batch, Log);
+        guard.Applied(batch);
         byte[] Ask(byte[] request) => exchange.Answer(new MemberId(2), new MemoryStream(request));
 
         Assert.Empty(Ask([]));
@@ -119,7 +120,7 @@ public sealed class RecordExchangeTests : IAsyncDisposable
     private (RecordExchange Exchange, ReplayGuard Guard) Join(GuardedTally code, ReplicaHost host)
     {
         _storages.Add(OpenedStorage.Open(ReplayGuardTests.Options with { MemoryDisk = new MemoryDisk(), Join = true }, code, Log));
-        ReplayGuard guard = _storages[^1].Replay!;
+        ReplayGuard guard = _storages[^1].Member.Replay!;
         return (new RecordExchange(host, guard, Log, _life), guard);
     }
 

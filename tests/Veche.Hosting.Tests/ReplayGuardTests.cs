@@ -3,6 +3,7 @@ using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Integrity;
+using Veche.Replica.Start;
 using static Veche.Hosting.Tests.GuardedTally;
 
 namespace Veche.Hosting.Tests;
@@ -22,12 +23,12 @@ public sealed class ReplayGuardTests : IDisposable
     private readonly MemoryDisk _disk = new();
     private readonly RecordedLog _lines = new();
     private readonly HostLog _log;
-    private readonly OpenedStorage _storage;
+    private readonly OpenedMember _storage;
 
     public ReplayGuardTests()
     {
         _log = new HostLog(_lines, Options.Id);
-        _storage = OpenedStorage.Open(Options with { MemoryDisk = _disk }, new Adder(), _log);
+        _storage = OpenedStorage.Open(Options with { MemoryDisk = _disk }, new Adder(), _log).Member;
     }
 
     [Fact]
@@ -35,7 +36,7 @@ public sealed class ReplayGuardTests : IDisposable
     {
         (bool?, bool) Proves(TypedStateMachine code, ReplicaHostOptions options)
         {
-            using var guard = new ReplayGuard(code, _storage, options);
+            using var guard = Guard(code, options);
             return (code.VerifiesLoad, code.SaveProof is not null);
         }
 
@@ -53,7 +54,7 @@ public sealed class ReplayGuardTests : IDisposable
     public void The_recorded_types_name_the_build()
     {
         RunFirstBuild();
-        using var guard = new ReplayGuard(new GuardedTally(), _storage, Options);
+        using var guard = Guard(new GuardedTally(), Options);
         Assert.Contains(guard.ActiveTypes().Values, static value => value.Contains(nameof(GuardedTally), StringComparison.Ordinal));
     }
 
@@ -71,7 +72,7 @@ public sealed class ReplayGuardTests : IDisposable
         }
 
         ReplicaHostOptions options = Options with { VerifiesReplay = cause != "not verified", StateIsLost = cause == "lost" };
-        using var guard = new ReplayGuard(new GuardedTally(), _storage, options);
+        using var guard = Guard(new GuardedTally(), options);
         Assert.Equal(cause == "nothing", guard.ResultAt(new LogPosition(2, 1)) is not null);
     }
 
@@ -103,13 +104,13 @@ public sealed class ReplayGuardTests : IDisposable
     public void Types_are_recorded_once_when_the_code_is_active()
     {
         var code = new GuardedTally();
-        using var guard = new ReplayGuard(code, _storage, Options);
-        guard.Applied(code.Run(EntryAt(1)), _log);
+        using var guard = Guard(code, Options);
+        guard.Applied(code.Run(EntryAt(1)));
         Assert.Empty(guard.ActiveTypes());
-        guard.Applied(code.Run(EntryAt(2, code.Activation([code.Own]))), _log);
+        guard.Applied(code.Run(EntryAt(2, code.Activation([code.Own]))));
         Assert.Equal("Int64", guard.ActiveTypes()["count.Amount"]);
         long syncs = _disk.SyncCount;
-        guard.Applied(code.Run(EntryAt(3)), _log);
+        guard.Applied(code.Run(EntryAt(3)));
         Assert.Equal(syncs, _disk.SyncCount);
     }
 
@@ -117,34 +118,37 @@ public sealed class ReplayGuardTests : IDisposable
     public void A_member_that_joins_is_a_newcomer_until_it_has_the_types_of_another()
     {
         ReplicaHostOptions joining = Options with { Join = true };
-        using var unverified = new ReplayGuard(new GuardedTally(), _storage, joining with { VerifiesReplay = false });
+        using var unverified = Guard(new GuardedTally(), joining with { VerifiesReplay = false });
         var code = new GuardedTally();
-        using var guard = new ReplayGuard(code, _storage, joining);
+        using var guard = Guard(code, joining);
         guard.Replay(code, _storage);
-        guard.Applied(code.Run(EntryAt(1, code.Activation([code.Own]))), _log);
+        guard.Applied(code.Run(EntryAt(1, code.Activation([code.Own]))));
         Assert.Equal((false, true, (bool?)true, 0), (unverified.IsNewcomer, guard.IsNewcomer, code.VerifiesLoad, guard.ActiveTypes().Count));
         guard.Admit(new() { ["a"] = "b" });
-        using var restarted = new ReplayGuard(new GuardedTally(), _storage, joining);
+        using var restarted = Guard(new GuardedTally(), joining);
         Assert.Equal((false, false), (guard.IsNewcomer, restarted.IsNewcomer));
     }
 
     [Fact]
     public void A_full_disk_is_logged_once_each_time_and_stops_nothing()
     {
-        using var guard = new ReplayGuard(new GuardedTally(), _storage, Options);
+        using var guard = Guard(new GuardedTally(), Options);
         using var record = new AppliedRecord(_disk, _storage.Incarnation.Value);
         foreach ((long index, long freeBytes, int warnings) in new (long, long, int)[] { (1, 0, 1), (2, 0, 1), (3, 100, 1), (40, 0, 2) })
         {
             _disk.FreeBytes = freeBytes;
-            guard.Hashed(index, new Dictionary<string, ulong>(), _log);
+            guard.Hashed(index, new Dictionary<string, ulong>());
             Assert.Equal(warnings, _lines.Warnings.Count());
         }
 
-        guard.Hashed(5, parts: null, _log);
+        guard.Hashed(5, parts: null);
         Assert.Equal(3, record.ReadState().Index);
     }
 
     public void Dispose() => _storage.Dispose();
+
+    private ReplayGuard Guard(TypedStateMachine code, ReplicaHostOptions options) =>
+        new(code, _storage, OpenedStorage.SettingsOf(options)) { NotRecorded = _log.ResultsNotRecorded };
 
     private void RunFirstBuild()
     {
@@ -152,16 +156,16 @@ public sealed class ReplayGuardTests : IDisposable
         Entry[] entries = [EntryAt(1, code.Activation([code.Own])), EntryAt(2)];
         _storage.Log.Write(new LogWrite { WriteId = 1, HardState = new HardState(1, MemberId.None), Entries = entries });
         _storage.Log.Sync();
-        using var guard = new ReplayGuard(code, _storage, Options);
-        guard.Applied(code.Run(entries), _log);
+        using var guard = Guard(code, Options);
+        guard.Applied(code.Run(entries));
     }
 
     private bool Replay(GuardedTally code, ReplicaHostOptions? options = null)
     {
-        using var guard = new ReplayGuard(code, _storage, options ?? Options);
+        using var guard = Guard(code, options ?? Options);
         return guard.Replay(code, _storage);
     }
 
     private void AssertRefused(string why, GuardedTally code) =>
-        Assert.Contains(why, Assert.Throws<HostStartException>(() => Replay(code)).Message, StringComparison.Ordinal);
+        Assert.Contains(why, Assert.Throws<StartRefusedException>(() => Replay(code)).Message, StringComparison.Ordinal);
 }

@@ -104,10 +104,10 @@ public sealed class DurableFilesTests
         }
 
         directory.Fail(static path => path == "data");
-        Assert.Throws<IOException>(() => StateRepair.Resume(options, identity));
+        Assert.Throws<IOException>(() => ServerStart.StoreOf(options, identity).ResumeRepair());
         Assert.True(DamagedLogRepair.AwaitsEmptyState(host));
         directory.Fail(static _ => false);
-        StateRepair.Resume(options, identity);
+        ServerStart.StoreOf(options, identity).ResumeRepair();
         Assert.False(DamagedLogRepair.AwaitsEmptyState(host));
         Assert.True(!Directory.Exists(directory.PathOf("data/store")) && directory.IsDurable("data/store"));
     }

@@ -41,7 +41,7 @@ internal static class ExtractCommand
         {
             using var file = new Veche.Log.AtomicFile(path, path + ".part", ownerOnly: true);
             await context.Error.WriteLineAsync("reading the copy, and replaying its log").ConfigureAwait(false);
-            using KeyValueStore store = StoppedStore.Open(context.Parsed.GetRequiredValue(Copy), context.Parsed.GetValue(Log), scratch, problems);
+            using KeyValueStore store = SnapshotSalvage.OpenStopped(context.Parsed.GetRequiredValue(Copy), context.Parsed.GetValue(Log), scratch, problems);
             string summary = await CompareAsync(context, store, file.Stream, cancellationToken).ConfigureAwait(false);
             file.Commit();
             problems.ForEach(problem => context.Output.WriteLine($"later writes may be missing: {problem}"));

@@ -54,7 +54,7 @@ internal static class RollbackCommand
             }
 
             TextWriter notes = output.Format == OutputFormat.Json ? parsed.InvocationConfiguration.Error : parsed.InvocationConfiguration.Output;
-            foreach (string copy in Hosting.AutopilotFiles.CopiesIn(parsed.GetRequiredValue(directory)))
+            foreach (string copy in DataDirectory.CopiesIn(parsed.GetRequiredValue(directory)))
             {
                 notes.WriteLine($"a copy is kept; for the writes that the cluster lacks, run `veche rollback extract {copy} FILE`");
             }

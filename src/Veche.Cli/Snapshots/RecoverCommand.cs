@@ -4,6 +4,7 @@ using Veche.Archive;
 using Veche.Cli.Client;
 using Veche.Server.Options;
 using Veche.Server.Recovery;
+using Veche.Server.Start;
 
 namespace Veche.Cli.Snapshots;
 
@@ -73,7 +74,7 @@ internal sealed class RecoverCommand
         catch (SocketException)
         {
             error.WriteLine($"veche: no process of this user waits for a recovery in {directory}, and nothing was changed. The cluster may be recovered already. "
-                + $"For a new recovery, raise the generation above {GenerationFiles.Read(directory)} and restart every process: see {RecoveryWait.Runbook}");
+                + $"For a new recovery, raise the generation above {DataDirectory.GenerationIn(directory)} and restart every process: see {RecoveryWait.Runbook}");
             return ExitCode.Unreachable;
         }
 

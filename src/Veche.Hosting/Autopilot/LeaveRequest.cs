@@ -1,4 +1,5 @@
 using Veche.Replica.Autopilot;
+using Veche.Replica.Storage;
 
 namespace Veche.Hosting;
 
@@ -12,7 +13,7 @@ internal static class LeaveRequest
     /// <exception cref="OperationCanceledException">The request is withdrawn.</exception>
     public static async Task<bool> SendAsync(string directory, CancellationToken cancellationToken)
     {
-        var files = new AutopilotFiles(directory, []);
+        var files = new AutopilotFiles(DataFiles.OfServer(directory));
         if (files.Load() is not { Phase: AutopilotPhase.Member } before)
         {
             throw new IOException($"{directory} is not the data directory of a member with autopilot");

@@ -62,10 +62,10 @@ public sealed partial class ReplicaHost
         string revision = _options.Revision is { } read ? $"revision {read()} at log entry {status.AppliedIndex}" : $"the state of entry {status.AppliedIndex}";
         string later = status.LastIndex > status.AppliedIndex ? $" plus {status.LastIndex - status.AppliedIndex} log entries that may be later writes" : string.Empty;
         string voters = AutopilotStep.List(members.Where(member => status.Configuration.IsVoter(member.Id)).Select(static member => member.Address));
-        string data = _storage.LastWritten is { } time ? string.Create(CultureInfo.InvariantCulture, $"on a log last written {time:u}") : "without a log";
+        string data = _opened.LastWritten is { } time ? string.Create(CultureInfo.InvariantCulture, $"on a log last written {time:u}") : "without a log";
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{revision}{later}, and the voters {voters}, started {_storage.Opened:u} {data}");
+            $"{revision}{later}, and the voters {voters}, started {_opened.Opened:u} {data}");
     }
 
     private DnsEndPoint? StoredAddressOf(MemberId member) =>

@@ -1,9 +1,10 @@
 using Veche.Log;
+using Veche.Replica.Start;
 
 namespace Veche.Hosting;
 
 /// <summary>Keeps the <see cref="CommitHint"/> recent. Runs on the log's thread.</summary>
-internal sealed class CommitHintWriter(OpenedStorage storage, HostLog log)
+internal sealed class CommitHintWriter(OpenedMember storage, HostLog log)
 {
     private bool _hasFailed;
 

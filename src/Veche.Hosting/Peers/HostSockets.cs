@@ -104,7 +104,9 @@ public static class HostSockets
         }
         catch (SocketException exception) when (exception.SocketErrorCode == SocketError.ConnectionRefused)
         {
+#pragma warning disable RS0030 // A socket is no stored data.
             file.Delete();
+#pragma warning restore RS0030
         }
     }
 }

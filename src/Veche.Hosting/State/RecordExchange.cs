@@ -1,6 +1,7 @@
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Integrity;
+using Veche.Replica.Start;
 
 namespace Veche.Hosting;
 

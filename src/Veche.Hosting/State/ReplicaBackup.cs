@@ -5,6 +5,7 @@ using Veche.Log;
 using Veche.Raft;
 using Veche.Replica.Integrity;
 using Veche.Replica.Recovery;
+using Veche.Replica.Start;
 
 namespace Veche.Hosting;
 

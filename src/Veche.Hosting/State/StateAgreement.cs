@@ -3,11 +3,12 @@ using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Integrity;
+using Veche.Replica.Start;
 
 namespace Veche.Hosting;
 
 /// <summary>Runs <see cref="PeerChecks"/> on threads, connections and a file. Thread-safe.</summary>
-internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachine, OpenedStorage storage, HostLog log, Lifetime life) : IEngineCalls
+internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachine, OpenedMember storage, HostLog log, Lifetime life) : IEngineCalls
 {
     /// <summary>An empty file. A member that restarts before its repair must not serve the state either.</summary>
     public const string FileName = Veche.Replica.Recovery.StartCheck.StateDiffersFile;
@@ -143,7 +144,7 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
                 log.StateNotCompared("Save writes the same state differently each time, as with a timestamp. Only the results of typed commands are compared");
             }
 
-            storage.Replay?.Hashed(index, report?.Recorded, log);
+            storage.Replay?.Hashed(index, report?.Recorded);
             Step(EnterIfDamaged);
             Step(context => _checks.Hashed(report, Since(beganNs), context));
         });
@@ -170,7 +171,7 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
         Func<Dictionary<string, ulong>?>? hash = TrySave(() => code is DurableStateMachine durable
             ? durable.WhileCommitted<Func<Dictionary<string, ulong>?>?>(static () => null)
             : StateHasher.PinParts(code, storage.Snapshots.OpenScratch, cancellationToken));
-        return () => storage.Replay!.Hashed(index, hash is null ? null : TrySave(hash), log);
+        return () => storage.Replay!.Hashed(index, hash is null ? null : TrySave(hash));
     }
 
     private void EnterIfDamaged(StepContext context)

@@ -5,6 +5,7 @@ using Veche.Replica;
 using Veche.Replica.Failures;
 using Veche.Replica.Images;
 using Veche.Replica.Integrity;
+using Veche.Replica.Start;
 
 namespace Veche.Hosting;
 
@@ -355,7 +356,7 @@ internal sealed class StateThread : IAsyncDisposable
         _pace.Applied(tookNs);
         Volatile.Write(ref _appliedIndex, _batch.Last.Index);
 
-        Replay?.Applied(_batch, _log);
+        Replay?.Applied(_batch);
 
         // The replica reuses the list once it has heard.
         bool endsWithCheck = Agreement?.Hasher.Applied(entries, _batch) == true;

@@ -10,7 +10,7 @@ namespace Veche.Replica.Forks;
 /// <remarks>Little-endian: the lineage's length (4 bytes), its CRC-32C (4), the lineage. What follows it is left over.</remarks>
 internal static class LineageFile
 {
-    public const string Name = "lineage";
+    public const string Name = LogFiles.Lineage;
 
     private const int HeadLength = 8;
 

@@ -20,9 +20,9 @@ internal sealed class AppliedRecord(IDisk disk, ulong incarnation) : IDisposable
 
     private const int SlotBytes = 16;
     public const int MaxTableBytes = 16 << 20;
-    private const string ResultsFile = "applied-results";
-    private const string StateFile = "applied-state";
-    private const string TypesFile = "applied-types";
+    private const string ResultsFile = LogFiles.Applied + "results";
+    private const string StateFile = LogFiles.Applied + "state";
+    private const string TypesFile = LogFiles.Applied + "types";
     private const string At = "@";
 
     private IDiskFile? _results;

@@ -8,9 +8,9 @@ namespace Veche.Replica.Peers;
 /// <summary><see cref="PeerIdentities"/> beside the log: version (1 byte), a <see cref="PeerIdentity"/> for each id, CRC-32C (4).</summary>
 internal static class PeerFile
 {
-    public const string Name = "peers";
+    public const string Name = LogFiles.Peers;
 
-    private const string TemporaryName = "peers.tmp";
+    private const string TemporaryName = LogFiles.Peers + ".tmp";
     private const byte Version = 1;
 
     /// <exception cref="InvalidDataException">The file is damaged.</exception>

@@ -24,8 +24,8 @@ internal enum ForceOutcome
 /// </summary>
 internal static class ForcedCluster
 {
-    private const string ForcedPrefix = "forced-";
-    private const string ClearedPrefix = "force-cleared-";
+    private const string ForcedPrefix = LogFiles.Forced;
+    private const string ClearedPrefix = LogFiles.ForceCleared;
 
     /// <summary>Carries out the request of one start, or notes that there was none.</summary>
     /// <param name="disk">The member's disk.</param>

@@ -12,8 +12,8 @@ namespace Veche.Replica.Recovery;
 /// <remarks>The file beside the log: the backup's tag (4 bytes), then the ids (8 each). It has its name once the restore is complete.</remarks>
 internal sealed class RestoredFounders(uint tag, IReadOnlyList<MemberId> members)
 {
-    private const string FileName = "restored";
-    private const string IncompleteName = "restoring";
+    private const string FileName = LogFiles.Restored;
+    private const string IncompleteName = LogFiles.Restoring;
 
     public uint Tag => tag;
 
@@ -74,5 +74,5 @@ internal sealed class RestoredFounders(uint tag, IReadOnlyList<MemberId> members
 
     /// <summary>True for the files that hold a member's log, state and identity. The application may keep others beside them.</summary>
     public static bool IsOfAMember(string name) =>
-        name is "incarnation" or HardStateCopy.FileName || SnapshotFormat.TryParse(name, out _) || Segment.TryParse(name, out _);
+        name is LogFiles.Incarnation or HardStateCopy.FileName || SnapshotFormat.TryParse(name, out _) || Segment.TryParse(name, out _);
 }

@@ -16,7 +16,7 @@ internal enum StartRefusal
 internal static class StartCheck
 {
     /// <summary>Marks a state that differed from the majority's.</summary>
-    public const string StateDiffersFile = "state-differs";
+    public const string StateDiffersFile = LogFiles.StateDiffers;
 
     public static StartRefusal? Of(IDisk disk, MemberId self, bool asksToForce, bool isWitness)
     {

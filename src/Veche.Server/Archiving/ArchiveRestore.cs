@@ -1,4 +1,5 @@
 using Veche.Archive;
+using Veche.Replica.Storage;
 using Veche.Server.Options;
 using Veche.Server.Snapshots;
 using Veche.Store;
@@ -24,15 +25,8 @@ public static class ArchiveRestore
     internal static RestoredPoint Run(ArchiveReader archive, ArchiveTarget target, ServerOptions options, long bumpRevision, bool isDefaultBump)
     {
         string directory = SnapshotRestore.CheckDirectory(options);
-        string work = directory + ".replaying";
-        if (Directory.Exists(work))
-        {
-            // Of a restore that was interrupted.
-            Directory.Delete(work, recursive: true);
-        }
-
-        PrivateDirectory.Create(work);
-        try
+        string work = DataFiles.OfServer(directory).ReplayScratch;
+        return DataFiles.WithScratch(RealFileSystem.Instance, work, () =>
         {
             string snapshot = Path.Combine(work, "snapshot.db");
             RestoredPoint point;
@@ -51,10 +45,6 @@ public static class ArchiveRestore
 
             long revision = SnapshotRestore.Run(snapshot, checkHash: false, options, bumpRevision);
             return point with { Revision = revision };
-        }
-        finally
-        {
-            Directory.Delete(work, recursive: true);
-        }
+        });
     }
 }

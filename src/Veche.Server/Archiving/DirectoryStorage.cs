@@ -62,11 +62,15 @@ internal sealed class DirectoryStorage(string directory) : IArchiveStorage, IRep
                     DiskSync.SyncFile(file);
                 }
 
+#pragma warning disable RS0030 // An archive is no data directory.
                 File.Move(part, path, overwrite: false);
+#pragma warning restore RS0030
             }
             finally
             {
+#pragma warning disable RS0030 // An archive is no data directory.
                 File.Delete(part);
+#pragma warning restore RS0030
             }
         }
 
@@ -87,10 +91,14 @@ internal sealed class DirectoryStorage(string directory) : IArchiveStorage, IRep
             return true;
         }
 
+#pragma warning disable RS0030 // An archive is no data directory.
         File.Delete(path);
+#pragma warning restore RS0030
         if (!Directory.EnumerateFileSystemEntries(folder).Any())
         {
+#pragma warning disable RS0030 // An archive is no data directory.
             Directory.Delete(folder);
+#pragma warning restore RS0030
         }
 
         return true;

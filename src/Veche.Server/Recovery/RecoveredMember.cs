@@ -1,13 +1,14 @@
 using Veche.Archive;
 using Veche.Log;
 using Veche.Replica.Autopilot;
+using Veche.Replica.Storage;
 using Veche.Server.Archiving;
-using Veche.Server.Membership;
 using Veche.Server.Options;
 using Veche.Server.Snapshots;
 using Veche.Server.Start;
 using Veche.Store;
 using Veche.Store.Backups;
+using Veche.Store.Directories;
 
 namespace Veche.Server.Recovery;
 
@@ -20,14 +21,14 @@ internal sealed class RecoveredMember(ServerOptions options, Generations generat
 
     private string Snapshot => Path.Combine(scratch, "snapshot.db");
 
-    private string Store => Path.Combine(scratch, "store");
+    private string Store => Path.Combine(scratch, "store" + DataFiles.ScratchSuffix);
 
     /// <returns>What to tell the operator.</returns>
     /// <exception cref="IOException">The source cannot be read, or the volume is full.</exception>
     /// <exception cref="InvalidDataException">The source is damaged, or lacks the point.</exception>
     public string Build(RecoveryRequest request, Stream input)
     {
-        DurablePath.Delete(scratch);
+        DataFiles.DeleteScratch(RealFileSystem.Instance, scratch);
         DurablePath.CreateDirectory(scratch);
         string source = request.Source switch
         {
@@ -35,7 +36,7 @@ internal sealed class RecoveredMember(ServerOptions options, Generations generat
             RecoverySource.Archive => ReadArchive(request),
             _ => ReadStopped(request.Location ?? string.Empty),
         };
-        DurablePath.Delete(Store);
+        DataFiles.DeleteScratch(RealFileSystem.Instance, Store);
         long revision;
         using (FileStream file = File.OpenRead(Snapshot))
         {
@@ -76,20 +77,7 @@ internal sealed class RecoveredMember(ServerOptions options, Generations generat
     private string ReadStopped(string copy)
     {
         string directory = Path.Combine(options.DataDirectory, copy);
-        bool hasLog = Path.Exists(DataDirectory.LogIn(directory));
-        string? log = hasLog || options.WalDirectory is null ? null : Path.Combine(options.WalDirectory, Path.GetFileName(copy));
-        List<string> problems = [];
-        using KeyValueStore store = StoppedStore.Open(directory, log, Store, problems);
-        if (store.AppliedIndex == 0 || store.IsQuarantined(MemberIdentityFile.Read(directory)!.Self.Value))
-        {
-            problems.Add("its state is empty or in quarantine");
-        }
-
-        if (problems.Count > 0)
-        {
-            throw new InvalidDataException($"{directory} is not intact: {string.Join("; ", problems)}. Use another member or a backup");
-        }
-
+        using KeyValueStore store = new StoppedStore(StoreVolume.Real).OpenIntact(DataDirectory.Of(options), copy, Store);
         Save(store);
         return $"{directory}, with {store.Keys} keys";
     }

@@ -2,14 +2,14 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Veche.Hosting;
 using Veche.Hosting.Peers;
-using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Autopilot;
-using Veche.Replica.Forks;
+using Veche.Replica.Storage;
 using Veche.Server.Http;
 using Veche.Server.Options;
 using Veche.Server.Start;
+using Veche.Store.Directories;
 
 namespace Veche.Server.Recovery;
 
@@ -48,7 +48,7 @@ internal sealed class RecoveryWait
         CancellationToken cancellationToken)
     {
         var log = new HostLog(logger, MemberId.None);
-        var files = new GenerationFiles(options, disk);
+        var files = new GenerationFiles(DataDirectory.Of(options), disk);
         disk.WasPutAside = log.DataPutAside;
         files.Complete();
         var wait = new RecoveryWait(options, readOptions, network, files, log);
@@ -61,15 +61,14 @@ internal sealed class RecoveryWait
     private async Task<bool> IsCurrentAsync(CancellationToken cancellationToken)
     {
         int wanted = _generations.Wanted;
-        bool fits = wanted == 0 || (_files.Generation == wanted && _files.HasData);
-        return fits && _generations.Latest(await AskAsync(cancellationToken).ConfigureAwait(false)) <= wanted;
+        return _files.Fits(wanted) && _generations.Latest(await AskAsync(cancellationToken).ConfigureAwait(false)) <= wanted;
     }
 
     private async Task<int> WaitAsync(CancellationToken cancellationToken)
     {
-        _report = ReadReport();
+        _report = _files.ReadReport(_readOptions(), _generations.Wanted, why => _log.AutopilotTrouble($"cannot read the log: {why}"));
         using Socket commands = RecoverySocket.Listen(_options.DataDirectory);
-        DurablePath.Delete(_files.Scratch);
+        _files.DeleteScratch();
         var peers = new PeerListener(_network, _log, receiver: null) { WaitingReport = () => _report.Write() };
         await using (peers.ConfigureAwait(false))
         {
@@ -119,7 +118,7 @@ internal sealed class RecoveryWait
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException or OptionException)
         {
-            DurablePath.Delete(_files.Scratch);
+            _files.DeleteScratch();
             _report = _report with { Recovery = _report.Recovery! with { IsRecovering = false } };
             reply = new RecoveryReply(IsDone: false, $"nothing was recovered: {exception.Message}");
         }
@@ -152,7 +151,7 @@ internal sealed class RecoveryWait
         Show(AutopilotActivity.Working, $"recovering generation {_generations.Wanted}");
         var member = new RecoveredMember(_options, _generations, _files.Scratch);
         string result = await BlockAsync(() => member.Build(request, stream)).ConfigureAwait(false);
-        _files.Commit(member.Directory, _generations.Wanted);
+        _files.Commit(DataFiles.OfServer(member.Directory), _generations.Wanted);
         return result;
     }
 
@@ -163,37 +162,6 @@ internal sealed class RecoveryWait
             .ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
         return survey;
-    }
-
-    /// <summary>To members that still run, it is a member that lags. So they do not remove it, and the recovery can be called off.</summary>
-    private AutopilotReport ReadReport()
-    {
-        AutopilotOptions options = _readOptions();
-        AutopilotState state = _files.ReadIdentity() is { } identity
-            ? new AutopilotState(identity.Self) { Phase = AutopilotPhase.Member, ClusterId = identity.ClusterId }
-            : new AutopilotState(MemberId.None) { Phase = AutopilotPhase.Removed };
-        StoppedLog? log = DataDirectory.HasLog(_options) ? ReadLog() : null;
-        string token = Generations.TokenOf(_options.InitialClusterToken, _generations.Wanted);
-        return new AutopilotReport(state, token, options.Address, options.Size, new AutopilotStatus(AutopilotActivity.Working, "starting"))
-        {
-            IsLeaderless = true,
-            Lineage = log?.Lineage ?? Lineage.Empty,
-            Recovery = new RecoveryReport(_files.Generation, _files.HasData, log is null ? null : new LogPosition(log.LastIndex, log.Lineage.LastTerm)),
-        };
-    }
-
-    private StoppedLog? ReadLog()
-    {
-        using var disk = new RealDisk(DataDirectory.LogOf(_options));
-        try
-        {
-            return StoppedLog.Read(disk);
-        }
-        catch (IOException exception)
-        {
-            _log.AutopilotTrouble($"cannot read the log: {exception.Message}");
-            return null;
-        }
     }
 
     private void Show(AutopilotActivity activity, string detail)

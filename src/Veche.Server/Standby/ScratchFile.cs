@@ -1,3 +1,4 @@
+using Veche.Replica.Storage;
 using Veche.Server.Options;
 
 namespace Veche.Server.Standby;
@@ -8,7 +9,7 @@ internal static class ScratchFile
     /// <exception cref="IOException">It cannot be created.</exception>
     public static FileStream Create(ServerOptions options)
     {
-        string path = Path.Combine(options.Memory ? Path.GetTempPath() : options.DataDirectory, $"veche-source-{Guid.NewGuid():N}.tmp");
+        string path = Path.Combine(options.Memory ? Path.GetTempPath() : options.DataDirectory, $"veche-source-{Guid.NewGuid():N}{DataFiles.ScratchSuffix}");
 
         // Unbuffered, so that a full disk fails a write and not the disposal.
         var settings = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Share = FileShare.Delete, BufferSize = 0 };
@@ -18,7 +19,7 @@ internal static class ScratchFile
         }
 
         var file = new FileStream(path, settings);
-        File.Delete(path);
+        DataFiles.DeleteScratch(RealFileSystem.Instance, path);
         return file;
     }
 }

@@ -1,15 +1,14 @@
 using Microsoft.Extensions.Logging;
 using Veche.Hosting;
 using Veche.Hosting.Peers;
-using Veche.Log;
 using Veche.Replica.Autopilot;
-using Veche.Replica.Forks;
 using Veche.Server.Http;
 using Veche.Server.Membership;
 using Veche.Server.Options;
 using Veche.Server.Options.Binding;
 using Veche.Server.Recovery;
 using Veche.Server.Tls;
+using Veche.Store.Directories;
 
 namespace Veche.Server.Start;
 
@@ -33,7 +32,7 @@ internal static class AutopilotStart
         {
             Tls = options.PeerTls is { } files ? TlsSetup.ForPeers(files, log.CertificatesNotUsed) : null,
         };
-        var disk = new AutopilotFiles(options.Memory ? null : options.DataDirectory, DataDirectory.MemberNames, options.Memory ? null : options.WalDirectory);
+        var disk = new AutopilotFiles(options.Memory ? null : DataDirectory.Of(options));
         int generation = options.Memory
             ? 0
             : await RecoveryWait.RunAsync(options, () => OptionsOf(options, settings, 0), network, disk, logger, cancellationToken).ConfigureAwait(false);
@@ -82,43 +81,11 @@ internal static class AutopilotStart
         }
     }
 
-    /// <summary>With <c>--wal-dir</c>, either volume may be lost alone.</summary>
-    private static StoredMember? FindIncomplete(ServerOptions options, AutopilotState known)
-    {
-        string log = DataDirectory.LogOf(options);
-        if (MemberIdentityFile.Read(options.DataDirectory) is { } identity)
-        {
-            bool hasRun = known.Id == identity.Self && known.KnowsCluster;
-            return hasRun && !DataDirectory.HasLog(options) ? new StoredMember(identity.Self, identity.ClusterId, $"the log is missing from {log}") : null;
-        }
-
-        if (log != options.WalDirectory || !DataDirectory.HasLog(options) || Directory.Exists(DataDirectory.StoreIn(options.DataDirectory)))
-        {
-            return null;
-        }
-
-        using var disk = new RealDisk(log);
-        return StoppedLog.Read(disk)?.Identity is { } owner
-            ? new StoredMember(owner.MemberId, owner.ClusterId, $"{log} has a log, and its store is missing from {options.DataDirectory}")
-            : null;
-    }
-
     private static StoredMember? FindStored(ServerOptions options, AutopilotState known)
     {
-        if (options is { Memory: false, ForceNewCluster: false } && FindIncomplete(options, known) is { } incomplete)
+        if (!options.Memory && StoredIdentity.Find(DataDirectory.Of(options), known, options.ForceNewCluster) is { } stored)
         {
-            return incomplete;
-        }
-
-        if (!options.Memory && MemberIdentityFile.Read(options.DataDirectory) is { } identity)
-        {
-            return new StoredMember(identity.Self, identity.ClusterId);
-        }
-
-        // The log goes aside with the id if autopilot made both. Any other log is not autopilot's to touch.
-        if (!options.Memory && DataDirectory.HasLog(options) && known.Phase != AutopilotPhase.Member)
-        {
-            throw new ServerStartException($"{options.DataDirectory} has a log and no identity.json. Start it without autopilot, or move it away");
+            return stored;
         }
 
         MemberIdentification.CheckFlags(options);

@@ -1,51 +1,38 @@
 using System.Globalization;
 using Veche.Log;
+using Veche.Replica.Storage;
 using Veche.Server.Options;
 using Veche.Store;
+using Veche.Store.Directories;
 
 namespace Veche.Server.Start;
 
-/// <summary>A member's data directory: what is in it, and what to do when it cannot be used.</summary>
+/// <summary>A server's <see cref="DataFiles"/> on the real file system, and what to do when that cannot be used.</summary>
 internal static class DataDirectory
 {
-    private const string ProbeName = ".veche-write-test";
+    public static string[] MemberNames => DataFiles.OfServer(string.Empty).MemberNames;
 
-    /// <summary>What in it belongs to one member id. Rollback files and the audit trail outlive that.</summary>
-    public static readonly string[] MemberNames =
-        [LogIn(string.Empty), StoreIn(string.Empty), DamagedStoreIn(string.Empty), IdentityIn(string.Empty), Upkeep.CompactionNotes.FileName];
+    public static DataFiles Of(ServerOptions options) => DataFiles.OfServer(options.DataDirectory, options.WalDirectory);
 
-    public static string LogIn(string directory) => Path.Combine(directory, "log");
+    public static string LogIn(string directory) => DataFiles.OfServer(directory).Log;
 
-    public static string StoreIn(string directory) => Path.Combine(directory, "store");
+    public static string StoreIn(string directory) => DataFiles.OfServer(directory).Store;
 
-    /// <summary>A state that went with a damaged log.</summary>
-    public static string DamagedStoreIn(string directory) => Path.Combine(directory, "damaged-store");
+    public static string RollbacksIn(string directory) => DataFiles.OfServer(directory).Rollbacks;
 
-    /// <summary>Writes that a failover rolled back.</summary>
-    public static string RollbacksIn(string directory) => Path.Combine(directory, "rollback");
+    public static string IdentityIn(string directory) => DataFiles.OfServer(directory).Identity;
 
-    /// <summary>The file that says who the member is.</summary>
-    public static string IdentityIn(string directory) => Path.Combine(directory, "identity.json");
+    public static IEnumerable<string> CopiesIn(string directory) => DataFiles.OfServer(directory).Copies;
 
-    /// <summary>
-    /// Where a member's log is: where it was asked to be (<c>--wal-dir</c>), unless it began in the data directory. Restored members and those that were
-    /// taken over from etcd do.
-    /// </summary>
-    public static string LogOf(ServerOptions options)
-    {
-        string usual = LogIn(options.DataDirectory);
-        return options.WalDirectory is { } other && !Directory.Exists(usual) ? other : usual;
-    }
+    public static int GenerationIn(string directory) => GenerationFiles.Read(DataFiles.OfServer(directory));
+
+    public static string LogOf(ServerOptions options) => Of(options).Log;
 
     /// <summary>What is to be free on the volume of the data when the log is elsewhere, where the host looks by itself; 0 otherwise.</summary>
     public static long MinFreeBytesApart(ServerOptions options) =>
         options.Memory || LogOf(options) == LogIn(options.DataDirectory) ? 0 : VolumeLimits.Of(options.DataDirectory).MinFreeBytes;
 
-    /// <summary>A directory for logs may have been there before, with other files in it. The usual one may be a new volume's mount point.</summary>
-    public static bool HasLog(ServerOptions options) =>
-        (LogIn(options.DataDirectory) is var usual && Directory.Exists(usual)
-            && Directory.EnumerateFileSystemEntries(usual).Any(static entry => Path.GetFileName(entry) != "lost+found"))
-        || (options.WalDirectory is { } other && Directory.Exists(other) && Directory.EnumerateFiles(other, "wal-*").Any());
+    public static bool HasLog(ServerOptions options) => Of(options).HasLog;
 
     /// <summary>Makes the directory when there is none, and looks whether the member may write there.</summary>
     /// <exception cref="ServerStartException">It may not; the message says what to do.</exception>
@@ -93,7 +80,7 @@ internal static class DataDirectory
     /// <exception cref="UnauthorizedAccessException">It may not be written.</exception>
     public static void TryWriting(string directory, int bytes)
     {
-        string probe = Path.Combine(directory, ProbeName);
+        string probe = DataFiles.OfServer(directory).WriteProbe;
         try
         {
             using var file = new FileStream(probe, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0);
@@ -105,7 +92,7 @@ internal static class DataDirectory
         }
         finally
         {
-            File.Delete(probe);
+            DataFiles.DeleteScratch(RealFileSystem.Instance, probe);
         }
     }
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Veche.Log;
+using Veche.Replica.Storage;
 using Veche.Server.Options;
 using Veche.Server.Snapshots;
 using Veche.Store.Backups;
@@ -13,21 +13,14 @@ namespace Veche.Server.Start;
 /// </summary>
 internal static class EtcdTakeover
 {
-    /// <summary>There from before the first file of Veche's until the last is in its place: what a crash has left half done is done again.</summary>
-    private const string UnfinishedName = "taking-over-etcd";
-
     /// <summary>Does so when the directory is one of etcd's and not yet of Veche's.</summary>
     /// <exception cref="ServerStartException">It cannot be taken over; the message says how its data comes over.</exception>
     public static void RunIfDue(ServerOptions options, ServerLog log)
     {
         string directory = options.DataDirectory;
-        string unfinished = Path.Combine(directory, UnfinishedName);
-        if (Directory.Exists(unfinished))
-        {
-            DropUnfinished(directory, unfinished);
-        }
-
-        string etcd = Path.Combine(directory, "member");
+        DataFiles data = DataDirectory.Of(options);
+        data.FinishInterrupted();
+        string etcd = data.Etcd;
         if (!HasSnapFolder(etcd))
         {
             return;
@@ -54,13 +47,8 @@ internal static class EtcdTakeover
 
         ClusterIdentity identity = Identify(options, etcd, database);
         DataDirectory.Prepare(directory);
-        DataDirectory.Prepare(unfinished);
-        long revision = SnapshotRestore.Fill(unfinished, database, checkHash: false, bumpRevision: 0, identity);
-        DurablePath.Move(DataDirectory.StoreIn(unfinished), DataDirectory.StoreIn(directory));
-        DurablePath.Move(DataDirectory.LogIn(unfinished), DataDirectory.LogIn(directory));
-        TakeoverRecord.Write(directory, database);
-        DurablePath.Move(DataDirectory.IdentityIn(unfinished), DataDirectory.IdentityIn(directory));
-        Directory.Delete(unfinished);
+        long revision = data.TakeOver(
+            unfinished => SnapshotRestore.Fill(unfinished, database, checkHash: false, bumpRevision: 0, identity), () => TakeoverRecord.Write(directory, database));
         log.TookOverEtcd(revision, etcd);
         foreach (string warning in RestoredAlarms.WarningsFor(database))
         {
@@ -93,20 +81,6 @@ internal static class EtcdTakeover
                 $"user {Environment.UserName} may not read {etcd}, which may hold a restore: chown -R {Environment.UserName} {etcd}, or move it away",
                 exception);
         }
-    }
-
-    private static void DropUnfinished(string directory, string unfinished)
-    {
-        if (!File.Exists(DataDirectory.IdentityIn(directory)))
-        {
-            DurablePath.Delete(TakeoverRecord.PathIn(directory));
-            foreach (string part in new[] { DataDirectory.StoreIn(directory), DataDirectory.LogIn(directory) }.Where(Directory.Exists))
-            {
-                DurablePath.Delete(part);
-            }
-        }
-
-        Directory.Delete(unfinished, recursive: true);
     }
 
     private static ClusterIdentity Identify(ServerOptions options, string etcd, string database)

@@ -1,10 +1,11 @@
 using Microsoft.Extensions.Logging;
 using Veche.Hosting;
-using Veche.Replica;
+using Veche.Log;
 using Veche.Server.Options;
 using Veche.Server.Options.Settings;
 using Veche.Server.Tls;
 using Veche.Store;
+using Veche.Store.Directories;
 
 namespace Veche.Server.Start;
 
@@ -33,7 +34,6 @@ internal static class ServerStart
                 options.Memory ? "memory" : options.DataDirectory);
             TellWhatHasNoEffect(options, log);
             options = await ForcedStart.CheckAsync(options, identity, log, cancellationToken).ConfigureAwait(false);
-            StateRepair.Resume(options, identity);
             store = OpenStore(options, identity, log);
         }
         catch (Exception exception) when (exception is OptionException
@@ -50,7 +50,8 @@ internal static class ServerStart
             await TwinCheck.RunAsync(options, identity, store, cancellationToken).ConfigureAwait(false);
             return await PartsStart.RunAsync(options, identity, store, log, loggers).ConfigureAwait(false);
         }
-        catch (ServerStartException damage) when (StateRepair.IsFor(damage, options, identity, store))
+        catch (ServerStartException failure) when (failure.InnerException is HostStartException { InnerException: LogDamagedException damage }
+            && !options.Memory && StoreOf(options, identity).MayRepair())
         {
             store.Dispose();
             store = RepairStore(damage, options, identity, log);
@@ -71,6 +72,9 @@ internal static class ServerStart
             throw;
         }
     }
+
+    public static StoreStart StoreOf(ServerOptions options, ClusterIdentity identity) =>
+        new(StoreVolume.Real, DataDirectory.Of(options), OpenedStorage.LogOptionsOf(HostSettings.FilesOf(options, identity)), options.ForceNewCluster);
 
     private static void TellWhatHasNoEffect(ServerOptions options, ServerLog log)
     {
@@ -98,27 +102,18 @@ internal static class ServerStart
         {
             DataDirectory = options.Memory || identity.IsWitness ? null : DataDirectory.StoreIn(options.DataDirectory),
         };
-        try
-        {
-            return KeyValueStore.Open(store);
-        }
-        catch (StateDamagedException exception) when (!options.ForceNewCluster)
-        {
-            // Whether there is anybody to take another state from is known once the log is open.
-            log.StorePutAside(exception.Message, KeyValueStore.PutAside(store));
-            return KeyValueStore.Open(store);
-        }
+        return options.Memory ? KeyValueStore.Open(store) : StoreOf(options, identity).Open(store, log.StorePutAside);
     }
 
     /// <summary>Puts log and state aside, and opens an empty store that the other members fill.</summary>
-    private static KeyValueStore RepairStore(ServerStartException damage, ServerOptions options, ClusterIdentity identity, ServerLog log)
+    private static KeyValueStore RepairStore(LogDamagedException damage, ServerOptions options, ClusterIdentity identity, ServerLog log)
     {
         try
         {
-            StateRepair.Begin(damage, options, identity, log);
+            log.RepairBegun(damage.Finding, StoreOf(options, identity).Repair());
             return OpenStore(options, identity, log);
         }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or HostStartException)
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             throw new ServerStartException($"{damage.Message} It cannot be repaired from the other members: {exception.Message}", exception);
         }
@@ -130,11 +125,11 @@ internal static class ServerStart
     {
         ClientTls = options.ClientTls is { IsSelfSigned: true } client
             ? SelfSigned.Ensure(
-                Path.Combine(options.DataDirectory, "fixtures", "client"), options.ListenClientUrls.Select(Urls.HostOf), client.SelfSignedYears, client)
+                Path.Combine(DataDirectory.Of(options).Fixtures, "client"), options.ListenClientUrls.Select(Urls.HostOf), client.SelfSignedYears, client)
             : options.ClientTls,
         PeerTls = options.PeerTls is { IsSelfSigned: true } peer
             ? SelfSigned.Ensure(
-                Path.Combine(options.DataDirectory, "fixtures", "peer"), options.ListenPeerUrls.Select(Urls.HostOf), peer.SelfSignedYears, peer)
+                Path.Combine(DataDirectory.Of(options).Fixtures, "peer"), options.ListenPeerUrls.Select(Urls.HostOf), peer.SelfSignedYears, peer)
             : options.PeerTls,
     };
 }

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Veche.Log;
+using Veche.Replica.Storage;
 
 namespace Veche.Server.Start;
 
@@ -14,7 +15,7 @@ namespace Veche.Server.Start;
 /// <param name="IsMarked">False where the member may not write etcd's folder.</param>
 internal sealed record TakeoverRecord(string Sha256, long ModifiedTicks, bool IsMarked)
 {
-    public static string PathIn(string directory) => Path.Combine(directory, "taken-from-etcd.json");
+    public static string PathIn(string directory) => DataFiles.OfServer(directory).TakeoverRecord;
 
     public static void Write(string directory, string database)
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Veche.Log;
+using Veche.Replica.Storage;
 
 namespace Veche.Server.Upkeep;
 
@@ -10,12 +11,10 @@ namespace Veche.Server.Upkeep;
 /// <remarks>Text: a line for each note, with milliseconds and revision.</remarks>
 internal static class CompactionNotes
 {
-    public const string FileName = "auto-compaction";
-
     /// <summary>Null without a file. One that cannot be read only delays the next compaction.</summary>
     public static List<(TimeSpan At, long Revision)>? Read(string directory)
     {
-        string path = Path.Combine(directory, FileName);
+        string path = DataFiles.OfServer(directory).CompactionNotes;
         try
         {
             return !File.Exists(path) ? null : [.. File.ReadLines(path)
@@ -34,7 +33,7 @@ internal static class CompactionNotes
         string text = string.Concat(notes.Select(static note => FormattableString.Invariant($"{(long)note.At.TotalMilliseconds} {note.Revision}\n")));
         try
         {
-            AtomicFile.Write(Path.Combine(directory, FileName), System.Text.Encoding.ASCII.GetBytes(text));
+            AtomicFile.Write(DataFiles.OfServer(directory).CompactionNotes, System.Text.Encoding.ASCII.GetBytes(text));
             return true;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

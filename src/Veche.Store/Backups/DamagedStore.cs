@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Veche.Replica;
+using Veche.Store.Directories;
 using Veche.Store.Engine;
-using Veche.Store.Engine.Rocks;
 using Veche.Store.Mvcc;
 
 namespace Veche.Store.Backups;
@@ -9,13 +9,13 @@ namespace Veche.Store.Backups;
 /// <summary>A store that is only read, and of which any block may be unreadable.</summary>
 internal sealed class DamagedStore : IDisposable
 {
-    private readonly RocksEngine _engine;
+    private readonly IKeyValueEngine _engine;
     private readonly IEngineView _view;
 
     /// <exception cref="IOException">It cannot be opened.</exception>
-    public DamagedStore(string directory)
+    public DamagedStore(string directory, StoreVolume? volume = null)
     {
-        _engine = new RocksEngine(directory, isOnlyRead: true);
+        _engine = (volume ?? StoreVolume.Real).OpenEngine(directory, isOnlyRead: true);
         _view = _engine.OpenView();
         bool isReadable = TryGet([KeyLayout.Meta], out byte[]? meta);
         (IsEmpty, Meta) = (isReadable && meta is null, meta is null ? null : StoreMeta.Decode(meta));

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Veche.Api;
 using Veche.Raft;
+using Veche.Store.Directories;
 using Veche.Store.Engine;
 using Veche.Store.Mvcc;
 
@@ -41,7 +42,8 @@ public static class StoreSalvage
         Run(stores, logs: null, scratch, write, progress);
 
     /// <summary>The same, and applies the later entries of the members' logs.</summary>
-    internal static SalvageReport Run(IEnumerable<string> stores, SalvageLogs? logs, string scratch, Action<StoreBackup> write, Action<long> progress)
+    internal static SalvageReport Run(
+        IEnumerable<string> stores, SalvageLogs? logs, string scratch, Action<StoreBackup> write, Action<long> progress, StoreVolume? volume = null)
     {
         var report = new SalvageReport();
         List<DamagedStore> opened = [];
@@ -52,7 +54,7 @@ public static class StoreSalvage
             {
                 try
                 {
-                    opened.Add(new DamagedStore(directory));
+                    opened.Add(new DamagedStore(directory, volume));
                 }
                 catch (IOException exception)
                 {
@@ -67,7 +69,7 @@ public static class StoreSalvage
                 throw new IOException(string.Join("; ", unopened.Prepend("there is no store with data that can be opened")));
             }
 
-            long? applied = Save(newestFirst, logs, new StoreHome(scratch), report, write, progress);
+            long? applied = Save(newestFirst, logs, new StoreHome(scratch, volume), report, write, progress);
             List<string> doubts = [.. logs?.ProblemsAfter(applied) ?? []];
 
             // No store is ahead of a quorum's logs.

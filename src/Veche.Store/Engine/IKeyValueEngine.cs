@@ -9,6 +9,9 @@ internal interface IKeyValueEngine : IDisposable
     /// <summary>True when it survives the process.</summary>
     bool IsDurable { get; }
 
+    /// <summary>Its directory; null in memory.</summary>
+    string? Location => null;
+
     /// <summary>Bytes it takes, roughly.</summary>
     long SizeBytes { get; }
 

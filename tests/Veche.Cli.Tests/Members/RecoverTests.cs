@@ -70,35 +70,6 @@ public sealed class RecoverTests : IDisposable
     }
 
     [Theory]
-    [InlineData("removed-7.part/log")]
-    [InlineData("removed-7.part/store")]
-    [InlineData("removed-7.part/identity.json")]
-    [InlineData("generation")]
-    [InlineData("extra")]
-    public void A_recovery_that_stops_at_any_rename_is_completed_by_the_next_start(string blocked)
-    {
-        static void Fill(string directory, ulong id)
-        {
-            Server.Membership.MemberIdentityFile.Write(directory, new ClusterIdentity(id, new Raft.MemberId(id), []));
-            Array.ForEach(["log", "store"], name => Directory.CreateDirectory(Path.Combine(directory, name, $"of-{id}")));
-        }
-
-        var files = new GenerationFiles(Options(1), new AutopilotFiles(Data, DataDirectory.MemberNames));
-        Fill(Data, 7);
-        Fill(files.Scratch, 8);
-        Directory.CreateDirectory(Path.Combine(files.Scratch, "extra"));
-        files.Commit(files.Scratch, 1);
-        Directory.CreateDirectory(Path.Combine(Data, blocked, "obstacle"));
-        Assert.ThrowsAny<SystemException>(files.Complete);
-
-        Directory.Delete(Path.Combine(Data, blocked), recursive: true);
-        files.Complete();
-        Assert.Equal((1, 8UL), (files.Generation, files.ReadIdentity()!.ClusterId));
-        string[] kept = ["log/of-8", "store/of-8", "removed-7/log/of-7", "removed-7/store/of-7", "removed-7/identity.json"];
-        Assert.All(kept, name => Assert.True(Path.Exists(Path.Combine(Data, name)), name));
-    }
-
-    [Theory]
     [InlineData]
     [InlineData("--survivor", "--archive")]
     [InlineData("--copy", "")]

@@ -1,3 +1,4 @@
+using Veche.Replica.Storage;
 using Veche.Server.Options;
 using Veche.Store;
 
@@ -20,7 +21,7 @@ internal sealed class ScratchStore : IDisposable
     {
         if (parent is not null)
         {
-            _directory = Path.Combine(parent, Guid.NewGuid().ToString("N"));
+            _directory = Path.Combine(parent, Guid.NewGuid().ToString("N") + DataFiles.ScratchSuffix);
             PrivateDirectory.Create(_directory);
         }
 
@@ -46,7 +47,7 @@ internal sealed class ScratchStore : IDisposable
         Remove(_directory);
     }
 
-    private static string ParentIn(ServerOptions options) => Path.Combine(options.DataDirectory, "source-archive");
+    private static string ParentIn(ServerOptions options) => DataFiles.OfServer(options.DataDirectory).SourceArchive;
 
     private static void Remove(string? directory)
     {
@@ -54,7 +55,7 @@ internal sealed class ScratchStore : IDisposable
         {
             if (Directory.Exists(directory))
             {
-                Directory.Delete(directory, recursive: true);
+                DataFiles.DeleteScratch(RealFileSystem.Instance, directory);
             }
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

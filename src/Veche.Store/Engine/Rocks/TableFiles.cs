@@ -38,7 +38,7 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
                 string path = Path.Combine(directory, $"gathered-{files.Count}");
 
                 // RocksDB takes a file over by a hard link, and removes this name last. After a crash between the two, writing here would overwrite live data.
-                StoreHome.Unlink(path);
+                Unlink(path);
                 files.Add(path);
                 bool isNeededSoon = isHistoryRead || !isApart || !IsNewHistory(writes);
                 WriteFile(path, writes, isApart);
@@ -73,7 +73,7 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
     {
         try
         {
-            StoreHome.Unlink(path);
+            Unlink(path);
         }
         catch (IOException exception) when (exception.HResult == SharingViolation)
         {
@@ -176,6 +176,22 @@ internal sealed unsafe class TableFiles(RocksDatabase database, string directory
         {
             rollback.RestoreTables();
             throw health.ErrorOf("writing the store", message);
+        }
+    }
+
+    /// <summary>Removes the name of a file, if it is there.</summary>
+    /// <exception cref="IOException">It cannot be removed.</exception>
+    private static void Unlink(string path)
+    {
+        try
+        {
+#pragma warning disable RS0030 // The engine's own file.
+            File.Delete(path);
+#pragma warning restore RS0030
+        }
+        catch (UnauthorizedAccessException exception)
+        {
+            throw new IOException(exception.Message, exception);
         }
     }
 }

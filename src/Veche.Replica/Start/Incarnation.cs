@@ -1,10 +1,9 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 using Veche.Log;
 using Veche.Raft;
 using Veche.Replica.Peers;
 
-namespace Veche.Hosting;
+namespace Veche.Replica.Start;
 
 /// <summary>
 /// A number that is made together with a member's log and lost together with it. A member that comes back with an empty disk has another one, and
@@ -12,7 +11,7 @@ namespace Veche.Hosting;
 /// </summary>
 internal sealed class Incarnation
 {
-    private const string FileName = "incarnation";
+    private const string FileName = LogFiles.Incarnation;
     private const int Length = 9;
 
     /// <summary>More numbers than a process uses.</summary>
@@ -35,8 +34,8 @@ internal sealed class Incarnation
     /// </summary>
     public long FirstNumber { get; }
 
-    /// <exception cref="HostStartException">The log is gone, and the member had taken part in its cluster.</exception>
-    public static Incarnation Open(IDisk disk, RaftStart start, long numbersByClock)
+    /// <exception cref="StartRefusedException">The log is gone, and the member had taken part in its cluster.</exception>
+    public static Incarnation Open(IDisk disk, RaftStart start, long numbersByClock, Func<ulong> random)
     {
         bool isBlank = start.HardState.Term == 0 && start.Entries.Count == 0 && start.Base.Position == LogPosition.Zero;
         byte[] bytes = new byte[Length];
@@ -46,12 +45,12 @@ internal sealed class Incarnation
             if (file.Read(0, bytes) == Length)
             {
                 return isBlank && bytes[8] != 0
-                    ? throw new HostStartException("the log is empty, but this member has taken part in its cluster before: files of the log are missing. Restore the whole data directory from one backup, or remove the member and add it anew with an empty directory.")
+                    ? throw new StartRefusedException("the log is empty, but this member has taken part in its cluster before: files of the log are missing. Restore the whole data directory from one backup, or remove the member and add it anew with an empty directory.")
                     : new Incarnation(disk, BinaryPrimitives.ReadUInt64LittleEndian(bytes), numbersByClock);
             }
         }
 
-        ulong value = Draw();
+        ulong value = LogIncarnation.New(random()).Value;
         Write(disk, value, established: false);
         return new Incarnation(disk, value, numbersByClock);
     }
@@ -70,9 +69,7 @@ internal sealed class Incarnation
     public void MarkEstablished() => Write(_disk, Value, established: true);
 
     /// <summary>The log is an older copy. From its next start it has another number, so every peer refuses it like one that has lost its disk.</summary>
-    public void Renounce() => Write(_disk, Draw(), established: true);
-
-    private static ulong Draw() => LogIncarnation.New(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)))).Value;
+    public void Renounce(ulong random) => Write(_disk, LogIncarnation.New(random).Value, established: true);
 
     private static void Write(IDisk disk, ulong value, bool established)
     {

@@ -1,8 +1,8 @@
 using Veche.Raft;
-using Veche.Replica;
 using Veche.Replica.Integrity;
+using Veche.Replica.Recovery;
 
-namespace Veche.Hosting;
+namespace Veche.Replica.Start;
 
 /// <summary>Keeps a typed state machine's <see cref="AppliedRecord"/>, and has its code prove itself against that at the start.</summary>
 internal sealed class ReplayGuard : IDisposable
@@ -21,7 +21,7 @@ internal sealed class ReplayGuard : IDisposable
     private volatile bool _isNewcomer;
 
     /// <summary>Call it before the snapshot is loaded.</summary>
-    public ReplayGuard(TypedStateMachine code, OpenedStorage storage, ReplicaHostOptions options)
+    public ReplayGuard(TypedStateMachine code, OpenedMember storage, MemberSettings options)
     {
         _code = code;
         _record = new AppliedRecord(storage.Disk, storage.Incarnation.Value);
@@ -40,17 +40,20 @@ internal sealed class ReplayGuard : IDisposable
         code.VerifiesLoad = _verifies && !_hasRecordedTypes;
         if (_verifies && !options.StateIsLost && !_hasRecordedTypes && _types.ContainsKey(ComparesSave) && recorded.ContainsKey(ComparesSave))
         {
-            code.SaveProof = new SaveProof(code, storage.Snapshots.OpenScratch, static () => Pause.ForAsync(ms: 1100).GetAwaiter().GetResult());
+            code.SaveProof = new SaveProof(code, storage.Snapshots.OpenScratch, options.AwaitNextSecond);
         }
 
         _isNewcomer = _verifies && options.Join && recorded.Count == 0;
-        if (!_verifies || options.StateIsLost || storage.Disk.Exists(StateAgreement.FileName))
+        if (!_verifies || options.StateIsLost || storage.Disk.Exists(StartCheck.StateDiffersFile))
         {
             _record.Forget();
         }
     }
 
     public TypedStateMachine Code => _code;
+
+    /// <summary>Told why, when the disk stops taking the record.</summary>
+    public Action<string>? NotRecorded { get; set; }
 
     /// <summary>The member has joined, and its code has yet to prove itself against another member's record.</summary>
     public bool IsNewcomer => _isNewcomer;
@@ -77,8 +80,8 @@ internal sealed class ReplayGuard : IDisposable
     }
 
     /// <summary>Applies the log as far as it was applied before. False when the state machine finds its state damaged, which is then to be replaced.</summary>
-    /// <exception cref="HostStartException">The code reads or applies something differently.</exception>
-    public bool Replay(IStateMachine stateMachine, OpenedStorage storage)
+    /// <exception cref="StartRefusedException">The code reads or applies something differently.</exception>
+    public bool Replay(IStateMachine stateMachine, OpenedMember storage)
     {
         if (!_verifies)
         {
@@ -111,7 +114,7 @@ internal sealed class ReplayGuard : IDisposable
     }
 
     /// <summary>Called by the thread that applies, before any caller gets its result.</summary>
-    public void Applied(ApplyBatch batch, HostLog log) => Record(log, () =>
+    public void Applied(ApplyBatch batch) => Record(() =>
     {
         _record.WriteResults(_code, batch);
 
@@ -124,23 +127,23 @@ internal sealed class ReplayGuard : IDisposable
     });
 
     /// <summary>One call at a time. Null parts are those of a state that is not compared.</summary>
-    public void Hashed(long index, IReadOnlyDictionary<string, ulong>? parts, HostLog log)
+    public void Hashed(long index, IReadOnlyDictionary<string, ulong>? parts)
     {
         if (parts is not null)
         {
-            Record(log, () => _record.WriteState(index, parts));
+            Record(() => _record.WriteState(index, parts));
         }
     }
 
     public void Dispose() => _record.Dispose();
 
     /// <summary>An entry that throws would throw without the checks too, so turning them off is no advice then.</summary>
-    private HostStartException Refusal(string change, Exception? cause = null) => new(
+    private StartRefusedException Refusal(string change, Exception? cause = null) => new(
         $"{_code.GetType().Name} cannot take over this member's data: {change}. Nothing was changed, so the previous build starts again."
-        + (cause is null ? $" To accept the difference, and lose what it changes, start once with {nameof(ReplicaHostOptions.VerifiesReplay)} off." : string.Empty),
+        + (cause is null ? $" To accept the difference, and lose what it changes, start once with {nameof(MemberSettings.VerifiesReplay)} off." : string.Empty),
         cause);
 
-    private void Record(HostLog log, Action write)
+    private void Record(Action write)
     {
         try
         {
@@ -152,7 +155,7 @@ internal sealed class ReplayGuard : IDisposable
         {
             if (!_hasFailed)
             {
-                log.ResultsNotRecorded(exception.Message);
+                NotRecorded?.Invoke(exception.Message);
             }
 
             _hasFailed = true;

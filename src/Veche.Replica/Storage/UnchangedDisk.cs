@@ -1,7 +1,10 @@
 using Microsoft.Win32.SafeHandles;
 using Veche.Log;
 
-namespace Veche.Server.Snapshots;
+// With RealDisk, this is where the deterministic core ends and the file system begins.
+#pragma warning disable RS0030
+
+namespace Veche.Replica.Storage;
 
 /// <summary>A directory whose log is opened only to be read. Opening a log repairs its torn tail; here such changes are dropped.</summary>
 internal sealed class UnchangedDisk(string directory) : IDisk

@@ -1,24 +1,25 @@
 using Veche.Log;
 using Veche.Raft;
-using Veche.Server.Membership;
-using Veche.Server.Start;
+using Veche.Replica.Storage;
 using Veche.Store.Backups;
 
-namespace Veche.Server.Snapshots;
+namespace Veche.Store.Directories;
 
 /// <summary>Opens the logs of stopped members for a salvage, and changes none of them.</summary>
 internal sealed class SalvagedLogs : IDisposable
 {
+    /// <param name="files">Where they are.</param>
     /// <param name="directories">The members' data directories.</param>
     /// <param name="walDirectories">The logs of those that ran with <c>--wal-dir</c>, in any order.</param>
-    public SalvagedLogs(IReadOnlyList<string> directories, IReadOnlyList<string> walDirectories)
+    public SalvagedLogs(IFileSystem files, IReadOnlyList<string> directories, IReadOnlyList<string> walDirectories)
     {
         foreach (string directory in directories)
         {
-            ClusterIdentity identity = MemberIdentityFile.Read(directory)!;
-            string usual = DataDirectory.LogIn(directory);
-            IReadOnlyList<string> places = Directory.Exists(usual) ? [usual] : walDirectories;
-            if (!places.Any(place => TryOpen(place, identity)) && !Directory.Exists(usual))
+            var data = new DataFiles(files, directory);
+            StoredIdentity identity = StoredIdentity.Read(data)!;
+            string usual = data.UsualLog;
+            IReadOnlyList<string> places = files.DirectoryExists(usual) ? [usual] : walDirectories;
+            if (!places.Any(place => TryOpen(files.ReadDisk(place), place, identity)) && !files.DirectoryExists(usual))
             {
                 Logs.Unreadable.Add($"{directory} has no log (--wal-dir names one that is elsewhere)");
             }
@@ -29,12 +30,11 @@ internal sealed class SalvagedLogs : IDisposable
 
     public void Dispose() => Logs.Intact.ForEach(static one => one.Log.Dispose());
 
-    private bool TryOpen(string directory, ClusterIdentity identity)
+    private bool TryOpen(IDisk disk, string directory, StoredIdentity identity)
     {
-        var disk = new UnchangedDisk(directory);
         var options = new LogOptions
         {
-            Identity = new LogIdentity(identity.ClusterId, identity.Self),
+            Identity = identity.OfLog,
             InitialBase = new SnapshotPoint(LogPosition.Zero, Configuration.Empty),
         };
         try
@@ -43,7 +43,7 @@ internal sealed class SalvagedLogs : IDisposable
             LogRecovery opened = WriteAheadLog.Open(disk, options);
             Configuration configuration =
                 opened.Start.Entries.LastOrDefault(static entry => entry.Configuration is not null).Configuration ?? opened.Start.Base.Configuration;
-            bool isWitness = configuration.IsWitness(identity.Self) || identity.Members.Any(member => member.Id == identity.Self && member.IsWitness);
+            bool isWitness = configuration.IsWitness(identity.Self) || identity.Members.Any(member => member.Id == identity.Member && member.Witness);
             Logs.Intact.Add(new MemberLog(identity.Self, opened.Log, configuration, isWitness, hasLostEntries));
             return true;
         }

@@ -88,10 +88,31 @@ internal sealed class SpareSegment(IDisk disk, long segmentBytes) : IDisposable
         }
     }
 
+    /// <summary>Writing it again at each start would delay the syncs of everything else on the disk.</summary>
+    private bool IsReusable(long length)
+    {
+        using IDiskFile file = disk.Open(Segment.SpareName);
+        byte[] buffer = new byte[Math.Min(length, 64 << 10)];
+        long zeros = 0;
+        try
+        {
+            while (file.Read(zeros, buffer) is > 0 and int read && !buffer.AsSpan(0, read).ContainsAnyExcept((byte)0))
+            {
+                zeros += read;
+            }
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+
+        return zeros == length && file.Length == length;
+    }
+
     /// <summary>Null when others took the room meanwhile.</summary>
     private IDiskFile? TryCreate(long length)
     {
-        if (disk.Exists(Segment.SpareName))
+        if (disk.Exists(Segment.SpareName) && !IsReusable(length))
         {
             disk.Delete(Segment.SpareName);
         }
@@ -113,11 +134,18 @@ internal sealed class SpareSegment(IDisk disk, long segmentBytes) : IDisposable
             file.Sync();
             return file;
         }
-        catch (IOException exception) when (!isAllocated && (exception is LogFullException || disk.FreeBytes < ReserveBytes))
+        catch (IOException exception)
         {
+            // After a failed sync the page cache may show zeros that the disk lacks, so the file must not be reused.
+            bool isFull = !isAllocated && (exception is LogFullException || disk.FreeBytes < ReserveBytes);
             file.Dispose();
             disk.Delete(Segment.SpareName);
-            return null;
+            if (isFull)
+            {
+                return null;
+            }
+
+            throw;
         }
         catch
         {

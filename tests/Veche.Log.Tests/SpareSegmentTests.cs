@@ -87,6 +87,21 @@ public sealed class SpareSegmentTests : IDisposable
         _disk.Fail($"sync {Spare}", static () => new LogFullException("Disk quota exceeded"));
         Assert.Throws<LogFullException>(_spare.Prepare);
         Assert.Empty(_disk.OpenFiles);
+        Assert.Empty(_disk.List());
+    }
+
+    [Theory]
+    [InlineData(0, 0, true)]
+    [InlineData(0, 1, false)]
+    [InlineData(-1, 0, false)]
+    [InlineData(1, 0, false)]
+    [InlineData(1, 1, false)]
+    public void An_earlier_one_is_kept_only_if_it_is_a_whole_segment_of_zeros(int extraBytes, byte lastByte, bool isKept)
+    {
+        _disk.Memory.Replace(Spare, [.. new byte[SegmentBytes + extraBytes - 1], lastByte]);
+        string[] changes = _disk.ChangesOf(_spare.Prepare);
+        Assert.Equal(isKept, !changes.Contains($"delete {Spare}"));
+        Assert.Contains($"sync {Spare}", changes);
     }
 
     private void FailAllocation(IOException error, long freeBytes) => _disk.Fail($"preallocate {Spare}", () =>

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Veche.Hosting.Network;
+using Veche.Hosting.Threads;
 using Veche.Raft;
 using Veche.Replica.Peers;
 
@@ -15,6 +16,9 @@ internal sealed class PeerDialer(
     private const int SnapshotStuckAfterMs = 30_000;
 
     private static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>A socket's error captures a stack trace, and a process's first one takes up to 0.1 s. Without this, that would be when the leader dies.</summary>
+    private static readonly Lazy<Task> StackTraceWarmUp = new(static () => LongWork.RunAsync(static () => _ = Environment.StackTrace));
 
     private readonly PeerOutages _outages = new();
 
@@ -126,6 +130,7 @@ internal sealed class PeerDialer(
     {
         _outages.End(peer);
         log.PeerConnected(peer);
+        _ = StackTraceWarmUp.Value;
     }
 }
 

@@ -1,3 +1,5 @@
+using Veche.Replica.Forks;
+
 namespace Veche.Replica.Autopilot;
 
 /// <summary>The processes that a member has found with data of another cluster, or of a fork of its own. Only an operator chooses between them.</summary>
@@ -63,7 +65,7 @@ internal sealed class OtherHistories
         }
 
         return report.State.ClusterId != state.ClusterId
-            || view.Lineage.IsForkOf(report.Lineage, Math.Min(view.SettledIndex, report.CommitIndex))
+            || new History(view.Lineage, view.SettledIndex).IsForkOf(new History(report.Lineage, report.CommitIndex))
 
             // A restore is older than every lineage, so a repeated one shows only by what the others have committed without its only voter.
             || (view.IsSuspended && view.IsOnlyVoter(state.Id) && report.CommitIndex > view.LastIndex);

@@ -35,6 +35,8 @@ internal sealed class Lineage
 
     public long LastTerm => _terms is [.., var last] ? last.Term : 0;
 
+    public IEnumerable<long> FirstIndexes => _terms.Select(static start => start.Index);
+
     /// <summary>Null when the bytes are no lineage.</summary>
     public static Lineage? TryRead(ReadOnlySpan<byte> bytes)
     {
@@ -112,8 +114,7 @@ internal sealed class Lineage
         return Array.Exists(_terms, own => own.RunId != 0 && theirs.GetValueOrDefault(own.Term, own.RunId) != own.RunId);
     }
 
-    /// <summary>True when two logs, which are both committed through an index, cannot be of one history.</summary>
-    public bool IsForkOf(Lineage other, long committedIndex) => Compare(other, committedIndex) == HistoryMatch.Forked || Contradicts(other);
+    public long TermAt(long index) => At(index).Term;
 
     public bool Has(LogPosition position) => At(position.Index).Term == position.Term;
 

@@ -73,14 +73,14 @@ public sealed partial class Replica
         _options.SavedLineage is not null && term == _core.Term && !_core.Leader.IsNone && _core.Leader != from;
 
     /// <summary>Raft §5.4: in one history, a leader of this term or a later one has all that is committed.</summary>
-    private bool IsForked(Lineage? other) => other is not null && (Lineage.Contradicts(other) || Lineage.Compare(other, SettledIndex) switch
+    private bool IsForked(Lineage? other) => other is not null && new History(Lineage, SettledIndex).RelationTo(new History(other, SettledIndex)) switch
     {
-        HistoryMatch.Same => false,
+        HistoryRelation.Same => false,
 
         // The other lineage may begin later. Nothing has happened in the only voter's history without it, so it asks for proof.
-        HistoryMatch.Unknown => IsOnlyVoter && Lineage.KnowsWriterOf(SettledIndex),
+        HistoryRelation.Unknown => IsOnlyVoter && Lineage.KnowsWriterOf(SettledIndex),
         _ => true,
-    });
+    };
 
     /// <summary>A heartbeat commits only what this member has acknowledged. A log that ends before that is an older copy, and may have forgotten a vote too.</summary>
     private bool HasAcknowledgedEntries(Heartbeat heartbeat, ReplicaOutput output)

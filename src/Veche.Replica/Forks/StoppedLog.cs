@@ -39,5 +39,5 @@ internal sealed record StoppedLog(Lineage Lineage, long LastIndex)
     /// True when another member has applied every entry of this log. The committed ones would not be enough: a member may stop before it learns that its last
     /// entries were acknowledged.
     /// </summary>
-    public bool IsContainedIn(Lineage other, long appliedIndex) => LastIndex <= appliedIndex && Lineage.Compare(other, LastIndex) == HistoryMatch.Same;
+    public bool IsContainedIn(Lineage other, long appliedIndex) => new History(other, appliedIndex).Contains(new History(Lineage, LastIndex));
 }

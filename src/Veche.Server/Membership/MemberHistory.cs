@@ -25,8 +25,7 @@ internal static class MemberHistory
         }
     }
 
-    public static bool AreForked(DescribeReply one, DescribeReply other) =>
-        Lineage.TryRead(one.Lineage.Span) is { } own
-        && Lineage.TryRead(other.Lineage.Span) is { } theirs
-        && own.IsForkOf(theirs, Math.Min(one.CommitIndex, other.CommitIndex));
+    public static bool AreForked(DescribeReply one, DescribeReply other) => Of(one).IsForkOf(Of(other));
+
+    public static History Of(DescribeReply member) => new(Lineage.TryRead(member.Lineage.Span) ?? Lineage.Empty, member.CommitIndex);
 }

@@ -182,7 +182,7 @@ public sealed class AutopilotMemberTests
     [Fact]
     public void Old_data_is_deleted_only_by_a_committed_voter_of_a_cluster_at_rest()
     {
-        _directory.Copies.AddRange([new("old", new StoppedLog(History, 10), BlocksJoin: false), new("unreadable", null, BlocksJoin: false)]);
+        _directory.Copies.AddRange([new("old", new StoppedLog(Processes.History, 10), BlocksJoin: false), new("unreadable", null, BlocksJoin: false)]);
         Round(View(), Answers("ab"));
         Round(View("bc", "a") with { Leader = IdOf('b') }, Answers("abc"));
         Round(View() with { Leader = IdOf('b'), IsCommitted = false }, Answers("abc"));

@@ -103,7 +103,7 @@ public sealed class DepartureTests
         Assert.Equal(left, _directory.Copies.Count);
     }
 
-    private static DataCopy Copy(string path, long lastIndex) => new(path, new StoppedLog(History, lastIndex), BlocksJoin: false);
+    private static DataCopy Copy(string path, long lastIndex) => new(path, new StoppedLog(Processes.History, lastIndex), BlocksJoin: false);
 
     private static DepartureReason? Reason(MemberView view, long? joinedAt, params AutopilotReport[] peers) =>
         Departure.Of(Member('a').State with { MemberAt = joinedAt }, view, new Survey(peers));

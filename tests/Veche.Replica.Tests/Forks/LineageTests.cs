@@ -19,7 +19,7 @@ public sealed class LineageTests
     {
         foreach ((Lineage own, Lineage theirs) in new[] { (LineageOf(one), LineageOf(other)), (LineageOf(other), LineageOf(one)) })
         {
-            Assert.Equal((match, isFork), ($"{own.Compare(theirs, index)}", own.IsForkOf(theirs, index)));
+            Assert.Equal((match, isFork), ($"{own.Compare(theirs, index)}", new History(own, index).IsForkOf(new History(theirs, index))));
         }
     }
 

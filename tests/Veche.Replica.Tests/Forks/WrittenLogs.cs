@@ -20,6 +20,8 @@ internal static class WrittenLogs
     public static Lineage LineageOf(string log) => EntriesOf(log).Zip(log.Split(' '))
         .Aggregate(Lineage.Empty, static (lineage, entry) => lineage.Append(entry.First.Position, entry.Second[^1] == '?' ? 0ul : entry.Second[^1]));
 
+    public static History HistoryOf(string log) => new(LineageOf(log), EntriesOf(log).Length);
+
     public static void AssertLineage(string log, Lineage? actual) => Assert.Equal(LineageOf(log).Write(), actual?.Write());
 
     public static WriteAheadLog Open(MemoryDisk disk, IReadOnlyList<Entry> entries)

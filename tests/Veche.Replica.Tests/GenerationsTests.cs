@@ -46,6 +46,21 @@ public sealed class GenerationsTests
     }
 
     [Fact]
+    public void Neither_side_of_a_fork_recovers_until_the_other_is_given_up()
+    {
+        AutopilotReport[] sides =
+        [
+            Waiting(0, Old with { Last = new LogPosition(5, 2) }) with { Lineage = Forks.WrittenLogs.LineageOf("2a 2a 2a 2a 2a") },
+            Waiting(1, Old with { Last = new LogPosition(3, 3) }) with { Lineage = Forks.WrittenLogs.LineageOf("2a 2a 3b") },
+        ];
+        for (int pod = 0; pod < 2; pod++)
+        {
+            Assert.Contains("Both have the first 2.", Second.WhyNotRecover(sides[pod], new Survey(sides), usesOwnData: true, []), StringComparison.Ordinal);
+            Assert.Null(Second.WhyNotRecover(sides[pod], new Survey(sides), usesOwnData: true, [$"pod-{1 - pod}"]));
+        }
+    }
+
+    [Fact]
     public void No_recovery_runs_beside_a_member_or_another_recovery()
     {
         static string? Beside(AutopilotReport other) => Second.WhyNotRecover(Waiting(0, Old), new Survey([other]), usesOwnData: false, ["pod-1"]);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Veche.Replica.Forks;
 
 namespace Veche.Replica.Autopilot;
 
@@ -82,6 +83,14 @@ internal sealed class Generations(string token, int wanted)
             return $"these do not answer, and may have later data: {AutopilotStep.List(silent)}. Try again, or name each that is lost with --without";
         }
 
+        if (usesOwnData && others.Find(other => Counts(other.Address) && IsFork(other, own)) is { } fork)
+        {
+            return $"this process and {fork.Address} each have entries that the other lacks. Both have the first {HistoryOf(own).SharedIndex(HistoryOf(fork))}. "
+                + $"This one has {Describe(own)}, and the other has {Describe(fork)}. Unless a volume was reverted or a member forced, the later term has "
+                + "every committed write. Run the command on the side that you keep, and give up the other with --without. Its data stays as a copy: "
+                + "extract that without --fork-revision";
+        }
+
         return usesOwnData && others.Find(other => Counts(other.Address) && MayHaveMore(other, own)) is { } better
             ? $"{better.Address} may have writes that this process lacks: it has {Describe(better)}, and this one has {Describe(own)}. "
                 + "Run the command there, or give its data up with --without"
@@ -94,6 +103,11 @@ internal sealed class Generations(string token, int wanted)
         { Last: { } last } held => $"cluster {waiting.State.ClusterId:x} of generation {held.Generation} up to entry {last.Index} of term {last.Term}",
         var held => $"data of generation {held.Generation} without an intact log",
     };
+
+    private static History HistoryOf(AutopilotReport waiting) => new(waiting.Lineage, waiting.Recovery!.Last?.Index ?? 0);
+
+    /// <summary>A stopped log does not show how far it was committed, so an end that a later leader has replaced counts too.</summary>
+    private static bool IsFork(AutopilotReport other, AutopilotReport own) => other.State.ClusterId == own.State.ClusterId && HistoryOf(own).IsForkOf(HistoryOf(other));
 
     /// <summary>Within one history this is the rule of an election (Raft §5.4.1).</summary>
     private static bool MayHaveMore(AutopilotReport other, AutopilotReport own)
@@ -110,7 +124,7 @@ internal sealed class Generations(string token, int wanted)
             return true;
         }
 
-        return other.State.ClusterId != own.State.ClusterId || own.Lineage.Contradicts(other.Lineage) || last.CompareTo(ownLast) > 0;
+        return other.State.ClusterId != own.State.ClusterId || last.CompareTo(ownLast) > 0;
     }
 
     /// <summary>By the whole address, the host, or the host's first labels, which in Kubernetes are the pod's name.</summary>

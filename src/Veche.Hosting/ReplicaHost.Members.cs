@@ -2,6 +2,7 @@ using Veche.Hosting.Peers;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Autopilot;
+using Veche.Replica.Forks;
 using Veche.Replica.Peers;
 
 namespace Veche.Hosting;
@@ -10,6 +11,10 @@ namespace Veche.Hosting;
 public sealed partial class ReplicaHost
 {
     private const string RemovedMessage = "the member has been permanently removed from the cluster";
+
+    /// <summary>Peers whose refusal has been logged. Also the lock of <see cref="_refusals"/>.</summary>
+    private readonly HashSet<MemberId> _ignoredRefusals = [];
+    private Refusals? _refusals;
 
     internal IPeerRoster Roster => _opened.Roster;
 
@@ -86,9 +91,24 @@ public sealed partial class ReplicaHost
     /// <summary>Autopilot looks for its own proof. Without it an operator decides, and must not be told to delete what may be the last copy.</summary>
     private void OnRefused(PeerRefusal refusal)
     {
-        if (_options.Autopilot is null && refusal.WhyKeep(View(Expulsion.None)) is { } warning)
+        MemberView own = View(Expulsion.None);
+        lock (_ignoredRefusals)
         {
-            string reason = refusal.Verdict == PeerVerdict.Removed ? $"{RemovedMessage}." : Roster.LostLogMessage;
+            _refusals ??= new Refusals(_options.ElectionTimeoutMs * 1_000_000L);
+            if (!_refusals.Stops(own, refusal.Member, refusal.Committed, !refusal.IsLeaderless, Clock.NowNs))
+            {
+                if (_ignoredRefusals.Add(refusal.Member))
+                {
+                    _log.RefusalIgnored(refusal.Peer);
+                }
+
+                return;
+            }
+        }
+
+        if (_options.Autopilot is null && refusal.WhyKeep(own) is { } warning)
+        {
+            string reason = refusal.Verdict == PeerVerdict.Removed ? $"{RemovedMessage}." : "this member's disk was lost or replaced, or is an older copy.";
             _life.Fail(new MemberExpelledException(refusal.Verdict, $"{warning} As the other side sees it, {reason}"));
         }
         else

@@ -46,4 +46,11 @@ internal sealed partial class HostLog
         Level = LogLevel.Warning,
         Message = "cannot save the log's lineage: {Reason}. After a restart, this member may not recognize a fork of the current term")]
     public partial void LineageNotSaved(string reason);
+
+    [LoggerMessage(
+        EventId = 900,
+        Level = LogLevel.Warning,
+        Message = "{Peer} refuses this member, but may have another history, such as the one before a restore. This member goes on while a quorum may "
+            + "accept it. See docs/runbooks.md#two-histories")]
+    public partial void RefusalIgnored(string peer);
 }

@@ -30,7 +30,7 @@ internal sealed class RemovalWatch(IReplicaHost host, ReplicaHostOptions options
         // A member that is further behind may just not know yet that this one was added.
         if (await probes.ViewOfAsync(other, CancellationToken.None).ConfigureAwait(false) is { ExcludesCaller: true } view && view.CommitIndex > memberAtIndex)
         {
-            removed(new PeerRefusal(PeerVerdict.Removed, $"member {other.Value}").WithHistory(view.History));
+            removed(new PeerRefusal(PeerVerdict.Removed, other, $"member {other.Value}").WithHistory(view.History));
         }
     }
 }

@@ -58,7 +58,7 @@ internal sealed class PeerDialer(
                 if (answer is HandshakeStatus.Removed or HandshakeStatus.LostItsDisk)
                 {
                     var refusal = new PeerRefusal(
-                        answer == HandshakeStatus.Removed ? PeerVerdict.Removed : PeerVerdict.LostItsDisk, SocketFileEndPoint.NameOf(address));
+                        answer == HandshakeStatus.Removed ? PeerVerdict.Removed : PeerVerdict.LostItsDisk, peer, SocketFileEndPoint.NameOf(address));
                     expelled(await refusal.ReadHistoryAsync(stream, address, timeout.Token).ConfigureAwait(false));
                 }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using Veche.Raft;
 using Veche.Replica.Autopilot;
 using Veche.Replica.Forks;
 
@@ -9,12 +10,13 @@ namespace Veche.Hosting.Peers;
 /// <see cref="MembershipView"/>. Earlier releases neither send nor read that, and later ones may append fields.
 /// </summary>
 /// <param name="Verdict">Why.</param>
+/// <param name="Member">The peer.</param>
 /// <param name="Peer">Its address or id, for an operator.</param>
-internal sealed record PeerRefusal(PeerVerdict Verdict, string Peer)
+internal sealed record PeerRefusal(PeerVerdict Verdict, MemberId Member, string Peer)
 {
-    private Lineage Lineage { get; init; } = Lineage.Empty;
+    public History Committed { get; private init; } = new(Lineage.Empty, 0);
 
-    private long CommitIndex { get; init; }
+    public bool IsLeaderless { get; private init; }
 
     private string Summary { get; init; } = "a state that it does not describe";
 
@@ -27,6 +29,7 @@ internal sealed record PeerRefusal(PeerVerdict Verdict, string Peer)
         writer.Write(lineage);
         writer.Write(own.CommitIndex);
         writer.Write(own.Summary);
+        writer.Write(own.Leader.IsNone);
         return bytes.ToArray();
     }
 
@@ -38,9 +41,9 @@ internal sealed record PeerRefusal(PeerVerdict Verdict, string Peer)
         {
             return this with
             {
-                Lineage = Lineage.TryRead(reader.ReadBytes(reader.ReadUInt16())) ?? Lineage.Empty,
-                CommitIndex = reader.ReadInt64(),
+                Committed = new History(Lineage.TryRead(reader.ReadBytes(reader.ReadUInt16())) ?? Lineage.Empty, reader.ReadInt64()),
                 Summary = reader.ReadString(),
+                IsLeaderless = reader.BaseStream.ReadByte() == 1,
             };
         }
         catch (Exception exception) when (exception is IOException or FormatException)
@@ -63,7 +66,7 @@ internal sealed record PeerRefusal(PeerVerdict Verdict, string Peer)
     }
 
     /// <summary>Shows both sides, and advises neither. Null when the peer has committed every entry of this member.</summary>
-    public string? WhyKeep(MemberView own) => new StoppedLog(own.Lineage, own.LastIndex).IsContainedIn(Lineage, CommitIndex)
+    public string? WhyKeep(MemberView own) => Committed.Contains(new History(own.Lineage, own.LastIndex))
         ? null
         : $"{Peer} refuses this member, and may lack writes that this member has, as after a forced start or a restore. Do not delete this member's data. "
             + $"This member has {own.Summary}. The other has {Summary}. To keep this side, stop the other and start this member again. To keep the other, "

@@ -22,7 +22,8 @@ internal sealed class MembershipFollower(MemberContext member, MemberDirectory d
     public string LostLogMessage => $"the other members know member {member.Identity.Self} with a log that is not here any more: its disk was lost, replaced or "
         + "emptied, its directory is an older copy, or only the file log/incarnation is missing. "
         + "What it had promised them is forgotten, so they cannot trust it. "
-        + $"Remove it ('etcdctl member remove {member.Identity.Self}') and add it anew with an empty directory ('etcdctl member add').";
+        + $"Remove it ('etcdctl member remove {member.Identity.Self}') and add it anew with an empty directory ('etcdctl member add'). "
+        + "That needs a quorum. Without one, keep every directory and follow docs/runbooks.md#a-majority-is-lost-for-good.";
 
     public void Recover(WriteAheadLog log, RaftStart start) => member.Roster.Recover(log, start);
 

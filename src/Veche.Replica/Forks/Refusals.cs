@@ -1,0 +1,33 @@
+using Veche.Raft;
+using Veche.Replica.Autopilot;
+
+namespace Veche.Replica.Forks;
+
+/// <summary>
+/// Decides whether a member stops when a peer refuses its id. The peer may be of another history, such as the one before a restore, so its word alone stops no
+/// majority. A refused member keeps dialing, and so asks again and again.
+/// </summary>
+/// <param name="electionTimeoutNs">Of this member.</param>
+internal sealed class Refusals(long electionTimeoutNs)
+{
+    private readonly Dictionary<MemberId, long> _refusedAtNs = [];
+    private long? _ledAtNs;
+
+    /// <param name="own">This member.</param>
+    /// <param name="peer">Refuses it now.</param>
+    /// <param name="committed">The peer's history.</param>
+    /// <param name="hasLeader">The peer knows a leader, or does not say.</param>
+    /// <param name="nowNs">On a monotonic clock.</param>
+    public bool Stops(MemberView own, MemberId peer, History committed, bool hasLeader, long nowNs)
+    {
+        // Longer than an election, and than the pause between two dials.
+        bool IsRecent(long? atNs) => nowNs - atNs < Math.Max(10 * electionTimeoutNs, 5_000_000_000);
+        bool Refuses(MemberId member) => _refusedAtNs.TryGetValue(member, out long atNs) && IsRecent(atNs);
+
+        _refusedAtNs[peer] = nowNs;
+        _ledAtNs = own.Leader.IsNone || Refuses(own.Leader) ? _ledAtNs : nowNs;
+        bool isOutvoted = own.Configuration.IsLost(Refuses);
+        bool isNewcomer = hasLeader && !IsRecent(_ledAtNs);
+        return committed.Contains(new History(own.Lineage, own.LastIndex)) || isOutvoted || isNewcomer;
+    }
+}

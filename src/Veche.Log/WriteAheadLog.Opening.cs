@@ -49,6 +49,9 @@ public sealed partial class WriteAheadLog
 
         private readonly SegmentWindow _window = new(WhatToDo);
         private LogReplay? _replay;
+
+        /// <summary>The last place where the files do not join. It is no damage if later records say that a snapshot covers all before it.</summary>
+        private string? _break;
         private int _provenEnd;
 
         /// <summary>Running hash that <see cref="_provenEnd"/> goes by.</summary>
@@ -178,9 +181,11 @@ public sealed partial class WriteAheadLog
             {
                 _replay = new LogReplay(header);
             }
-            else if (segment.Sequence != segments[number - 1].Sequence + 1 || header.Chain != _replay.Chain)
+            else if (BreakBefore(segment, header, segments[number - 1]) is { } found)
             {
-                throw new LogDamagedException($"{segment.Name} does not follow the records before it: some of them are missing or damaged.", WhatToDo);
+                // A copy in two passes keeps files that the member has deleted in between. They go with the next compaction.
+                _break = header.Salt == segments[number - 1].Salt ? found : throw new LogDamagedException(found, WhatToDo);
+                _replay = new LogReplay(header);
             }
 
             segment.Salt = header.Salt;
@@ -198,13 +203,26 @@ public sealed partial class WriteAheadLog
 
             if (number == segments.Count - 1)
             {
+                if (_break is not null && _replay.ToStart() is null)
+                {
+                    throw new LogDamagedException(_break, WhatToDo);
+                }
+
                 End(segment);
                 MakeDurable(segment);
             }
-            else if (_replay.HasUnfinishedWrite)
+        }
+
+        private string? BreakBefore(Segment segment, SegmentHeader header, Segment previous)
+        {
+            if (_replay!.HasUnfinishedWrite)
             {
-                throw new LogDamagedException($"{segment.Name} ends in the middle of a write, but another file follows.", WhatToDo);
+                return $"{previous.Name} ends in the middle of a write, but another file follows.";
             }
+
+            return segment.Sequence != previous.Sequence + 1 || header.Chain != _replay.Chain
+                ? $"{segment.Name} does not follow the records before it: some of them are missing or damaged."
+                : null;
         }
 
         private SegmentHeader? HeaderOf(Segment segment) => SegmentHeader.TryDecode(_window.Read(segment, 0, SegmentHeader.MaxLength), segment.Name);

@@ -151,6 +151,6 @@ public sealed class ArchivePlan(ArchivePolicy policy, ulong writer)
     {
         ArchiveName newest = stretch.Bases[^1];
         return log.AppliedIndex > newest.Last.Index
-            && (log.WallMs - newest.TimeMs >= policy.BaseEveryMs || log.AppliedIndex - newest.Last.Index >= policy.BaseEveryEntries);
+            && (Math.Abs(log.WallMs - newest.TimeMs) >= policy.BaseEveryMs || log.AppliedIndex - newest.Last.Index >= policy.BaseEveryEntries);
     }
 }

@@ -18,6 +18,14 @@ public sealed class ArchiveReplay(KeyValueStore store, ArchiveTarget target, lon
 
     private readonly ApplyBatch _batch = new();
     private readonly List<(ReplayPoint Before, ReplayPoint? After)> _copies = [];
+    private long _timedIndex = store.Applied.Index;
+
+    /// <summary>The time of the first entry that was left out as too late.</summary>
+    private long? _nextMs;
+    private bool _isNextDoubtful;
+
+    /// <summary>The highest time of an entry that was applied.</summary>
+    private long _highestMs = timeMs;
 
     /// <summary>Nothing more is to be applied.</summary>
     public bool IsDone { get; private set; } = store.CurrentRevision >= target.Revision;
@@ -102,6 +110,8 @@ public sealed class ArchiveReplay(KeyValueStore store, ArchiveTarget target, lon
         {
             if (mark.TimeMs > target.TimeMs)
             {
+                _nextMs = mark.TimeMs;
+                _isNextDoubtful = marks.Any(later => later.Index > mark.Index && ClockSteps.RunsBackwards(mark.TimeMs, later.TimeMs));
                 through = reached;
                 IsDone = true;
                 break;
@@ -138,6 +148,16 @@ public sealed class ArchiveReplay(KeyValueStore store, ArchiveTarget target, lon
         IsDone |= IsAtTarget;
         NoteTime(marks);
     }
+
+    /// <summary>Whether a wrong clock may have put the end of a replay by time at the wrong entry.</summary>
+    internal bool IsTimeDoubtful(ArchiveStretch timeline, ArchiveName begin) => target.TimeMs is not null
+        && (_isNextDoubtful
+            || ClockSteps.RunsBackwards(_highestMs, TimeMs)
+            || timeline.Bases.Any(earlier => earlier.Last.Index < begin.Last.Index && ClockSteps.RunsBackwards(earlier.TimeMs, TimeMs)
+
+                // A time that the archive has never reached since was ahead itself.
+                && !ClockSteps.RunsBackwards(earlier.TimeMs, timeline.EndTimeMs))
+            || (_nextMs is { } nextMs && timeline.ChainAfter(store.Applied.Index).Any(later => ClockSteps.RunsBackwards(nextMs, later.TimeMs))));
 
     private static bool IsOfStandby(in Entry entry)
     {
@@ -194,8 +214,16 @@ public sealed class ArchiveReplay(KeyValueStore store, ArchiveTarget target, lon
         }
     }
 
-    private void NoteTime(IReadOnlyList<TimeMark> marks) =>
-        TimeMs = marks.Where(mark => mark.Index <= store.Applied.Index).Select(static mark => mark.TimeMs).Append(TimeMs).Max();
+    private void NoteTime(IReadOnlyList<TimeMark> marks)
+    {
+        foreach (TimeMark mark in marks.Where(mark => mark.Index >= _timedIndex && mark.Index <= store.Applied.Index))
+        {
+            // A base of a quiet cluster is much later than its last entry.
+            TimeMs = mark.Index == _timedIndex ? Math.Max(TimeMs, mark.TimeMs) : ClockSteps.Next(TimeMs, mark.TimeMs);
+            _highestMs = Math.Max(_highestMs, TimeMs);
+            _timedIndex = mark.Index;
+        }
+    }
 }
 
 /// <summary>A state that a replay went through.</summary>

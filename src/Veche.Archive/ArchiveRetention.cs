@@ -6,6 +6,17 @@ public static class ArchiveRetention
     /// <summary>A state that nobody has finished writing after so long is not finished any more.</summary>
     private const long UnfinishedMs = 24 * 3600 * 1000L;
 
+    /// <summary>The same as below, but keeps as many bases as fall due within the retention. So a clock that stays far ahead cannot empty the archive.</summary>
+    /// <param name="catalog">All there is.</param>
+    /// <param name="nowMs">Now, in milliseconds since 1970.</param>
+    /// <param name="policy">The retention, and how often a base is due.</param>
+    public static IReadOnlyList<ArchiveName> Outdated(ArchiveCatalog catalog, long nowMs, ArchivePolicy policy)
+    {
+        int due = (int)Math.Min(policy.RetentionMs / Math.Max(1, policy.BaseEveryMs), int.MaxValue - 1);
+        long oldestKeptMs = catalog.Stretches.SelectMany(static timeline => timeline.Bases).TakeLast(due + 1).Min(static one => (long?)one.TimeMs) ?? nowMs;
+        return policy.RetentionMs <= 0 ? [] : Outdated(catalog, nowMs, Math.Max(policy.RetentionMs, nowMs - oldestKeptMs));
+    }
+
     /// <summary>What is needed for no point in time within the retention, in the order in which it can be removed.</summary>
     /// <remarks>Removal may stop at any object, as at one that is still locked: what remains has no hole.</remarks>
     /// <param name="catalog">All there is.</param>
@@ -19,17 +30,20 @@ public static class ArchiveRetention
         }
 
         long since = nowMs - retentionMs;
+
+        // A base that seems older than one before it was written by a wrong clock, and supersedes nothing.
+        bool IsRetained(ArchiveName one) => one.TimeMs > since && one.TimeMs <= nowMs;
         List<ArchiveName> outdated = [];
         ArchiveStretch[] stretches = [.. catalog.Stretches];
         for (int i = 0; i < stretches.Length; i++)
         {
-            if (stretches[(i + 1)..].Any(later => later.First is { } first && first.TimeMs <= since))
+            if (!stretches[i].Bases.Any(IsRetained) && stretches[(i + 1)..].Any(later => later.First is { } first && first.TimeMs <= since))
             {
                 outdated.AddRange(WholeTimeline(stretches[i]));
                 continue;
             }
 
-            if (stretches[i].Bases.LastOrDefault(one => one.TimeMs <= since) is { } kept)
+            if (stretches[i].Bases.TakeWhile(one => !IsRetained(one)).LastOrDefault(one => one.TimeMs <= since) is { } kept)
             {
                 outdated.AddRange(Before(kept, stretches[i]));
             }

@@ -22,6 +22,9 @@ public sealed record ArchiveSearchResult(bool IsFound, ArchivePoint? Point, Arch
 /// <param name="read">Reads the content of an object.</param>
 public sealed class ArchiveSearch(ArchiveCatalog catalog, Func<ArchiveName, byte[]> read)
 {
+    private const string WrongClock = "a member's clock was wrong, so the archive's times run backwards and do not say which revision that was. "
+        + "Every revision is still there: choose one with --to-revision, or restore the latest";
+
     private readonly Dictionary<ArchiveName, string> _unreadable = [];
 
     /// <summary>The objects that could not be read, with the reason.</summary>
@@ -74,6 +77,11 @@ public sealed class ArchiveSearch(ArchiveCatalog catalog, Func<ArchiveName, byte
             }
 
             var point = new ArchivePoint(timeline.Id, store.CurrentRevision, replay.TimeMs);
+            if (replay.IsTimeDoubtful(timeline, begin))
+            {
+                return new ArchiveSearchResult(false, point, new ArchiveHole(timeline.Id, WrongClock));
+            }
+
             long index = store.Applied.Index;
             bool isReached = replay.IsDone
                 || timeline.Objects.Any(name => name.Kind != ArchiveKind.BasePart && name.Last.Index <= index && name.TimeMs >= target.TimeMs);

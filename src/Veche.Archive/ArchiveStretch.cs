@@ -30,7 +30,7 @@ public sealed class ArchiveStretch
     public ArchiveName? End => Chain is [.., { } last] ? last : First;
 
     /// <summary>When the last entry in it was applied.</summary>
-    public long EndTimeMs => Math.Max(End?.TimeMs ?? 0, Chain.Select(static segment => segment.TimeMs).DefaultIfEmpty().Max());
+    public long EndTimeMs => Chain.Select(static segment => segment.TimeMs).DefaultIfEmpty(End?.TimeMs ?? 0).Aggregate(ClockSteps.Next);
 
     /// <summary>The segments from the first state on in which every entry is, none that another one makes needless.</summary>
     public IReadOnlyList<ArchiveName> Chain => _chain ??= ChainAfter(First?.Last.Index ?? long.MaxValue);

@@ -27,7 +27,9 @@ internal sealed class GrowingArchive : IDisposable
 
     public string Timeline { get; set; } = Names.First;
 
-    public long NowMs => 100 * Store.Applied.Index;
+    public Func<long, long> TimeOfEntry { get; set; } = static index => 100 * index;
+
+    public long NowMs => TimeOfEntry(Store.Applied.Index);
 
     public static KeyValue VersionAt(long revision) =>
         new() { Key = ByteString.CopyFromUtf8($"k{revision}"), CreateRevision = revision, ModRevision = revision, Version = 1 };
@@ -57,7 +59,7 @@ internal sealed class GrowingArchive : IDisposable
     public ArchiveName AddSegment()
     {
         ArchiveName name = Names.Segment(_unarchived[0].Index, _unarchived[^1].Index, NowMs, Timeline);
-        Objects[name] = SegmentFormat.Encode(_unarchived, [.. _unarchived.Select(static entry => new TimeMark(entry.Index, 100 * entry.Index))]);
+        Objects[name] = SegmentFormat.Encode(_unarchived, [.. _unarchived.Select(entry => new TimeMark(entry.Index, TimeOfEntry(entry.Index)))]);
         _unarchived.Clear();
         return name;
     }

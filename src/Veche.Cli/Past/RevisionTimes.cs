@@ -45,6 +45,10 @@ internal sealed class RevisionTimes
     public (long Surely, long Possibly) At(long ms, long current)
     {
         long possibly = _notBefore.Where(bound => bound.Ms > ms).Select(static bound => bound.Revision - 1).Append(current).Min();
-        return (Math.Min(possibly, _notAfter.FindLast(bound => bound.Ms <= ms).Revision), possibly);
+        (long surely, long byMs) = _notAfter.FindLast(bound => bound.Ms <= ms);
+
+        // Where a wrong clock makes the bounds contradict each other, either may be the true one.
+        bool contradicts = _notBefore.Exists(bound => bound.Revision <= surely && Archive.ClockSteps.RunsBackwards(bound.Ms, byMs));
+        return (Math.Min(possibly, surely), contradicts ? Math.Max(possibly, surely) : possibly);
     }
 }

@@ -47,7 +47,7 @@ internal static class SelfSigned
         }
 
         using var known = X509Certificate2.CreateFromPemFile(certificatePath, keyPath);
-        return known.NotAfter > DateTime.Now;
+        return known.NotBefore <= DateTime.Now && known.NotAfter > DateTime.Now;
     }
 
     private static void Write(string certificatePath, string keyPath, IEnumerable<string> hosts, int validYears)

@@ -21,8 +21,7 @@ internal sealed class AppliedTimes
                 return;
             }
 
-            // A clock that is set back would make what came later seem to have been before.
-            _marks.AddLast(new TimeMark(appliedIndex, Math.Max(nowMs, _marks.Last?.Value.TimeMs ?? 0)));
+            _marks.AddLast(new TimeMark(appliedIndex, ClockSteps.Next(_marks.Last?.Value.TimeMs ?? 0, nowMs)));
             if (_marks.Count > Kept)
             {
                 _marks.RemoveFirst();
@@ -51,7 +50,7 @@ internal sealed class AppliedTimes
             }
         }
 
-        marks.Add(new TimeMark(last, Math.Max(nowMs, marks.Count > 0 ? marks[^1].TimeMs : 0)));
+        marks.Add(new TimeMark(last, ClockSteps.Next(marks.Count > 0 ? marks[^1].TimeMs : 0, nowMs)));
         return marks;
     }
 

@@ -24,6 +24,13 @@ internal sealed partial class ArchiveLog(ILogger logger)
     public partial void Shared();
 
     [LoggerMessage(
+        EventId = 643,
+        Level = LogLevel.Warning,
+        Message = "the wall clock has jumped by {Seconds} s at revision {Revision}. Times in the archive are wrong on one side of that, so restore by "
+            + "--to-revision there. The retention ignores the jump")]
+    public partial void ClockJumped(long seconds, long revision);
+
+    [LoggerMessage(
         EventId = 720,
         Level = LogLevel.Warning,
         Message = "cannot delete from the archive, so {Count} objects past the retention remain: {Reason}. Archiving continues, and deletion is retried "

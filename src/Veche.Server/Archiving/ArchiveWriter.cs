@@ -40,7 +40,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     private readonly ServerLog _log;
     private readonly ArchiveLog _archiveLog;
     private readonly ArchiveSharing _sharing;
-    private readonly TimeProvider _time;
+    private readonly ArchiveClock _clock = new(TimeProvider.System);
     private readonly BoundedStorage _storage;
     private readonly ArchiveKey? _key;
     private readonly ArchivePlan _plan;
@@ -72,7 +72,6 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     {
         _member = member;
         _log = log;
-        _time = TimeProvider.System;
         _archiveLog = new ArchiveLog(loggers.CreateLogger("veche"));
         _storage = new BoundedStorage(storage, member.Options.ArchiveTimeout, member.Clock.Time);
         _key = key;
@@ -159,13 +158,20 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         _abandon.Dispose();
     }
 
-    private long WallMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
+    private long WallMs => _clock.WallMs;
 
     private async Task MarkAsync()
     {
-        using var timer = new PeriodicTimer(BetweenMarks, _time);
+        using var timer = new PeriodicTimer(BetweenMarks);
         do
         {
+            if (_clock.TakeStep() is not 0 and long stepMs)
+            {
+                // Only an entry carries the new time into the archive.
+                _archiveLog.ClockJumped(stepMs / 1000, _member.Store.CurrentRevision);
+                _ = CommitEmptyEntryAsync();
+            }
+
             _times.Note(_host!.Status.AppliedIndex, WallMs);
             if (Interlocked.Read(ref _roundStartedAt) is > 0 and long startedAt && Stopwatch.GetElapsedTime(startedAt) > SlowRound)
             {
@@ -175,9 +181,24 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         while (await TicksAsync(timer).ConfigureAwait(false));
     }
 
+    /// <returns>False when it may not be committed.</returns>
+    private async Task<bool> CommitEmptyEntryAsync()
+    {
+        using var limit = new CancellationTokenSource(SlowRound);
+        try
+        {
+            await _host!.ProposeAsync(new CommandBuffer(0), limit.Token).ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException or OperationCanceledException)
+        {
+            return false;
+        }
+    }
+
     private async Task RunAsync()
     {
-        using var timer = new PeriodicTimer(_member.Options.ArchiveInterval, _time);
+        using var timer = new PeriodicTimer(_member.Options.ArchiveInterval);
         do
         {
             await WriteAsync(stops: false, _abandon.Token).ConfigureAwait(false);
@@ -258,7 +279,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         MemberStatus status = _host!.Status;
         List<Entry> last = [];
         bool leads = status.Role == Role.Leader && _host.ReadLog(status.AppliedIndex, 1, last) > 0 && last[0].Term == status.Term;
-        return new LogView(leads, status.FirstIndex, status.AppliedIndex, status.LastIndex, (long)Stopwatch.GetElapsedTime(0).TotalMilliseconds, WallMs, stops);
+        return new LogView(leads, status.FirstIndex, status.AppliedIndex, status.LastIndex, _clock.MonotonicMs, WallMs, stops);
     }
 
     /// <summary>
@@ -448,7 +469,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     /// <param name="cancellationToken">Gives up.</param>
     private async Task RemoveAsync(IReadOnlyList<string> listing, CancellationToken cancellationToken)
     {
-        IReadOnlyList<ArchiveName> outdated = ArchiveRetention.Outdated(_plan.Catalog, WallMs, _policy.RetentionMs);
+        IReadOnlyList<ArchiveName> outdated = ArchiveRetention.Outdated(_plan.Catalog, _clock.ProvenMs(_plan.Catalog), _policy);
         int removed = 0;
         try
         {

@@ -56,7 +56,7 @@ internal sealed partial class Member
 
             if (all && Core.Role == Role.Leader)
             {
-                foreach (ArchiveName name in ArchiveRetention.Outdated(_archive.Catalog, archive.NowMs, archive.Policy.RetentionMs))
+                foreach (ArchiveName name in ArchiveRetention.Outdated(_archive.Catalog, archive.NowMs, archive.Policy))
                 {
                     archive.Delete(name);
                     _world.Count("archive objects removed");

@@ -105,7 +105,14 @@ public sealed class ArchiveVerification
         }
 
         var states = new Queue<ArchiveName>(timeline.Bases.SkipWhile(state => state != first).Skip(1));
-        bool isIntact = timeline.ChainAfter(first.Last.Index).All(segment => Passes(() => Apply(store, replay, timeline, segment, states)));
+        ArchiveStretch readable = timeline;
+        while (readable.ChainAfter(store.Applied.Index).FirstOrDefault(segment => !Passes(() => Apply(store, replay, timeline, segment, states))) is { } damaged)
+        {
+            // As in a restore, another writer's copy takes its place.
+            readable = ArchiveCatalog.Of(readable.Objects.Where(name => name != damaged)).Latest!;
+        }
+
+        bool isIntact = timeline.ChainAfter(store.Applied.Index).Count == 0;
         while (states.TryPeek(out ArchiveName? state) && state.Last.Index == store.Applied.Index)
         {
             Passes(() => Compare(store, timeline, states.Dequeue()));

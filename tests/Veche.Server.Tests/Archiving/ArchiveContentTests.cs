@@ -68,6 +68,19 @@ public sealed class ArchiveContentTests : SocketClusterTests
     }
 
     [Fact]
+    public async Task Verification_names_a_damaged_segment_and_goes_on_with_another_writers_copy()
+    {
+        await StartAsync("m0", Places(1));
+        await UntilAsync(() => Objects().Count > 0);
+        long revision = await PutAsync("last");
+        await StopAsync("m0");
+        ArchiveName damaged = Objects().First(static name => name.Kind == ArchiveKind.Segment) with { Writer = 0 };
+        await File.WriteAllBytesAsync(Path.Combine(Archive, damaged.ToString()), new byte[100]);
+        Assert.Single(Verify().Findings);
+        Assert.Equal(revision, Verify().Stretches[^1].ToRevision);
+    }
+
+    [Fact]
     public void A_base_of_several_parts_is_read_back_as_it_was_written()
     {
         byte[] state = RandomNumberGenerator.GetBytes(17 << 20);

@@ -4,6 +4,7 @@ using Veche.Replica;
 using Veche.Replica.Autopilot;
 using Veche.Replica.Forks;
 using Veche.Replica.Peers;
+using Veche.Replica.Recovery;
 
 namespace Veche.Hosting;
 
@@ -17,6 +18,9 @@ public sealed partial class ReplicaHost
     private Refusals? _refusals;
 
     internal IPeerRoster Roster => _opened.Roster;
+
+    /// <inheritdoc cref="ForcedCluster.LastTerm"/>
+    internal long ForcedTerm => ForcedCluster.LastTerm(_storage.Disk);
 
     internal bool KeepsToPlainRaft => _replica.Core.KeepsToPlainRaft;
 

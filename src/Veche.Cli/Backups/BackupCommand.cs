@@ -8,7 +8,35 @@ namespace Veche.Cli.Backups;
 /// <summary><c>veche backup</c>: what is in an archive, and whether it is worth anything.</summary>
 internal static class BackupCommand
 {
-    public static Command Create() => new("backup", "Verify archives (veche serve --veche-archive); `veche restore --from` restores them.") { CreateVerify() };
+    public static Command Create() =>
+        new("backup", "Verify archives (veche serve --veche-archive); `veche restore --from` restores them.") { CreateVerify(), CreateSetOwner() };
+
+    private static Command CreateSetOwner()
+    {
+        var location = new Argument<string>("archive") { Description = "What --veche-archive names." };
+        var writer = new Argument<string>("writer") { Description = "The id in the refused member's log." };
+        Option<string?> cluster = ArchiveOptions.ClusterId();
+        var command = new Command("set-owner", "Give an archive to a cluster that it has refused. Standbys and default restores then take that one's data.")
+        {
+            location, writer, cluster,
+        };
+        command.SetAction(async (parsed, cancellationToken) =>
+        {
+            try
+            {
+                using ArchiveReader archive = ArchiveReader.Open(parsed.GetRequiredValue(location), parsed.GetValue(cluster));
+                string result = await archive.SetOwnerAsync(parsed.GetRequiredValue(writer), cancellationToken).ConfigureAwait(false);
+                await parsed.InvocationConfiguration.Output.WriteLineAsync(result).ConfigureAwait(false);
+                return ExitCode.Done;
+            }
+            catch (Exception exception) when (exception is IOException or InvalidDataException)
+            {
+                await parsed.InvocationConfiguration.Error.WriteLineAsync($"veche: {exception.Message}").ConfigureAwait(false);
+                return ExitCode.Refused;
+            }
+        });
+        return command;
+    }
 
     private static Command CreateVerify()
     {
@@ -67,6 +95,11 @@ internal static class BackupCommand
         foreach (string gap in verified.Gaps)
         {
             output.WriteLine($"GAP: no state can be restored {gap}");
+        }
+
+        foreach (string rival in archive.DescribeRivals())
+        {
+            output.WriteLine($"NOTE: {rival}");
         }
 
         foreach ((VerifiedStretch before, VerifiedStretch after) in verified.Stretches.Zip(verified.Stretches.Skip(1)))

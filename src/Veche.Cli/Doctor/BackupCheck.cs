@@ -71,7 +71,9 @@ internal static class BackupCheck
             return new Finding(Subject, Verdict.Wrong, $"nothing has been archived since {Time(archivedAt)}", SeeLog);
         }
 
-        return Timelines(patient, archivedAt, now);
+        return patient.Max("veche_archive_refused_claims") > 0
+            ? new Finding(Subject, Verdict.Look, "a second cluster was kept out of the archive", "`veche backup verify ARCHIVE` names it")
+            : Timelines(patient, archivedAt, now);
     }
 
     private static Finding Timelines(Patient patient, double archivedAt, double now)

@@ -33,6 +33,11 @@ internal sealed class Lineage
 
     public static Lineage Empty { get; } = new([]);
 
+    /// <summary>A server's restored state stands for this entry. No leader writes in term 1.</summary>
+    public static LogPosition Restored => new(1, 1);
+
+    public bool BeginsWithRestore => Has(Restored);
+
     public long LastTerm => _terms is [.., var last] ? last.Term : 0;
 
     public IEnumerable<long> FirstIndexes => _terms.Select(static start => start.Index);

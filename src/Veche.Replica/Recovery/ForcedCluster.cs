@@ -62,6 +62,9 @@ internal static class ForcedCluster
     /// <param name="self">The member.</param>
     public static bool IsUsedUp(IDisk disk, RaftStart? start, MemberId self) => UnclearedTerm(disk, start, self) is not null;
 
+    /// <summary>The term of the last forced entry; 0 for none.</summary>
+    public static long LastTerm(IDisk disk) => Math.Max(MarkedTerm(disk, ForcedPrefix), MarkedTerm(disk, ClearedPrefix));
+
     private static long? UnclearedTerm(IDisk disk, RaftStart? start, MemberId self)
     {
         long forced = Math.Max(MarkedTerm(disk, ForcedPrefix), start is null ? 0 : TermOfForcedEntry(start, self));

@@ -30,6 +30,12 @@ internal sealed partial class ArchiveLog(ILogger logger)
             + "--to-revision there. The retention ignores the jump")]
     public partial void ClockJumped(long seconds, long revision);
 
+    [LoggerMessage(EventId = 644, Level = LogLevel.Information, Message = "claimed the archive, which was last written by {Owner}")]
+    public partial void Claimed(string owner);
+
+    [LoggerMessage(EventId = 645, Level = LogLevel.Warning, Message = "{Finding}")]
+    public partial void SecondWriter(string finding);
+
     [LoggerMessage(
         EventId = 720,
         Level = LogLevel.Warning,

@@ -19,6 +19,8 @@ public sealed class ArchiveReader : IDisposable
 {
     private readonly IArchiveStorage _storage;
     private readonly IReadOnlyList<ArchiveKey> _keys;
+    private readonly ArchiveClaims _claims;
+    private readonly IReadOnlyList<string> _names;
 
     private ArchiveReader(IArchiveStorage storage, IReadOnlyList<ArchiveKey> keys, string location, ulong clusterId, IReadOnlyList<string> names)
     {
@@ -27,6 +29,8 @@ public sealed class ArchiveReader : IDisposable
         Location = location;
         ClusterId = clusterId;
         Catalog = ArchiveCatalog.Of(names.Select(ArchiveName.Parse).OfType<ArchiveName>());
+        _claims = new ArchiveClaims(storage, clusterId);
+        _names = names;
         NotShared = [.. ArchiveSharing.Elsewhere(names, Catalog).Select(timeline =>
             $"the members did not share this archive: timeline {timeline} was written to another place. Copy it here from the other members, "
             + $"or delete {ArchiveSharing.MarkerOf(ArchiveName.ClusterPrefix(clusterId), timeline)} to do without it")];
@@ -80,6 +84,27 @@ public sealed class ArchiveReader : IDisposable
                 Warnings = [.. RestoreMessages.Warnings(this, target, point, search.Unreadable.Values)],
             }
             : throw new InvalidDataException(RestoreMessages.Refusal(this, target, result));
+    }
+
+    /// <summary>A message for each second cluster that was kept out. Claims that cannot be read must not stop a restore.</summary>
+    internal IReadOnlyList<string> DescribeRivals()
+    {
+        try
+        {
+            _claims.LoadAsync(_names, CancellationToken.None).GetAwaiter().GetResult();
+            return [.. _claims.DescribeRivals()];
+        }
+        catch (IOException exception)
+        {
+            return [$"it is unknown whether a second cluster has claimed the archive: {exception.Message}"];
+        }
+    }
+
+    /// <inheritdoc cref="ArchiveClaims.GrantAsync"/>
+    internal async Task<string> SetOwnerAsync(string writer, CancellationToken cancellationToken)
+    {
+        await _claims.LoadAsync(_names, cancellationToken).ConfigureAwait(false);
+        return await _claims.GrantAsync(writer, Catalog, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>A restored cluster may have another id, and archive beside the one that it came from.</summary>

@@ -40,6 +40,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     private readonly ServerLog _log;
     private readonly ArchiveLog _archiveLog;
     private readonly ArchiveSharing _sharing;
+    private readonly ArchiveClaims _claims;
     private readonly ArchiveClock _clock = new(TimeProvider.System);
     private readonly BoundedStorage _storage;
     private readonly ArchiveKey? _key;
@@ -53,6 +54,9 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     private readonly long _minFreeBytes;
     private ReplicaHost? _host;
     private OtherReports? _others;
+    private ArchiveAdmission? _admission;
+    private long _provenMs;
+    private bool _isRemovalDue;
     private Task _running = Task.CompletedTask;
     private Task _marking = Task.CompletedTask;
     private long _listedAt;
@@ -80,6 +84,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         _minFreeBytes = member.Options.Memory ? 0 : FreeFactor * VolumeLimits.Of(member.Options.DataDirectory).MinFreeBytes;
         _prefix = ArchiveName.ClusterPrefix(member.Identity.ClusterId);
         _sharing = new ArchiveSharing(_storage, member.Options.Archive!, _prefix, _archiveLog);
+        _claims = new ArchiveClaims(_storage, member.Identity.ClusterId);
         member.LogReaders.Add(this);
     }
 
@@ -106,6 +111,9 @@ internal sealed class ArchiveWriter : IAsyncDisposable
 
     /// <summary>Timelines that other members see and this member's storage lacks. Above 0, the members do not share one archive.</summary>
     public int MissingTimelines => _sharing.MissingTimelines;
+
+    /// <inheritdoc cref="ArchiveAdmission.Rivals"/>
+    public int Rivals => _admission?.Rivals ?? 0;
 
     public bool IsStopping => _stop.IsCancellationRequested;
 
@@ -135,6 +143,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     {
         _host = host;
         _others = others;
+        _admission = new ArchiveAdmission(_member, host, _claims, _writer, _archiveLog);
         _marking = Task.Run(MarkAsync);
         _running = Task.Run(RunAsync);
     }
@@ -169,9 +178,10 @@ internal sealed class ArchiveWriter : IAsyncDisposable
             {
                 // Only an entry carries the new time into the archive.
                 _archiveLog.ClockJumped(stepMs / 1000, _member.Store.CurrentRevision);
-                _ = CommitEmptyEntryAsync();
+                _ = _admission!.CommitEmptyEntryAsync();
             }
 
+            _admission!.NoteLeader();
             _times.Note(_host!.Status.AppliedIndex, WallMs);
             if (Interlocked.Read(ref _roundStartedAt) is > 0 and long startedAt && Stopwatch.GetElapsedTime(startedAt) > SlowRound)
             {
@@ -179,21 +189,6 @@ internal sealed class ArchiveWriter : IAsyncDisposable
             }
         }
         while (await TicksAsync(timer).ConfigureAwait(false));
-    }
-
-    /// <returns>False when it may not be committed.</returns>
-    private async Task<bool> CommitEmptyEntryAsync()
-    {
-        using var limit = new CancellationTokenSource(SlowRound);
-        try
-        {
-            await _host!.ProposeAsync(new CommandBuffer(0), limit.Token).ConfigureAwait(false);
-            return true;
-        }
-        catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException or OperationCanceledException)
-        {
-            return false;
-        }
     }
 
     private async Task RunAsync()
@@ -228,7 +223,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
             LogView log = Look(stops);
             await ListAsync(log, cancellationToken).ConfigureAwait(false);
             bool isBehind = log.AppliedIndex > (_plan.Catalog.Latest?.End?.Last.Index ?? 0);
-            while (await DoAsync(_plan.Next(log), log, cancellationToken).ConfigureAwait(false))
+            while (_admission!.Term > 0 && await DoAsync(_plan.Next(log), log, cancellationToken).ConfigureAwait(false))
             {
                 log = Look(stops);
             }
@@ -289,24 +284,32 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     {
         ArchiveName? end = _plan.Catalog.Latest?.End;
         bool all = end is null || (log.Leads && !_led) || Stopwatch.GetElapsedTime(_listedAt) > BetweenListings;
-        if (!all && end!.Last.Index >= log.AppliedIndex)
+
+        // A leader lists even when it has nothing to write, because it answers claims.
+        if (!all && !log.Leads && end!.Last.Index >= log.AppliedIndex && _admission!.Term > 0)
         {
             return;
         }
 
         IReadOnlyList<string> names = await _storage.ListAsync(_prefix, all ? null : end!.ToString(), cancellationToken).ConfigureAwait(false);
         List<ArchiveName> found = [.. names.Select(ArchiveName.Parse).OfType<ArchiveName>()];
-        if (!all)
+        if (all)
+        {
+            _plan.Reload(found);
+            _listedAt = Stopwatch.GetTimestamp();
+            _led = log.Leads;
+        }
+        else
         {
             _plan.Catalog.Add(found);
-            return;
         }
 
-        _plan.Reload(found);
-        _listedAt = Stopwatch.GetTimestamp();
-        _led = log.Leads;
-        if (log.Leads)
+        _provenMs = _clock.ProvenMs(_plan.Catalog);
+        _isRemovalDue |= all;
+        await _admission!.CheckAsync(log, names, _plan.Catalog.Latest?.End, cancellationToken).ConfigureAwait(false);
+        if (_isRemovalDue && log.Leads && _admission.Term > 0)
         {
+            _isRemovalDue = false;
             await RemoveAsync(names, cancellationToken).ConfigureAwait(false);
         }
     }
@@ -406,7 +409,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     private async Task<bool> AppendAsync(ArchiveStep.Append append, CancellationToken cancellationToken)
     {
         List<Entry> entries = [];
-        if (_host!.ReadLog(append.First, SegmentBytes, entries) == 0)
+        if (_host!.ReadLog(append.First, SegmentBytes, entries) == 0 || entries[^1].Term > _admission!.Term)
         {
             return false;
         }
@@ -431,7 +434,8 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         // Half of a standby's copy is no state to restore. The second look shows that the first was of the captured state.
         StandbyState standby = _member.Store.Standby;
         using IStateImage image = _member.Store.Capture(out long revision);
-        if (image.Applied.Index == 0 || standby.Role == ClusterRole.Copying || standby.Generation != _member.Store.Standby.Generation)
+        if (image.Applied.Index == 0 || image.Applied.Term > _admission!.Term
+            || standby.Role == ClusterRole.Copying || standby.Generation != _member.Store.Standby.Generation)
         {
             return false;
         }
@@ -469,7 +473,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     /// <param name="cancellationToken">Gives up.</param>
     private async Task RemoveAsync(IReadOnlyList<string> listing, CancellationToken cancellationToken)
     {
-        IReadOnlyList<ArchiveName> outdated = ArchiveRetention.Outdated(_plan.Catalog, _clock.ProvenMs(_plan.Catalog), _policy);
+        IReadOnlyList<ArchiveName> outdated = ArchiveRetention.Outdated(_plan.Catalog, _provenMs, _policy);
         int removed = 0;
         try
         {
@@ -479,11 +483,12 @@ internal sealed class ArchiveWriter : IAsyncDisposable
                 await _storage.DeleteAsync(outdated[removed].ToString(), cancellationToken).ConfigureAwait(false);
             }
 
+            await _claims.RemoveObsoleteAsync(cancellationToken).ConfigureAwait(false);
             _isRemovalRefused = false;
         }
         catch (IOException exception)
         {
-            if (!_isRemovalRefused)
+            if (!_isRemovalRefused && removed < outdated.Count)
             {
                 _isRemovalRefused = true;
                 _archiveLog.CannotRemove(outdated.Count - removed, exception.Message);

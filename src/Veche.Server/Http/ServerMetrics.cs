@@ -128,6 +128,9 @@ internal sealed class ServerMetrics
         Gauge? archiveTimelines = hasArchive
             ? make.CreateGauge("veche_archive_timelines", "Timelines that this member sees in the archive. There is a gap before each but the first.")
             : null;
+        Gauge? archiveRivals = hasArchive
+            ? make.CreateGauge("veche_archive_refused_claims", "Claims in the archive by other clusters with this cluster's id, such as clones.")
+            : null;
         Gauge? archiveFailing = hasArchive
             ? make.CreateGauge("veche_archive_failing", "Whether this member failed to use the archive, and nothing was written since. 1 is yes, 0 is no.")
             : null;
@@ -190,6 +193,7 @@ internal sealed class ServerMetrics
             archiveTimeline?.Set((archive!.Timeline?.BeganMs ?? 0) / 1000.0);
             archiveTimelines?.Set(archive!.Timelines);
             archiveFailing?.Set(archive!.Trouble is null ? 0 : 1);
+            archiveRivals?.Set(archive!.Rivals);
             archiveMissing?.Set(archive!.MissingTimelines);
             quarantined.Set(member.Guard.Reason is null ? 0 : 1);
             stateChecks.IncTo(member.Guard.Checks);

@@ -18,6 +18,7 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
     private const int HasMore = 640;
     private const int NotShared = 641;
     private const int Shared = 642;
+    private const int SecondWriter = 645;
     private const int CannotRemove = 720;
 
     private readonly ConcurrentDictionary<string, EventLog> _logs = [];
@@ -177,6 +178,7 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
         await StartAsync("m0", places, options => options with
         {
             DataDirectory = data + "-lagging",
+            ForceNewCluster = true,
 
             // It fails and does not wait: a round that waited would go on with its view of the log from before the writes.
             OpenArchive = path => new InterceptedStorage(
@@ -195,6 +197,35 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
         Assert.Equal(4, Restore(archive, new ArchiveTarget(null, null) { Timeline = old }).Keys);
         Assert.Equal(3, Restore(archive, new ArchiveTarget(lost - 1, null)).Keys);
         Assert.Contains("--timeline", Assert.Single(Restore(archive, default).Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_clone_stays_out_of_the_archive_until_an_operator_gives_it_to_it()
+    {
+        await StartAsync("m0", Places(1));
+        await PutAsync("m0", "a");
+        await ArchivedAsync("m0");
+        await StopAsync("m0");
+        Copy(Path.Combine(DataDirectory, "m0"), Path.Combine(DataDirectory, "m1"));
+        await StartAsync("m0", Places(1));
+        await PutAsync("m0", "a");
+        await ArchivedAsync("m0");
+        await StartAsync("m1", Places(2)[1..], options => options with { ArchiveRetention = TimeSpan.FromMilliseconds(1) });
+        await PutAsync("m1", "clone1", "clone2");
+        string refusal = await LogOf("m1").Said(CannotBeWritten);
+        Assert.Contains("the cluster of m0", refusal, StringComparison.Ordinal);
+        Assert.Contains("a second cluster, the cluster of m1", await LogOf("m0").Said(SecondWriter), StringComparison.Ordinal);
+        await StopAsync("m0");
+
+        using ArchiveReader kept = ArchiveReader.Open(Archive, null);
+        Assert.Equal((1, 1), (kept.Catalog.Stretches.Count, Restore(kept, default).Keys));
+        Assert.Contains("a second cluster", Assert.Single(Restore(kept, default).Warnings), StringComparison.Ordinal);
+        await Assert.ThrowsAsync<InvalidDataException>(() => kept.SetOwnerAsync("1234", default));
+        await kept.SetOwnerAsync(refusal.Split(" --cluster-id")[0][^16..], default);
+        await ArchivedAsync("m1");
+        await StopAsync("m1");
+        using ArchiveReader given = ArchiveReader.Open(Archive, null);
+        Assert.Equal(3, Restore(given, default).Keys);
     }
 
     [Fact]

@@ -1,0 +1,78 @@
+using System.Globalization;
+using Veche.Log;
+
+namespace Veche.Replica.Forks;
+
+/// <summary>An object in an archive that says which history owns it, or which one has asked to.</summary>
+/// <param name="Writer">A random number of the process that made the claim.</param>
+/// <param name="Description">Of that process, for an operator.</param>
+/// <param name="Place">Equal only for processes that cannot run at the same time, because they lock one directory.</param>
+/// <param name="AnswerMs">As the owner, it answers a claim within this time.</param>
+/// <remarks>A CRC-32C of the rest, and then the fields as <see cref="Write"/> has them. Later releases may append fields.</remarks>
+internal sealed record ArchiveClaim(ulong Writer, string Description, string Place, long AnswerMs)
+{
+    /// <summary>What the writer had applied.</summary>
+    public History History { get; init; } = new(Lineage.Empty, 0);
+
+    public bool IsGranted { get; init; }
+
+    /// <summary>
+    /// The granted claim with the highest rank is the owner's. The epoch rises when another history takes over. A claim that is not granted has the rank of
+    /// the one that it would replace.
+    /// </summary>
+    public (long Epoch, long Index) Rank { get; init; }
+
+    /// <summary>The archive's last object when the claim was granted. It may be of an earlier owner.</summary>
+    public string EndAtGrant { get; init; } = string.Empty;
+
+    public string Name => string.Create(CultureInfo.InvariantCulture, $"{(IsGranted ? "owner" : "claim")}-{Rank.Epoch:x8}-{Rank.Index:x16}-{Writer:x16}");
+
+    /// <summary>Null when it is damaged.</summary>
+    public static ArchiveClaim? TryRead(byte[] bytes)
+    {
+        using var reader = new BinaryReader(new MemoryStream(bytes));
+        try
+        {
+            if (reader.ReadUInt32() != Checksum.Crc32C(bytes.AsSpan(sizeof(uint))))
+            {
+                return null;
+            }
+
+            return new ArchiveClaim(reader.ReadUInt64(), reader.ReadString(), reader.ReadString(), reader.ReadInt64())
+            {
+                History = new History(Lineage.TryRead(reader.ReadBytes(reader.ReadUInt16())) ?? Lineage.Empty, reader.ReadInt64()),
+                IsGranted = reader.ReadBoolean(),
+                Rank = (reader.ReadInt64(), reader.ReadInt64()),
+                EndAtGrant = reader.ReadString(),
+            };
+        }
+        catch (Exception exception) when (exception is IOException or FormatException)
+        {
+            return null;
+        }
+    }
+
+    public ArchiveClaim Granted(long epoch, string end) => this with { IsGranted = true, Rank = (epoch, History.Index), EndAtGrant = end };
+
+    public byte[] Write()
+    {
+        using var bytes = new MemoryStream();
+        using var writer = new BinaryWriter(bytes);
+        byte[] lineage = History.Lineage.Write();
+        writer.Write(0u);
+        writer.Write(Writer);
+        writer.Write(Description);
+        writer.Write(Place);
+        writer.Write(AnswerMs);
+        writer.Write((ushort)lineage.Length);
+        writer.Write(lineage);
+        writer.Write(History.Index);
+        writer.Write(IsGranted);
+        writer.Write(Rank.Epoch);
+        writer.Write(Rank.Index);
+        writer.Write(EndAtGrant);
+        bytes.Position = 0;
+        writer.Write(Checksum.Crc32C(bytes.ToArray().AsSpan(sizeof(uint))));
+        return bytes.ToArray();
+    }
+}

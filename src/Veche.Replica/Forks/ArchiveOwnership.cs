@@ -1,0 +1,130 @@
+using Veche.Raft;
+
+namespace Veche.Replica.Forks;
+
+/// <summary>A member that wants to write to an archive.</summary>
+/// <param name="Applied">Its history, with a lineage that ends there.</param>
+/// <param name="Leads">It is the leader, and has applied an entry of its term.</param>
+/// <param name="FirstLedTerm">The first term in which this process knew a leader; null for none yet.</param>
+/// <param name="RefoundedTerm">The first term after the last restore or forced start; 0 for none.</param>
+/// <param name="NowMs">On a monotonic clock.</param>
+internal readonly record struct Claimant(History Applied, bool Leads, long? FirstLedTerm, long RefoundedTerm, long NowMs);
+
+/// <summary>What a member does about the ownership of its archive.</summary>
+internal abstract record OwnershipStep
+{
+    /// <summary>It may write the entries through its applied term, and apply the retention.</summary>
+    public sealed record Proceed : OwnershipStep;
+
+    public sealed record Wait : OwnershipStep;
+
+    public sealed record Refused(ArchiveClaim Owner, ArchiveClaim Own) : OwnershipStep;
+
+    /// <summary>Write this, and ask again.</summary>
+    public sealed record Write(ArchiveClaim Claim) : OwnershipStep;
+
+    /// <summary>Commit any entry, and ask again. Only a leader with a quorum can, and a clone of it then lacks that entry.</summary>
+    public sealed record Commit : OwnershipStep;
+}
+
+/// <summary>
+/// Keeps a second cluster out of an archive. A clone of a quiet cluster continues the archive as a restart would, so a cluster that has started anew first
+/// leaves a claim, and waits for a running owner to answer it. See docs/design/forks.md.
+/// </summary>
+/// <param name="self">This process, without a history.</param>
+internal sealed class ArchiveOwnership(ArchiveClaim self)
+{
+    private (string Name, long SinceMs) _pending;
+
+    public static ArchiveClaim? OwnerOf(IEnumerable<ArchiveClaim> claims) =>
+        claims.Where(static claim => claim.IsGranted).MaxBy(static claim => (claim.Rank, claim.Writer));
+
+    /// <summary>The claims of other histories than the owner's.</summary>
+    public static IEnumerable<ArchiveClaim> Rivals(IReadOnlyCollection<ArchiveClaim> claims) =>
+        OwnerOf(claims) is { } owner ? claims.Where(claim => !claim.IsGranted && claim.History.IsForkOf(owner.History)) : [];
+
+    /// <summary>Those that say nothing which the owner's does not. An earlier owner's last one stays, so that it cannot take the archive back.</summary>
+    public static IEnumerable<ArchiveClaim> Obsolete(IReadOnlyCollection<ArchiveClaim> claims) =>
+        OwnerOf(claims) is { } owner ? claims.Where(claim => claim.Name != owner.Name && owner.History.Contains(claim.History)) : [];
+
+    /// <param name="member">This one.</param>
+    /// <param name="claims">All in the archive, listed after <see cref="Claimant.NowMs"/>.</param>
+    /// <param name="end">The archive's last object and entry; an empty name for none.</param>
+    public OwnershipStep Next(Claimant member, IReadOnlyCollection<ArchiveClaim> claims, (string Name, LogPosition Last) end)
+    {
+        History own = member.Applied;
+        ArchiveClaim claim = self with { History = own };
+        bool hasBeenLed = own.LastTerm >= member.FirstLedTerm;
+        if (OwnerOf(claims) is not { } owner)
+        {
+            return hasBeenLed ? new OwnershipStep.Write(claim.Granted(epoch: 1, end.Name)) : new OwnershipStep.Wait();
+        }
+
+        claim = claim with { Rank = owner.Rank };
+        bool hasGrown = end.Name != owner.EndAtGrant && end.Last.Term == owner.History.LastTerm && end.Last.Index > owner.History.Index;
+        History archived = hasGrown ? owner.History with { Index = end.Last.Index } : owner.History;
+
+        // The owner's lineage may not reach back to a shorter log. But a leader of its own history lacks nothing, or has only just been deposed.
+        bool isShortLeader = member.Leads && own.Index < archived.Index && archived.Lineage.TermAt(own.Index) == 0;
+        if (own.IsForkOf(archived) || isShortLeader)
+        {
+            return hasBeenLed ? TakeOver(member, claims, owner, archived, claim, end.Name) : new OwnershipStep.Wait();
+        }
+
+        ArchiveClaim renewed = claim.Granted(owner.Rank.Epoch, end.Name);
+        if (own.LastTerm == archived.LastTerm)
+        {
+            return member.Leads ? Answer(claims, owner, renewed) : new OwnershipStep.Proceed();
+        }
+
+        if (own.Index <= archived.Index)
+        {
+            return new OwnershipStep.Wait();
+        }
+
+        // A process that has run since the owner's term is no clone.
+        return member.FirstLedTerm <= archived.LastTerm ? new OwnershipStep.Write(renewed) : Ask(claims, owner, claim, renewed, member.NowMs);
+    }
+
+    /// <summary>Any higher rank refuses the claims that wait, once its history is no part of theirs.</summary>
+    private static OwnershipStep Answer(IReadOnlyCollection<ArchiveClaim> claims, ArchiveClaim owner, ArchiveClaim renewed)
+    {
+        if (claims.FirstOrDefault(claim => !claim.IsGranted && claim.Rank == owner.Rank && !renewed.History.Contains(claim.History)) is not { } open)
+        {
+            return new OwnershipStep.Proceed();
+        }
+
+        return renewed.Rank.Index > owner.Rank.Index && !open.History.Contains(renewed.History) ? new OwnershipStep.Write(renewed) : new OwnershipStep.Commit();
+    }
+
+    /// <summary>A restore or a forced start is an operator's choice of history. It counts once, and not against an owner that has answered.</summary>
+    private OwnershipStep TakeOver(Claimant member, IReadOnlyCollection<ArchiveClaim> claims, ArchiveClaim owner, History archived, ArchiveClaim claim, string end)
+    {
+        History own = member.Applied;
+        List<ArchiveClaim> earlier = [.. claims.Where(one => !one.IsGranted && !archived.Contains(one.History)
+            && (one.Writer == self.Writer || own.Contains(one.History)))];
+        bool isUsedUp = claims.Any(one => one.IsGranted && own.Lineage.TermAt(own.SharedIndex(one.History)) >= member.RefoundedTerm);
+        if (!isUsedUp && earlier.TrueForAll(one => one.Rank == owner.Rank))
+        {
+            return Ask(claims, owner, claim, claim.Granted(owner.Rank.Epoch + 1, end), member.NowMs);
+        }
+
+        return earlier is [var first, ..] ? new OwnershipStep.Refused(owner, first) : new OwnershipStep.Write(claim);
+    }
+
+    private OwnershipStep Ask(IReadOnlyCollection<ArchiveClaim> claims, ArchiveClaim owner, ArchiveClaim claim, ArchiveClaim granted, long nowMs)
+    {
+        if (owner.Place == self.Place)
+        {
+            return new OwnershipStep.Write(granted);
+        }
+
+        if (!claims.Any(one => one.Name == claim.Name))
+        {
+            return new OwnershipStep.Write(claim);
+        }
+
+        _pending = _pending.Name == claim.Name ? _pending : (claim.Name, nowMs);
+        return nowMs - _pending.SinceMs >= owner.AnswerMs ? new OwnershipStep.Write(granted) : new OwnershipStep.Wait();
+    }
+}

@@ -67,7 +67,7 @@ internal sealed class OtherHistories
         return report.State.ClusterId != state.ClusterId
             || new History(view.Lineage, view.SettledIndex).IsForkOf(new History(report.Lineage, report.CommitIndex))
 
-            // A restore is older than every lineage, so a repeated one shows only by what the others have committed without its only voter.
+            // A repeated restore of one backup shows only by what the others have committed without its only voter.
             || (view.IsSuspended && view.IsOnlyVoter(state.Id) && report.CommitIndex > view.LastIndex);
     }
 }

@@ -100,9 +100,40 @@ public sealed class BackupFile
 
     /// <summary>The revision that a restore without a bump starts at. A compaction may have removed that revision's deletion.</summary>
     /// <exception cref="InvalidDataException">It is damaged.</exception>
-    internal long ReadRevision()
+    internal long ReadRevision() => Math.Max(Math.Max(KeyValueStore.FirstRevision, Summarize().Revision), ReadCompactRevision());
+
+    /// <summary>
+    /// Equal for restores that give clients one state, and never 0. It leaves out what differs between members' files of that state: the members, the log
+    /// index, how far a compaction has come, and the time left of leases.
+    /// </summary>
+    /// <exception cref="InvalidDataException">It is damaged.</exception>
+    internal ulong ReadIdentity(long bumpRevision)
     {
-        long revision = Math.Max(KeyValueStore.FirstRevision, Summarize().Revision);
+        long compacted = ReadCompactRevision();
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        hash.AppendData([.. BitConverter.GetBytes(compacted), .. BitConverter.GetBytes(bumpRevision)]);
+        void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+        {
+            hash.AppendData(key);
+            hash.AppendData(value);
+        }
+
+        Database.ForEach(EtcdBuckets.Keys, (key, value) =>
+        {
+            long revision = BackupImport.ReadRevision(key, out bool isDeletion).Main;
+            if (revision > compacted || (revision == compacted && !isDeletion))
+            {
+                Add(key, value);
+            }
+        });
+        Database.ForEach(EtcdBuckets.Leases, (id, _) => hash.AppendData(id));
+        Array.ForEach([EtcdBuckets.Auth, EtcdBuckets.AuthRoles, EtcdBuckets.AuthUsers], bucket => Database.ForEach(bucket, Add));
+        return BinaryPrimitives.ReadUInt64LittleEndian(hash.GetHashAndReset()) | 1;
+    }
+
+    private long ReadCompactRevision()
+    {
+        long revision = 0;
         Database.ForEach(EtcdBuckets.MetaBucket, (key, value) =>
         {
             if (key.SequenceEqual(EtcdBuckets.FinishedCompaction) || key.SequenceEqual(EtcdBuckets.ScheduledCompaction))

@@ -1,5 +1,6 @@
 using Veche.Log;
 using Veche.Raft;
+using Veche.Replica.Forks;
 using Veche.Replica.Recovery;
 using Veche.Replica.Storage;
 using Veche.Store.Backups;
@@ -13,7 +14,7 @@ internal sealed class StoreRestore(StoreVolume volume, StoredIdentity identity, 
     /// The restored state stands for the log's first entry. So a member that joins with an empty directory, or that somebody forgot to restore, lacks
     /// an entry that no log has, and is sent the whole state.
     /// </summary>
-    private static readonly LogPosition Restored = new(1, 1);
+    private static readonly LogPosition Restored = Lineage.Restored;
 
     /// <returns>The revision of the restored state.</returns>
     public long Fill(DataFiles data, BackupFile backup, long bumpRevision)
@@ -27,6 +28,7 @@ internal sealed class StoreRestore(StoreVolume volume, StoredIdentity identity, 
             InitialBase = new SnapshotPoint(Restored, Configuration.Of(identity.Members.Select(static member => new MemberId(member.Id)))),
         };
         data.Files.UseDisk(data.Log, disk => RestoredLog.Begin(disk, options, Restored.Term));
+        data.Files.UseDisk(data.Log, disk => LineageFile.Write(disk, Lineage.Empty.Append(Restored, backup.ReadIdentity(bumpRevision))));
         identity.Write(data);
         return revision;
     }

@@ -65,6 +65,7 @@ public sealed partial class KeyValueStore : IReportsWaits
         MvccWriter writer = _writer ??= new MvccWriter(_engine, _leases, _recent, _caches);
         BeginBatch(writer);
         long answerBytes = MaxBatchAnswerBytes;
+        long term = Applied.Term;
         for (int i = 0; i < batch.Count; i++)
         {
             if (writer.IsFull)
@@ -74,6 +75,12 @@ public sealed partial class KeyValueStore : IReportsWaits
             }
 
             Committed entry = batch.Entries[i];
+            if (entry.Position.Term != term)
+            {
+                term = entry.Position.Term;
+                TermRevisions.Note(entry.Position.Index, writer.Revision);
+            }
+
             if (entry.Kind == EntryKind.Command)
             {
                 writer.Budget.Reset(entry.WantsResult ? answerBytes : 0);

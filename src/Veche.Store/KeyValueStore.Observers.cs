@@ -40,6 +40,8 @@ public sealed partial class KeyValueStore
     /// </summary>
     public Action<long, long, StoreError?>? EntryApplied { get; set; }
 
+    internal TermRevisions TermRevisions { get; } = new();
+
     /// <summary>Measures how long commands take to be applied. Set before the store is used. Default: nothing is measured.</summary>
     public IApplyTimer? ApplyTimer { get; set; }
 

@@ -16,7 +16,7 @@ internal sealed record KeyHistory(long Revision, Func<RangeRequest, Task<RangeRe
 /// <summary>Finds the writes of a copy that a cluster lacks, by content: cluster ids, terms and revisions may all be equal after a fork.</summary>
 /// <param name="copy">The side that was given up.</param>
 /// <param name="cluster">The side that serves.</param>
-/// <param name="forkRevision">The last revision that both have, if the operator knows it. It counts only where the history is compacted.</param>
+/// <param name="forkRevision">The last revision that both have, if it is known. It counts only where the history is compacted.</param>
 internal sealed class CopyComparison(KeyHistory copy, KeyHistory cluster, long? forkRevision)
 {
     private const int PageKeys = 50;

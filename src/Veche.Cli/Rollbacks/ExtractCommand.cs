@@ -2,7 +2,9 @@ using System.CommandLine;
 using System.Text;
 using Google.Protobuf;
 using Veche.Api;
+using Veche.Api.Members;
 using Veche.Cli.Client;
+using Veche.Server.Membership;
 using Veche.Server.Semantics;
 using Veche.Server.Snapshots;
 using Veche.Store;
@@ -20,7 +22,7 @@ internal static class ExtractCommand
 
     private static readonly Option<long?> Fork = new("--fork-revision")
     {
-        Description = "The last revision that both sides have, such as that of a restored snapshot. It decides where the history is compacted.",
+        Description = "The last revision that both sides have, such as that of a restored snapshot. Default: what their logs show, if they do.",
     };
 
     public static Command Create() =>
@@ -63,6 +65,12 @@ internal static class ExtractCommand
 
     private static async Task<string> CompareAsync(ClientContext context, KeyValueStore store, Stream file, CancellationToken cancellationToken)
     {
+        long? found = await FindForkAsync(context, store, cancellationToken).ConfigureAwait(false);
+        if (found is not null && (context.Parsed.GetValue(Fork) ?? found) != found)
+        {
+            throw new CommandFailedException(ExitCode.Usage, $"the last revision that both sides have is {found}. Leave out --fork-revision");
+        }
+
         Task<RangeResponse?> ReadClusterAsync(RangeRequest request) => ReadAsync(context.Connection, request, cancellationToken);
         RangeResponse? now = await ReadClusterAsync(new RangeRequest { Key = ByteString.CopyFrom(0) }).ConfigureAwait(false);
         var cluster = new KeyHistory(now!.Header.Revision, ReadClusterAsync);
@@ -74,7 +82,7 @@ internal static class ExtractCommand
         }
 
         long keys = 0, lost = 0, unknown = 0;
-        await new CopyComparison(copy, cluster, context.Parsed.GetValue(Fork)).RunAsync(write =>
+        await new CopyComparison(copy, cluster, found ?? context.Parsed.GetValue(Fork)).RunAsync(write =>
         {
             if (write is not null)
             {
@@ -89,7 +97,24 @@ internal static class ExtractCommand
             }
         }).ConfigureAwait(false);
         string doubt = unknown > 0 ? $", and may lack that of {unknown} more, whose history is compacted (see --fork-revision)" : string.Empty;
-        return $"the cluster lacks the last write of {lost} of {keys} keys{doubt}";
+        return $"the cluster lacks the last write of {lost} of {keys} keys{doubt}{(found is null ? string.Empty : $". Both have the revisions through {found}")}";
+    }
+
+    private static async Task<long?> FindForkAsync(ClientContext context, KeyValueStore store, CancellationToken cancellationToken)
+    {
+        try
+        {
+            DescribeReply member = await context.Connection.ReadAsync(
+                static (member, options) => new Api.Members.Members.MembersClient(member).DescribeAsync(new DescribeRequest(), options),
+                Need.Root,
+                cancellationToken).ConfigureAwait(false);
+            return MemberHistory.ForkRevision(store, context.Parsed.GetRequiredValue(Copy), context.Parsed.GetValue(Log), member);
+        }
+        catch (CommandFailedException)
+        {
+            // etcd has no such call. Any other cause also stops the comparison.
+            return null;
+        }
     }
 
     private static async Task<RangeResponse?> ReadAsync(Connection connection, RangeRequest request, CancellationToken cancellationToken)

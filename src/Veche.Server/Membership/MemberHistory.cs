@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Veche.Api.Members;
 using Veche.Replica.Autopilot;
 using Veche.Replica.Forks;
+using Veche.Store;
 
 namespace Veche.Server.Membership;
 
@@ -17,6 +18,7 @@ internal static class MemberHistory
 
         Replica.Autopilot.MemberView view = host.View(Expulsion.None);
         reply.Lineage = ByteString.CopyFrom(view.Lineage.Write());
+        reply.TermRevisions = ByteString.CopyFrom(member.IsWitness ? [] : member.Store.TermRevisions.Write());
         reply.CommitIndex = view.CommitIndex;
         reply.History = view.Summary;
         if (view.HasMetFork && member.Options.AutopilotRunner is null && reply.Condition.Length == 0)
@@ -27,5 +29,25 @@ internal static class MemberHistory
 
     public static bool AreForked(DescribeReply one, DescribeReply other) => Of(one).IsForkOf(Of(other));
 
-    public static History Of(DescribeReply member) => new(Lineage.TryRead(member.Lineage.Span) ?? Lineage.Empty, member.CommitIndex);
+    /// <summary>The last revision that a copy shares with a running member; null when that is not known.</summary>
+    /// <param name="copy">As <see cref="Snapshots.StoppedStore"/> has opened it.</param>
+    /// <param name="directory">Of the copy.</param>
+    /// <param name="walDirectory">Where its log is, if not there.</param>
+    /// <param name="member">Of the cluster.</param>
+    public static long? ForkRevision(KeyValueStore copy, string directory, string? walDirectory, DescribeReply member)
+    {
+        string log = walDirectory ?? Start.DataDirectory.LogIn(directory);
+        Lineage saved = Directory.Exists(log) ? LineageFile.Read(new Snapshots.UnchangedDisk(log)) : Lineage.Empty;
+        var own = new History(saved.EndingAt(copy.Applied), copy.AppliedIndex);
+        if (Of(member).Contains(own))
+        {
+            return copy.CurrentRevision;
+        }
+
+        // A restored cluster shares no entry with the one before it, but has its backup's revisions.
+        long? fork = own.SharedIndex(Of(member)) > 0 ? own.ForkIndex(Of(member)) : null;
+        return copy.TermRevisions.Read(TermRevisionsFile.Read(directory)).Before(fork) ?? new TermRevisions().Read(member.TermRevisions.Span).Before(fork);
+    }
+
+    private static History Of(DescribeReply member) => new(Lineage.TryRead(member.Lineage.Span) ?? Lineage.Empty, member.CommitIndex);
 }

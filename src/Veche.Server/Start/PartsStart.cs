@@ -180,6 +180,10 @@ internal sealed class PartsStart
         _store.Advanced += _accounts.NoteRevision;
         _store.MembersChanged = _follower.Look;
         _store.StandbyChanged = _member.Standby.Look;
+        if (!_member.Options.Memory && !_member.IsWitness)
+        {
+            TermRevisionsFile.Keep(_store.TermRevisions, _member.Options.DataDirectory);
+        }
     }
 
     private ReplicaHost StartHost(OtherReports reports)

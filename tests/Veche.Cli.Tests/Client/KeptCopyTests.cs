@@ -13,11 +13,13 @@ public sealed class KeptCopyTests : IDisposable
     public void Dispose() => Directory.Delete(_home, recursive: true);
 
     [Theory]
-    [InlineData(1, false, false)]
-    [InlineData(2, true, true)]
-    [InlineData(3, true, false)]
-    public async Task The_writes_of_a_copy_are_applied_again_and_those_of_the_cluster_stay(int seed, bool compacts, bool knowsFork)
+    [InlineData(1, false, "nobody")]
+    [InlineData(2, true, "operator")]
+    [InlineData(3, true, "nobody")]
+    [InlineData(4, true, "logs")]
+    public async Task The_writes_of_a_copy_are_applied_again_and_those_of_the_cluster_stay(int seed, bool compacts, string whoKnowsFork)
     {
+        bool knowsFork = whoKnowsFork != "nobody";
         var random = new Random(seed);
         VecheServer first = await StartAsync("kept");
         await WriteAsync(first, random, compacts: false);
@@ -44,10 +46,15 @@ public sealed class KeptCopyTests : IDisposable
         // As after a crash, its writes are only in its log.
         Directory.Delete(Path.Combine(_home, "kept/store"), recursive: true);
         Copy("old-store", "kept/store");
+        if (whoKnowsFork != "logs")
+        {
+            File.Delete(Path.Combine(_home, "kept/log/lineage"));
+        }
+
         HashSet<string> changed = await WriteAsync(live, random, compacts);
         Dictionary<string, string> before = StateOf(live);
         Assert.Equal(2, (await Run.CommandAsync([.. extract, "--fork-revision=9999"])).Code);
-        Ended extracted = await Run.CommandAsync(knowsFork ? [.. extract, $"--fork-revision={fork}"] : extract);
+        Ended extracted = await Run.CommandAsync(whoKnowsFork == "operator" ? [.. extract, $"--fork-revision={fork}"] : extract);
         Assert.True(extracted.Code == 0, extracted.Error);
         Assert.Contains("exists", (await Run.CommandAsync(extract)).Error, StringComparison.Ordinal);
         await Run.CommandAsync("rollback", "reapply", file, extract[^1]);
@@ -59,6 +66,9 @@ public sealed class KeptCopyTests : IDisposable
         string[] lacking = [.. kept.Keys.Union(after.Keys).Except(changed).Where(key => kept.GetValueOrDefault(key) != after.GetValueOrDefault(key))];
         Assert.Empty(compacts && !knowsFork ? lacking.Except(records.Select(static record => record.Key)) : lacking);
         Assert.Equal(["kept", "live", "lost.jsonl", "old-store"], Directory.GetFileSystemEntries(_home).Select(Path.GetFileName).Order());
+
+        await Run.CommandAsync("rollback", "reapply", file, "--force", extract[^1]);
+        Assert.Empty(after.Keys.Except(StateOf(live).Keys));
     }
 
     private static Api.Members.DescribeReply HistoryOf(VecheServer server)

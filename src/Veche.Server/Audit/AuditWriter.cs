@@ -62,6 +62,20 @@ internal sealed class AuditWriter : IAsyncDisposable
             return null;
         }
 
+        // Autopilot gives a process a new id without an operator, who would otherwise empty the directory.
+        string ofThisId = Path.Combine(directory, member.Identity.Self.ToString());
+        try
+        {
+            return In(Directory.Exists(ofThisId) ? ofThisId : directory, member, log);
+        }
+        catch (ServerStartException exception) when (exception.InnerException is TrailOfAnotherException && member.Options.Autopilot is not null)
+        {
+            return In(ofThisId, member, log);
+        }
+    }
+
+    private static AuditWriter In(string directory, MemberContext member, ServerLog log)
+    {
         IDisk disk;
         try
         {

@@ -29,15 +29,18 @@ internal sealed class EtcdLeftovers(ServerOptions options, string etcd, string d
             return;
         }
 
-        string aside = Path.Combine(_directory, "before-restore");
+        string aside = Unused(Path.Combine(_directory, "before-restore"));
         string[] own = [.. DataDirectory.MemberNames.Select(name => Path.Combine(_directory, name)).Where(Path.Exists).Select(static path => $"'{path}'")];
         string log = DataDirectory.LogOf(options);
         string logElsewhere = log == DataDirectory.LogIn(_directory) ? string.Empty : $" '{log}'/wal-*";
         throw new ServerStartException(
             $"{_directory} holds two states: Veche's own ({Describe(OwnState)}), and one of etcd in {etcd} that it has not taken over "
-            + $"({Describe(EtcdState)}). Nothing was changed. To keep Veche's: mv '{etcd}' '{etcd}-unused'. To start from etcd's instead, as after a "
+            + $"({Describe(EtcdState)}). Nothing was changed. To keep Veche's: mv '{etcd}' '{Unused(etcd + "-unused")}'. To start from etcd's instead, as after a "
             + $"restore, at every member: mkdir -m 700 '{aside}' && mv {string.Join(' ', own)}{logElsewhere} '{aside}'");
     }
+
+    /// <summary>The advice may have been followed before.</summary>
+    private static string Unused(string path) => Enumerable.InfiniteSequence(2, 1).Select(number => $"{path}-{number}").Prepend(path).First(static one => !Path.Exists(one));
 
     private static string Describe(Func<string> state)
     {

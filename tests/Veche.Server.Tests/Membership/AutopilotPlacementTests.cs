@@ -44,7 +44,8 @@ public sealed class AutopilotPlacementTests
     [Trait("Category", "Slow")]
     public async Task A_member_that_has_lost_one_of_two_volumes_is_replaced(string lost)
     {
-        static ServerOptions Split(ServerOptions options) => Piloted(options, 3) with { WalDirectory = options.DataDirectory + "-wal" };
+        static ServerOptions Split(ServerOptions options) =>
+            Piloted(options, 3) with { WalDirectory = options.DataDirectory + "-wal", AuditDirectory = options.DataDirectory + "-audit" };
         await using TestCluster cluster = Clusters.Create(new TestClusterOptions { Members = 3, OnDisk = true });
         await Task.WhenAll(cluster.Members.Select(static member => member.StartAsync(Split)));
         TestMember victim = cluster.Members[2];
@@ -55,6 +56,7 @@ public sealed class AutopilotPlacementTests
 
         await victim.StartAsync(Split);
         await UntilAsync(() => victim.Status!.Configuration is { AllMembers.Count: 3 } members && members.IsVoter(victim.Id) && !members.Contains(old));
+        Assert.True(Directory.Exists(Path.Combine(victim.Options.AuditDirectory!, victim.Id.ToString())));
     }
 
     private static ServerOptions Piloted(ServerOptions options, int size) => options with

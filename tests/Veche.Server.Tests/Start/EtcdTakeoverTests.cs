@@ -102,6 +102,7 @@ public sealed class EtcdTakeoverTests : IDisposable
         Veche.Log.DurablePath.Delete(PathOf(replaced));
         Directory.Move(PathOf($"restored/{replaced}"), PathOf(replaced));
         File.SetLastWriteTimeUtc(PathOf("member/snap/db"), DateTime.UnixEpoch);
+        Directory.CreateDirectory(PathOf("before-restore/log"));
         string refusal = (await Assert.ThrowsAsync<ServerStartException>(StartAsync)).Message;
         Assert.Matches($"two states: .*revision {(first is null ? 2 : 10)} or later.*members default, revision 9, written 1970", refusal);
 

@@ -60,6 +60,9 @@ internal sealed class MemberContext(ServerOptions options, ClusterIdentity ident
 
     public WriteMemory WriteMemory { get; } = new(MemoryBudget.Of(options).WriteBytes, options);
 
+    /// <summary>For writes that may wait for a member outside the majority. One that is down must not hold up the other writes.</summary>
+    public WriteMemory WideWriteMemory { get; } = new(MemoryBudget.Of(options).WriteBytes / 2, options);
+
     public StateMemory StateMemory { get; } = new(MemoryBudget.Of(options), store);
 
     public Meters Meters { get; } = new();

@@ -14,12 +14,12 @@ internal static class MemoryMetrics
         Gauge waiting = metrics.CreateGauge("veche_memory_waiting", "Calls that wait for the member's memory, by use.", "use");
         Use("requests", budget.Clients.MemberBytes, () => clients.Bytes - clients.ResponseBytes);
         Use("responses", budget.Clients.ResponseBytes, () => clients.ResponseBytes);
-        Use("writes", budget.WriteBytes, () => member.WriteMemory.Bytes);
+        Use("writes", budget.WriteBytes * 3 / 2, () => member.WriteMemory.Bytes + member.WideWriteMemory.Bytes);
         Use("events", budget.EventBytes, () => member.Watches.Memory.Bytes);
         Use("watches", budget.WatchBytes, () => member.StateMemory.WatchBytes);
         Use("leases", budget.StateBytes, () => member.StateMemory.LeaseBytes);
         Follow(waiting.WithLabels("responses"), () => clients.Reservations.Waiters);
-        Follow(waiting.WithLabels("writes"), () => member.WriteMemory.Waiters);
+        Follow(waiting.WithLabels("writes"), () => member.WriteMemory.Waiters + member.WideWriteMemory.Waiters);
         Follow(
             metrics.CreateGauge("veche_heap_live_bytes", "Bytes that survived the last full garbage collection."),
             static () => GC.GetGCMemoryInfo(GCKind.FullBlocking).PromotedBytes);

@@ -56,6 +56,7 @@ internal sealed class Proposals
     {
         bool isCompleted = false;
         long heldBytes = 0;
+        Limits.WriteMemory memory = write?.Concern.Level is WriteLevel.Members or > WriteLevel.Majority ? _member.WideWriteMemory : _member.WriteMemory;
         try
         {
             if (call is not DetachedCallContext && IsTooFarBehindFor(command))
@@ -68,7 +69,7 @@ internal sealed class Proposals
                 _member.StateMemory.AdmitLease();
             }
 
-            await _member.WriteMemory.TakeAsync(ticket.Bytes, cancellationToken).ConfigureAwait(false);
+            await memory.TakeAsync(ticket.Bytes, cancellationToken).ConfigureAwait(false);
             heldBytes = ticket.Bytes;
             await _quota.CheckAsync(command, cancellationToken).ConfigureAwait(false);
 
@@ -120,7 +121,7 @@ internal sealed class Proposals
         }
         finally
         {
-            _member.WriteMemory.Release(heldBytes);
+            memory.Release(heldBytes);
             ticket.End(isCompleted);
         }
     }

@@ -101,6 +101,19 @@ public sealed class CrowdTests
     }
 
     [Fact]
+    public async Task Writes_that_wait_for_all_members_take_no_memory_from_the_others()
+    {
+        await using VecheServer server = await QuickServer.StartAsync(Smallest);
+        using var channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
+        await server.Member.WideWriteMemory.TakeAsync(server.Member.Budget.WriteBytes, CancellationToken.None);
+        Task<PutResponse> wide = new KV.KVClient(channel).PutAsync(LargePut, [new(MetadataNames.WriteConcern, "all")]).ResponseAsync;
+        await UntilAsync(() => wide.IsCompleted || server.Member.WideWriteMemory.Waiters == 1);
+        Assert.Equal(2, (await new KV.KVClient(channel).PutAsync(LargePut)).Header.Revision);
+        server.Member.WideWriteMemory.Release(server.Member.Budget.WriteBytes);
+        Assert.Equal(3, (await wide).Header.Revision);
+    }
+
+    [Fact]
     public async Task One_watch_too_many_is_refused_and_the_stream_goes_on()
     {
         await using VecheServer server = await QuickServer.StartAsync(Smallest);

@@ -159,6 +159,23 @@ tests:
           - exp_labels: {severity: warning, job: veche}
             exp_annotations: {summary: "veche: 2 voters answer and know a leader. One more that fails stops all writes.", runbook: "docs/runbooks.md#a-member-is-down"}
 
+  - name: four of five answer, and only one of them may lead
+    interval: 30s
+    input_series:
+      - {series: 'etcd_server_has_leader{job="veche", instance="a"}', values: '1x40'}
+      - {series: 'etcd_server_has_leader{job="veche", instance="b"}', values: '1x40'}
+      - {series: 'etcd_server_has_leader{job="veche", instance="c"}', values: '1x40'}
+      - {series: 'etcd_server_has_leader{job="veche", instance="d"}', values: '1x40'}
+      - {series: 'veche_cluster_voters{job="veche", instance="a"}', values: '5x40'}
+      - {series: 'veche_cluster_quorum{job="veche", instance="a"}', values: '3x40'}
+      - {series: 'veche_cluster_may_fail{job="veche", instance="a", leader="1"}', values: '0x40'}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: VecheNoFailureToSpare
+        exp_alerts:
+          - exp_labels: {severity: warning, job: veche}
+            exp_annotations: {summary: "veche: 4 voters answer and know a leader. One more that fails stops all writes.", runbook: "docs/runbooks.md#a-member-is-down"}
+
   - name: a learner does not stand in for a voter
     interval: 30s
     input_series:

@@ -12,11 +12,13 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: {{ $value }} of its members answer, and none of them knows a leader."
           runbook: docs/runbooks.md#no-majority
-      # The size of the cluster comes from its members, because a target can vanish. Members of earlier versions do not report it: then targets count.
+      # The leader says how many may fail, and the members how many they are, because a target can vanish. For earlier versions, targets count.
       - alert: VecheNoFailureToSpare
         expr: >-
-          count by (job) (etcd_server_has_leader{job=~"veche.*"} == 1 unless etcd_server_is_learner{job=~"veche.*"} == 1)
-          == (max by (job) (veche_cluster_quorum{job=~"veche.*"}) or floor(count by (job) (up{job=~"veche.*"}) / 2) + 1)
+          (count by (job) (etcd_server_has_leader{job=~"veche.*"} == 1 unless etcd_server_is_learner{job=~"veche.*"} == 1)
+            and (max by (job) (veche_cluster_may_fail{job=~"veche.*"})
+              or count by (job) (etcd_server_has_leader{job=~"veche.*"} == 1 unless etcd_server_is_learner{job=~"veche.*"} == 1)
+              - (max by (job) (veche_cluster_quorum{job=~"veche.*"}) or floor(count by (job) (up{job=~"veche.*"}) / 2) + 1)) == 0)
           < (max by (job) (veche_autopilot_wanted_voters{job=~"veche.*"} > 0)
             or max by (job) (veche_cluster_voters{job=~"veche.*"}) or count by (job) (up{job=~"veche.*"}))
         for: 5m

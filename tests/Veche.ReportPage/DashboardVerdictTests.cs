@@ -107,7 +107,7 @@ public sealed class DashboardVerdictTests(Browser browser) : IClassFixture<Brows
             ("other.now.warnings = ['it is overloaded']", "it is overloaded"),
             ("other.now.trouble = 'its disk is stalled'", "is not healthy"),
             ("reply.cluster.self = other.id; reply.cluster.condition = other.now.trouble = 'this member has seen no commit'", "is not healthy"),
-            ("other.now.trouble = third.now.trouble = 'its disk is stalled'", "bad,"),
+            ("other.now.trouble = third.now.trouble = 'its disk is stalled'; reply.may_fail = -1", "bad,"),
             ("delete other.now; other.silence = 'no measurements'", "reports no measurements"),
             ("reply.alarms = [{ member: other.id, kind: 'CORRUPT' }]", "Data differs"),
             ("other.now.archive.missing_timelines = 1", "do not share one archive"),

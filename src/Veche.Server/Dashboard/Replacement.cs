@@ -73,7 +73,10 @@ internal sealed class Replacement(MemberContext member, MembershipChanges change
     /// <summary>The steps from this one on; null for one that is not needed.</summary>
     private static string?[] Describe(ReplaceStep next, string name) =>
     [
-        next.RemovesOldFirst ? $"{Display(next.Old!)} is unreachable or has no leader, so it is removed first. It cannot rejoin with its data." : null,
+        next.RemovesOldFirst
+            ? $"{Display(next.Old!)} is unreachable or has no leader, so it is removed first. It cannot rejoin with its data. "
+                + "Keep its directory: with another history it has writes that the cluster lacks."
+            : null,
         next.New is null ? $"{name} is added as a learner, without a vote. Clients notice nothing." : null,
         next.New is null || next.AwaitsStart ? $"You start {name} with a command that is shown here. It copies the data from the leader." : null,
         next is { New.IsLearner: false, AwaitsStart: false } ? $"{name} is a voter already." : $"When {name} has caught up, it is promoted to a voter.",

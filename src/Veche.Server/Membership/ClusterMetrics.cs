@@ -13,6 +13,7 @@ internal static class ClusterMetrics
         Gauge members = make.CreateGauge("veche_cluster_members", "Members of the cluster, learners included.");
         Gauge voters = make.CreateGauge("veche_cluster_voters", "Voting members of the cluster.");
         Gauge quorum = make.CreateGauge("veche_cluster_quorum", "Voters that are needed both to elect a leader and to commit a write.");
+        Gauge mayFail = make.CreateGauge("veche_cluster_may_fail", "At the leader: how many more voters may fail.", "leader");
         Gauge alarms = make.CreateGauge("veche_alarm_active", "Whether the cluster has an alarm of this kind. 1 is yes, 0 is no.", "alarm");
         Gauge overdue = make.CreateGauge("veche_election_overdue", "Whether this member has known no leader for an election timeout. 1 is yes, 0 is no.");
         Gauge entries = make.CreateGauge("veche_follower_lag_entries", "At the leader: entries that a follower does not have on its disk.", "member");
@@ -30,6 +31,14 @@ internal static class ClusterMetrics
             members.Set(configuration.AllMembers.Count());
             voters.Set(count);
             quorum.Set(Math.Max(configuration.Quorums.ElectionOf(count), configuration.Quorums.CommitOf(count)));
+            mayFail.RemoveAllSeries();
+            if (status.Role == Role.Leader)
+            {
+                bool Follows(MemberId voter) => voter == status.Leader || (member.Host.IsConnected(voter)
+                    && status.Followers.Any(one => one.Id == voter && one.Match > 0 && one.LagTime.TotalMilliseconds < member.Options.ElectionTimeoutMs));
+                mayFail.WithLabels(status.Leader.ToString()).Set(SpareVoters.Of(configuration, Follows, status.BehindWitnesses));
+            }
+
             foreach (AlarmType kind in (AlarmType[])[AlarmType.Nospace, AlarmType.Corrupt])
             {
                 alarms.WithLabels(kind.ToString().ToUpperInvariant()).Set(member.Store.Alarms.Any(alarm => alarm.Alarm == kind) ? 1 : 0);

@@ -33,6 +33,10 @@ internal sealed class MembersService(
 
         reply.Alarms.AddRange(
             member.Store.Alarms.Select(static alarm => new AlarmView { Member = alarm.MemberID, Kind = alarm.Alarm.ToString().ToUpperInvariant() }));
+        reply.MayFail = SpareVoters.Of(
+            member.Host.Status.Configuration,
+            voter => reply.Members.Any(one => one.Id == voter.Value && one.Now is { Trouble.Length: 0 } now && now.Leader == reply.Cluster.Leader),
+            reply.Members.SelectMany(static one => one.Now?.BehindWitnesses ?? []).Select(static id => new MemberId(id)));
         reply.NowMs = MemberSamples.NowMs();
         return reply;
     }

@@ -32,6 +32,7 @@ public sealed class OverviewTests : SocketClusterTests
         await UntilAsync(async () => (reply = await members.OverviewAsync(new OverviewRequest())).Members.All(static member => member.Samples.Count > 0)
             && reply.Members.Any(static member => member.Samples.Any(static sample => sample.Writes > 0)));
         Assert.Equal(Servers[leader].MemberId.Value, reply.Cluster.Leader);
+        Assert.Equal(1, reply.MayFail);
         Assert.Equal(Servers.Values.Select(static server => server.MemberId.Value).Order(), reply.Members.Select(static member => member.Id).Order());
         Assert.All(reply.Members, member =>
         {
@@ -54,6 +55,7 @@ public sealed class OverviewTests : SocketClusterTests
         await StopAsync(gone);
         await UntilAsync(async () => (reply = await members.OverviewAsync(new OverviewRequest())).Members.Single(member => member.Id == id).Now is null);
         Assert.Equal("does not answer", reply.Members.Single(member => member.Id == id).Silence);
+        Assert.Equal(0, reply.MayFail);
     }
 
     [Fact]

@@ -27,6 +27,12 @@ public sealed class RestoredClusterTests : SocketClusterTests
         await PutAsync("after");
         Assert.Equal((1, revision), (other.Status.LastIndex, other.Member.Store.CurrentRevision));
         Assert.False(other.Status.ForkedLeader.IsNone);
+
+        var members = new Api.Members.Members.MembersClient(ChannelTo("m0"));
+        Assert.Equal(0, (await members.OverviewAsync(new())).MayFail);
+        using var http = new HttpClient();
+        string metrics = await http.GetStringAsync(new Uri(Servers[Servers["m0"].Status.Role == Raft.Role.Leader ? "m0" : "m1"].ClientAddresses[0] + "/metrics"));
+        Assert.Matches("\nveche_cluster_may_fail{.*} 0\n", metrics);
     }
 
     [Fact]

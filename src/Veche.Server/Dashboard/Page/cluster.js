@@ -7,7 +7,6 @@ import { showArchive } from "./archive.js";
 import { electionsOf, headline, noticesOf } from "./health.js";
 import { showMembers } from "./members.js";
 import { mayAdminister } from "./ranges.js";
-import { mayFail } from "./spare.js";
 import { showStandby } from "./standby.js";
 
 /** The newest sample of each member, if it is new. */
@@ -56,7 +55,7 @@ export class ClusterPage {
     find("#cluster").toggleAttribute("data-empty", !history.nowMs);
     if (!history.nowMs) return;
     const members = [...history.members.values()];
-    const spare = mayFail(history);
+    const spare = history.mayFail;
     say(find("#facts"), history.staleReason ? `Last seen at ${at(history.seenAtMs)}` : [
       history.leader && `${history.leader.name} leads in term ${count(history.leader.now?.term ?? 0)}`,
       members.length === 1 ? "it is the only member" : `${members.filter(member => member.isThere).length} of ${many(members.length, "member")} reachable`,

@@ -2,7 +2,6 @@
 
 import { archiveOf } from "./archive.js";
 import { count, many, time } from "./format.js";
-import { mayFail } from "./spare.js";
 import { clusterRoleOf, lagText } from "./standby.js";
 
 /** The thresholds of the alerts in deploy/prometheus. */
@@ -102,7 +101,7 @@ export function headline(history) {
   const [unhealthy, unknown] = [inState("bad"), inState("unknown")];
   if (unhealthy.length > 0) {
     const problem = unhealthy.every(member => !member.isThere) ? "unreachable" : "not healthy";
-    return [mayFail(history) < 0 ? "bad" : "warn", `${named(unhealthy, "is", "are")} ${problem}`];
+    return [history.mayFail < 0 ? "bad" : "warn", `${named(unhealthy, "is", "are")} ${problem}`];
   }
   if (unknown.length > 0) return ["unknown", `Unknown: ${named(unknown, "reports", "report")} no measurements`];
   const notices = noticesOf(history);

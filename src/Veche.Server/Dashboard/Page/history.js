@@ -32,6 +32,7 @@ export class ClusterHistory {
   cluster = {};
   alarms = [];
   nowMs = 0;
+  mayFail = 0;
 
   /** When the last overview arrived, by the browser's clock. */
   seenAtMs = 0;
@@ -50,6 +51,7 @@ export class ClusterHistory {
     this.cluster = reply.cluster;
     this.alarms = reply.alarms ?? [];
     this.nowMs = number(reply.now_ms);
+    this.mayFail = number(reply.may_fail);
     this.seenAtMs = Date.now();
     this.staleReason = null;
     const before = this.members;
@@ -62,7 +64,6 @@ export class ClusterHistory {
       samples.push(...(report.samples ?? []).map(sample => numbers(sample, names.sample)).filter(sample => sample.at_ms > last));
       const now = report.now && { ...numbers(report.now, names.now), leader: report.now.leader, trouble: report.now.trouble, version: report.now.version, etcd_version: report.now.etcd_version };
       if (now) Object.assign(now, { warnings: report.now.warnings ?? [], certificates: report.now.certificates ?? [] });
-      if (now) now.behind_witnesses = report.now.behind_witnesses ?? [];
       if (report.now?.archive) now.archive = { ...numbers(report.now.archive, names.archive), trouble: report.now.archive.trouble };
       const off = now ? this.nowMs - now.at_ms : 0;
       this.members.set(report.id, {

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using Veche.Log;
 using Veche.Replica.Forks;
+using Veche.Replica.Storage;
 
 namespace Veche.Store;
 
@@ -12,8 +13,6 @@ namespace Veche.Store;
 /// <remarks>As bytes, 8 for each number and little-endian: a CRC-32C of the rest, then index and revision for each term.</remarks>
 internal sealed class TermRevisions
 {
-    public const string FileName = "term-revisions";
-
     private volatile ImmutableSortedDictionary<long, long> _byIndex = ImmutableSortedDictionary<long, long>.Empty;
 
     public Action? Changed { get; set; }
@@ -38,6 +37,19 @@ internal sealed class TermRevisions
         }
 
         return this;
+    }
+
+    /// <summary>The same from a data directory's file, if that can be read.</summary>
+    public TermRevisions Read(DataFiles data)
+    {
+        try
+        {
+            return Read(data.Files.Read(data.TermRevisions));
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            return this;
+        }
     }
 
     public byte[] Write()

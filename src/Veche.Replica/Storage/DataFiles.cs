@@ -45,6 +45,8 @@ internal sealed partial class DataFiles(IFileSystem files, string root, string? 
 
     public string Store => In("store");
 
+    public string TermRevisions => Path.Combine(Store, "term-revisions");
+
     public string Identity => In("identity.json");
 
     public string CompactionNotes => In("auto-compaction");

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Veche.Api.Members;
 using Veche.Replica.Autopilot;
 using Veche.Replica.Forks;
+using Veche.Replica.Storage;
 using Veche.Store;
 
 namespace Veche.Server.Membership;
@@ -30,14 +31,14 @@ internal static class MemberHistory
     public static bool AreForked(DescribeReply one, DescribeReply other) => Of(one).IsForkOf(Of(other));
 
     /// <summary>The last revision that a copy shares with a running member; null when that is not known.</summary>
-    /// <param name="copy">As <see cref="Snapshots.StoppedStore"/> has opened it.</param>
+    /// <param name="copy">As <see cref="Snapshots.SnapshotSalvage.OpenStopped"/> has opened it.</param>
     /// <param name="directory">Of the copy.</param>
     /// <param name="walDirectory">Where its log is, if not there.</param>
     /// <param name="member">Of the cluster.</param>
     public static long? ForkRevision(KeyValueStore copy, string directory, string? walDirectory, DescribeReply member)
     {
-        string log = walDirectory ?? Start.DataDirectory.LogIn(directory);
-        Lineage saved = Directory.Exists(log) ? LineageFile.Read(new Snapshots.UnchangedDisk(log)) : Lineage.Empty;
+        var data = DataFiles.OfServer(directory, walDirectory);
+        Lineage saved = Directory.Exists(data.Log) ? LineageFile.Read(data.Files.ReadDisk(data.Log)) : Lineage.Empty;
         var own = new History(saved.EndingAt(copy.Applied), copy.AppliedIndex);
         if (Of(member).Contains(own))
         {
@@ -46,7 +47,7 @@ internal static class MemberHistory
 
         // A restored cluster shares no entry with the one before it, but has its backup's revisions.
         long? fork = own.SharedIndex(Of(member)) > 0 ? own.ForkIndex(Of(member)) : null;
-        return copy.TermRevisions.Read(TermRevisionsFile.Read(directory)).Before(fork) ?? new TermRevisions().Read(member.TermRevisions.Span).Before(fork);
+        return copy.TermRevisions.Read(data).Before(fork) ?? new TermRevisions().Read(member.TermRevisions.Span).Before(fork);
     }
 
     private static History Of(DescribeReply member) => new(Lineage.TryRead(member.Lineage.Span) ?? Lineage.Empty, member.CommitIndex);

@@ -17,11 +17,12 @@ internal static class SalvageCommand
         var file = new Argument<string>("file") { Description = "Where to save the snapshot." };
         var directories = new Argument<string[]>("data-dir") { Description = "The data directories of the stopped members.", Arity = ArgumentArity.OneOrMore };
         var logs = new Option<string[]>("--wal-dir") { Description = "The log of a member that ran with --wal-dir. Repeat it for each." };
+        var history = new Option<string?>("--history") { Description = "Where the directories hold two histories: one that has the history to save." };
         var command = new Command(
             "salvage",
             "Save every key that one of several damaged members can still read, and list the others. Exits with status 1 if anything is missing or uncertain.")
         {
-            file, directories, logs,
+            file, directories, logs, history,
         };
         command.SetAction(parsed =>
         {
@@ -29,16 +30,17 @@ internal static class SalvageCommand
             int code = SnapshotCommand.Try(
                 parsed,
                 () => isWhole = Run(
-                    parsed.InvocationConfiguration, parsed.GetRequiredValue(file), parsed.GetRequiredValue(directories), parsed.GetValue(logs) ?? []));
+                    parsed.InvocationConfiguration, parsed.GetRequiredValue(file), parsed.GetRequiredValue(directories), parsed.GetValue(logs) ?? [],
+                    parsed.GetValue(history)));
             return code == ExitCode.Done && !isWhole ? ExitCode.Refused : code;
         });
         return command;
     }
 
-    private static bool Run(InvocationConfiguration console, string path, string[] directories, string[] logs)
+    private static bool Run(InvocationConfiguration console, string path, string[] directories, string[] logs, string? history)
     {
         var sinceTold = Stopwatch.StartNew();
-        SalvageReport report = SnapshotSalvage.Run(directories, logs, path, keys =>
+        SalvageReport report = SnapshotSalvage.Run(directories, logs, history, path, keys =>
         {
             if (sinceTold.Elapsed >= ProgressInterval)
             {

@@ -8,8 +8,8 @@ namespace Veche.Server.Snapshots;
 internal static class SnapshotSalvage
 {
     /// <inheritdoc cref="DirectorySalvage.Run"/>
-    public static SalvageReport Run(IReadOnlyList<string> directories, IReadOnlyList<string> walDirectories, string path, Action<long> progress) =>
-        new DirectorySalvage(StoreVolume.Real, Path.GetRandomFileName()).Run(directories, walDirectories, path, progress);
+    public static SalvageReport Run(IReadOnlyList<string> directories, IReadOnlyList<string> walDirectories, string? history, string path, Action<long> progress) =>
+        new DirectorySalvage(StoreVolume.Real, Path.GetRandomFileName()) { Chosen = history }.Run(directories, walDirectories, path, progress);
 
     /// <inheritdoc cref="StoppedStore.Open"/>
     public static KeyValueStore OpenStopped(string directory, string? walDirectory, string scratch, List<string> problems) =>

@@ -1,4 +1,6 @@
 using System.Security.Cryptography;
+using Veche.Raft;
+using Veche.Replica.Forks;
 using Veche.Replica.Storage;
 using Veche.Store.Backups;
 
@@ -9,6 +11,9 @@ namespace Veche.Store.Directories;
 /// <param name="runId">Random, for the name of its scratch directory.</param>
 internal sealed class DirectorySalvage(StoreVolume volume, string runId)
 {
+    /// <summary>The directory whose history to keep where there are two. Default null: such a salvage is refused.</summary>
+    public string? Chosen { get; init; }
+
     /// <exception cref="IOException">A directory is not a member's, they are of different clusters, or the file exists or cannot be written.</exception>
     public SalvageReport Run(IReadOnlyList<string> directories, IReadOnlyList<string> walDirectories, string path, Action<long> progress)
     {
@@ -31,6 +36,11 @@ internal sealed class DirectorySalvage(StoreVolume volume, string runId)
             throw new IOException($"a member runs on {running}, and its latest writes are not in its store yet. Stop it first");
         }
 
+        if (Chosen is not null && !directories.Contains(Chosen))
+        {
+            throw new IOException($"--history must be one of the directories: {string.Join(", ", directories)}");
+        }
+
         if (files.Exists(path))
         {
             throw new IOException($"{path} exists, and may be a better snapshot than this one. Name a new file");
@@ -41,11 +51,54 @@ internal sealed class DirectorySalvage(StoreVolume volume, string runId)
         files.Write(path, file =>
         {
             using var opened = new SalvagedLogs(files, directories, walDirectories);
-            IEnumerable<string> stores = directories.SelectMany(directory => In(directory).Engines);
+            List<string> stores = [.. directories.SelectMany(directory => In(directory).Engines)];
+            List<string> leftOut = [.. KeepOneHistory(directories, opened, stores)];
             report = DataFiles.WithScratch(files, scratch, () => StoreSalvage.Run(stores, opened.Logs, scratch, backup => backup.WriteTo(file), progress, volume));
+            leftOut.ForEach(report.Problems.Add);
             file.Position = 0;
             file.Write(SHA256.HashData(file));
         });
         return report!;
+    }
+
+    private IReadOnlyList<string> KeepOneHistory(IReadOnlyList<string> directories, SalvagedLogs opened, List<string> stores)
+    {
+        var choice = new SalvageChoice(Chosen);
+        foreach (string directory in directories)
+        {
+            var data = new DataFiles(volume.Files, directory);
+            TermRevisions revisions = new TermRevisions().Read(data);
+            (Lineage lineage, MemberLog? intact) = opened.Histories.GetValueOrDefault(directory, (Lineage.Empty, null));
+            if (intact is not null)
+            {
+                choice.Add(directory, new History(lineage, intact.Log.Last.Index), revisions, () =>
+                {
+                    opened.Logs.Intact.Remove(intact);
+                    intact.Log.Dispose();
+                });
+            }
+
+            foreach (string store in data.Engines)
+            {
+                LogPosition applied = AppliedOf(store);
+                choice.Add(directory, new History(lineage.EndingAt(applied), applied.Index), revisions, () => stores.Remove(store));
+            }
+        }
+
+        return choice.Run();
+    }
+
+    /// <summary>Zero when it cannot be read, which the salvage itself reports.</summary>
+    private LogPosition AppliedOf(string store)
+    {
+        try
+        {
+            using var opened = new DamagedStore(store, volume);
+            return opened.Meta?.Applied ?? LogPosition.Zero;
+        }
+        catch (IOException)
+        {
+            return LogPosition.Zero;
+        }
     }
 }

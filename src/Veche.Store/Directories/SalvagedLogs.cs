@@ -1,5 +1,6 @@
 using Veche.Log;
 using Veche.Raft;
+using Veche.Replica.Forks;
 using Veche.Replica.Storage;
 using Veche.Store.Backups;
 
@@ -19,7 +20,7 @@ internal sealed class SalvagedLogs : IDisposable
             StoredIdentity identity = StoredIdentity.Read(data)!;
             string usual = data.UsualLog;
             IReadOnlyList<string> places = files.DirectoryExists(usual) ? [usual] : walDirectories;
-            if (!places.Any(place => TryOpen(files.ReadDisk(place), place, identity)) && !files.DirectoryExists(usual))
+            if (!places.Any(place => TryOpen(files.ReadDisk(place), place, identity, directory)) && !files.DirectoryExists(usual))
             {
                 Logs.Unreadable.Add($"{directory} has no log (--wal-dir names one that is elsewhere)");
             }
@@ -28,9 +29,24 @@ internal sealed class SalvagedLogs : IDisposable
 
     public SalvageLogs Logs { get; } = new();
 
+    /// <summary>By data directory. A damaged log may still have its lineage.</summary>
+    public Dictionary<string, (Lineage Lineage, MemberLog? Intact)> Histories { get; } = [];
+
     public void Dispose() => Logs.Intact.ForEach(static one => one.Log.Dispose());
 
-    private bool TryOpen(IDisk disk, string directory, StoredIdentity identity)
+    private static Lineage ReadLineage(IDisk disk)
+    {
+        try
+        {
+            return LineageFile.Read(disk);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            return Lineage.Empty;
+        }
+    }
+
+    private bool TryOpen(IDisk disk, string directory, StoredIdentity identity, string dataDirectory)
     {
         var options = new LogOptions
         {
@@ -45,6 +61,7 @@ internal sealed class SalvagedLogs : IDisposable
                 opened.Start.Entries.LastOrDefault(static entry => entry.Configuration is not null).Configuration ?? opened.Start.Base.Configuration;
             bool isWitness = configuration.IsWitness(identity.Self) || identity.Members.Any(member => member.Id == identity.Member && member.Witness);
             Logs.Intact.Add(new MemberLog(identity.Self, opened.Log, configuration, isWitness, hasLostEntries));
+            Histories[dataDirectory] = (ReadLineage(disk).FitTo(opened.Start), Logs.Intact[^1]);
             return true;
         }
         catch (WrongIdentityException)
@@ -54,6 +71,7 @@ internal sealed class SalvagedLogs : IDisposable
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             Logs.Unreadable.Add($"{directory}: {((exception as LogDamagedException)?.Finding ?? exception.Message).TrimEnd('.')}");
+            Histories[dataDirectory] = (ReadLineage(disk), null);
             return false;
         }
     }

@@ -71,6 +71,42 @@ public sealed class KeptCopyTests : IDisposable
         Assert.Empty(after.Keys.Except(StateOf(live).Keys));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_salvage_of_both_sides_names_their_fork_and_saves_the_one_that_the_operator_chooses(bool logsAreDamaged)
+    {
+        var random = new Random(1);
+        async Task<int> GoOnAsync(string name)
+        {
+            await using VecheServer server = await StartAsync(name);
+            await WriteAsync(server, random, compacts: false);
+            return StateOf(server).Count;
+        }
+
+        await GoOnAsync("one");
+        Copy("one", "other");
+        await GoOnAsync("other");
+        Dictionary<string, int> keys = new() { ["one"] = await GoOnAsync("one"), ["other"] = await GoOnAsync("other") };
+        foreach (string segment in logsAreDamaged ? Directory.GetFiles(_home, "wal-0*", SearchOption.AllDirectories) : [])
+        {
+            using FileStream damaged = File.OpenWrite(segment);
+            damaged.Position = 1000;
+            damaged.Write("damage"u8);
+        }
+
+        string file = Path.Combine(_home, "saved.db");
+        string[] salvage = ["snapshot", "salvage", file, Path.Combine(_home, "one"), Path.Combine(_home, "other")];
+        Ended refused = await Run.CommandAsync(salvage);
+        Assert.Equal((1, false), (refused.Code, File.Exists(file)));
+        Assert.Matches("two histories.* of its own after revision 31,", refused.Error);
+        foreach (string side in refused.Error.TrimEnd().Split("Choose with --history ")[1].Split(" or --history "))
+        {
+            Assert.Matches($"(?s)left out: .*saved {keys[Path.GetFileName(side)]} keys", (await Run.CommandAsync([.. salvage, "--history", side])).Output);
+            File.Delete(file);
+        }
+    }
+
     private static Api.Members.DescribeReply HistoryOf(VecheServer server)
     {
         var reply = new Api.Members.DescribeReply();

@@ -51,7 +51,7 @@ public sealed partial class WriteAheadLog
         private LogReplay? _replay;
 
         /// <summary>The last place where the files do not join. It is no damage if later records say that a snapshot covers all before it.</summary>
-        private string? _break;
+        private (string Finding, long BaseBefore)? _break;
         private int _provenEnd;
 
         /// <summary>Running hash that <see cref="_provenEnd"/> goes by.</summary>
@@ -184,7 +184,7 @@ public sealed partial class WriteAheadLog
             else if (BreakBefore(segment, header, segments[number - 1]) is { } found)
             {
                 // A copy in two passes keeps files that the member has deleted in between. They go with the next compaction.
-                _break = header.Salt == segments[number - 1].Salt ? found : throw new LogDamagedException(found, WhatToDo);
+                _break = header.Salt == segments[number - 1].Salt ? (found, _replay.Index.Base.Index) : throw new LogDamagedException(found, WhatToDo);
                 _replay = new LogReplay(header);
             }
 
@@ -203,9 +203,9 @@ public sealed partial class WriteAheadLog
 
             if (number == segments.Count - 1)
             {
-                if (_break is not null && _replay.ToStart() is null)
+                if (_break is (string finding, long baseBefore) && !(_replay.ToStart()?.Base.Position.Index > baseBefore))
                 {
-                    throw new LogDamagedException(_break, WhatToDo);
+                    throw new LogDamagedException(finding, WhatToDo);
                 }
 
                 End(segment);

@@ -32,7 +32,7 @@ internal static class ClusterMetrics
             voters.Set(count);
             quorum.Set(Math.Max(configuration.Quorums.ElectionOf(count), configuration.Quorums.CommitOf(count)));
             mayFail.RemoveAllSeries();
-            if (status.Role == Role.Leader)
+            if (status.Role == Raft.Role.Leader)
             {
                 bool Follows(MemberId voter) => voter == status.Leader || (member.Host.IsConnected(voter)
                     && status.Followers.Any(one => one.Id == voter && one.Match > 0 && one.LagTime.TotalMilliseconds < member.Options.ElectionTimeoutMs));

@@ -196,6 +196,7 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
             _options = await Pilot.FindPlaceAsync(_options, _state.Applied.Index > 0, _log, cancellationToken).ConfigureAwait(false);
         }
 
+        FirstStart.Check(_typed, _options);
         _host = await Task.Run(() => ReplicaHost.Start(_options, _state, observer: _watcher, logger: _log), cancellationToken).ConfigureAwait(false);
         _ = CatchUpAsync();
         _ = Pilot is null ? null : StopWhenRemovedAsync(Pilot);

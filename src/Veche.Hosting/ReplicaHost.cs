@@ -121,7 +121,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         peerCalls.Add(new MembershipCallHandler(this, _probes, _links, Roster, _life, DescribeHistory).Call);
         Activator = stateMachine.Unwrapped is TypedStateMachine typed && !options.IsWitness ? new CodeActivator(this, typed, options, _log) : null;
         _agreement = options.IsWitness || stateMachine.HashesItself ? null : new StateAgreement(this, stateMachine, storage, _log, _life);
-        peerCalls.Add([Activator?.ToPeerCall(), _agreement?.ToPeerCall(), options.Autopilot?.ToPeerCall(), .. options.Calls]);
+        peerCalls.Add([Activator?.Peers.ToPeerCall(), _agreement?.ToPeerCall(), options.Autopilot?.ToPeerCall(), .. options.Calls]);
         _failures = storage.Failures is { } failures ? new FailureIsolation(this, failures, _log, _life) : null;
         RecordExchange? records = storage.Replay is { } replay ? new RecordExchange(this, replay, _log, _life) : null;
         peerCalls.Add(_failures?.ToPeerCall(), records?.ToPeerCall());

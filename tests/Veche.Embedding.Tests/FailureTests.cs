@@ -72,19 +72,75 @@ public sealed class FailureTests
             return new OverflowException();
         };
         Task first = cluster[leader].ProposeAsync(Bad).AsTask();
-        await UntilAsync(async () =>
-        {
-            // The leader must hear the others between two steps, or it would step down.
-            await cluster[leader].Host.ReadBarrierAsync(new ReadBarrier { MaxEntriesBehind = long.MaxValue });
-            await ManualHosts.AdvanceAsync(cluster[leader].Host, TimeSpan.FromMilliseconds(200));
-            return first.IsCompleted;
-        });
+        await AdvanceUntilAsync(cluster[leader].Host, () => first.IsCompleted);
 
         // The clocks stand still from here on.
         Exception? second = await Record.ExceptionAsync(async () => await cluster[leader].ProposeAsync(Bad));
         mayGoOn.SetResult();
         await Assert.ThrowsAsync<CommandFailedException>(() => first);
         Assert.IsType<CommandFailedException>(second);
+        await AssertTotalAsync(cluster, 0, 1, 2, 3);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_command_fails_without_its_proposer_unless_that_has_another_build(bool hasSameBuild)
+    {
+        await using Cluster<Purse> cluster = await StartAsync<Purse>(3, requestTimeoutMs: 3_600_000);
+        int leader = await cluster.LeaderAsync();
+        int origin = 1 + (leader % 3);
+        await cluster[origin].ProposeAsync(new Deposit(0));
+        cluster[origin].ReadLocal(purse => purse.Build += hasSameBuild ? "" : " fixed");
+        await ((ReplicaHost)cluster[origin].Host).Activator!.Peers.AskAsync(cluster[leader].Host.Id);
+        TaskCompletionSource begun = new(TaskCreationOptions.RunContinuationsAsynchronously), mayGoOn = new();
+        _thrown = id =>
+        {
+            begun.TrySetResult();
+            (id == origin ? mayGoOn.Task : Task.CompletedTask).Wait();
+            return new OverflowException();
+        };
+        Task bad = cluster[origin].ProposeAsync(Bad).AsTask();
+        await begun.Task;
+        Task good = cluster[leader].ProposeAsync(new Deposit(5)).AsTask();
+        await AdvanceUntilAsync(cluster[leader].Host, () => good.IsCompleted || cluster[leader].Stuck?.Advice.Contains("and decides", StringComparison.Ordinal) == true);
+        bool hasGoneOn = good.IsCompleted;
+        mayGoOn.SetResult();
+
+        Assert.Equal(hasSameBuild, hasGoneOn);
+        await Assert.ThrowsAsync<CommandFailedException>(() => bad);
+        await good;
+        await AssertTotalAsync(cluster, 5, 1, 2, 3);
+    }
+
+    [Fact]
+    public async Task A_handler_that_does_not_return_can_be_skipped_and_has_no_effect_if_it_does()
+    {
+        await using Cluster<Purse> cluster = await StartAsync<Purse>(3, requestTimeoutMs: 3_600_000);
+        int leader = await cluster.LeaderAsync();
+        int running = 0;
+        var mayReturn = new TaskCompletionSource();
+        _thrown = _ =>
+        {
+            Interlocked.Increment(ref running);
+            mayReturn.Task.Wait();
+            return null;
+        };
+        Task endless = cluster[leader].ProposeAsync(Bad).AsTask();
+        try
+        {
+            await UntilAsync(() => running == 3);
+            await Assert.ThrowsAsync<InvalidOperationException>(() => cluster[leader].SkipAsync(cluster[leader].Host.Status.LastIndex));
+            await AdvanceUntilAsync(cluster[leader].Host, () => cluster[leader].Stuck is not null);
+            await cluster[leader].SkipAsync(cluster[leader].Stuck!.Index);
+            await UntilAsync(() => Enumerable.Range(1, 3).All(id => cluster[id].Stuck?.Advice.StartsWith("It is skipped", StringComparison.Ordinal) == true));
+        }
+        finally
+        {
+            mayReturn.SetResult();
+        }
+
+        await Assert.ThrowsAsync<CommandFailedException>(() => endless);
         await AssertTotalAsync(cluster, 0, 1, 2, 3);
     }
 
@@ -137,6 +193,14 @@ public sealed class FailureTests
         cluster.Options = static options => options;
         await Assert.ThrowsAsync<HostStartException>(() => cluster.RestartAsync(1));
     }
+
+    private static Task AdvanceUntilAsync(IReplicaHost leader, Func<bool> holds) => UntilAsync(async () =>
+    {
+        // The leader must hear the others between two steps, or it would step down.
+        await leader.ReadBarrierAsync(new ReadBarrier { MaxEntriesBehind = long.MaxValue });
+        await ManualHosts.AdvanceAsync(leader, TimeSpan.FromMilliseconds(200));
+        return holds();
+    });
 
     private static async Task AssertTotalAsync(Cluster<Purse> cluster, long expected, params int[] ids)
     {

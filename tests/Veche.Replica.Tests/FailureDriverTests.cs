@@ -22,6 +22,13 @@ public sealed class FailureDriverTests
     [InlineData("Threw", "Threw", "local", false, true)]
     [InlineData("Threw", "Threw", "mutable", false, true)]
     [InlineData("Threw", "Absent", "other origin", false, true)]
+    [InlineData("Threw", "Absent", "other origin, same build, leads, late", true, true)]
+    [InlineData("Threw", "Behind", "other origin, same build, leads, late", true, true)]
+    [InlineData("Threw", "Absent", "other origin, same build, leads", false, true)]
+    [InlineData("Threw", "Absent", "other origin, same build, late", false, true)]
+    [InlineData("Threw", "Absent", "other origin, leads, late", false, true)]
+    [InlineData("Threw", "Threw", "other origin, same build, leads, late", false, true)]
+    [InlineData("Threw", "Applied", "other origin, same build, leads, late", false, false)]
     [InlineData("Threw", "Threw", "replayed", true, true)]
     [InlineData("Threw", "Absent", "replayed, late", false, true)]
     [InlineData("Threw", "Behind", "replayed, late", false, true)]
@@ -100,7 +107,8 @@ public sealed class FailureDriverTests
             [Members[2]] = new(Enum.Parse<EntryFate>(third), circumstances == "other type" ? "other" : driver.Stuck.Thrown),
         };
         long nowNs = circumstances.EndsWith("late", StringComparison.Ordinal) ? FailureDriver.PatienceNs : 0;
-        return driver.Obstacle(driver.Stuck, reports, new StepContext(nowNs, Members[0], Members[1], Configuration.Of(Members)), isOrdered) is null;
+        MemberId leader = Members[circumstances.Contains("leads", StringComparison.Ordinal) ? 0 : 1];
+        return driver.Obstacle(driver.Stuck, reports, new StepContext(nowNs, Members[0], leader, Configuration.Of(Members)), isOrdered) is null;
     }
 
     private FailureDriver Stuck(string circumstances)
@@ -112,6 +120,7 @@ public sealed class FailureDriverTests
         ApplyBatches.Add(batch, entry, MemberId.None, static _ => false);
         Exception thrown = Is("local") ? new IOException() : new OverflowException();
         driver.Threw([entry], batch, new StateMachineFailedException(GetType(), entry.Position, thrown) { IsRolledBack = !Is("mutable") }, nowNs: 0);
+        driver.Stuck!.OriginHasThisBuild = Is("same build");
         return driver;
     }
 }

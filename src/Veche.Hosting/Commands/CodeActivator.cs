@@ -4,7 +4,7 @@ using Veche.Replica;
 namespace Veche.Hosting;
 
 /// <summary>Asks the members what their code has, and proposes what the <see cref="ActivationDriver"/> makes of it. Thread-safe.</summary>
-internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMachine, ReplicaHostOptions options, HostLog log) : IEngineCalls
+internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMachine, ReplicaHostOptions options, HostLog log)
 {
     private const string MigrationFailed = "a migration has thrown, and is rolled back";
 
@@ -17,12 +17,11 @@ internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMac
     /// <summary>Until then the state here may be one from long before, which does not tell what is active.</summary>
     public bool HasAttempted => _hasAttempted;
 
-    public ReadOnlySpan<byte> Magic => "\0veche.capabilities.1\0"u8;
-
-    public byte[] Answer(MemberId from, Stream request) => stateMachine.Offer.ToBytes();
+    public CodeExchange Peers { get; } = new(host, stateMachine, options);
 
     public void Sweep()
     {
+        Peers.Sweep(host.Context);
         if (_driver.Tick(host.Context))
         {
             _ = AttemptAsync(isNeeded: false).ContinueWith(
@@ -56,6 +55,7 @@ internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMac
         try
         {
             await host.ReadBarrierAsync().ConfigureAwait(false);
+            await (_hasAttempted ? Task.CompletedTask : Peers.IntroduceAsync()).ConfigureAwait(false);
             string? obstacle = stateMachine.AwaitsActivation ? await AskAndProposeAsync(isNeeded, isOrdered).ConfigureAwait(false) : null;
             _hasAttempted = true;
             Waits(obstacle);
@@ -74,11 +74,33 @@ internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMac
         }
     }
 
+    /// <summary>A start sees only the commands that it replays. Those of the deployment may have filled a new property since, at each member from another entry on.</summary>
+    private async Task<string?> FindObjectionAsync(MemberId[] others, CodeReport?[] reports)
+    {
+        string? In(CodeReport?[] told) => Peers.Objection ?? Array.Find(told, static report => report?.Objection.Length > 0)?.Objection;
+        if (In(reports) is null && others.Length > 0 && stateMachine.HasActivePaths)
+        {
+            await Peers.InspectAsync().ConfigureAwait(false);
+            reports = await Task.WhenAll(others.Select(member => Peers.AskAsync(member, inspects: true))).ConfigureAwait(false);
+        }
+
+        return In(reports);
+    }
+
     private async Task<string?> AskAndProposeAsync(bool isNeeded, bool isOrdered)
     {
         MemberId[] others = host.Context.Others;
-        Capabilities?[] answers = await Task.WhenAll(others.Select(member => this.TryAskAsync(host, options, member, [], Capabilities.Read))).ConfigureAwait(false);
-        ActivationStep step = _driver.Answered(host.Context, others.Zip(answers).ToDictionary(), host.IsConnected, isNeeded, isOrdered);
+        CodeReport?[] reports = await Task.WhenAll(others.Select(member => Peers.AskAsync(member))).ConfigureAwait(false);
+        ActivationStep Decide() =>
+            _driver.Answered(host.Context, others.Zip(reports.Select(static report => report?.Offer)).ToDictionary(), host.IsConnected, isNeeded, isOrdered);
+
+        if (Decide().Command is not null && await FindObjectionAsync(others, reports).ConfigureAwait(false) is { } objection)
+        {
+            return $"{objection}. Go back to the previous build first";
+        }
+
+        // Again, because a member may have joined meanwhile.
+        ActivationStep step = Decide();
         if (step.Command is { } activation)
         {
             await host.ProposeAsync(activation).ConfigureAwait(false);

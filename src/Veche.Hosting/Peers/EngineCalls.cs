@@ -13,6 +13,9 @@ internal interface IEngineCalls
 
     /// <summary>Must return at once.</summary>
     byte[] Answer(MemberId from, Stream request);
+
+    /// <summary>For an answer that may take longer.</summary>
+    ValueTask<byte[]> AnswerAsync(MemberId from, Stream request) => new(Answer(from, request));
 }
 
 internal static class EngineCalls
@@ -20,10 +23,11 @@ internal static class EngineCalls
     /// <summary>Follows the magic number in an answer. At an earlier version the application's handler answers, and may echo the request.</summary>
     public const byte AnswerMark = 0xA5;
 
-    public static PeerCall ToPeerCall(this IEngineCalls calls) => new([.. calls.Magic], (from, request, _) =>
+    public static PeerCall ToPeerCall(this IEngineCalls calls) => new([.. calls.Magic], async (from, request, _) =>
     {
         using var body = new MemoryStream(request[calls.Magic.Length..].ToArray());
-        return new((byte[])[.. calls.Magic, AnswerMark, .. calls.Answer(from, body)]);
+        byte[] answer = await calls.AnswerAsync(from, body).ConfigureAwait(false);
+        return (byte[])[.. calls.Magic, AnswerMark, .. answer];
     });
 
     /// <summary>Null when the member does not answer within an election timeout, or does not know the call.</summary>

@@ -7,8 +7,8 @@ using Veche.Replica.Failures;
 namespace Veche.Hosting;
 
 /// <summary>
-/// Runs the <see cref="FailureDriver"/> on threads and connections. A call has an entry's index (8 bytes) and whether the callee is to append a skip (1). It is
-/// answered with a <see cref="FailureReport"/>. Thread-safe.
+/// Runs the <see cref="FailureDriver"/> on threads and connections. A call has an entry's index (8 bytes) and whether the callee is to append a skip (1). One
+/// more byte marks an operator's order. It is answered with a <see cref="FailureReport"/>. Thread-safe.
 /// </summary>
 internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, HostLog log, Lifetime life) : IEngineCalls
 {
@@ -92,6 +92,11 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
             host.Append(SkipLog.EntryFor(index), host.Status.Term);
         }
 
+        if (request.ReadByte() > 0)
+        {
+            Locked(() => Abandon(index));
+        }
+
         FailureReport report = Locked(() => driver.Report(index, host.Clock.NowNs));
         if (report.Fate == EntryFate.Applied && (life.Failure is not null || host.Status.Trust != StateTrust.Trusted))
         {
@@ -104,7 +109,7 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
     public async Task SkipAsync(long index, CancellationToken cancellationToken)
     {
         long deadlineNs = host.Clock.NowNs + (host.Options.RequestTimeoutMs * 1_000_000L);
-        StuckCommand? stuck = Locked(() => driver.Stuck?.Entry.Index == index ? driver.Stuck : null);
+        StuckCommand? stuck = Locked(() => driver.Stuck?.Entry.Index == index ? driver.Stuck : DescribeRunning()?.Index == index ? Abandon(index) : null);
         bool isOrdered = false;
         for (int pauseMs = 1; !Locked(() => driver.Skips.IsCommitted(index) || stuck?.IsSkipped == true); pauseMs = Math.Min(2 * pauseMs, MaxPauseMs))
         {
@@ -142,7 +147,21 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
         return new StuckEntry(entry.Index, name, content, thrown, advice);
     }
 
-    /// <summary>It cannot be skipped, because its handler may still return and its caller be answered.</summary>
+    /// <summary>A handler that is still running could answer its caller after the skip. Null when none is running at that entry.</summary>
+    private StuckCommand? Abandon(long index)
+    {
+        if (_running is not ({ Unwrapped: TypedStateMachine code }, var entries, _) || index <= 0 || !code.TryAbandon(index))
+        {
+            return null;
+        }
+
+        Entry entry = entries.Find(entry => entry.Index == index);
+        var failure = new StateMachineFailedException(code.GetType(), entry.Position, TypedStateMachine.Abandonment());
+        StuckCommand stuck = driver.Abandoned(entry, failure, host.Clock.NowNs);
+        _ = Task.Run(() => ResolveAsync(stuck));
+        return stuck;
+    }
+
     private StuckEntry? DescribeRunning()
     {
         if (_running is not var (stateMachine, entries, sinceNs) || host.Clock.NowNs - sinceNs < LongCommandSeconds * 1_000_000_000L)
@@ -150,7 +169,7 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
             return null;
         }
 
-        const string Advice = "It is still running. If it cannot end, deploy a handler that throws at it";
+        const string Advice = "It is still running. If it cannot end, skip the entry, then kill and restart each member";
         long index = stateMachine.Applied.Index + 1;
         return entries.Find(entry => entry.Index == index) is { Kind: EntryKind.Command, Data.Length: >= CommandHeader.Length } running
             ? Describe(running, new TimeoutException($"No command was answered for {LongCommandSeconds} seconds."), Advice)
@@ -181,10 +200,11 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
     {
         MemberId[] others = host.Context.Others;
         FailureReport[] reports = await Task.WhenAll(others.Select(other => ReportOfAsync(other, stuck, isOrdered))).ConfigureAwait(false);
+        stuck.OriginHasThisBuild = host.Activator?.Peers.HasThisBuild(stuck.Origin) == true;
         string? obstacle = Locked(() => driver.Obstacle(stuck, others.Zip(reports).ToDictionary(), host.Context, isOrdered));
         if (obstacle is null)
         {
-            await AskAsync(host.Context.Leader, stuck.Entry.Index, appends: true).ConfigureAwait(false);
+            await AskAsync(host.Context.Leader, stuck.Entry.Index, appends: true, isOrdered).ConfigureAwait(false);
         }
         else if (host.Status.Trust != StateTrust.Reseeding && Locked(() => driver.TakesState(stuck, reports, host.Clock.NowNs)))
         {
@@ -203,17 +223,17 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
 
         async Task<FailureReport> HearAsync()
         {
-            FailureReport report = await AskAsync(member, stuck.Entry.Index, appends: false).ConfigureAwait(false);
+            FailureReport report = await AskAsync(member, stuck.Entry.Index, appends: false, isOrdered).ConfigureAwait(false);
             using Lock.Scope locked = _lock.EnterScope();
             driver.Heard(member, report);
             return report;
         }
     }
 
-    private async Task<FailureReport> AskAsync(MemberId member, long index, bool appends)
+    private async Task<FailureReport> AskAsync(MemberId member, long index, bool appends, bool isOrdered)
     {
         byte[] start = [.. Magic, EngineCalls.AnswerMark];
-        byte[] request = [.. Magic, .. new byte[sizeof(long)], Convert.ToByte(appends)];
+        byte[] request = [.. Magic, .. new byte[sizeof(long)], Convert.ToByte(appends), Convert.ToByte(isOrdered)];
         BinaryPrimitives.WriteInt64LittleEndian(request.AsSpan(Magic.Length), index);
         using Deadline limit = host.Clock.Limit(host.Options.ElectionTimeoutMs);
         try

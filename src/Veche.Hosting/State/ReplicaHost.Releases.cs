@@ -10,6 +10,7 @@ public sealed partial class ReplicaHost
 
     /// <summary>
     /// Has all members skip the entry that this one is stuck at, also in every replay. A member whose state cannot be rolled back goes on after its restart.
+    /// A handler that is still running is given up, also when the skip is then refused: if it returns, it counts as having thrown.
     /// </summary>
     /// <param name="index">That of <see cref="Stuck"/>. A second call with it changes nothing.</param>
     /// <param name="cancellationToken">Ends the wait. The entry may still be skipped.</param>

@@ -60,6 +60,8 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
 
     public void Begin()
     {
+        // First, because only the first reason is shown.
+        Step(EnterIfDamaged);
         if (storage.Disk.Exists(FileName))
         {
             Enter("that was found before its restart", RepairCause.Found);

@@ -1,6 +1,6 @@
 namespace Veche.Hosting;
 
-/// <summary>A committed entry whose handler has thrown. The member keeps its log and votes, but applies nothing from there on.</summary>
+/// <summary>A committed entry whose handler has thrown, or does not return. The member keeps its log and votes, but applies nothing from there on.</summary>
 public sealed class StuckEntry
 {
     internal StuckEntry(long index, string command, ReadOnlyMemory<byte> content, Exception exception, string advice)

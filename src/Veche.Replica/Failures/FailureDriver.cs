@@ -18,6 +18,9 @@ internal sealed class StuckCommand(Entry entry, StateMachineFailedException fail
     /// <summary>The member that has proposed it, where its caller waits.</summary>
     public MemberId Origin => CommandHeader.TryRead(entry.Data, out MemberId origin, out _, out _) ? origin : MemberId.None;
 
+    /// <summary>The origin is known to run this member's build, so its handler has thrown too, or will.</summary>
+    public bool OriginHasThisBuild { get; set; }
+
     public bool IsSkipped { get; set; }
 
     /// <summary>Remembered, because that member may be silent at the next question.</summary>
@@ -26,7 +29,8 @@ internal sealed class StuckCommand(Entry entry, StateMachineFailedException fail
 
 /// <summary>
 /// Decides what becomes of a command whose handler throws. The member stays before it, and asks the others. When they have thrown too, the command's origin has
-/// the leader append a skip (<see cref="SkipLog"/>). Only the origin does so, because it alone could have given the caller a result. Not thread-safe.
+/// the leader append a skip (<see cref="SkipLog"/>). The origin could have given the caller a result, so the leader decides for a silent one only
+/// if both run the same build. Not thread-safe.
 /// </summary>
 /// <param name="skips">Of the member's log.</param>
 /// <param name="appliedIndex">Of the state as it was loaded.</param>
@@ -101,6 +105,9 @@ internal sealed class FailureDriver(SkipLog skips, long appliedIndex, long lastI
         Stuck = new StuckCommand(entries.Find(entry => entry.Index == failure.At.Index), failure, nowNs);
         batch.EndBefore(failure.At.Index);
     }
+
+    /// <summary>The handler that is running at this entry will count as having thrown. Until it returns, the state has half of the command.</summary>
+    public StuckCommand Abandoned(Entry entry, StateMachineFailedException failure, long nowNs) => Stuck = new StuckCommand(entry, failure, nowNs);
 
     /// <summary>Returns why the state is wrong, when one of these entries skips a command that it has applied; otherwise null.</summary>
     public string? Applied(List<Entry> entries)
@@ -217,15 +224,18 @@ internal sealed class FailureDriver(SkipLog skips, long appliedIndex, long lastI
             return "No majority of the voters has thrown at it yet. Start the members that are down";
         }
 
+        bool isOriginSilent = Of(stuck.Origin).Fate is EntryFate.Behind or EntryFate.Absent;
         if (context.NowNs - stuck.SinceNs >= PatienceNs)
         {
             _silent.UnionWith([.. context.Others.Where(other => Of(other).Fate == EntryFate.Behind)]);
+            _silent.UnionWith(isOriginSilent ? [stuck.Origin] : []);
         }
 
-        return isOrdered ? null : ObstacleWithoutOperator(stuck, First, context);
+        bool standsIn = context.Leads && stuck.OriginHasThisBuild && isOriginSilent && _silent.Contains(stuck.Origin);
+        return isOrdered ? null : ObstacleWithoutOperator(stuck, First, context, standsIn);
     }
 
-    private string? ObstacleWithoutOperator(StuckCommand stuck, Func<Func<FailureReport, bool>, MemberId> first, StepContext context)
+    private string? ObstacleWithoutOperator(StuckCommand stuck, Func<Func<FailureReport, bool>, MemberId> first, StepContext context, bool standsIn)
     {
         if (stuck.IsLocal)
         {
@@ -242,7 +252,7 @@ internal sealed class FailureDriver(SkipLog skips, long appliedIndex, long lastI
             return $"Member {other.Value} has thrown another exception. Restart the member that is at fault, or skip the entry";
         }
 
-        if (stuck.Origin != context.Self)
+        if (stuck.Origin != context.Self && !standsIn)
         {
             return $"Member {stuck.Origin.Value} has proposed it, and decides. If that member is down, start it or skip the entry";
         }

@@ -3,11 +3,14 @@ using System.Text.Json;
 
 namespace Veche.Replica.Integrity;
 
-/// <summary>Hashes the stored values in a result's JSON, in any order. Layout, escapes, computed properties, and those that are null, 0 or false do not count.</summary>
+/// <summary>
+/// Hashes the stored values in a result's JSON, in any order. Layout, escapes, computed properties, and those that are null, 0 or false do not count. Nor does
+/// the wording of a message.
+/// </summary>
 internal static class ResultDigest
 {
-    /// <summary>Sets these hashes apart from those of earlier versions, which were of the text.</summary>
-    public const string Format = "@values";
+    /// <summary>Sets these hashes apart from those of earlier versions.</summary>
+    public const string Format = "@values.2";
 
     public static ulong Of(ReadOnlySpan<byte> json, JsonShape shape)
     {
@@ -25,7 +28,8 @@ internal static class ResultDigest
 
         if (reader.TokenType != JsonTokenType.StartArray)
         {
-            return OfToken(ref reader);
+            ReadOnlySpan<byte> text = TextOf(ref reader);
+            return (text.Contains((byte)' ') ? OfMessage(text) : StateDigest.InOrder(text)) + (ulong)reader.TokenType;
         }
 
         ulong sum = (ulong)JsonTokenType.StartArray;
@@ -42,7 +46,7 @@ internal static class ResultDigest
         ulong sum = (ulong)JsonTokenType.StartObject;
         while (reader.Read() && reader.TokenType != JsonTokenType.EndObject)
         {
-            ulong key = OfToken(ref reader);
+            ulong key = StateDigest.InOrder(TextOf(ref reader));
             string? name = shape is null ? null : reader.GetString();
             JsonShape.Property? property = shape?.Properties.GetValueOrDefault(name!);
             reader.Read();
@@ -59,6 +63,17 @@ internal static class ResultDigest
         return sum;
     }
 
-    private static ulong OfToken(ref Utf8JsonReader reader) =>
-        StateDigest.InOrder(reader.ValueIsEscaped ? Encoding.UTF8.GetBytes(reader.GetString()!) : reader.ValueSpan) + (ulong)reader.TokenType;
+    /// <summary>A text of several words is for people, and any release may correct it. Its digits are amounts, times or ids, and still count.</summary>
+    private static ulong OfMessage(ReadOnlySpan<byte> text)
+    {
+        ulong hash = 1;
+        foreach (byte letter in text)
+        {
+            hash = char.IsAsciiDigit((char)letter) ? StateDigest.Mix(hash + letter) : hash;
+        }
+
+        return hash;
+    }
+
+    private static ReadOnlySpan<byte> TextOf(ref Utf8JsonReader reader) => reader.ValueIsEscaped ? Encoding.UTF8.GetBytes(reader.GetString()!) : reader.ValueSpan;
 }

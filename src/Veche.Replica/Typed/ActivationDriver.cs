@@ -67,6 +67,6 @@ internal sealed class ActivationDriver(TypedStateMachine stateMachine, long star
     }
 
     /// <summary>Earlier versions of Veche name no scripts.</summary>
-    private bool HasOtherScript(Capabilities? theirs) => theirs is not null && stateMachine.Scripts.Exists(script => theirs.Names.Any(
+    private bool HasOtherScript(Capabilities? theirs) => theirs is not null && stateMachine.ComparedScripts.Any(script => theirs.Names.Any(
         name => name.StartsWith(NameOfScript(script.Path, string.Empty), StringComparison.Ordinal) && name != NameOfScript(script.Path, script.Value)));
 }

@@ -93,16 +93,29 @@ internal static class CodeChanges
             }
         }
 
-        if (code.HasActivePaths && !code.MigratesAfter(code.ActiveVersion) && code.FindEarlyValue() is { } early && !code.IsChangeAllowed(early, since))
-        {
-            return $"{early} is new, and has values before it is active, so members would differ. Raise CodeVersion, and fill it only under that "
-                + "ActiveVersion or with MigrateTo";
-        }
-
-        return ResultChanges.Find(before, types, path => code.IsChangeAllowed(path, since));
+        return FindEarlyValue(code, since)
+            ?? (code is { RollsBack: true, HasActivePaths: true } ? FindMutableCollection(code, Exists) : null)
+            ?? ResultChanges.Find(before, types, path => code.IsChangeAllowed(path, since));
 
         bool Exists(string path) => path.TrimEnd('[', ']') is var named && (named == Capabilities.State || active.Names.Contains(named));
     }
+
+    public static string? FindEarlyValue(TypedStateMachine code, int since) =>
+        code.HasActivePaths && !code.MigratesAfter(code.ActiveVersion) && code.FindEarlyValue() is { } early && !code.IsChangeAllowed(early, since)
+            ? $"{early} is new, and has values before it is active, so members would differ. Raise CodeVersion, and fill it only under that "
+                + "ActiveVersion or with MigrateTo"
+            : null;
+
+    /// <summary>In an immutable state, where a rollback would miss its changes.</summary>
+    /// <param name="code">Isolates failures.</param>
+    /// <param name="exists">Tells the paths that the cluster runs with already. Those are not refused.</param>
+    public static string? FindMutableCollection(TypedStateMachine code, Func<string, bool> exists) => code.StateShape?.Shapes.Find(shape =>
+        shape.Info is { ElementType: not null, Type: { IsInterface: false, Namespace: "System.Collections.Generic" or "System.Collections.Concurrent" } }
+        && code.StateShape.Types.GetValueOrDefault(shape.Path.TrimEnd('[', ']')) != JsonShape.Computed
+        && !exists(Capabilities.State + shape.Path)) is { } mutable
+        ? $"{Capabilities.State}{mutable.Path} is a {mutable.Info.Type.Name.Split('`')[0]}, whose changes a failed command cannot roll back. "
+            + "Declare it as an immutable collection, or as a read-only interface"
+        : null;
 
     public static string Advice(string path) =>
         "Keep stored names with [JsonPropertyName] and the numbers of enum values, or copy the values to a new property with MigrateTo. "

@@ -73,7 +73,7 @@ public abstract class DurableStateMachine : TypedStateMachine
         {
             BreakOnFailure(() => base.Restore(image, applied));
             _isBroken = false;
-            _damage = null;
+            _damage = DamageOfLoaded;
             CommitCheckpoint();
         }
     }
@@ -119,6 +119,9 @@ public abstract class DurableStateMachine : TypedStateMachine
         get => _damage;
         set => _damage = value;
     }
+
+    /// <summary>What the last <c>Load</c> has found wrong with its image; null for nothing.</summary>
+    private protected string? DamageOfLoaded { get; set; }
 
     /// <summary>The damage to the store that an exception shows; null for none.</summary>
     internal virtual string? DamageIn(Exception exception) => null;

@@ -17,7 +17,7 @@ internal sealed class JsonCommandSerializer : ICommandSerializer
     private readonly string _context;
     private readonly JsonSerializerOptions _options;
     private readonly JsonSerializerOptions _strict;
-    private readonly JsonSerializerOptions _zoneless;
+    private readonly JsonSerializerOptions _proposed;
 
     private JsonCommandSerializer(JsonSerializerContext context)
     {
@@ -31,8 +31,8 @@ internal sealed class JsonCommandSerializer : ICommandSerializer
         _options.MakeReadOnly();
         _strict = new JsonSerializerOptions(_options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
         _strict.MakeReadOnly();
-        _zoneless = new JsonSerializerOptions(_options) { Converters = { new ZonelessTimeConverter() } };
-        _zoneless.MakeReadOnly();
+        _proposed = new JsonSerializerOptions(_options) { Converters = { new CommandTimeConverter(TimeZoneInfo.Local) } };
+        _proposed.MakeReadOnly();
     }
 
     /// <summary>One for each context, because a simulation creates thousands of state machines.</summary>
@@ -43,7 +43,7 @@ internal sealed class JsonCommandSerializer : ICommandSerializer
         ? throw new InvalidOperationException($"{typeof(T).Name} cannot be replicated as JSON: {loss}.")
         : InfoOf<T>());
 
-    public byte[] SerializeCommand<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, (JsonTypeInfo<T>)_zoneless.GetTypeInfo(typeof(T)));
+    public byte[] SerializeCommand<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, (JsonTypeInfo<T>)_proposed.GetTypeInfo(typeof(T)));
 
     public byte[] Serialize<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, InfoOf<T>());
 

@@ -12,6 +12,9 @@ public abstract partial class TypedStateMachine
     private volatile Exception? _migrationFailure;
     private Exception? _rejection;
 
+    /// <summary>The index of the entry whose handler or migration is running, negated once that is abandoned; 0 for none.</summary>
+    private long _runningIndex;
+
     /// <summary>
     /// Whether a member outlives an exception of a handler. Where the state can be rolled back, as an immutable one, a command that throws at the other members
     /// too fails only its caller. Otherwise the member stays before the entry, and an operator can see and skip it. Default false: the member stops.
@@ -65,21 +68,45 @@ public abstract partial class TypedStateMachine
         }
     }
 
+    internal static TimeoutException Abandonment() => new("An operator has given up the handler while it was running.");
+
+    /// <summary>Has the handler that is running at an entry fail, should it ever return. False when none is. Any thread may call it.</summary>
+    internal bool TryAbandon(long index) => Interlocked.CompareExchange(ref _runningIndex, -index, index) == index;
+
+    private void BeginRun(bool isMigration)
+    {
+        BeginChange(isMigration);
+        _isChanging = true;
+        Volatile.Write(ref _runningIndex, Applied.Index + 1);
+    }
+
+    /// <summary>False when the handler was abandoned. From here on it cannot be.</summary>
+    private bool ClaimOutcome() => Interlocked.Exchange(ref _runningIndex, 0) >= 0;
+
+    private void EndRun()
+    {
+        if (!ClaimOutcome())
+        {
+            throw Abandonment();
+        }
+
+        EndChange();
+    }
+
     /// <summary>Null when the command is rejected.</summary>
     private byte[]? Run(CommandHandler handler, ReadOnlySpan<byte> command, CommandContext context)
     {
         using InvariantCultureScope culture = Enter(context);
-        BeginChange(isMigration: false);
-        _isChanging = true;
+        BeginRun(isMigration: false);
         byte[]? result;
         try
         {
             result = handler.Apply(command, context, DropsPropertiesOf(handler));
-            EndChange();
+            EndRun();
         }
         catch (Exception exception) when (context.IsActive && RollsBack)
         {
-            if (!TryReject(exception))
+            if (!ClaimOutcome() || !TryReject(exception))
             {
                 throw;
             }
@@ -102,10 +129,9 @@ public abstract partial class TypedStateMachine
     private object? RunBytes(ReadOnlySpan<byte> command)
     {
         using InvariantCultureScope culture = Enter(CommandContext.Inactive);
-        BeginChange(isMigration: false);
-        _isChanging = true;
+        BeginRun(isMigration: false);
         object? result = Apply(command);
-        EndChange();
+        EndRun();
         _isChanging = false;
         return result;
     }
@@ -113,11 +139,10 @@ public abstract partial class TypedStateMachine
     private void Migrate(int version, CommandContext context)
     {
         using InvariantCultureScope culture = Enter(context);
-        BeginChange(isMigration: true);
-        _isChanging = true;
+        BeginRun(isMigration: true);
         _isMigrating = true;
         RunMigrations(after: ActiveVersion, through: version, inSteps: context.IsActive);
-        EndChange();
+        EndRun();
         _isChanging = false;
         _isMigrating = false;
         _migrationFailure = null;
@@ -126,6 +151,7 @@ public abstract partial class TypedStateMachine
     private StateMachineFailedException Failure(LogPosition at, Exception thrown)
     {
         bool isOfHandler = _isChanging;
+        Volatile.Write(ref _runningIndex, 0);
         _isChanging = false;
         bool isRolledBack = isOfHandler && TryRollBack(ref thrown) && RollsBack;
         _migrationFailure = _isMigrating ? thrown : _migrationFailure;

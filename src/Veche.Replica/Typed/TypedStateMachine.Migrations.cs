@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Veche.Replica.Integrity;
 
 namespace Veche.Replica;
@@ -8,6 +9,7 @@ public abstract partial class TypedStateMachine
 {
     private readonly SortedDictionary<int, Action> _migrations = [];
     private readonly List<(int Version, string Path)> _allowedChanges = [];
+    private (int Version, string Hash)[]? _migrationHashes;
 
     /// <summary>
     /// The oldest rules that this code still has, from 1 to <see cref="CodeVersion"/>. Raise it when you delete a branch on <see cref="ActiveVersion"/>, a
@@ -45,6 +47,12 @@ public abstract partial class TypedStateMachine
 
     /// <summary>A name and a hash for each script that builds the store. A new member runs them too, so one that has run must not change.</summary>
     internal List<(string Path, string Value)> Scripts { get; } = [];
+
+    /// <summary>What must be equal at all members before an activation: the scripts, and the compiled code of each migration that has yet to run.</summary>
+    internal IEnumerable<(string Path, string Value)> ComparedScripts => Scripts.Concat(
+        from migration in _migrationHashes ??= RuntimeFeature.IsDynamicCodeSupported ? HashPendingMigrations() : []
+        where migration.Version > (_active?.Version ?? 1)
+        select ($"the migration to version {migration.Version}", migration.Hash));
 
     /// <summary>By path: the type of each property, the name of each enum value, the scripts, the meanings and the version.</summary>
     internal SortedDictionary<string, string> Types => new(
@@ -138,6 +146,15 @@ public abstract partial class TypedStateMachine
 
     private static bool Covers(string allowed, string path) =>
         path.StartsWith(allowed, StringComparison.Ordinal) && (path.Length == allowed.Length || path[allowed.Length] is '.' or '[' or ':' or '=');
+
+    /// <summary>A fix may also add or delete the newest one. A compiled expression has no declaring type, and cannot be read.</summary>
+    private (int, string)[] HashPendingMigrations() =>
+    [
+        .. from version in _migrations.Keys.Union([CodeVersion])
+           where version > Math.Max(_active?.Version ?? 1, OldestCodeVersion)
+           let method = _migrations.GetValueOrDefault(version)?.Method
+           select (version, $"{(method?.DeclaringType is null ? 0 : Instructions.HashOf(method)):x}"),
+    ];
 
     /// <summary>Until its version is active, the log has the properties that this code has removed from a command.</summary>
     private bool DropsPropertiesOf(CommandHandler handler)

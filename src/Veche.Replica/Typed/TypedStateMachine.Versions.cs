@@ -37,7 +37,8 @@ public abstract partial class TypedStateMachine
             .Append(Capabilities.StringKeys));
 
     /// <summary>What this member tells the others: also the hashes of its scripts, which are compared and never activated.</summary>
-    internal Capabilities Offer => new(Own.Version, Own.Names.Concat(Scripts.Select(static script => ActivationDriver.NameOfScript(script.Path, script.Value))));
+    internal Capabilities Offer =>
+        new(Own.Version, Own.Names.Concat(ComparedScripts.Select(static script => ActivationDriver.NameOfScript(script.Path, script.Value))));
 
     /// <summary>No typed command has been applied, and nothing was activated.</summary>
     internal bool IsUnused => _active is null && _sessions.IsUnused;

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using static Veche.Replica.Tests.Typed.Releases;
 
@@ -21,6 +22,10 @@ public sealed partial class ResultValueTests
     [InlineData("""{"Lines":[0]}""", """{"Lines":[]}""", false)]
     [InlineData("""{"Id":7}""", """{"Id":0}""", false)]
     [InlineData("""{"Note":"0"}""", """{"Note":null}""", false)]
+    [InlineData("""{"Note":"only 5 avaliable"}""", """{"Note":"Only 5 are available."}""", true)]
+    [InlineData("""{"Note":"only 15 left"}""", """{"Note":"only 51 left"}""", false)]
+    [InlineData("""{"Note":"no funds"}""", """{"Note":null}""", false)]
+    [InlineData("""{"Note":"accepted"}""", """{"Note":"declined"}""", false)]
     public void Only_the_stored_values_of_a_result_count(string one, string other, bool areEqual)
     {
         Release<Holdings> code = Returning<Receipt>();
@@ -56,13 +61,38 @@ public sealed partial class ResultValueTests
         Assert.Null(CodeChanges.Find(next.Activated(), old.Types));
     }
 
-    [Theory]
-    [InlineData(DateTimeKind.Local, "2020-01-02T21:28:00")]
-    [InlineData(DateTimeKind.Utc, "2020-01-02T21:28:00Z")]
-    public void A_time_in_a_command_is_converted_to_no_members_zone(DateTimeKind kind, string stored)
+    [Fact]
+    public void A_mutable_collection_is_refused_before_it_is_active_or_never()
     {
-        var code = new Release<Holdings>(new(0), ResultFormats.Default).On("book", static (Book book) => $"{book.At:yyyy-MM-ddTHH:mm:ssK}");
-        Assert.Equal($"Applied \"{stored}\"", code.Feed(code.Encode(new Book(new DateTime(2020, 1, 2, 21, 28, 0, kind)), Request(1))));
+        var old = new Release<Holdings>(new(1), ResultFormats.Default).Activated();
+        var next = new Release<Listed>(new(0), ResultFormats.Default).RestoredFrom(old);
+        Assert.Null(CodeChanges.Find(next, old.Types));
+        next.RollsBack = true;
+        AssertBegins("$state.Lines is a List", CodeChanges.Find(next, old.Types));
+        Assert.Null(CodeChanges.Find(next.Activated(), old.Types));
+    }
+
+    [Theory]
+    [InlineData(DateTimeKind.Local, 1, null)]
+    [InlineData(DateTimeKind.Local, 0, "21:28:00Z")]
+    [InlineData(DateTimeKind.Utc, 1, "21:28:00Z")]
+    [InlineData(DateTimeKind.Unspecified, 1, "21:28:00")]
+    public void A_local_time_is_refused_unless_it_is_UTC(DateTimeKind kind, int offsetHours, string? stored)
+    {
+        var zone = TimeZoneInfo.CreateCustomTimeZone("zone", TimeSpan.FromHours(offsetHours), "zone", "zone");
+        var formats = new ResultFormats(new() { Converters = { new CommandTimeConverter(zone) } });
+        string? json = null;
+        Exception? refusal = Record.Exception(() => json = JsonSerializer.Serialize(new Book(new DateTime(2020, 1, 2, 21, 28, 0, kind)), formats.Book));
+        Assert.Equal((stored, stored is null), (json?.Split('T')[1][..^2], refusal is NotSupportedException));
+    }
+
+    [Fact]
+    public void No_handler_gets_a_local_time_in_any_zone()
+    {
+        var code = new Release<Holdings>(new(0), ResultFormats.Default).On("book", static (Book book) => $"{book.At!.Value.Kind}");
+        string? outcome = null;
+        Exception? refusal = Record.Exception(() => outcome = code.Feed(code.Encode(new Book(new DateTime(2020, 1, 2, 0, 0, 0, DateTimeKind.Local)), Request(1))));
+        Assert.True(refusal is ArgumentException || outcome == "Applied \"Utc\"", outcome);
     }
 
     private static Release<Holdings> Returning<T>(int version = 1) =>
@@ -80,12 +110,14 @@ public sealed partial class ResultValueTests
 
     private sealed record Counted(int Total, int Count = 0, int Limit = 5);
 
+    private sealed record Listed(int Total, IReadOnlyList<int>? Fixed = null, List<long>? Lines = null);
+
     private sealed record Receipt(int Id, string? Note, int[] Lines)
     {
         public bool IsLate => Id > 0;
     }
 
-    [JsonSerializable(typeof(Holdings)), JsonSerializable(typeof(Counted)), JsonSerializable(typeof(Book))]
+    [JsonSerializable(typeof(Holdings)), JsonSerializable(typeof(Counted)), JsonSerializable(typeof(Book)), JsonSerializable(typeof(Listed))]
     [JsonSerializable(typeof(Verdict)), JsonSerializable(typeof(Pay<Verdict>))]
     [JsonSerializable(typeof(Verdict?)), JsonSerializable(typeof(Pay<Verdict?>))]
     [JsonSerializable(typeof(Inserted)), JsonSerializable(typeof(Pay<Inserted>))]

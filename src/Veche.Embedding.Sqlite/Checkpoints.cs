@@ -1,11 +1,14 @@
+using Microsoft.Data.Sqlite;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Integrity;
 
 namespace Veche.Embedding.Sqlite;
 
 /// <summary>
 /// The table <c>veche_checkpoint</c>. Its first row is a whole checkpoint, and each later one a part of the <see cref="ResultJournal"/>. It begins anew when
-/// the parts outweigh the first row, so a commit costs in proportion to its commands. Not thread-safe.
+/// the parts outweigh the first row, so a commit costs in proportion to its commands. A row has a checksum, unless an earlier version wrote it.
+/// Not thread-safe.
 /// </summary>
 internal sealed class Checkpoints(LentConnection database, DurableStateMachine code)
 {
@@ -25,7 +28,8 @@ internal sealed class Checkpoints(LentConnection database, DurableStateMachine c
     public bool TryResume(Action<byte[]> resume)
     {
         database.Run(CreateTable);
-        if (database.Query("SELECT bytes FROM veche_checkpoint ORDER BY id", static row => (byte[])row[0]) is not [var whole, .. var parts])
+        AddChecksums();
+        if (database.Query("SELECT bytes, checksum FROM veche_checkpoint ORDER BY id", Read) is not [var whole, .. var parts])
         {
             return false;
         }
@@ -39,7 +43,11 @@ internal sealed class Checkpoints(LentConnection database, DurableStateMachine c
     }
 
     /// <summary>Another member's database has replaced this one.</summary>
-    public void Reset() => _written = null;
+    public void Reset()
+    {
+        _written = null;
+        AddChecksums();
+    }
 
     /// <summary>Writes into the open transaction. False when nothing was applied since the last call.</summary>
     public bool TryWrite()
@@ -58,9 +66,24 @@ internal sealed class Checkpoints(LentConnection database, DurableStateMachine c
             _journalBytesLeft = Math.Max(row.Length, MinJournalBytes);
         }
 
-        database.Run(InsertRow, row);
+        database.Run("INSERT INTO veche_checkpoint (bytes, checksum) VALUES ($1, $2)", row, ChecksumOf(row));
         _written = code.Applied;
         _active = code.Active;
         return true;
+    }
+
+    private static long ChecksumOf(byte[] bytes) => (long)StateDigest.InOrder(bytes);
+
+    private static byte[] Read(SqliteDataReader row) => row[0] is byte[] bytes && (row.IsDBNull(1) || row.GetInt64(1) == ChecksumOf(bytes))
+        ? bytes
+        : throw new SqliteException("the results that are kept for retries fail their checksum", SQLitePCL.raw.SQLITE_CORRUPT);
+
+    /// <summary>Earlier versions ignore the column, so they can still open and receive the database.</summary>
+    private void AddChecksums()
+    {
+        if (database.Run("SELECT 1 FROM pragma_table_info('veche_checkpoint') WHERE name = 'checksum'") is null)
+        {
+            database.Run("ALTER TABLE veche_checkpoint ADD checksum INTEGER");
+        }
     }
 }

@@ -45,7 +45,30 @@ internal static class Content
             }
         }
 
+        foreach (string name in database.Query(
+            "SELECT name FROM sqlite_schema WHERE sql LIKE 'CREATE VIRTUAL TABLE%fts5%' AND name || '_idx' IN (SELECT name FROM sqlite_schema)",
+            static row => row.GetString(0)))
+        {
+            parts[$".{name}{IHashedImage.IndexSuffix}"] = HashWords(database, name, cancellationToken);
+        }
+
         return parts;
+    }
+
+    /// <summary>Where a full-text index finds each word. An index that cannot be read differs from an intact one, and stops no member if all have it.</summary>
+    private static ulong HashWords(LentConnection database, string table, CancellationToken cancellationToken)
+    {
+        string words = $"temp.{SqlRules.Quote(SqlRules.EnginePrefix + table)}";
+        database.IsAltered = true;
+        try
+        {
+            database.Run($"CREATE VIRTUAL TABLE IF NOT EXISTS {words} USING fts5vocab(main, {SqlRules.Quote(table)}, instance)");
+            return HashRows(database.Handle!, $"SELECT * FROM {words}", cancellationToken);
+        }
+        catch (SqliteException error) when (error.SqliteErrorCode is SQLITE_CORRUPT or SQLITE_ERROR)
+        {
+            return ulong.MaxValue;
+        }
     }
 
     /// <summary>In any order, and without an allocation for each value.</summary>

@@ -28,7 +28,8 @@ internal sealed class DatabaseImage(ReaderPool readers, string scratchDirectory,
     private static ReadOnlySpan<byte> Magic => "vechesq1"u8;
 
     /// <summary>The database is not touched until all of the image has been read.</summary>
-    public static void Load(Stream source, Writer writer, string scratchDirectory) => ScratchFile.Use(scratchDirectory, path =>
+    /// <returns>Its damage; null for none. Earlier versions did not check what they sent or backed up.</returns>
+    public static string? Load(Stream source, Writer writer, string path, Action<SqliteConnection> configure)
     {
         using var reader = new BinaryReader(source, Encoding.UTF8, leaveOpen: true);
         if (!Magic.SequenceEqual(reader.ReadBytes(Magic.Length)))
@@ -51,9 +52,12 @@ internal sealed class DatabaseImage(ReaderPool readers, string scratchDirectory,
             }
         }
 
-        using SqliteConnection received = Open(path);
-        writer.Replace(received);
-    });
+        return LentConnection.With(path, SqliteOpenMode.ReadWrite, configure, received =>
+        {
+            writer.Replace(received);
+            return DamageOf(received);
+        });
+    }
 
     /// <summary>Loads a copy of another state machine's database, with its checkpoint moved into the engine's table. An empty one is ignored.</summary>
     public static void Adopt(string foreign, string checkpointTable, Writer writer, string scratchDirectory) => ScratchFile.Use(scratchDirectory, path =>
@@ -95,30 +99,45 @@ internal sealed class DatabaseImage(ReaderPool readers, string scratchDirectory,
         file.CopyTo(destination);
     });
 
-    /// <summary>Checks the database, and copies it to a new file.</summary>
-    public void CopyTo(string path, Action keepAlive)
+    /// <summary>Copies the database to a new file, and checks the copy. It releases the commit first, so that no slow receiver makes the write-ahead log grow.</summary>
+    public void CopyTo(string path, Action keepAlive) => ReportingDamage(pinned =>
     {
+        using (SqliteConnection copy = Open(path))
+        {
+            using var unsynced = new SqliteCommand("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF", copy);
+            unsynced.ExecuteNonQuery();
+            Copy(pinned.Handle!, copy.Handle!, keepAlive);
+        }
+
+        Dispose();
         var silence = Stopwatch.StartNew();
-        Check(() =>
+        void Meanwhile()
         {
             if (silence.ElapsedMilliseconds >= MaxSilenceMs)
             {
                 keepAlive();
                 silence.Restart();
             }
+        }
+
+        return LentConnection.With(path, SqliteOpenMode.ReadWrite, readers.Configure, copy =>
+        {
+            IntegrityCheck.RequireIntact(copy, Meanwhile);
+            return true;
         });
+    });
 
-        using SqliteConnection copy = Open(path);
-        using var unsynced = new SqliteCommand("PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF", copy);
-        unsynced.ExecuteNonQuery();
-        Copy(_pinned!.Handle!, copy.Handle!, keepAlive);
-    }
-
-    public Dictionary<string, ulong> HashParts(CancellationToken cancellationToken)
+    public Dictionary<string, ulong> HashParts(CancellationToken cancellationToken) => ReportingDamage(pinned =>
     {
-        Check(cancellationToken.ThrowIfCancellationRequested);
-        return Content.Hash(_pinned!, cancellationToken);
-    }
+        bool hasDamagedIndex = IntegrityCheck.Require(pinned, cancellationToken.ThrowIfCancellationRequested) is not null;
+        Dictionary<string, ulong> parts = Content.Hash(pinned, cancellationToken);
+        if (hasDamagedIndex)
+        {
+            parts[".sqlite_integrity_check"] = 1;
+        }
+
+        return parts;
+    });
 
     public void Dispose()
     {
@@ -151,15 +170,32 @@ internal sealed class DatabaseImage(ReaderPool readers, string scratchDirectory,
         .Query("SELECT name FROM pragma_table_list WHERE type = 'table' AND name NOT GLOB 'sqlite_*'", static row => row.GetString(0))
         .Exists(table => database.Run($"SELECT 1 FROM {SqlRules.Quote(table)}") is not null);
 
-    private void Check(Action meanwhile)
+    private static string? DamageOf(LentConnection database)
     {
         try
         {
-            IntegrityCheck.Require(_pinned!, meanwhile);
+            IntegrityCheck.Require(database, static () => { });
+            return null;
+        }
+        catch (SqliteException error) when (SqliteErrors.DamageIn(error) is { } damage)
+        {
+            return damage;
+        }
+    }
+
+    private T ReportingDamage<T>(Func<LentConnection, T> use)
+    {
+        LentConnection pinned = _pinned ?? throw new InvalidOperationException("An image of a database is written once. Capture another.");
+        Action<SqliteException>? report = pinned.OnError;
+        try
+        {
+            // A page in the cache would hide the one on the disk.
+            pinned.Run("PRAGMA shrink_memory");
+            return use(pinned);
         }
         catch (SqliteException error)
         {
-            _pinned!.OnError?.Invoke(error);
+            report?.Invoke(error);
             throw;
         }
     }

@@ -16,10 +16,14 @@ internal static class IntegrityCheck
         "values differ from index", "rowid not at end-of-record",
     ];
 
+    /// <summary>Of a full-text index or an R-tree. A write to their inner tables has the same effect.</summary>
+    private static readonly string[] OfSearchIndexes = ["malformed inverted index for FTS5", "fts5: corrupt", "fts5: checksum", "In RTree"];
+
+    /// <summary>Returns what is wrong with a search index; null for nothing.</summary>
     /// <param name="database">Has the application's collations and functions.</param>
     /// <param name="meanwhile">Called often. An exception ends the check.</param>
     /// <exception cref="SqliteException">With <c>SQLITE_CORRUPT</c> for damage.</exception>
-    public static void Require(LentConnection database, Action meanwhile)
+    public static string? Require(LentConnection database, Action meanwhile)
     {
         ExceptionDispatchInfo? ended = null;
         int Progress(object state)
@@ -41,12 +45,7 @@ internal static class IntegrityCheck
         sqlite3_progress_handler(database.Handle, StepsPerCall, Progress, null);
         try
         {
-            // A page in the cache would hide the one on the disk.
-            database.Run("PRAGMA shrink_memory");
-            if (!TryRun(database, "integrity_check"))
-            {
-                TryRun(database, "quick_check");
-            }
+            return (TryRun(database, "integrity_check") ?? TryRun(database, "quick_check"))?.Find(static finding => IsAmong(OfSearchIndexes, finding));
         }
         finally
         {
@@ -55,21 +54,30 @@ internal static class IntegrityCheck
         }
     }
 
-    /// <summary>False when the schema keeps it from its end, as with a function that only a migration has registered.</summary>
-    private static bool TryRun(LentConnection database, string pragma)
+    /// <summary>For a database that is to be passed on.</summary>
+    /// <exception cref="IOException">A search index is damaged. Only a comparison can tell whether another member has a better one.</exception>
+    public static void RequireIntact(LentConnection database, Action meanwhile)
     {
-        try
+        if (Require(database, meanwhile) is { } finding)
         {
-            database.Query($"PRAGMA {pragma}", static row => IsStructural(row.GetString(0))
-                ? throw new SqliteException(string.Join(' ', row.GetString(0).Split('\n').Take(2)), SQLITE_CORRUPT)
-                : true);
-            return true;
-        }
-        catch (SqliteException error) when (error.SqliteErrorCode == SQLITE_ERROR || error.SqliteExtendedErrorCode == SQLITE_CORRUPT_VTAB)
-        {
-            return false;
+            throw new IOException($"A search index is damaged, so the database is not copied: {finding}. If no member has an intact one, rebuild it.");
         }
     }
 
-    private static bool IsStructural(string finding) => Array.Exists(Structural, text => finding.Contains(text, StringComparison.Ordinal));
+    /// <summary>The other findings. Null when the schema keeps it from its end, as with a function that only a migration has registered.</summary>
+    private static List<string>? TryRun(LentConnection database, string pragma)
+    {
+        try
+        {
+            return database.Query($"PRAGMA {pragma}", static row => IsAmong(Structural, row.GetString(0))
+                ? throw new SqliteException(string.Join(' ', row.GetString(0).Split('\n').Take(2)), SQLITE_CORRUPT)
+                : row.GetString(0));
+        }
+        catch (SqliteException error) when (error.SqliteErrorCode == SQLITE_ERROR || error.SqliteExtendedErrorCode == SQLITE_CORRUPT_VTAB)
+        {
+            return null;
+        }
+    }
+
+    private static bool IsAmong(string[] kinds, string finding) => Array.Exists(kinds, text => finding.Contains(text, StringComparison.Ordinal));
 }

@@ -43,6 +43,9 @@ internal sealed class LentConnection : SqliteConnection
     /// <summary>A read has changed a setting or made a temporary object, which no later read is to meet.</summary>
     public bool IsAltered { get; set; }
 
+    /// <summary>When its read began, by the clock of the <see cref="WalLimit"/>.</summary>
+    public long TakenAt { get; set; }
+
     /// <summary>To be told of a reader's errors, which may show damage.</summary>
     public Action<SqliteException>? OnError { get; set; }
 

@@ -18,6 +18,8 @@ internal sealed class ReaderPool(string path, Action<SqliteConnection> configure
     /// <summary>Given to each connection that is taken from now on.</summary>
     public Action<SqliteException>? OnError { get; set; }
 
+    public Action<SqliteConnection> Configure => configure;
+
     public WalLimit Wal { get; } = new($"{path}-wal");
 
     public LentConnection Take(bool isImage = false)
@@ -34,7 +36,7 @@ internal sealed class ReaderPool(string path, Action<SqliteConnection> configure
         {
             // The first read fixes what the transaction sees.
             reader.Run("BEGIN; SELECT count FROM veche_counter");
-            Wal.CountReader(isImage, 1);
+            reader.TakenAt = Wal.BeginRead(isImage);
             return reader;
         }
         catch (SqliteException error)
@@ -47,13 +49,14 @@ internal sealed class ReaderPool(string path, Action<SqliteConnection> configure
 
     public void Return(LentConnection reader, bool isImage = false)
     {
+        long takenAt = reader.TakenAt;
         try
         {
             KeepOrRelease(reader);
         }
         finally
         {
-            Wal.CountReader(isImage, -1);
+            Wal.EndRead(isImage, takenAt);
         }
     }
 

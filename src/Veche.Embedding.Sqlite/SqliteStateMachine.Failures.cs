@@ -22,7 +22,7 @@ public abstract partial class SqliteStateMachine
     internal sealed override void BeginChange(bool isMigration)
     {
         long maxSteps = _isRedoing ? long.MaxValue : Math.Min(MaxStepsPerCommand, long.MaxValue / MigrationFactor) * (isMigration ? MigrationFactor : 1);
-        _writer.Begin(isMigration, RunningContext.IsActive ? RunningContext.Now : null, maxSteps);
+        _writer.Begin(isMigration, RunningContext, maxSteps);
     }
 
     internal sealed override void EndChange() => _writer.End();

@@ -60,7 +60,7 @@ public abstract partial class SqliteStateMachine
         object? pageBytes = WhileLocked(() => _writer.Connection.Run("PRAGMA page_size"));
         LentConnection.With(foreign, SqliteOpenMode.ReadOnly, Configure, original =>
         {
-            IntegrityCheck.Require(original, cancellationToken.ThrowIfCancellationRequested);
+            IntegrityCheck.RequireIntact(original, cancellationToken.ThrowIfCancellationRequested);
             return original.Run($"PRAGMA page_size = {pageBytes}; VACUUM INTO $1", path);
         });
         ulong hash = LentConnection.With(path, SqliteOpenMode.ReadWrite, Configure, copy =>

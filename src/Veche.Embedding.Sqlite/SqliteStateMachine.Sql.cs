@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using System.Text.RegularExpressions;
 using Microsoft.Data.Sqlite;
+using Veche.Hosting;
 using Veche.Replica;
 
 namespace Veche.Embedding.Sqlite;
@@ -83,6 +84,12 @@ public abstract partial class SqliteStateMachine
 
     internal sealed override IDisposable PinForRead()
     {
+        // The host learns of damage only at its next sweep.
+        if (Damage is { } damage)
+        {
+            throw new RefusedException(RefusalReason.StateDiffers, $"this member serves nothing: {damage}");
+        }
+
         _read = WhileCommitted(() => new PinnedRead(this, _readers.Take(), Active?.Version ?? 1, _read));
         _read.Connection.Lend();
         return _read;

@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Microsoft.Data.Sqlite;
-using Veche.Log;
 using Veche.Replica;
 using Veche.Replica.Integrity;
 
@@ -29,7 +28,7 @@ public abstract partial class SqliteStateMachine : DurableStateMachine, IDisposa
     /// <param name="formats">Has a <see cref="JsonSerializableAttribute"/> for every command and result type.</param>
     /// <param name="schema">The SQL that creates version 1. It must never change: see <see cref="MigrateTo(int, string)"/>.</param>
     /// <param name="limits">Bounds the results kept for retries; null for the defaults.</param>
-    /// <exception cref="IOException">The database is in use, has a damaged schema, or is not one of a member.</exception>
+    /// <exception cref="IOException">The database is in use, or is not one of a member.</exception>
     /// <exception cref="ArgumentException">The schema is invalid or refused.</exception>
     protected SqliteStateMachine(StateDirectory directory, JsonSerializerContext formats, string schema, ResultRetention? limits = null)
         : base(formats, limits)
@@ -37,13 +36,6 @@ public abstract partial class SqliteStateMachine : DurableStateMachine, IDisposa
         ArgumentNullException.ThrowIfNull(directory);
         ArgumentNullException.ThrowIfNull(schema);
         string path = Path.Combine(directory.Path, "state.db");
-        if (!File.Exists(path))
-        {
-            // SQLite takes an empty file for a new database, and gives its other files the same mode.
-            DurablePath.CreateDirectory(directory.Path);
-            AtomicFile.Write(path, [], ownerOnly: true);
-        }
-
         _path = path;
         _schema = schema;
         _scratchDirectory = $"{path}-images";
@@ -53,7 +45,7 @@ public abstract partial class SqliteStateMachine : DurableStateMachine, IDisposa
         NoteScript(version: 1, schema);
         try
         {
-            _writer = new Writer(path, Configure);
+            _writer = DatabaseFile.Open(path, Configure);
             _checkpoints = new Checkpoints(_writer.Connection, this);
             BreakOnFailure(() => Open(path));
         }
@@ -144,7 +136,7 @@ public abstract partial class SqliteStateMachine : DurableStateMachine, IDisposa
     /// <inheritdoc/>
     protected sealed override void Load(Stream source)
     {
-        DatabaseImage.Load(source, _writer, _scratchDirectory);
+        ScratchFile.Use(_scratchDirectory, path => DamageOfLoaded = DatabaseImage.Load(source, _writer, path, Configure));
         _checkpoints.Reset();
         WatchForDamage();
     }
@@ -175,7 +167,7 @@ public abstract partial class SqliteStateMachine : DurableStateMachine, IDisposa
         Writer stored = _writer;
         using var empty = new Writer(":memory:", Configure);
         _writer = empty;
-        Exception? failure = TryCreateSchema(ActiveVersion, inSteps, DateTimeOffset.UnixEpoch);
+        Exception? failure = TryCreateSchema(ActiveVersion, inSteps, new CommandContext(unixMs: 0, session: 0, index: 0));
         _writer = stored;
         return failure is null && Content.SchemaDifference(stored.Connection, empty.Connection) is { } difference ? $"{difference}. {Advice}" : null;
     }
@@ -208,21 +200,25 @@ public abstract partial class SqliteStateMachine : DurableStateMachine, IDisposa
         {
             // The member takes what it finds for durable, and may shorten its log. A killed process has not synced its last commits.
             Flush();
+            return;
         }
-        else if (Content.SchemaOf(_writer.Connection).Count > 0)
+
+        DatabaseFile.ThrowIfSetAside(path);
+        if (Content.SchemaOf(_writer.Connection).Count > 0)
         {
             throw new IOException($"{path} was not written by a member. Rename it, and import it with {nameof(SqliteReplicas.ImportDatabaseAsync)}.");
         }
-        else if (TryCreateSchema(version: 1, inSteps: true, now: null) is { } failure)
+
+        if (TryCreateSchema(version: 1, inSteps: true, CommandContext.Inactive) is { } failure)
         {
             throw failure as IOException ?? (Exception)new ArgumentException($"The schema of {GetType().Name} cannot be created: {failure.Message}", failure);
         }
     }
 
-    private Exception? TryCreateSchema(int version, bool inSteps, DateTimeOffset? now)
+    private Exception? TryCreateSchema(int version, bool inSteps, CommandContext context)
     {
         using var culture = InvariantCultureScope.Enter();
-        _writer.Begin(isMigration: true, now, DefaultMaxSteps);
+        _writer.Begin(isMigration: true, context, DefaultMaxSteps);
         try
         {
             Execute(_schema);

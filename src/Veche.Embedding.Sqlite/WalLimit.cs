@@ -20,7 +20,13 @@ internal sealed class WalLimit(string path)
     /// <summary>After a read that was too long to wait for, the log may double before the next attempt.</summary>
     private long _limitBytes = MaxBytes;
 
-    /// <summary>The wait at <see cref="MaxBytes"/>. It grows with the log, to four times this.</summary>
+    /// <summary>The longest read that has ended since none was running.</summary>
+    private TimeSpan _longestRead;
+
+    /// <summary>Measures the reads.</summary>
+    public TimeProvider Time { get; set; } = TimeProvider.System;
+
+    /// <summary>The least wait. Twice the longest of the overlapping reads is added, so those of any length are outlasted, and one that never ends costs little.</summary>
     public TimeSpan Patience { get; set; } = TimeSpan.FromSeconds(1);
 
     public bool IsWaiting { get; private set; }
@@ -40,11 +46,23 @@ internal sealed class WalLimit(string path)
         }
     }
 
-    public void CountReader(bool isImage, int change)
+    /// <summary>Returns the time, for <see cref="EndRead"/>.</summary>
+    public long BeginRead(bool isImage)
     {
         lock (_counts)
         {
-            (isImage ? ref _images : ref _reads) += change;
+            (isImage ? ref _images : ref _reads)++;
+            return Time.GetTimestamp();
+        }
+    }
+
+    public void EndRead(bool isImage, long begunAt)
+    {
+        lock (_counts)
+        {
+            (isImage ? ref _images : ref _reads)--;
+            TimeSpan took = isImage ? TimeSpan.Zero : Time.GetElapsedTime(begunAt);
+            _longestRead = _reads == 0 ? TimeSpan.Zero : took > _longestRead ? took : _longestRead;
             Monitor.PulseAll(_counts);
         }
     }
@@ -54,10 +72,9 @@ internal sealed class WalLimit(string path)
     {
         using Lock.Scope first = _gate.EnterScope();
         var waited = Stopwatch.StartNew();
-        TimeSpan patience = Patience * Math.Min(4, Bytes / MaxBytes);
 
         // A read may have passed the gate just before, and begin after the wait.
-        for (int attempt = 0; attempt < 2 && IsExceeded && WaitForReads(waited, patience); attempt++)
+        for (int attempt = 0; attempt < 2 && IsExceeded && WaitForReads(waited); attempt++)
         {
             truncate();
         }
@@ -68,12 +85,12 @@ internal sealed class WalLimit(string path)
         }
     }
 
-    private bool WaitForReads(Stopwatch waited, TimeSpan patience)
+    private bool WaitForReads(Stopwatch waited)
     {
         lock (_counts)
         {
             IsWaiting = true;
-            while (_reads > 0 && patience - waited.Elapsed is { Ticks: > 0 } left)
+            while (_reads > 0 && Patience + (2 * _longestRead) - waited.Elapsed is { Ticks: > 0 } left)
             {
                 Monitor.Wait(_counts, left);
             }

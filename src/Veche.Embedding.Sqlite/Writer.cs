@@ -1,6 +1,7 @@
 using System.Runtime.ExceptionServices;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
+using Veche.Replica;
 using static SQLitePCL.raw;
 
 namespace Veche.Embedding.Sqlite;
@@ -17,6 +18,7 @@ internal sealed class Writer : IDisposable
     private static Writer? _running;
 
     private readonly DeterministicFunctions _functions;
+    private CommandContext? _context;
     private bool _isMigration;
     private bool _mayCommit;
     private long _stepsLeft;
@@ -25,8 +27,12 @@ internal sealed class Writer : IDisposable
     private string? _tableWithMaxRowId;
     private SqliteException? _localError;
 
-    /// <summary>A handler that catches a violated constraint would also catch a full disk, and make a result of it. SQLite has no hook for errors.</summary>
-    static Writer() => AppDomain.CurrentDomain.FirstChanceException += NoteLocalError;
+    static Writer()
+    {
+        // A handler that catches a violated constraint would also catch a full disk, and make a result of it. SQLite has no hook for errors.
+        AppDomain.CurrentDomain.FirstChanceException += NoteLocalError;
+        EfCoreKeys.TakeFrom(static () => _running?._context);
+    }
 
     public Writer(string path, Action<SqliteConnection> configure)
     {
@@ -61,7 +67,7 @@ internal sealed class Writer : IDisposable
 
     private bool HasTransaction => sqlite3_get_autocommit(Handle) == 0;
 
-    public void Begin(bool isMigration, DateTimeOffset? now, long maxSteps)
+    public void Begin(bool isMigration, CommandContext context, long maxSteps)
     {
         // Otherwise last_insert_rowid() and changes() would tell what this member did before.
         if (sqlite3_last_insert_rowid(Handle) != 0)
@@ -75,7 +81,8 @@ internal sealed class Writer : IDisposable
         _tableWithMaxRowId = null;
         _stepsLeft = maxSteps;
         _isExhausted = false;
-        _functions.Begin(now, isMigration);
+        _context = context.IsActive ? context : null;
+        _functions.Begin(_context?.Now, isMigration);
         SetMigration(isMigration);
         _running = this;
         Connection.Lend();

@@ -1,7 +1,10 @@
 using System.Globalization;
 using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Time.Testing;
+using Veche.Embedding.Sqlite;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Integrity;
 
 namespace Veche.Embedding.Tests.Sqlite;
 
@@ -57,14 +60,9 @@ public sealed class CheckpointTests : IDisposable
     public void A_large_image_is_not_silent_while_it_is_copied_and_ignores_commits_meanwhile()
     {
         using var source = new Shop(Path.Combine(_directory, "source"), new ShopRelease());
-        void Run(string sql) => Apply(source, new Sql(sql), new RequestId(RequestId.SessionAt(1 + source.Applied.Index, 0)));
-        Run("INSERT INTO stamps VALUES (1, zeroblob(35000000))");
+        Run(source, "INSERT INTO stamps VALUES (1, zeroblob(35000000))");
         using IStateImage image = source.Capture();
-        using var sent = new WatchedStream(() =>
-        {
-            Run("REPLACE INTO stamps (rowid, at, dice) VALUES (2, 2, 2)");
-            source.Flush();
-        });
+        using var sent = new WatchedStream(() => Run(source, "REPLACE INTO stamps (rowid, at, dice) VALUES (2, 2, 2)"), minBytes: 256 << 10);
         image.WriteTo(sent);
         sent.Position = 0;
 
@@ -72,6 +70,109 @@ public sealed class CheckpointTests : IDisposable
         target.Restore(sent, image.Applied);
         const string Size = "SELECT sum(length(dice)) FROM stamps";
         Assert.Equal(("35000001", "35000000"), (source.Ask(Size), target.Ask(Size)));
+    }
+
+    [Fact]
+    public void An_image_holds_no_commit_while_its_receiver_reads()
+    {
+        using Shop shop = Filled(_directory);
+        using IStateImage image = shop.Capture();
+        Run(shop, "INSERT INTO stamps VALUES (1, zeroblob(34000000))");
+        bool mayEmptyLog = shop.Wal.IsExceeded;
+        Assert.False(mayEmptyLog);
+        image.WriteTo(new WatchedStream(() => mayEmptyLog = shop.Wal.IsExceeded, minBytes: 4096));
+        Assert.True(mayEmptyLog);
+    }
+
+    [Fact]
+    public async Task Overlapping_reads_of_any_length_are_waited_for()
+    {
+        using FileStream file = File.Create(Path.Combine(_directory, "wal"));
+        var time = new FakeTimeProvider();
+        var wal = new WalLimit(file.Name) { Time = time, Patience = TimeSpan.Zero };
+        void Resize(long bytes)
+        {
+            file.SetLength(bytes);
+            wal.Measure();
+        }
+
+        long first = wal.BeginRead(isImage: false);
+        time.Advance(TimeSpan.FromHours(1));
+        long second = wal.BeginRead(isImage: false);
+        wal.EndRead(isImage: false, first);
+        Resize(WalLimit.MaxBytes + 1);
+        Task third = Task.Run(() => wal.Enforce(() => Resize(0)));
+        await UntilAsync(() => wal.IsWaiting || third.IsCompleted);
+        wal.EndRead(isImage: false, second);
+        await third;
+        Assert.Equal(0, wal.Bytes);
+    }
+
+    [Fact]
+    public void A_damaged_image_is_recognized_when_it_is_loaded()
+    {
+        string source = Path.Combine(_directory, "source");
+        Filled(source).Dispose();
+        Damage.IndexEntry.Inflict(Path.Combine(source, "state.db"));
+        byte[] file = File.ReadAllBytes(Path.Combine(source, "state.db"));
+        using var shop = new Shop(_directory, new ShopRelease());
+        shop.Restore(new MemoryStream([.. "vechesq1"u8, .. BitConverter.GetBytes(file.LongLength), .. file]), new LogPosition(9, 1));
+        Assert.Contains("missing from index", shop.Damage, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_unreadable_file_is_kept_and_counts_as_damage_until_it_is_replaced()
+    {
+        Filled(_directory).Dispose();
+        Damage.Header.Inflict(Path.Combine(_directory, "state.db"));
+        new Shop(_directory, new ShopRelease()).Dispose();
+        using (Shop restarted = new(_directory, new ShopRelease()), other = Filled(Path.Combine(_directory, "other")))
+        {
+            Assert.NotNull(restarted.Damage);
+            using IStateImage image = other.Capture();
+            var sent = new MemoryStream();
+            image.WriteTo(sent);
+            restarted.Restore(new MemoryStream(sent.ToArray()), image.Applied);
+        }
+
+        using var repaired = new Shop(_directory, new ShopRelease());
+        Assert.Equal((null, "a", true), (repaired.Damage, repaired.Names(), File.Exists(Path.Combine(_directory, "state.db.damaged"))));
+    }
+
+    [Theory]
+    [InlineData("body")]
+    [InlineData("body, content = ''")]
+    [InlineData("body, content = '', detail = none")]
+    public void A_full_text_index_is_compared_by_its_words_and_not_its_segments(string definition)
+    {
+        var release = new ShopRelease(ShopRelease.First.Replace("fts5(body)", $"fts5({definition})", StringComparison.Ordinal));
+        Dictionary<string, ulong> PartsAfter(string sql)
+        {
+            using var shop = new Shop(_directory, release);
+            Run(shop, sql);
+            using IStateImage image = shop.CaptureValues(spillTo: null);
+            return ((IHashedImage)image).HashParts(default);
+        }
+
+        PartsAfter("INSERT INTO notes VALUES ('red apple')");
+        Dictionary<string, ulong> intact = PartsAfter("INSERT INTO notes VALUES ('red pear')");
+        Assert.Equal(intact, PartsAfter("INSERT INTO notes (notes) VALUES ('optimize')"));
+        Damage.FullTextWord.Inflict(Path.Combine(_directory, "state.db"));
+        Assert.NotEqual(intact, PartsAfter("SELECT 1"));
+    }
+
+    [Fact]
+    public void A_damaged_full_text_index_is_not_copied_and_can_be_rebuilt()
+    {
+        Filled(_directory).Dispose();
+        Damage.FullTextWord.Inflict(Path.Combine(_directory, "state.db"));
+        using var shop = new Shop(_directory, new ShopRelease());
+        using IStateImage damaged = shop.Capture();
+        Assert.Throws<IOException>(() => damaged.WriteTo(Stream.Null));
+        Run(shop, "INSERT INTO notes (notes) VALUES ('rebuild')");
+        using IStateImage rebuilt = shop.Capture();
+        rebuilt.WriteTo(Stream.Null);
+        Assert.Null(shop.Damage);
     }
 
     [Fact]
@@ -118,6 +219,19 @@ public sealed class CheckpointTests : IDisposable
         Assert.Null(shop.Names());
     }
 
+    private static Shop Filled(string directory)
+    {
+        var shop = new Shop(directory, new ShopRelease());
+        Run(shop, "INSERT INTO orders (name) VALUES ('a'); INSERT INTO notes VALUES ('red apple')");
+        return shop;
+    }
+
+    private static void Run(Shop shop, string sql)
+    {
+        Apply(shop, new Sql(sql), new RequestId(RequestId.SessionAt(1 + shop.Applied.Index, 0)));
+        shop.Flush();
+    }
+
     private static CommandOutcome Apply(Shop shop, ICommand command, RequestId id)
     {
         var batch = new ApplyBatch();
@@ -126,14 +240,14 @@ public sealed class CheckpointTests : IDisposable
         return (CommandOutcome)batch.ResultOf(0)!;
     }
 
-    private sealed class WatchedStream(Action atKeepAlive) : MemoryStream
+    private sealed class WatchedStream(Action atWrite, int minBytes) : MemoryStream
     {
         public override void Write(byte[] buffer, int offset, int count)
         {
             base.Write(buffer, offset, count);
-            if (count >= 256 << 10)
+            if (count >= minBytes)
             {
-                atKeepAlive();
+                atWrite();
             }
         }
     }

@@ -18,7 +18,7 @@ public sealed class OutageTests : IAsyncDisposable
         await _shops.OrderAsync(1, "a");
         foreach (Damage damage in Enum.GetValues<Damage>())
         {
-            await _shops.DamageAsync(1 + (int)damage, damage);
+            await _shops.DamageAsync(1 + ((int)damage % 3), damage);
             await _shops.AssertHealthyWithAsync("a");
         }
     }

@@ -49,6 +49,7 @@ internal sealed class ShopCluster : IAsyncDisposable
     {
         await Cluster.StartAsync([.. Members]);
         await ActivateAsync();
+        await ProposeAsync(Members[0], new Sql("INSERT INTO notes VALUES ('red apple')"));
     }
 
     public Task ActivateAsync() => UntilAnsweredAsync(() => Cluster[Members[0]].ActivateAsync());

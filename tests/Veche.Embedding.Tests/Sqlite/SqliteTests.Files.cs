@@ -15,6 +15,9 @@ public sealed partial class SqliteTests
     [InlineData(Damage.IndexEntry, "backup")]
     [InlineData(Damage.IndexEntry, "compaction")]
     [InlineData(Damage.TablePage, "read")]
+    [InlineData(Damage.Header, "local read")]
+    [InlineData(Damage.Schema, "local read")]
+    [InlineData(Damage.KeptResult, "local read")]
     [InlineData(Damage.TablePage, "command")]
     public async Task Whatever_meets_damage_fails_and_makes_the_member_unhealthy(Damage damage, string what)
     {
@@ -27,6 +30,7 @@ public sealed partial class SqliteTests
             "backup" => _cluster[1].ExportAsync(Stream.Null),
             "compaction" => _cluster[1].CompactAsync(),
             "read" => _cluster[1].ReadAsync(static shop => shop.Ask("SELECT name FROM orders NOT INDEXED")).AsTask(),
+            "local read" => Task.Run(() => _cluster[1].ReadLocal(static shop => shop.Names())),
             _ => RunAsync("INSERT INTO orders (name) VALUES ('b')"),
         };
 

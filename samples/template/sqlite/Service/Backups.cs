@@ -27,23 +27,31 @@ public sealed class Backups(IReplica<ShopMachine> replica, IOptions<BackupSettin
     {
         // A restored cluster has another id, so it leaves the backups of the old one alone.
         DirectoryInfo directory = Directory.CreateDirectory(Path.Combine(backup.Value.Directory, $"{member.Value.ClusterId}"));
-        FileInfo[] NewestFirst() => [.. directory.GetFiles("*.backup").OrderByDescending(file => file.LastWriteTimeUtc)];
+
+        // The wall clock may be wrong. So it only times a leader's first backup, and that one deletes nothing.
+        if (NewestFirst(directory) is [var newest, ..])
+        {
+            TimeSpan left = newest.LastWriteTimeUtc + backup.Value.Every - DateTime.UtcNow;
+            await Task.Delay(TimeSpan.FromTicks(Math.Clamp(left.Ticks, 0, backup.Value.Every.Ticks)), cancellationToken);
+        }
+
+        await WriteAsync(directory.FullName, cancellationToken);
         while (true)
         {
-            if (NewestFirst() is [var newest, ..])
-            {
-                TimeSpan left = newest.LastWriteTimeUtc + backup.Value.Every - DateTime.UtcNow;
-                await Task.Delay(TimeSpan.FromTicks(Math.Clamp(left.Ticks, 0, backup.Value.Every.Ticks)), cancellationToken);
-            }
-
+            await Task.Delay(backup.Value.Every, cancellationToken);
             string written = await WriteAsync(directory.FullName, cancellationToken);
-            log.LogInformation("wrote and verified {Backup}", written);
-            foreach (FileInfo old in NewestFirst().Where(file => file.FullName != written).Skip(backup.Value.Keep - 1))
+
+            // Two at most, so that a burst of first backups does not displace all older ones at once.
+            foreach (FileInfo old in NewestFirst(directory).Where(file => file.FullName != written).Skip(backup.Value.Keep - 1).TakeLast(2))
             {
                 old.Delete();
             }
         }
     }
+
+    // A name begins with the index of the backup's last entry.
+    private static FileInfo[] NewestFirst(DirectoryInfo directory) =>
+        [.. directory.GetFiles("entry-*.backup").OrderByDescending(file => file.Name, StringComparer.Ordinal)];
 
     private async Task<string> WriteAsync(string directory, CancellationToken cancellationToken)
     {
@@ -54,15 +62,17 @@ public sealed class Backups(IReplica<ShopMachine> replica, IOptions<BackupSettin
         }
 
         string partial = Path.Combine(directory, $"{Replica.Host.Id.Value}.partial");
+        long index;
         await using (var file = new FileStream(partial, options))
         {
             await Replica.ExportAsync(file, cancellationToken);
             file.Position = 0;
-            await ReplicaBackup.VerifyAsync(file, cancellationToken);
+            index = await ReplicaBackup.VerifyAsync(file, cancellationToken);
         }
 
-        string path = Path.Combine(directory, FormattableString.Invariant($"{DateTime.UtcNow:yyyyMMdd-HHmmss}.backup"));
+        string path = Path.Combine(directory, FormattableString.Invariant($"entry-{index:D15}-{DateTime.UtcNow:yyyyMMdd-HHmmss}.backup"));
         File.Move(partial, path, overwrite: true);
+        log.LogInformation("wrote and verified {Backup}", path);
         return path;
     }
 }

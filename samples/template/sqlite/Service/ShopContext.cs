@@ -1,7 +1,6 @@
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Design;
-using Veche.Replica;
 
 namespace VecheApp;
 
@@ -14,7 +13,7 @@ public sealed class Order
     public DateTimeOffset PlacedAt { get; set; }
 }
 
-public sealed class ShopContext(SqliteConnection database, CommandContext? command = null) : ReplicatedContext(database, command)
+public sealed class ShopContext(SqliteConnection database) : DbContext(new DbContextOptionsBuilder().UseSqlite(database).Options)
 {
     public DbSet<Order> Orders => Set<Order>();
 

@@ -31,7 +31,7 @@ public sealed class ShopMachine : SqliteStateMachine
 
     private Guid Apply(PlaceOrder place, CommandContext command)
     {
-        using var shop = new ShopContext(Database, command);
+        using var shop = new ShopContext(Database);
         Order order = shop.Add(new Order { Number = place.Number, Cents = place.Cents, PlacedAt = command.Now }).Entity;
         shop.SaveChanges();
         return order.Id;

@@ -8,6 +8,7 @@ namespace Veche.Embedding.Testing;
 /// <summary>Runs the clusters of a simulation, and gives its verdict.</summary>
 internal sealed class SimulationRun(Subject subject, string reportDirectory, CancellationToken cancellationToken)
 {
+    private readonly RareLosses _rareLosses = new(subject);
     private SimulationSummary _summary = new();
     private bool _hasStateChanged;
 
@@ -31,6 +32,11 @@ internal sealed class SimulationRun(Subject subject, string reportDirectory, Can
             catch (Violation violation)
             {
                 throw Explain(cluster, new Counterexample(execution.Script, violation, execution.History.ToLines()));
+            }
+
+            if (_rareLosses.Find(execution, seed) is { } found)
+            {
+                throw Explain(cluster, found);
             }
 
             _summary = _summary.Plus(cluster.Summary) with { ReportPath = alwaysReports ? Report.Write(reportDirectory, cluster, failure: null) : null };

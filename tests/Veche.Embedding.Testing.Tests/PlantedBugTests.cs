@@ -46,6 +46,19 @@ public sealed class PlantedBugTests
     }
 
     [Fact]
+    public void A_rarely_set_flag_that_Save_forgets_and_few_commands_read() => Assert.Contains(
+        "_owesBonus is false", Assert.Throws<SimulationFailedException>(() => OfAccount<ForgetsBonus>().Run(seeds: 20)).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void A_tuple_that_the_JSON_of_a_command_drops()
+    {
+        static Simulator<CountsBytes> With(JsonSerializerOptions options) => Simulator.For(static () => new CountsBytes())
+            .Commands(static client => new Move((client.Random.Next(2), 0)), move => JsonSerializer.SerializeToUtf8Bytes(move, options));
+        With(JsonSerializerOptions.Web).Fails(BrokenContract, "has {} for To = { Item1 = 1", "IncludeFields");
+        With(new() { IncludeFields = true, DefaultIgnoreCondition = System.Text.Json.Serialization.JsonIgnoreCondition.WhenWritingDefault }).Run(seeds: 2);
+    }
+
+    [Fact]
     public void A_Load_that_does_not_reset() => OfWarehouse<LoadsOnTop>().Fails(Divergence, "Load does not replace the old state");
 
     [Fact]
@@ -222,6 +235,25 @@ public sealed class PlantedBugTests
             _deposits++;
             return base.Deposit(amount);
         }
+    }
+
+    private sealed class ForgetsBonus : Account
+    {
+        private bool _owesBonus;
+
+        protected override object? Deposit(long amount)
+        {
+            long bonus = _owesBonus && amount == 7 ? 1 : 0;
+            _owesBonus = amount == 42;
+            return base.Deposit(amount + bonus);
+        }
+    }
+
+    private sealed record Move((int X, int Y)? To);
+
+    private sealed class CountsBytes : Account
+    {
+        protected override object? Apply(ReadOnlySpan<byte> command) => Deposit(command.Length);
     }
 
     private sealed class StaysOnHold : Account

@@ -48,7 +48,10 @@ internal sealed class Execution : IDisposable
     public SortedSet<int> LoadedPositions { get; } = [];
 
     /// <summary>The paths of the fields that were different after a reload.</summary>
-    public HashSet<string> UnsavedFields { get; } = [];
+    public IEnumerable<string> UnsavedFields => Losses.Select(static loss => loss.Field).Distinct();
+
+    /// <summary>Each of those with the positions of its reloads.</summary>
+    public HashSet<(string Field, int Position)> Losses { get; } = [];
 
     public static bool Passes(Subject subject, Script script)
     {
@@ -313,7 +316,7 @@ internal sealed class Execution : IDisposable
             DropImagesOf(saved);
             NoteLoaded(loaded);
             IReadOnlyList<Difference> lost = Comparer.CompareFields(loaded, saved);
-            UnsavedFields.UnionWith(lost.Select(static difference => difference.Field));
+            Losses.UnionWith(lost.Select(difference => (difference.Field, loaded.Position)));
             if (lost.FirstOrDefault(static difference => difference.IsOfComparer) is { } comparer)
             {
                 // No generator need think of keys that differ only in case.

@@ -1,5 +1,7 @@
 using System.Collections;
 using System.Reflection;
+using System.Text;
+using System.Text.RegularExpressions;
 using Veche.Embedding.Testing.Values;
 using Veche.Replica;
 
@@ -34,6 +36,14 @@ internal sealed class SerializationCheck(Subject subject)
     /// <summary>Called after the watched instance has applied a command.</summary>
     public void Check(ReferenceEntry entry, IStateMachine machine)
     {
+        if (!subject.IsTyped && FindEmptied(entry) is { } emptied)
+        {
+            throw new Violation(SimulationFailure.BrokenContract, "a command loses data in serialization", $"The JSON of #{entry.Number} has {{}} for {emptied}.")
+            {
+                Cause = "JSON drops fields, such as those of a tuple, unless IncludeFields is set. Ignore() a member that is meant to stay local.",
+            };
+        }
+
         if (_handled is not var (command, result))
         {
             return;
@@ -60,6 +70,22 @@ internal sealed class SerializationCheck(Subject subject)
     {
         Cause = "The serializer, a converter or an attribute such as [JsonIgnore] drops or changes the value. Ignore() a member that is meant to stay local.",
     };
+
+    /// <summary>What Apply decodes from plain bytes cannot be seen. But JSON shows an object of which it has dropped everything.</summary>
+    private string? FindEmptied(ReferenceEntry entry)
+    {
+        // An encoder may leave out default values.
+        static bool HasData(Value value) => value.Kind == ValueKind.Object
+            ? value.Parts.Exists(static part => part.Value.Scalar is { } scalar
+                && !(scalar.GetType().IsValueType && scalar.Equals(Activator.CreateInstance(scalar.GetType()))))
+            : value is { Kind: ValueKind.Sequence, Parts: [{ Value: { Kind: ValueKind.Object } first }, ..] } && HasData(first);
+
+        return entry.Entry.Data.Span.IndexOf("{}"u8) < 0 ? null : (
+            from named in Copy(entry.Command).Reachable().SelectMany(static value => value.Parts).GroupBy(static part => part.Name)
+            where named.All(static part => HasData(part.Value))
+            where Regex.IsMatch(Encoding.UTF8.GetString(entry.Entry.Data.Span), $@"""{Regex.Escape(named.Key)}"":[\s\[]*\{{\}}", RegexOptions.IgnoreCase)
+            select $"{named.Key} = {named.First().Value}").FirstOrDefault();
+    }
 
     /// <summary>A member of an interface type may be a set here and a list there. One that differs between two reads is computed, as from a clock.</summary>
     private Difference? FirstLoss(Value read, Value written, object? either) => Difference.Between(read, written).FirstOrDefault(difference =>

@@ -14,9 +14,6 @@ internal sealed class StaticFields
 
     private static readonly ConcurrentDictionary<Type, StaticFields> Known = new();
 
-    private static readonly Dictionary<short, OperandType> Operands = typeof(OpCodes).GetFields()
-        .Select(static field => (OpCode)field.GetValue(null)!).ToDictionary(static code => code.Value, static code => code.OperandType);
-
     private readonly HashSet<Assembly> _assemblies;
     private readonly HashSet<FieldInfo> _fields = [];
 
@@ -73,29 +70,7 @@ internal sealed class StaticFields
         _ => Mentioned(method),
     };
 
-    /// <summary>The fields and methods in a method's instructions (ECMA-335, partition III).</summary>
-    private static IEnumerable<MemberInfo> Mentioned(MethodBase method)
-    {
-        const byte TwoBytePrefix = 0xFE;
-        byte[] il = method.GetMethodBody()?.GetILAsByteArray() ?? [];
-        for (int at = 0; at < il.Length;)
-        {
-            OperandType operand = Operands[il[at] == TwoBytePrefix ? (short)((il[at++] << 8) | il[at++]) : il[at++]];
-            if (operand is OperandType.InlineField or OperandType.InlineMethod)
-            {
-                yield return method.Module.ResolveMember(
-                    BitConverter.ToInt32(il, at), method.DeclaringType!.GetGenericArguments(), method.IsGenericMethod ? method.GetGenericArguments() : null)!;
-            }
-
-            at += operand switch
-            {
-                OperandType.InlineNone => 0,
-                OperandType.ShortInlineBrTarget or OperandType.ShortInlineI or OperandType.ShortInlineVar => 1,
-                OperandType.InlineVar => 2,
-                OperandType.InlineI8 or OperandType.InlineR => 8,
-                OperandType.InlineSwitch => 4 + (4 * BitConverter.ToInt32(il, at)),
-                _ => 4,
-            };
-        }
-    }
+    private static IEnumerable<MemberInfo> Mentioned(MethodBase method) => Instructions.Of(method)
+        .Where(static instruction => instruction.Code.OperandType is OperandType.InlineField or OperandType.InlineMethod)
+        .Select(static instruction => (MemberInfo)instruction.Operand!);
 }

@@ -23,5 +23,6 @@ app.UseExceptionHandler();
 app.MapReplica<Bank>("/replica", "local");
 app.MapPost("/accounts", (long first, long last) => replica.ProposeAsync(new Open(first, last), $"open {first}"));
 app.MapPost("/transfers", (long from, long to, long amount, string key) => replica.ProposeAsync(new Transfer(from, to, amount), key));
+app.MapPost("/load", (int callers, double seconds, int failingPercent) => Load.RunAsync(replica, callers, seconds, failingPercent));
 app.MapGet("/audit", () => replica.ReadAsync(static bank => bank.Audit()));
 app.Run();

@@ -215,7 +215,7 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
         string refusal = await LogOf("m1").Said(CannotBeWritten);
         Assert.Contains("the cluster of m0", refusal, StringComparison.Ordinal);
         Assert.Contains("a second cluster, the cluster of m1", await LogOf("m0").Said(SecondWriter), StringComparison.Ordinal);
-        await StopAsync("m0");
+        await Member("m0").StopAsync();
 
         using ArchiveReader kept = ArchiveReader.Open(Archive, null);
         Assert.Equal((1, 1), (kept.Catalog.Stretches.Count, Restore(kept, default).Keys));

@@ -82,8 +82,9 @@ internal sealed class ArchiveOwnership(ArchiveClaim self)
             return new OwnershipStep.Wait();
         }
 
-        // A process that has run since the owner's term is no clone.
-        return member.FirstLedTerm <= archived.LastTerm ? new OwnershipStep.Write(renewed) : Ask(claims, owner, claim, renewed, member.NowMs);
+        // A process that has run since the owner's term is no clone. Nor is one in the owner's place, but a forced one may have left a majority behind.
+        bool isOwner = member.FirstLedTerm <= archived.LastTerm || (owner.Place == self.Place && member.RefoundedTerm <= archived.LastTerm);
+        return isOwner ? new OwnershipStep.Write(renewed) : Ask(claims, owner, claim, renewed, member.NowMs);
     }
 
     /// <summary>Any higher rank refuses the claims that wait, once its history is no part of theirs.</summary>
@@ -114,11 +115,6 @@ internal sealed class ArchiveOwnership(ArchiveClaim self)
 
     private OwnershipStep Ask(IReadOnlyCollection<ArchiveClaim> claims, ArchiveClaim owner, ArchiveClaim claim, ArchiveClaim granted, long nowMs)
     {
-        if (owner.Place == self.Place)
-        {
-            return new OwnershipStep.Write(granted);
-        }
-
         if (!claims.Any(one => one.Name == claim.Name))
         {
             return new OwnershipStep.Write(claim);

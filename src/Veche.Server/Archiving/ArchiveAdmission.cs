@@ -77,7 +77,7 @@ internal sealed class ArchiveAdmission(MemberContext member, ReplicaHost host, A
     /// <returns>False when it may not be committed.</returns>
     public async Task<bool> CommitEmptyEntryAsync()
     {
-        using var limit = new CancellationTokenSource(CommitTimeout);
+        using var limit = new CancellationTokenSource(CommitTimeout, TimeProvider.System);
         try
         {
             await host.ProposeAsync(new CommandBuffer(0), limit.Token).ConfigureAwait(false);

@@ -171,7 +171,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
 
     private async Task MarkAsync()
     {
-        using var timer = new PeriodicTimer(BetweenMarks);
+        using var timer = new PeriodicTimer(BetweenMarks, TimeProvider.System);
         do
         {
             if (_clock.TakeStep() is not 0 and long stepMs)
@@ -193,7 +193,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
 
     private async Task RunAsync()
     {
-        using var timer = new PeriodicTimer(_member.Options.ArchiveInterval);
+        using var timer = new PeriodicTimer(_member.Options.ArchiveInterval, TimeProvider.System);
         do
         {
             await WriteAsync(stops: false, _abandon.Token).ConfigureAwait(false);

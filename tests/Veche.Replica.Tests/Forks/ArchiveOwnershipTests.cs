@@ -61,6 +61,15 @@ public sealed class ArchiveOwnershipTests
     }
 
     [Fact]
+    public void A_member_that_is_forced_in_the_owners_place_takes_nothing_from_a_majority_that_serves()
+    {
+        Cluster majority = Owner();
+        Cluster forced = Start("a", majority.Applied, refoundedTerm: 3);
+        Run(6, forced, majority);
+        Assert.Equal((false, true), (forced.HasWritten, majority.Writes));
+    }
+
+    [Fact]
     public void A_follower_that_is_elected_goes_on_at_once()
     {
         Cluster elected = Start("b", Owner().Applied) with { FirstLedTerm = 2 };

@@ -69,6 +69,12 @@ internal sealed class LeaderWatch : IDisposable
             return null;
         }
 
+        // With a quorum down, no other member does better.
+        if (_requiresLeader && !status.Configuration.HasCommitQuorum(voter => voter == _member.Identity.Self || _member.Host.IsConnected(voter)))
+        {
+            return Errors.NoLeader();
+        }
+
         return _reopens ? new RpcException(GoClient.TryElsewhere) : Errors.AskAnother(status);
     }
 

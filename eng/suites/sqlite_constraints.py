@@ -4,20 +4,19 @@ import statistics
 
 from suites.sqlite_ledger import Bank
 
-CALLERS, ROUNDS, ROUND_SECONDS, WARM_UP_SECONDS, FAILING_PERCENT, MIN_RATIO = 64, 7, 1, 25, 10, 0.8
+CALLERS, ROUNDS, ROUND_SECONDS, WARM_UP_SECONDS, FAILING_PERCENT, MIN_RATIO = 64, 60, 0.2, 25, 10, 0.8
 
 
-def rate(bank: Bank, member: int, failing_percent: int, seconds: int = ROUND_SECONDS) -> float:
+def rate(bank: Bank, member: int, failing_percent: int, seconds: float = ROUND_SECONDS) -> float:
     return float(bank.send([member], "POST", f"/load?callers={CALLERS}&seconds={seconds}&failingPercent={failing_percent}"))
 
 
 def row(bank: Bank, leader: int, situation: str) -> str:
+    """Short rounds take turns, so that a slow spell of the machine meets both kinds."""
     rounds = [(rate(bank, leader, 0), rate(bank, leader, FAILING_PERCENT)) for _ in range(ROUNDS)]
-    ratios = [failing / good for good, failing in rounds]
-    ratio = statistics.median(ratios)
-    bank.checks.that(f"{situation}: throughput stays above {MIN_RATIO:.0%}", ratio > MIN_RATIO, f"{ratio:.0%}")
-    rates = " | ".join(f"{statistics.median(each):,.0f}" for each in zip(*rounds))
-    return f"| {situation} | {rates} | {ratio:.2f} ({min(ratios):.2f}–{max(ratios):.2f}) |"
+    good, failing = (statistics.mean(each) for each in zip(*rounds))
+    bank.checks.that(f"{situation}: throughput stays above {MIN_RATIO:.0%}", failing > MIN_RATIO * good, f"{failing / good:.0%}")
+    return f"| {situation} | {good:,.0f} | {failing:,.0f} | {failing / good:.2f} |"
 
 
 def measure(bank: Bank) -> str:

@@ -74,7 +74,7 @@ internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMac
         }
     }
 
-    /// <summary>A start sees only the commands that it replays. Those of the deployment may have filled a new property since, at each member from another entry on.</summary>
+    /// <summary>A start sees only the commands that it replays. Those of the deployment may have filled a new property since.</summary>
     private async Task<string?> FindObjectionAsync(MemberId[] others, CodeReport?[] reports)
     {
         string? In(CodeReport?[] told) => Peers.Objection ?? Array.Find(told, static report => report?.Objection.Length > 0)?.Objection;

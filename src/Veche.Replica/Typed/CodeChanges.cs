@@ -101,7 +101,7 @@ internal static class CodeChanges
     }
 
     public static string? FindEarlyValue(TypedStateMachine code, int since) =>
-        code.HasActivePaths && !code.MigratesAfter(code.ActiveVersion) && code.FindEarlyValue() is { } early && !code.IsChangeAllowed(early, since)
+        code.HasActivePaths && !code.MigratesAfter(code.Active!.Version) && code.FindEarlyValue() is { } early && !code.IsChangeAllowed(early, since)
             ? $"{early} is new, and has values before it is active, so members would differ. Raise CodeVersion, and fill it only under that "
                 + "ActiveVersion or with MigrateTo"
             : null;

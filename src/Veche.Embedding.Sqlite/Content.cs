@@ -59,7 +59,6 @@ internal static class Content
     private static ulong HashWords(LentConnection database, string table, CancellationToken cancellationToken)
     {
         string words = $"temp.{SqlRules.Quote(SqlRules.EnginePrefix + table)}";
-        database.IsAltered = true;
         try
         {
             database.Run($"CREATE VIRTUAL TABLE IF NOT EXISTS {words} USING fts5vocab(main, {SqlRules.Quote(table)}, instance)");

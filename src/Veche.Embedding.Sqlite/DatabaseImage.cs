@@ -186,16 +186,13 @@ internal sealed class DatabaseImage(ReaderPool readers, string scratchDirectory,
     private T ReportingDamage<T>(Func<LentConnection, T> use)
     {
         LentConnection pinned = _pinned ?? throw new InvalidOperationException("An image of a database is written once. Capture another.");
-        Action<SqliteException>? report = pinned.OnError;
         try
         {
-            // A page in the cache would hide the one on the disk.
-            pinned.Run("PRAGMA shrink_memory");
             return use(pinned);
         }
         catch (SqliteException error)
         {
-            report?.Invoke(error);
+            pinned.OnError?.Invoke(error);
             throw;
         }
     }

@@ -24,13 +24,9 @@ internal sealed class ReaderPool(string path, Action<SqliteConnection> configure
 
     public LentConnection Take(bool isImage = false)
     {
-        LentConnection? reader;
-        lock (_lock)
-        {
-            _idle.TryPop(out reader);
-        }
-
-        reader ??= Open();
+        // A used connection's cache would hide a damaged page. And SQLite would check a full-text index against the segments that its last search saw.
+        LentConnection reader = (isImage ? null : TakeIdle()) ?? Open();
+        reader.IsAltered = isImage;
         reader.OnError = OnError;
         try
         {
@@ -86,6 +82,12 @@ internal sealed class ReaderPool(string path, Action<SqliteConnection> configure
         {
             reader.Release();
         }
+    }
+
+    private LentConnection? TakeIdle()
+    {
+        using Lock.Scope locked = _lock.EnterScope();
+        return _idle.TryPop(out LentConnection? reader) ? reader : null;
     }
 
     private LentConnection Open()

@@ -150,8 +150,7 @@ public sealed class CheckpointTests : IDisposable
         {
             using var shop = new Shop(_directory, release);
             Run(shop, sql);
-            using IStateImage image = shop.CaptureValues(spillTo: null);
-            return ((IHashedImage)image).HashParts(default);
+            return PartsOf(shop);
         }
 
         PartsAfter("INSERT INTO notes VALUES ('red apple')");
@@ -159,6 +158,19 @@ public sealed class CheckpointTests : IDisposable
         Assert.Equal(intact, PartsAfter("INSERT INTO notes (notes) VALUES ('optimize')"));
         Damage.FullTextWord.Inflict(Path.Combine(_directory, "state.db"));
         Assert.NotEqual(intact, PartsAfter("SELECT 1"));
+    }
+
+    [Fact]
+    public void A_comparison_does_not_depend_on_what_a_member_has_read_before()
+    {
+        using Shop searched = Filled(_directory), other = Filled(Path.Combine(_directory, "other"));
+        using (searched.PinForRead())
+        {
+            searched.Ask("SELECT body FROM notes('apple')");
+        }
+
+        Array.ForEach([searched, other], static shop => Run(shop, "INSERT INTO notes VALUES ('red pear')"));
+        Assert.Equal(PartsOf(other), PartsOf(searched));
     }
 
     [Fact]
@@ -217,6 +229,12 @@ public sealed class CheckpointTests : IDisposable
         Assert.Throws<ArgumentException>(() => new Shop(_directory, new ShopRelease(schema)));
         using var shop = new Shop(_directory, new ShopRelease());
         Assert.Null(shop.Names());
+    }
+
+    private static Dictionary<string, ulong> PartsOf(Shop shop)
+    {
+        using IStateImage image = shop.CaptureValues(spillTo: null);
+        return ((IHashedImage)image).HashParts(default);
     }
 
     private static Shop Filled(string directory)

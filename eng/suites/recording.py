@@ -12,10 +12,10 @@ def busy_machine_seconds(quiet):
 class Recording:
     """One history: begun with this object, ended by stop()."""
 
-    def __init__(self, endpoints, prefix, directory):
+    def __init__(self, endpoints, prefix, directory, program=VECHE):
         self.directory, self.history, self.result, self.told, self.once = directory, f"{directory}/history.jsonl", {}, {}, {}
         self.drill = subprocess.Popen(
-            [VECHE, "drill", "record", f"--endpoints={','.join(endpoints)}", f"--prefix={prefix}", f"--out={directory}", "--rate=2000", "--duration=1h",
+            [program, "drill", "record", f"--endpoints={','.join(endpoints)}", f"--prefix={prefix}", f"--out={directory}", "--rate=2000", "--duration=1h",
              "--keep-keys", "--timeout=30s", "--output=json"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.errors = self.drill.stderr.readline()
 

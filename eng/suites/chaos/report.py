@@ -1,4 +1,4 @@
-"""The section of the results page that tells of lives. Pure."""
+"""The sections of the results page. Pure."""
 from collections import Counter
 from collections.abc import Sequence
 from statistics import median
@@ -7,6 +7,9 @@ from .plan import FAULTS, FEATURES, OPERATIONS, parse
 from .result import Result
 
 HEADING = "## Lives"
+# A fault that leaves a majority in touch may stop writes for an election: up to two election timeouts of 1 s each for the leader to step down,
+# for the election and for a second round, and the clients' own deadline of 1 s.
+MAJORITY_PAUSE_SECONDS = 7
 
 
 def section(results: dict[str, Result], circumstances: str) -> str:
@@ -43,6 +46,28 @@ def section(results: dict[str, Result], circumstances: str) -> str:
 def merged(page: str, lives: str) -> str:
     """The page with this section as its last, in place of an earlier one."""
     return (page.partition(HEADING + "\n")[0].rstrip() or "# Chaos") + "\n\n" + lives
+
+
+def under_load(page: str, results: dict[str, Result], circumstances: str) -> str:
+    """The page with new sections before that of lives."""
+    checks, failed = sum(run.checks for run in results.values()), [check for run in results.values() for check in run.failed_checks]
+    head = ["fault", "lasted, s", "no write, s", "no read, s", "one client, s", "healthy after, s", "ok", "unknown", "refused or failed"]
+    return "\n".join([
+        "# Chaos", "",
+        "Three members of Veche as processes, each in its own network namespace, while processes, networks and disks fail; then two with data and a "
+        "witness, which no client asks. The clients are those of [`veche drill record --rate 2000`](../drills.md#the-load), with a deadline of 1 s.", "",
+        f"`eng/chaos --short` or `--minutes`. {circumstances} Election timeout 1 s, heartbeats 0.1 s (the defaults).", "",
+        "## Unavailability",
+        "Longest time without any acknowledged write, without any acknowledged read, and without any answer for one client, from the start of the fault "
+        "until a second after all members were healthy; how long the fault lasted; how long after its end all three members were healthy.", "",
+        *_table(head, [row for run in results.values() for row in run.pauses]),
+        "## Checks",
+        f"{checks - len(failed)} of {checks} checks passed. While a majority is connected, a write must be acknowledged during the fault, and no pause may "
+        f"reach {MAJORITY_PAUSE_SECONDS} s (at most 3 s more on a busy machine). "
+        "After each fault all members must be healthy, no acknowledged write may be lost, and the history must be linearizable.",
+        *(f"- **failed**: {check}" for check in failed), "",
+        "".join(page.partition(HEADING + "\n")[1:]),
+    ])
 
 
 def _table(head: Sequence[str], rows: Sequence[Sequence[object]]) -> list[str]:

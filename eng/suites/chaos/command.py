@@ -1,8 +1,10 @@
 """Plays whole lives of clusters on real processes: what operators do, and faults in the middle of it. See docs/chaos.md.
 
     eng/chaos --seed N | --seeds A..B,C [--jobs N] | --steps '1 grow grow kill:all'
+    eng/chaos --autopilot | --short | --minutes N [--seeds A..B]
 
-Needs root, and installs Debian's iproute2, strace, e2fsprogs and openssl. Build first: dotnet build -c Release src/Veche.Cli. The last line is the sum.
+Needs root, and installs Debian's iproute2, iptables, strace, e2fsprogs and openssl. Build first: dotnet build -c Release src/Veche.Cli.
+The last line is the sum.
 """
 import argparse
 import datetime
@@ -14,13 +16,13 @@ import tempfile
 import time
 from pathlib import Path
 
-from harness import VECHE, print_sum
+from harness import VECHE, install, print_sum
 from harness.cluster import prepare_machine
 from harness.programs import build_release
 from . import report
 from .campaign import Campaign
 from .plan import Plan, draw, parse
-from .result import Settings
+from .result import Script, Settings
 
 OLD_RELEASE = "9ff70b2"
 
@@ -33,13 +35,6 @@ def _seeds(text: str) -> list[int]:
             raise argparse.ArgumentTypeError(f"'{part}' is neither a seed nor a range such as 1..200")
         seeds += range(int(match[1]), int(match[2] or match[1]) + 1)
     return seeds
-
-
-def _plan(text: str) -> Plan:
-    try:
-        return parse(text)
-    except ValueError as error:
-        raise argparse.ArgumentTypeError(str(error)) from None
 
 
 def _program(path: str) -> str:
@@ -55,13 +50,17 @@ def _positive(text: str) -> int:
 
 
 def _parser() -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser(prog="eng/chaos", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter,
-                                     epilog="For single faults under heavy load, see eng/chaos --short --help.")
-    what = parser.add_mutually_exclusive_group(required=True)
+    parser = argparse.ArgumentParser(prog="eng/chaos", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    kind = parser.add_mutually_exclusive_group()
+    kind.add_argument("--autopilot", action="store_true", help="members replace each other, and no operator runs a member command")
+    kind.add_argument("--short", action="store_true", help="each single fault once, under heavy load, also with a witness")
+    kind.add_argument("--minutes", type=float, default=0, help="the same, then more of them")
+    parser.add_argument("--only", default="", metavar="REGEX", help="with --short or --minutes: the faults of these names")
+    what = parser.add_mutually_exclusive_group()
     what.add_argument("--seed", type=int, metavar="N", help="play the life of this seed")
     what.add_argument("--seeds", type=_seeds, metavar="A..B,C", help="play the lives of these seeds")
-    what.add_argument("--steps", type=_plan, metavar="PLAN", help="play these steps, as a failing life prints them")
-    parser.add_argument("--jobs", type=_positive, default=os.cpu_count(), metavar="N", help="lives at once (default: one for each core)")
+    parser.add_argument("--steps", metavar="PLAN", help="play these steps, as a failing life prints them; with --autopilot, a number of faults")
+    parser.add_argument("--jobs", type=_positive, metavar="N", help="lives at once (default: one for each core; of the other kinds, one)")
     parser.add_argument("--binary", type=_program, metavar="FILE", help="the program to test (default: the Release build)")
     parser.add_argument("--old-binary", type=_program, metavar="FILE", help=f"the program that upgrades begin with (default: {OLD_RELEASE}, built once)")
     parser.add_argument("--deadline", type=_positive, default=60, metavar="SECONDS", help="how long the cluster may take for anything (default: 60)")
@@ -69,14 +68,34 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument("--break-syncs", action="store_true", help="syncs succeed and do nothing, so a power loss has to fail the life")
     parser.add_argument("--list", action="store_true", help="print the steps and play nothing")
     parser.add_argument("--logs", type=Path, metavar="DIR", help="keep the logs of all lives here (default: of failing ones, in a temporary directory)")
-    parser.add_argument("--out", type=Path, metavar="FILE", help="write the section 'Lives' of this results page")
+    parser.add_argument("--out", type=Path, metavar="FILE", help="write this kind's sections of a results page")
     return parser
+
+
+def _plans(options: argparse.Namespace) -> dict[str, Plan | Script]:
+    seeds = options.seeds or ([] if options.seed is None else [options.seed])
+    is_loaded = options.short or options.minutes
+    if (options.only and not is_loaded) or (options.steps and is_loaded) or (options.out and options.autopilot):
+        raise ValueError("--only needs --short or --minutes, which take no --steps; --autopilot takes no --out")
+    if is_loaded or options.autopilot:
+        if options.break_syncs:
+            raise ValueError("--break-syncs applies only to lives")
+        faults, only = _positive(options.steps) if options.steps else 0, re.compile(options.only).pattern
+        return {f"seed {seed}": Script(options.autopilot, seed, faults, options.minutes, only) for seed in seeds or [1]}
+    if bool(seeds) == bool(options.steps):
+        raise ValueError("a life needs one of --seed, --seeds and --steps")
+    return {"steps": parse(options.steps)} if options.steps else {f"seed {seed}": draw(seed) for seed in seeds}
 
 
 def main() -> int:
     parser = _parser()
     options = parser.parse_args()
-    plans = {"steps": options.steps} if options.steps else {f"seed {seed}": draw(seed) for seed in options.seeds or [options.seed]}
+    try:
+        plans = _plans(options)
+    except (ValueError, re.error, argparse.ArgumentTypeError) as error:
+        parser.error(str(error))
+    lives = [plan for plan in plans.values() if isinstance(plan, Plan)]
+    options.jobs = options.jobs or (os.cpu_count() if lives else 1)
     if options.list:
         print("\n".join(f"{name}: {plan}" for name, plan in plans.items()))
         return 0
@@ -87,7 +106,9 @@ def main() -> int:
     except argparse.ArgumentTypeError as error:
         parser.error(str(error))
     prepare_machine()
-    old_program = options.old_binary or (build_release(OLD_RELEASE) if any("old" in plan.features for plan in plans.values()) else None)
+    if options.short or options.minutes:
+        install("iptables")
+    old_program = options.old_binary or (build_release(OLD_RELEASE) if any("old" in plan.features for plan in lives) else None)
     logs, begun = (options.logs or Path(tempfile.mkdtemp(prefix="chaos-"))).resolve(), time.monotonic()
     # Lives end with this process and leave only logs, so Ctrl-C has nothing to clean up.
     signal.signal(signal.SIGINT, signal.SIG_DFL)
@@ -100,5 +121,6 @@ def main() -> int:
         names = list(plans)
         circumstances = (f"{names[0].capitalize()} to {names[-1]}, {options.jobs} at once, on {datetime.date.today()}, {os.cpu_count()} cores, "
                          f"{platform.system()} {platform.release()}, load average {os.getloadavg()[1]:.1f}, in {time.monotonic() - begun:.0f} s.")
-        options.out.write_text(report.merged(options.out.read_text() if options.out.exists() else "", report.section(results, circumstances)))
+        page = options.out.read_text() if options.out.exists() else ""
+        options.out.write_text(report.merged(page, report.section(results, circumstances)) if lives else report.under_load(page, results, circumstances))
     return print_sum(len(results) - failed, failed)

@@ -1,7 +1,7 @@
 import unittest
 
-from suites.lives.plan import obstacle, parse
-from suites.lives.shrink import shrink
+from suites.chaos.plan import obstacle, parse
+from suites.chaos.shrink import shrink
 
 LONG = parse("1,tls,wal-dir,old upgrade rotate+freeze:all grow+slow:all@1 users grow compact+kill:all/4")
 

@@ -1,10 +1,7 @@
 """Autopilot on real processes with mutual TLS: six machines lose disks, power and links while the wanted size changes, and nobody runs a member command.
 
-    eng/chaos --autopilot [--seeds A..B] [--steps N] [--binary FILE] [--logs DIR]
-
 A seed chooses the order of the faults and their victims. Clients write throughout. In the end a majority of the disks is lost, and the runbook is followed.
 """
-import argparse
 import itertools
 import os
 import random
@@ -13,15 +10,13 @@ import signal
 import subprocess
 import threading
 import time
-import traceback
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
-from harness import VECHE, Checks, isolate, wait_for
+from harness import Checks, wait_for
 from harness.api import ALL_KEYS, CallFailed, decode, encode
-from harness.cluster import Cluster, Member, prepare_machine
-from harness.network import Network
+from harness.cluster import Cluster, Member
 
 MACHINES = 6
 REPLACE_AFTER = "8s"
@@ -29,7 +24,7 @@ REPLACE_AFTER = "8s"
 
 class Run:
     def __init__(self, seed: int, cluster: Cluster, checks: Checks) -> None:
-        self._seed, self._random, self._cluster, self._checks = seed, random.Random(seed), cluster, checks
+        self._random, self._cluster, self._check = random.Random(seed), cluster, checks.that
         self._file = Path(cluster.home, "autopilot.yaml")
         self._members = [cluster.create(f"--veche-autopilot-file={self._file}") for _ in range(MACHINES)]
         self._size = 3
@@ -57,9 +52,6 @@ class Run:
         self._fork(keeps_forced=False)
         self._fork(keeps_forced=True)
         self._lose_majority()
-
-    def _check(self, name: str, held: object, seen: object = "") -> None:
-        self._checks.that(f"seed {self._seed}: {name}", held, seen)
 
     def _want(self, size: int) -> None:
         self._size = size
@@ -283,30 +275,3 @@ class Run:
         survivor.flags.append("--force-new-cluster")
         self._cluster.start(survivor)
         self._settle("--force-new-cluster at the survivor")
-
-
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--autopilot", action="store_true", required=True)
-    parser.add_argument("--seeds", default="1", metavar="A..B")
-    parser.add_argument("--steps", type=int, default=0, metavar="N", help="default: each fault once")
-    parser.add_argument("--binary", default=VECHE, metavar="FILE")
-    parser.add_argument("--logs", metavar="DIR")
-    options = parser.parse_args()
-    first, _, last = options.seeds.partition("..")
-    if not (first.isdigit() and (last or first).isdigit()):
-        parser.error(f"--seeds takes a number or a range such as 1..5, not {options.seeds}")
-    home, checks, network = isolate(prepare_machine), Checks(), Network()
-    for seed in range(int(first), int(last or first) + 1):
-        logs = os.path.abspath(f"{options.logs or home}/logs-{seed}")
-        os.makedirs(logs, exist_ok=True)
-        os.mkdir(f"{home}/{seed}")
-        cluster = Cluster(f"{home}/{seed}", logs, os.path.abspath(options.binary), tls=True, network=network)
-        try:
-            Run(seed, cluster, checks).play(options.steps)
-        except Exception as error:
-            traceback.print_exc()
-            checks.that(f"seed {seed} runs to its end", False, error)
-        network.heal()
-        cluster.destroy(cluster.members)
-    return checks.sum()

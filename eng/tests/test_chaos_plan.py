@@ -1,6 +1,6 @@
 import unittest
 
-from suites.lives.plan import FAULTS, FEATURES, OPERATIONS, TARGETS, Fault, Plan, Step, draw, obstacle, parse
+from suites.chaos.plan import FAULTS, FEATURES, OPERATIONS, TARGETS, Fault, Plan, Step, draw, obstacle, parse
 
 PLANS = [draw(seed) for seed in range(1, 201)]
 STEPS = [step for plan in PLANS for step in plan.steps]

@@ -1,5 +1,6 @@
 """What a life is given, and what comes of it. Both pass between processes as JSON."""
-from dataclasses import dataclass
+import json
+from dataclasses import asdict, dataclass, field
 
 
 @dataclass(frozen=True)
@@ -8,6 +9,21 @@ class Settings:
     old_program: str | None
     deadline_seconds: float
     break_syncs: bool
+
+
+@dataclass(frozen=True)
+class Script:
+    """In place of a plan: a fixed list of faults, whose order and victims the seed chooses."""
+    has_autopilot: bool
+    seed: int
+    # With autopilot: how many faults; 0 for each once.
+    faults: int = 0
+    # Under load: how long more faults follow, and a regular expression for their names.
+    minutes: float = 0
+    only: str = ""
+
+    def __str__(self) -> str:
+        return json.dumps(asdict(self))
 
 
 @dataclass
@@ -30,3 +46,7 @@ class Result:
     recovery_seconds: float = 0
     seconds: float = 0
     cpu_seconds: float = 0
+    # Of a script: its checks, and the rows of report.under_load.
+    checks: int = 0
+    failed_checks: list[str] = field(default_factory=list)
+    pauses: list[list[str]] = field(default_factory=list)

@@ -1,7 +1,7 @@
 import unittest
 
-from suites.lives import report
-from suites.lives.result import Result
+from suites.chaos import report
+from suites.chaos.result import Result
 
 
 class ReportTests(unittest.TestCase):

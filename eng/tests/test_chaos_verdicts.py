@@ -1,7 +1,7 @@
 import unittest
 
-from suites.lives import verdicts
-from suites.lives.observations import Event, LeaseLoss, Timeline, Version, Write
+from suites.chaos import verdicts
+from suites.chaos.observations import Event, LeaseLoss, Timeline, Version, Write
 
 EVENTS = [Event(2, "a", "1"), Event(3, "b", "2"), Event(4, "a", "3")]
 WRITES = [Write(*event[:3]) for event in EVENTS]

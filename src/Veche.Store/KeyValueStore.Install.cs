@@ -34,6 +34,9 @@ public sealed partial class KeyValueStore : IStagingStateMachine
             _writer = null;
             _recent = RecentKeyValues.Beside(_options.CacheBytes);
             _caches = new ReadCaches(meta.Revision, _options.ValueCacheBytes);
+
+            // The next timeline of an archive may use a revision for another write.
+            _fingerprint = null;
             _isHalfDone = false;
             _auth = auth;
             _authWriter = null;

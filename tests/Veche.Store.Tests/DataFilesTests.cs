@@ -65,5 +65,15 @@ public sealed class DataFilesTests : IDisposable
         Assert.True(Directory.Exists(engine));
     }
 
+    [Fact]
+    public void A_salvage_does_not_guess_which_log_belongs_to_which_copy_of_a_member()
+    {
+        string[] copies = [Path.Combine(Data, "a"), Path.Combine(Data, "b")];
+        Array.ForEach(copies, static copy => new StoredIdentity(7, 1, []).Write(DataFiles.OfServer(copy)));
+        IOException refused = Assert.Throws<IOException>(() => new DirectorySalvage(StoreVolume.Real, "run")
+            .Run(copies, [.. copies.Select(static copy => copy + "-wal")], Path.Combine(Data, "salvaged.db"), static _ => { }));
+        Assert.Contains("copies of one member", refused.Message, StringComparison.Ordinal);
+    }
+
     public void Dispose() => Directory.Delete(Data, recursive: true);
 }

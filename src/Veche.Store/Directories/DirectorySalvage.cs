@@ -41,6 +41,14 @@ internal sealed class DirectorySalvage(StoreVolume volume, string runId)
             throw new IOException($"--history must be one of the directories: {string.Join(", ", directories)}");
         }
 
+        // A log names only its member, so both would get the same one, and the other's history would go unseen.
+        if (walDirectories.Count > 1 && directories.Where(directory => !files.DirectoryExists(In(directory).Log))
+            .GroupBy(directory => StoredIdentity.Read(In(directory))!.Member).FirstOrDefault(static same => same.Count() > 1) is { } twins)
+        {
+            throw new IOException($"{string.Join(" and ", twins)} are copies of one member, and nothing shows which --wal-dir belongs to which. "
+                + "Copy each one's log into a folder named log inside it");
+        }
+
         if (files.Exists(path))
         {
             throw new IOException($"{path} exists, and may be a better snapshot than this one. Name a new file");

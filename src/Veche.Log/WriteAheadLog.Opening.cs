@@ -148,13 +148,16 @@ public sealed partial class WriteAheadLog
 
         private ulong ChainAtEnd(Segment segment, uint salt, int offset, ulong chain)
         {
+            // Where a log is only read, the intact records of a torn write are still there.
+            ulong afterWholeWrite = chain;
             while (_window.TryReadRecord(segment, offset, salt, out Record record, out ReadOnlyMemory<byte> bytes) && record.Follows(chain, bytes.Span))
             {
                 offset += record.Size;
                 chain = record.Chain;
+                afterWholeWrite = record.EndsWrite ? chain : afterWholeWrite;
             }
 
-            return chain;
+            return afterWholeWrite;
         }
 
         private void Begin()

@@ -61,6 +61,20 @@ public sealed class LineageTests
     }
 
     [Fact]
+    public void A_stopped_log_is_read_although_its_last_write_is_torn_between_two_records()
+    {
+        var disk = new MemoryDisk();
+        using WriteAheadLog log = Open(disk, EntriesOf("2a"));
+        log.Write(new LogWrite { WriteId = 2, Entries = [new Entry(2, 2, EntryKind.Command, default), new Entry(3, 2, EntryKind.Command, "torn"u8.ToArray())] });
+        log.Sync();
+        string segment = disk.List().Single(static name => name.EndsWith(".log", StringComparison.Ordinal));
+        byte[] bytes = disk.ReadAll(segment);
+        bytes.AsSpan(bytes.AsSpan().IndexOf("torn"u8)).Clear();
+        disk.Replace(segment, bytes);
+        Assert.Equal(1, StoppedLog.Read(disk)!.LastIndex);
+    }
+
+    [Fact]
     public void A_log_that_is_missing_or_under_repair_proves_nothing()
     {
         var disk = new MemoryDisk();

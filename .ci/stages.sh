@@ -95,6 +95,7 @@ stage_seeds() {
     check "a primary and its standby show none in seeds 1 to 150" simulate_twice 1 150 --scenario standby
     check "autopilot shows none in seeds 1 to 150" simulate_twice 1 150 --scenario autopilot
     check "an operator's mistakes show none in seeds 1 to 250" simulate_twice 1 250 --scenario mistakes
+    check "those on servers show none in seeds 1 to 150" simulate_twice 1 150 --scenario server-mistakes
     check "both together, with full disks, torn logs and a deployment, show none in seeds 1 to 40" simulate_twice 1 40 --scenario combined
 }
 
@@ -153,6 +154,7 @@ stage_fresh_seeds() {
     check "a primary and its standby show no violation in 2000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 2000 --scenario standby
     check "autopilot shows none in 5000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 5000 --scenario autopilot
     check "an operator's mistakes show none in 5000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 5000 --scenario mistakes
+    check "those on servers show none in 5000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 5000 --scenario server-mistakes
     check "both together show none in 500 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 500 --scenario combined
     check "logs stay bounded in 300 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 300 --scenario restarts
 }

@@ -40,6 +40,9 @@ internal sealed class SimulatedCluster
     /// <summary>All machines have the new release of a deployment, and so do those that are added.</summary>
     public bool IsDeployed { get; set; }
 
+    /// <summary>How often a crash is drawn for a start, or for other work on directories: 0 for never, 0.5 for always. It may fall after the end.</summary>
+    public double CrashShare { get; set; }
+
     /// <summary>No machine starts while this is set.</summary>
     public bool IsLost { get; set; }
 

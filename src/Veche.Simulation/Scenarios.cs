@@ -1,3 +1,4 @@
+using Veche.Replica.Start;
 using Veche.Simulation.Clients;
 using Veche.Simulation.Disks;
 using Veche.Simulation.Faults;
@@ -18,9 +19,11 @@ public static class Scenarios
         [Autopilot.AutopilotScenario.Name] = (
             "empty machines found a cluster and keep its size, while they are wiped, lost, partitioned, added and taken away",
             Piloted),
-        [Autopilot.MistakesScenario.Name] = (
+        [Mistakes.MistakesScenario.Name] = (
             "an operator empties, swaps, clones and puts back directories, restores, forces, and changes addresses and seeds",
-            static (plan, random) => Piloted(plan, random) with { Nodes = Autopilot.MistakesScenario.MachineCount }),
+            Careless),
+        [Mistakes.MistakesScenario.OnServersName] = (
+            "an operator's mistakes on servers with and without autopilot, with takeovers, salvages, recoveries and damaged logs", Careless),
         ["calm"] = ("no faults at all", static (plan, _) => plan with { Faults = FaultPlan.None, Network = new NetworkPlan() }),
         [Sites.StandbyScenario.CombinedName] = ("a primary and a standby under autopilot, with full disks, torn logs and a rolling deployment", Combined),
         ["elections"] = ("leaders change many times a second, in the middle of replication", Elections),
@@ -114,6 +117,13 @@ public static class Scenarios
         FaultsMs = 30_000,
         RecoveryMs = 40_000,
     };
+
+    private static SimulationPlan Careless(SimulationPlan plan, SimulationRandom random)
+    {
+        ProtocolExtensions release = plan.Member.Extensions;
+        plan = Piloted(plan, random);
+        return plan with { Nodes = Mistakes.MistakesScenario.MachineCount, Member = plan.Member with { Extensions = release, DurableState = true, RepairsLogs = true } };
+    }
 
     private static SimulationPlan Combined(SimulationPlan plan, SimulationRandom random)
     {

@@ -5,6 +5,7 @@ using Veche.Simulation.Autopilot;
 using Veche.Simulation.Clients;
 using Veche.Simulation.Faults;
 using Veche.Simulation.Members;
+using Veche.Simulation.Mistakes;
 using Veche.Simulation.Network;
 using Veche.Simulation.Sites;
 using Veche.Simulation.Tracing;
@@ -42,7 +43,7 @@ public sealed class Simulation
             return StandbyScenario.Run(plan, trace);
         }
 
-        if (plan.Scenario == MistakesScenario.Name)
+        if (plan.Scenario is MistakesScenario.Name or MistakesScenario.OnServersName)
         {
             return MistakesScenario.Run(plan, trace);
         }

@@ -1,3 +1,4 @@
+using Veche.Replica.Start;
 using Veche.Simulation.Clients;
 using Veche.Simulation.Disks;
 using Veche.Simulation.Faults;
@@ -159,9 +160,11 @@ public sealed record SimulationPlan
 
         // By a number with which the seeds of the regression tests have none of it.
         var distance = new SimulationRandom(seed ^ 0xD16_3DB0);
-        member = member with { FollowerCommitRoundTripMs = distance.Chance(0.7) ? distance.Pick([0, 0, 5]) : null };
-        member = member with { MonitorsHealth = member.FollowerCommitRoundTripMs is not null && distance.Chance(0.7) };
-        member = member with { FastFailover = member.MonitorsHealth, OddProcesses = member.MonitorsHealth ? distance.Pick([0, 0, 0.4]) : 0 };
+        if (distance.Chance(0.7))
+        {
+            member = member with { Extensions = ProtocolExtensions.OneRoundTrip, IsEveryQuorumDistant = distance.Pick([true, true, false]) };
+            member = distance.Chance(0.7) ? member with { Extensions = ProtocolExtensions.FastFailover, OddProcesses = distance.Pick([0, 0, 0.4]) } : member;
+        }
 
         // What came later is drawn from luck of its own: what a seed does without it stays what it was.
         var later = new SimulationRandom(seed ^ 0x1A7E_4000);

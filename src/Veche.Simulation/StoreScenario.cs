@@ -30,6 +30,7 @@ internal sealed class StoreScenario : Scenario
 
         // Without a reserve, a log is written until its segments run out.
         Cluster.MinFreeBytes = plan.Scenario == "disks" ? Cluster.MinFreeBytes : 0;
+        Cluster.CrashShare = plan.Scenario is "disks" or "states" or "recovery" or "restarts" ? 0.3 : 0;
         Founders = Configuration.Of(Enumerable.Range(0, plan.Nodes).Select(IdOf))
             .WithWitnesses([.. Enumerable.Range(plan.Nodes - plan.Witnesses, plan.Witnesses).Select(IdOf)]);
         Judge = new Judge { Canon = new Canon { Founders = Founders } };

@@ -103,8 +103,8 @@ public sealed class RulesTests
         HashSet<int> survived = [];
         for (ulong seed = 0; seed < 200; seed++)
         {
-            var home = new VirtualStoreHome(new SimulationRandom(seed));
-            IKeyValueEngine engine = home.OpenEngine();
+            var disk = new VirtualDisk();
+            var engine = VirtualEngine.Open(disk, string.Empty, isOnlyRead: false, new SimulationRandom(seed));
             for (byte commit = 1; commit <= 10; commit++)
             {
                 engine.Batch.Put([1], [commit]);
@@ -117,8 +117,8 @@ public sealed class RulesTests
             }
 
             engine.Batch.Put([1], [11]);
-            home.ProcessEnded();
-            using IEngineView view = home.OpenEngine().OpenView();
+            engine.ProcessEnded();
+            using IEngineView view = VirtualEngine.SavedIn(disk)!;
             byte kept = view.Get([1])![0];
             Assert.Equal(kept, view.Get([2])![0]);
             survived.Add(kept);

@@ -47,6 +47,11 @@ public sealed class SweepTests
         "clusters forced", "addresses changed", "seeds left out", "forked clusters", "older copies recognized", "peers with other founders",
         "rounds beside another history", "rounds with a kept copy", "runbooks followed")]
     [InlineData(
+        "server-mistakes", 1, 100,
+        "takeovers", "generations founded", "generations entered", "salvages without a warning", "logs repaired", "volumes not mounted", "members changed",
+        "starts interrupted", "rounds interrupted", "restores interrupted", "recoveries interrupted", "salvages interrupted", "log repairs interrupted",
+        "writers refused by an archive", "writes that a standby took from an archive")]
+    [InlineData(
         "auth", 1, 25,
         "auth changes asked for", "refused to the operator", "writes of users done", "writes refused without permission",
         "writes refused as of an old revision", "writes refused without a user", "writes refused in another user's session", "reads that users may see",
@@ -83,6 +88,7 @@ public sealed class SweepTests
     [InlineData("exceptions", 5)]
     [InlineData("autopilot", 5)]
     [InlineData("mistakes", 5)]
+    [InlineData("server-mistakes", 5)]
     [InlineData("combined", 2)]
     public void The_same_seeds_do_the_same_things_in_the_same_order(string? scenario, int count) => Assert.All(Sweep(scenario, 1, count), WorldTests.AssertRepeats);
 

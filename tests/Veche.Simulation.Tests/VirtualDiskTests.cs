@@ -10,6 +10,23 @@ public sealed class VirtualDiskTests
     private readonly SimulationRandom _random = new(7);
 
     [Fact]
+    public void A_crash_keeps_or_undoes_a_whole_rename_and_a_sync_of_another_directory_does_not_save_it()
+    {
+        SortedSet<(bool InOld, bool InNew)> seen = [];
+        for (ulong seed = 0; seed < 20; seed++)
+        {
+            var disk = new VirtualDisk();
+            Array.ForEach(["old/moved", "new", "other"], disk.Files.CreateDirectory);
+            disk.Child("old")!.Move("moved", disk.Child("new")!, "moved");
+            disk.Files.SyncDirectory("other");
+            disk.Crash(new CrashPlan(), new SimulationRandom(seed));
+            seen.Add((disk.Files.DirectoryExists("old/moved"), disk.Files.DirectoryExists("new/moved")));
+        }
+
+        Assert.Equal([(false, true), (true, false)], seen);
+    }
+
+    [Fact]
     public void What_was_synced_survives_and_what_was_not_may_be_lost()
     {
         VirtualDisk disk = Written(out IDiskFile file);

@@ -88,6 +88,9 @@ internal sealed partial class DataFiles(IFileSystem files, string root, string? 
 
     public bool HasData => files.FileExists(Identity) || HasLog;
 
+    /// <summary>Then etcd's files beside it are not taken over.</summary>
+    public bool HasOwnMember => files.FileExists(Identity) || files.DirectoryExists(UsualLog);
+
     public static DataFiles OfServer(string root, string? walDirectory = null) => new(RealFileSystem.Instance, root, walDirectory);
 
     public static DataFiles OfEmbedded(string root) => new(RealFileSystem.Instance, root) { IsEmbedded = true };

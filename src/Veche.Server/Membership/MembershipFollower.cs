@@ -9,6 +9,7 @@ using Veche.Log;
 using Veche.Raft;
 using Veche.Replica.Peers;
 using Veche.Server.Writes;
+using Veche.Store.Members;
 
 namespace Veche.Server.Membership;
 
@@ -49,15 +50,8 @@ internal sealed class MembershipFollower(MemberContext member, MemberDirectory d
     }
 
     /// <summary>The store keeps the addresses, so they move from the configuration into the entry's context.</summary>
-    public ConfigurationChange Complete(ConfigurationChange change, Func<MemberId, DnsEndPoint?> addressOf)
-    {
-        IEnumerable<ulong> Of(ConfigurationOperation kind) => change.Operations.Where(one => one.Operation == kind).Select(static one => one.Member.Value);
-        MembershipChange context = MembershipChange.Parser.ParseFrom(change.Context.Span);
-        context.Added.Add(change.Addresses.Select(added => new MemberAttributes { Id = added.Key.Value, PeerUrls = { UrlOf(added.Value) } }));
-        context.Promoted.Add(Of(ConfigurationOperation.Promote));
-        context.Removed.Add(Of(ConfigurationOperation.Remove));
-        return change with { Context = context.ToByteArray(), Addresses = new Dictionary<MemberId, string>() };
-    }
+    public ConfigurationChange Complete(ConfigurationChange change, Func<MemberId, DnsEndPoint?> addressOf) =>
+        change with { Context = MemberRoster.ContextOf(change, UrlOf), Addresses = new Dictionary<MemberId, string>() };
 
     public async Task StoreAddressesAsync(IReplicaHost host, ConfigurationChange change, CancellationToken cancellationToken)
     {

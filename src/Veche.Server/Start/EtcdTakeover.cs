@@ -27,7 +27,7 @@ internal static class EtcdTakeover
         }
 
         string database = Path.Combine(etcd, "snap", "db");
-        if (File.Exists(DataDirectory.IdentityIn(directory)) || Directory.Exists(DataDirectory.LogIn(directory)))
+        if (data.HasOwnMember)
         {
             new EtcdLeftovers(options, etcd, database).Check();
             return;

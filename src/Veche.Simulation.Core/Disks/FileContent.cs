@@ -30,6 +30,17 @@ internal sealed class FileContent(Stack<byte[]> spare)
 
     public bool HasUnsynced => _unsynced.Count > 0 || Length != _syncedLength;
 
+    /// <summary>Immutable content that is not kept as bytes, such as a simulated engine's tables. It moves and is copied with the file.</summary>
+    public object? Attachment { get; set; }
+
+    /// <summary>A durable copy of it as it reads now.</summary>
+    public FileContent Clone(Stack<byte[]> spareSectors)
+    {
+        var copy = new FileContent(spareSectors) { Length = Length, _syncedLength = Length, _syncedFrom = ProvenLength, Attachment = Attachment };
+        copy._pieces.AddRange(_pieces.Select(static piece => (byte[]?)piece?.Clone()));
+        return copy;
+    }
+
     /// <summary>A copy of all of it.</summary>
     public byte[] ToArray()
     {

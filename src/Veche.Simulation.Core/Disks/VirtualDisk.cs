@@ -1,17 +1,19 @@
-using Veche.Log;
-
 namespace Veche.Simulation.Disks;
 
 /// <summary>
 /// A disk with everything a disk may do: written and synced are two things, a crash comes in the middle of an operation, syncs fail, the disk
-/// fills up, and what was durable changes.
+/// fills up, and what was durable changes. It is its own root directory.
 /// </summary>
-internal sealed class VirtualDisk : IDisk
+internal sealed class VirtualDisk : VirtualDirectory
 {
-    private readonly Stack<byte[]> _spareSectors = new();
-    private readonly SortedDictionary<string, FileContent> _names = new(StringComparer.Ordinal);
-    private bool _hasUnsyncedNames;
-    private SortedDictionary<string, FileContent> _durableNames = new(StringComparer.Ordinal);
+    /// <summary>Directories whose names are not synced. A rename is atomic, so it puts its two directories into one group.</summary>
+    private readonly List<List<VirtualDirectory>> _unsynced = [];
+
+    private bool _hasCrashed;
+
+    public VirtualFileSystem Files => field ??= new VirtualFileSystem(this);
+
+    public Stack<byte[]> SpareSectors { get; } = new();
 
     /// <summary>Operations until the power goes; -1 while it stays.</summary>
     public int OperationsUntilCrash { get; set; } = -1;
@@ -19,132 +21,86 @@ internal sealed class VirtualDisk : IDisk
     /// <summary>Operations from the next time that a file gets another name until the power goes; -1 while it stays.</summary>
     public int OperationsFromNamingUntilCrash { get; set; } = -1;
 
+    /// <summary>So many renames pass before that count begins.</summary>
+    public int NamingsToPass { get; set; }
+
     /// <summary>When set, the next sync fails, and what was to be synced may or may not be durable.</summary>
     public bool NextSyncFails { get; set; }
 
-    /// <inheritdoc/>
     public long FreeBytes { get; set; } = 1L << 40;
 
     /// <summary>Less is free than the log keeps in reserve.</summary>
     public bool IsFull => FreeBytes < 16 << 20;
 
-    /// <inheritdoc/>
-    public IReadOnlyList<string> List() => [.. _names.Keys];
-
-    /// <inheritdoc/>
-    public bool Exists(string name) => _names.ContainsKey(name);
-
-    /// <inheritdoc/>
-    public IDiskFile Open(string name)
-    {
-        if (!_names.TryGetValue(name, out FileContent? content))
-        {
-            Operate();
-            content = new FileContent(_spareSectors);
-            _names.Add(name, content);
-            _hasUnsyncedNames = true;
-        }
-
-        return new OpenFile(this, content);
-    }
-
-    /// <inheritdoc/>
-    public void Rename(string from, string to)
-    {
-        Operate();
-        if (!_names.Remove(from, out FileContent? content))
-        {
-            throw new IOException($"There is no file {from}.");
-        }
-
-        _names[to] = content;
-        _hasUnsyncedNames = true;
-        if (OperationsUntilCrash < 0)
-        {
-            (OperationsUntilCrash, OperationsFromNamingUntilCrash) = (OperationsFromNamingUntilCrash, -1);
-        }
-    }
-
-    /// <inheritdoc/>
-    public void Delete(string name)
-    {
-        Operate();
-        if (_names.Remove(name, out FileContent? content))
-        {
-            FreeBytes += content.Length;
-        }
-
-        _hasUnsyncedNames = true;
-    }
-
-    /// <inheritdoc/>
-    public void SyncDirectory()
-    {
-        Operate();
-        _hasUnsyncedNames = false;
-        _durableNames = new SortedDictionary<string, FileContent>(_names, StringComparer.Ordinal);
-    }
-
     /// <summary>The machine loses power: of what was not synced, that remains which the plan and chance leave.</summary>
     public void Crash(CrashPlan plan, SimulationRandom random)
     {
         ProcessEnded();
-        if (_hasUnsyncedNames && !random.Chance(0.5))
+
+        // Names are metadata: the disk's journal kept all changes of a directory, or none.
+        foreach (List<VirtualDirectory> group in _unsynced)
         {
-            // Names are metadata: the disk's journal kept all of their changes, or none.
-            _names.Clear();
-            foreach ((string name, FileContent content) in _durableNames)
-            {
-                _names.Add(name, content);
-            }
+            bool isKept = random.Chance(0.5);
+            group.ForEach(directory => directory.Settle(isKept));
         }
 
-        foreach (FileContent content in _names.Values)
+        _unsynced.Clear();
+        foreach (FileContent content in AllFiles.Where(static content => content.HasUnsynced))
         {
-            if (content.HasUnsynced)
-            {
-                content.Crash(plan, random);
-            }
+            content.Crash(plan, random);
         }
-
-        SyncDirectory();
     }
 
     /// <summary>The process ends, the machine does not: what was written is there for the next process, synced or not.</summary>
     public void ProcessEnded()
     {
+        CancelCrash();
+        NextSyncFails = false;
+    }
+
+    public void CancelCrash()
+    {
+        _hasCrashed = false;
         OperationsUntilCrash = -1;
         OperationsFromNamingUntilCrash = -1;
-        NextSyncFails = false;
+        NamingsToPass = 0;
     }
 
     /// <summary>A durable copy of the files as they read now.</summary>
     public VirtualDisk Clone()
     {
         var copy = new VirtualDisk();
-        foreach ((string name, FileContent content) in _names)
-        {
-            using IDiskFile file = copy.Open(name);
-            file.Write(0, content.ToArray());
-            file.Sync();
-        }
-
-        copy.SyncDirectory();
+        copy.AddCopyOf(this);
         return copy;
     }
 
-    /// <summary>The content of a file, to look at or to damage.</summary>
-    public FileContent ContentOf(string name) => _names[name];
-
-    private void Operate()
+    public void NamesChanged(params VirtualDirectory[] directories)
     {
-        if (OperationsUntilCrash >= 0 && OperationsUntilCrash-- == 0)
+        List<List<VirtualDirectory>> joined = _unsynced.FindAll(group => group.Exists(directory => Array.IndexOf(directories, directory) >= 0));
+        _unsynced.RemoveAll(joined.Contains);
+        _unsynced.Add([.. joined.SelectMany(static group => group).Union(directories)]);
+    }
+
+    public void SyncNames(VirtualDirectory directory)
+    {
+        if (_unsynced.Find(group => group.Contains(directory)) is { } synced)
+        {
+            _unsynced.Remove(synced);
+            synced.ForEach(static one => one.Settle(isKept: true));
+        }
+    }
+
+    /// <summary>Before each change. After a crash no change succeeds, so a <c>finally</c> cannot clean up.</summary>
+    public void Operate()
+    {
+        _hasCrashed |= OperationsUntilCrash >= 0 && OperationsUntilCrash-- == 0;
+        if (_hasCrashed)
         {
             throw new CrashException();
         }
     }
 
-    private void Take(long bytes)
+    public void Take(long bytes)
     {
         if (bytes > FreeBytes)
         {
@@ -152,57 +108,5 @@ internal sealed class VirtualDisk : IDisk
         }
 
         FreeBytes -= bytes;
-    }
-
-    private sealed class OpenFile(VirtualDisk disk, FileContent content) : IDiskFile
-    {
-        public long Length => content.Length;
-
-        public int Read(long offset, Span<byte> buffer) => content.Read(offset, buffer);
-
-        public void Write(long offset, ReadOnlySpan<byte> data)
-        {
-            disk.Operate();
-            disk.Take(Math.Max(0, offset + data.Length - content.Length));
-            content.Write(offset, data);
-        }
-
-        public void Preallocate(long length)
-        {
-            disk.Operate();
-            if (length > content.Length)
-            {
-                disk.Take(length - content.Length);
-                content.SetLength(length);
-            }
-        }
-
-        public void Truncate(long length)
-        {
-            disk.Operate();
-            if (length < content.Length)
-            {
-                disk.FreeBytes += content.Length - length;
-                content.SetLength(length);
-            }
-        }
-
-        public void Sync()
-        {
-            disk.Operate();
-            if (disk.NextSyncFails)
-            {
-                disk.NextSyncFails = false;
-                content.FailSync();
-                throw new IOException("Input/output error");
-            }
-
-            content.Sync();
-        }
-
-        public void Dispose()
-        {
-            // The content belongs to the disk.
-        }
     }
 }

@@ -53,14 +53,15 @@ internal sealed partial class FaultInjector
             return;
         }
 
-        List<string> files = [.. member.Disk.List().Where(static name => !name.EndsWith("spare", StringComparison.Ordinal))];
+        // Only files whose damage stops a member.
+        List<string> files = [.. member.LogDisk.List().Where(static name => name is not ("wal-spare" or "incarnation" or "lineage"))];
         if (files.Count == 0)
         {
             return;
         }
 
         string name = _random.Pick(files);
-        FileContent content = member.Disk.ContentOf(name);
+        FileContent content = member.LogDisk.ContentOf(name);
         int end = name.StartsWith("wal", StringComparison.Ordinal) ? content.ProvenLength : content.Length;
         if (end < 2 * FileContent.SectorBytes)
         {
@@ -101,10 +102,10 @@ internal sealed partial class FaultInjector
         }
 
         List<(string File, LogRecord Older, LogRecord Newer)> pairs = [];
-        foreach (string name in member.Disk.List()
+        foreach (string name in member.LogDisk.List()
             .Where(static name => name.StartsWith("wal", StringComparison.Ordinal) && name.EndsWith(".log", StringComparison.Ordinal)))
         {
-            FileContent content = member.Disk.ContentOf(name);
+            FileContent content = member.LogDisk.ContentOf(name);
             pairs.AddRange(
                 LogRecord.Replaced(content.ToArray().AsSpan(0, Math.Min(content.Length, content.ProvenLength))).Select(pair => (name, pair.Older, pair.Newer)));
         }
@@ -116,7 +117,7 @@ internal sealed partial class FaultInjector
 
         // Most often the last: what stands before it is often covered by what came later.
         (string file, LogRecord older, LogRecord newer) = _random.Chance(0.5) ? pairs[^1] : _random.Pick(pairs);
-        FileContent damaged = member.Disk.ContentOf(file);
+        FileContent damaged = member.LogDisk.ContentOf(file);
         damaged.Damage(newer.Offset, damaged.ToArray().AsSpan(older.Offset, older.Size));
         _world.Count("stale records");
         _cluster.Atlas.Damaged(member.Number);

@@ -1,6 +1,6 @@
-using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Start;
 
 namespace Veche.Simulation.Members;
 
@@ -29,17 +29,11 @@ internal abstract class Application(MemberHost host)
     /// <summary>It votes, and holds no data.</summary>
     public bool IsWitness { get; protected init; }
 
-    /// <summary>It reads the log, and tells the replica what it has taken.</summary>
-    public virtual bool Archives => false;
-
-    /// <summary>The state was put aside, and must come from another member.</summary>
-    public virtual bool AwaitsState => false;
+    /// <summary>Its directory is laid out as a server's, and not as an embedded member's.</summary>
+    public virtual bool IsServer => false;
 
     /// <summary>It counts as a copy when a fault is to take another.</summary>
     public virtual bool HasTrustedState => true;
-
-    /// <summary>Where the state stood before <see cref="Prepare"/> carried it on; null when that does not.</summary>
-    public long? SavedIndex { get; protected set; }
 
     public virtual bool MaySendState => true;
 
@@ -53,17 +47,22 @@ internal abstract class Application(MemberHost host)
     /// <summary>May change the settings, before anything is opened.</summary>
     public virtual void Configure() { }
 
-    /// <summary>May change the log that was just opened, as a forced start does.</summary>
-    public virtual LogRecovery Recover(LogRecovery recovery) => recovery;
-
     /// <summary>The state machine as a new process finds it.</summary>
     public abstract IStateMachine OpenState();
+
+    /// <summary>Adds what the owner of the state machine tells its host.</summary>
+    public virtual MemberSettings Adjust(MemberSettings settings) => settings;
+
+    /// <summary>The log is damaged. True when <see cref="Repair"/> is to follow.</summary>
+    public virtual bool MayRepair() => false;
+
+    public virtual void Repair() { }
 
     /// <summary>A snapshot has replaced the state, at the start or later.</summary>
     public virtual void Restored() { }
 
-    /// <summary>Log and state are open. Returns what the replica starts from.</summary>
-    public virtual RaftStart Prepare(RaftStart start) => start;
+    /// <summary>Log and state are open.</summary>
+    public virtual void Prepare(OpenedMember opened) { }
 
     /// <summary>The replica exists, and has taken no step.</summary>
     public virtual void Attach(ReplicaOptions options) { }

@@ -103,7 +103,9 @@ internal sealed class DurableLog
     {
         LogPosition begin = start.Base.Position;
         long last = begin.Index + start.Entries.Count;
-        if (start.HardState != HardState)
+
+        // A founder begins in term 1 without writing that down.
+        if (start.HardState != HardState && (start.HardState.Term != 0 || HardState != new HardState(1, MemberId.None)))
         {
             return $"term and vote were {HardState} and are {start.HardState}";
         }

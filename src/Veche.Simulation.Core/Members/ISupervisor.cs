@@ -1,4 +1,3 @@
-using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
 
@@ -7,11 +6,16 @@ namespace Veche.Simulation.Members;
 /// <summary>Decides which member a process is, and when, as autopilot does.</summary>
 internal interface ISupervisor
 {
+    bool HasAutopilot { get; }
+
     /// <summary>A process has started. It has no member until <see cref="MemberHost.OpenMember"/> is called.</summary>
     void Started();
 
-    /// <summary>The log is open. A forced start changes it, and opens it again.</summary>
-    LogRecovery Recover(LogRecovery recovery);
+    /// <summary>Log and state are open.</summary>
+    void Opened();
+
+    /// <summary>Whether an operator has given the process a reason not to start.</summary>
+    bool MayRefuse();
 
     /// <summary>Before the output is carried out. Must not step.</summary>
     void Stepped(ReplicaOutput output);

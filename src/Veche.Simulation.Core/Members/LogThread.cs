@@ -100,9 +100,6 @@ internal sealed class LogThread(SimulatedWorld world, MemberHost member, Simulat
         return held;
     }
 
-    /// <summary>It turns out that the log was not given up.</summary>
-    public void TakeBack(DurableLog held) => Durable = held;
-
     /// <summary>Has a write made durable, after what came before it. <see cref="Begin"/> sees to it.</summary>
     public void Write(LogWrite write) => _work.Add(new Work(Write: write));
 

@@ -1,3 +1,4 @@
+using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Forks;
@@ -13,6 +14,69 @@ internal sealed partial class MemberHost
 
     /// <summary>What its log durably holds.</summary>
     public DurableLog Durable => LogThread.Durable;
+
+    public void WriteCommitHint() => TryWrite(() => CommitHint.Write(LogDisk, Opened.Incarnation.Value, Replica!.Applied));
+
+    /// <summary>For a file that a member goes on without.</summary>
+    public void TryWrite(Action write)
+    {
+        try
+        {
+            write();
+        }
+        catch (IOException exception)
+        {
+            _world.Note(Number, $"cannot write a file: {exception.Message}");
+        }
+    }
+
+    /// <summary>Runs work on the directories. The power may go, or the process be killed, before any of its operations; the machine then restarts.</summary>
+    /// <param name="what">For the counters.</param>
+    /// <param name="work">Must not step.</param>
+    /// <param name="crashShare">In place of the cluster's.</param>
+    /// <returns>False after such a crash.</returns>
+    public bool Survives(string what, Action work, double? crashShare = null)
+    {
+        DrawCrash(Cluster.Faults.IsOver ? 0 : crashShare ?? Cluster.CrashShare);
+        try
+        {
+            work();
+            return true;
+        }
+        catch (CrashException)
+        {
+            _world.Count($"{what} interrupted");
+            _world.Note(Number, $"crashes during one of its {what}", TraceKind.Stop, TraceRole.Down);
+            CloseParts();
+            Disk.ProcessEnded();
+            if (_startLuck.Chance(0.7))
+            {
+                Disk.Crash(Plan.Crash, _startLuck);
+            }
+
+            State = MemberState.Down;
+            Cluster.Faults.Stopped(this);
+            return false;
+        }
+        finally
+        {
+            Disk.CancelCrash();
+        }
+    }
+
+    /// <summary>Often soon after a rename, since those decide what a restart finds.</summary>
+    private void DrawCrash(double share)
+    {
+        if (_startLuck.Chance(share))
+        {
+            Disk.OperationsUntilCrash = _startLuck.Below(_startLuck.Pick([8, 32, 64, 160]));
+        }
+        else if (_startLuck.Chance(2 * share))
+        {
+            Disk.NamingsToPass = _startLuck.Below(10);
+            Disk.OperationsFromNamingUntilCrash = _startLuck.Below(3);
+        }
+    }
 
     private void OnLogDone(long job)
     {
@@ -117,15 +181,5 @@ internal sealed partial class MemberHost
         }
     }
 
-    private void SaveLineage(Lineage lineage)
-    {
-        try
-        {
-            LineageFile.Write(Disk, lineage);
-        }
-        catch (IOException exception)
-        {
-            _world.Note(Number, $"cannot save its lineage: {exception.Message}");
-        }
-    }
+    private void SaveLineage(Lineage lineage) => TryWrite(() => LineageFile.Write(LogDisk, lineage));
 }

@@ -1,8 +1,9 @@
 using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
-using Veche.Replica.Forks;
 using Veche.Replica.Recovery;
+using Veche.Replica.Start;
+using Veche.Replica.Storage;
 using Veche.Simulation.Disks;
 using Veche.Simulation.Tracing;
 
@@ -12,8 +13,10 @@ namespace Veche.Simulation.Members;
 internal sealed partial class MemberHost
 {
     private const int LevelBeforeFailover = 6;
+    private const long FirstWallClockMs = 1_700_000_000_000;
 
     private int _level;
+    private OpenedMember? _opened;
     private WriteAheadLog? _log;
     private SnapshotStore? _snapshots;
     private IStateMachine? _state;
@@ -56,109 +59,126 @@ internal sealed partial class MemberHost
         InitialBase = InitialBase,
     };
 
-    /// <summary>Once in a process. A disk that is damaged or full may end the process instead.</summary>
+    /// <summary>Its settings ask for a forced start.</summary>
+    public bool Forces { get; set; }
+
+    /// <summary>What its last start found.</summary>
+    public OpenedMember Opened => _opened!;
+
+    /// <summary>Once in a process. A crash, or a disk that is damaged or full, may end the process instead.</summary>
     public void OpenMember()
     {
         Application.Configure();
         try
         {
-            if (GoOnWithRepair())
-            {
-                RaftStart start = OpenLog();
-                OpenState();
-                Begin(Application.Prepare(start) with { LostThroughTerm = LostThroughTerm() });
-            }
+            OpenOrRepair();
         }
-        catch (LogFullException full) when (!_hasOpenedDisk && Disk.IsFull)
+        catch (Exception exception) when (exception is IOException or InvalidDataException or StartRefusedException)
         {
-            Fail(full.Message);
+            Refuse(exception);
         }
-        catch (LogDamagedException damage) when (Cluster.Atlas.ExpectsRuin(Number) && MayRepair)
-        {
-            CloseParts();
-            if (Repair(damage.Finding))
-            {
-                Start();
-            }
-        }
-        catch (Exception exception) when (exception is IOException or InvalidDataException)
-        {
-            CloseParts();
-            if (!Cluster.Atlas.ExpectsRuin(Number))
-            {
-                throw new ViolationException("a member refuses its own disk", $"{Id}: {exception.Message}");
-            }
+    }
 
-            Ruin(exception.Message);
+    /// <summary>The process exits at its start. That needs a cause.</summary>
+    public void Refuse(Exception exception)
+    {
+        // A member that has run must start on a full disk, unless it has to replace something.
+        bool needsSpace = !_hasOpenedDisk || Cluster.Atlas.ExpectsRuin(Number) || !Application.HasTrustedState;
+        if ((needsSpace && Disk.IsFull && exception is IOException and not LogDamagedException) || Supervisor?.MayRefuse() == true)
+        {
+            _world.Count("starts refused");
+            Fail(exception.Message);
+            return;
         }
+
+        CloseParts();
+        Ruin(Cluster.Atlas.ExpectsRuin(Number)
+            ? exception.Message
+            : throw new ViolationException("a member refuses its own disk", $"{Id}: {exception.Message}"));
     }
 
     /// <summary>Replaces the directory by one that begins with a snapshot, as a restore does. While no member runs.</summary>
     public void Restore(SnapshotPoint point, ReadOnlySpan<byte> image)
     {
         ReplaceDisk(new VirtualDisk());
-        RestoredLog.Begin(Disk, LogOptions with { InitialBase = point }, point.Position.Term);
-        using SnapshotWriter writer = SnapshotStore.Open(Disk, LogOptions.Identity).Begin(point);
+        Disk.Files.CreateDirectory(Data.Log);
+        RestoredLog.Begin(LogDisk, LogOptions with { InitialBase = point }, point.Position.Term);
+        using SnapshotWriter writer = SnapshotStore.Open(LogDisk, LogOptions.Identity).Begin(point);
         writer.Content.Write(image);
         writer.Commit();
     }
 
-    private RaftStart OpenLog()
+    private void OpenOrRepair()
     {
-        _snapshots = SnapshotStore.Open(Disk, LogOptions.Identity);
-        LogRecovery recovery = WriteAheadLog.Open(Disk, LogOptions);
+        try
+        {
+            // The judges of one history must see a forced entry when it is made.
+            if (Survives("starts", Open, crashShare: Forces && Supervisor is null ? 0 : null))
+            {
+                Begin();
+            }
+        }
+        catch (LogDamagedException damage) when ((Supervisor?.MayRefuse() ?? Cluster.Atlas.ExpectsRuin(Number)) && Plan.RepairsLogs && Application.MayRepair())
+        {
+            Repair(damage.Finding);
+        }
+    }
+
+    private void Open()
+    {
+        _state = Application.OpenState();
+        MemberSettings settings = Application.Adjust(Settings(isOdd: Plan.OddProcesses > 0 && Random.Chance(Plan.OddProcesses)));
+        _opened = Disk.Files.UseDisk(Data.Log, disk => OpenedMember.Open(disk, settings, _state, Inspect));
+    }
+
+    private void Inspect(LogRecovery recovery)
+    {
         CheckRecovered(recovery.Start);
-        if (!Disk.ContentOf(recovery.End.Name).IsBlankFrom(recovery.End.Offset))
+        LogThread.Adopt(recovery.Start);
+
+        // A crash may or may not leave a forced entry.
+        _hasOpenedDisk &= !Forces;
+        _world.Count("torn logs opened", recovery.TornTailBytesCut > 0 ? 1 : 0);
+        if (!LogDisk.ContentOf(recovery.End.Name).IsBlankFrom(recovery.End.Offset))
         {
             throw new ViolationException("half of an old write stands behind the end of a log", $"{Id}: {recovery.End.Name} behind {recovery.End.Offset}");
         }
 
-        _world.Count("torn logs opened", recovery.TornTailBytesCut > 0 ? 1 : 0);
-        recovery = Application.Recover(Supervisor?.Recover(recovery) ?? recovery);
-        _log = recovery.Log;
-        LogThread.Open(_log, Plan.SyncUs);
-        return recovery.Start;
-    }
-
-    private void OpenState()
-    {
-        _state = Application.OpenState();
-        if (Application.AwaitsState)
+        if (_state!.Applied.Index > recovery.Log.Last.Index && Supervisor?.MayRefuse() != true)
         {
-            return;
+            throw new ViolationException("a state is ahead of its log", $"{Id}: the state is at {_state.Applied}, and the log ends at {recovery.Log.Last}");
         }
 
-        switch (StoredState.Open(_state, _log!, _snapshots!))
+        if (LogDisk.List().FirstOrDefault(static name => !DataFiles.IsLogFile(name) && !name.StartsWith("autopilot", StringComparison.Ordinal)) is { } stray)
         {
-            case StateAtStart.Kept when _state.IsDurable:
-                _world.Count("durable states reopened");
-                break;
-
-            case StateAtStart.Restored:
-                Application.Restored();
-                break;
-
-            case StateAtStart.LogTooShort:
-                throw new ViolationException("a state is ahead of its log", $"{Id}: the state is at {_state.Applied}, and the log ends at {_log!.Last}");
-
-            case StateAtStart.Gap:
-                throw new InvalidDataException($"the log begins after {_log!.Base}, and no snapshot fills the gap");
+            throw new ViolationException("a member has a file that would not move with its log", $"{Id}: {stray}");
         }
     }
 
-    private void Begin(RaftStart start)
+    private void Begin()
     {
-        LogThread.Adopt(start);
+        _log = Opened.Log;
+        _snapshots = Opened.Snapshots;
         _hasOpenedDisk = true;
+        LogThread.Open(_log, Plan.SyncUs);
+        LogThread.Adopt(Opened.Start);
+        if (Opened.IsRestoredFromSnapshot)
+        {
+            Application.Restored();
+        }
+        else if (_state!.IsDurable && !Opened.Settings.StateIsLost)
+        {
+            _world.Count("durable states reopened");
+        }
 
-        // Under a supervisor, the directory may have run on another machine before.
-        long epoch = Supervisor is null ? (long)Incarnation << 40 : _world.NowNs << 20;
-        Requests.Begin(epoch);
-        ReplicaOptions options = Options(isOdd: Plan.OddProcesses > 0 && Random.Chance(Plan.OddProcesses));
+        Application.Prepare(Opened);
+        Supervisor?.Opened();
+        Requests.Begin(Opened.Incarnation.FirstNumber);
+        ReplicaOptions options = WithSmallSizes(Opened.ReplicaOptions);
         _level = options.Raft.FastFailover ? Veche.Replica.Replica.FeatureLevel : LevelBeforeFailover;
-        LogPosition applied = Application.AwaitsState ? start.Base.Position : _state!.Applied;
-        _savedThrough = Application.SavedIndex ?? applied.Index;
-        Replica = new Veche.Replica.Replica(options, start, applied, epoch, LocalNow);
+        Replica = Opened.CreateReplica(options, LocalNow);
+        LogPosition applied = Replica.Applied;
+        _savedThrough = options.SavedIndex ?? applied.Index;
         AppliedConfiguration = Core.ConfigurationAt(applied.Index);
         _tickAtNs = 0;
         _standing = default;
@@ -167,43 +187,44 @@ internal sealed partial class MemberHost
         State = MemberState.Up;
         _world.Note(Number, "starts", TraceKind.Start, TraceRole.Follower);
         Step(ReplicaInput.Tick.Instance);
-        JudgeLogSize(applied.Index);
+        JudgeLogSize(_savedThrough);
         Application.Started();
     }
 
-    private ReplicaOptions Options(bool isOdd) => new()
+    private MemberSettings Settings(bool isOdd) => new()
     {
-        Raft = new RaftOptions
+        Log = LogOptions,
+        Seed = Random.Next(),
+        Random = _startLuck.Next,
+        WallClockMs = () => FirstWallClockMs + (_world.NowNs / 1_000_000),
+        AwaitNextSecond = () => _world.Count("starts that wait for the wall clock"),
+        Extensions = isOdd && Plan.LeaseClockDriftBoundMs is null ? ProtocolExtensions.HealthReports : Plan.Extensions,
+        ElectionTimeoutMs = Plan.ElectionTimeoutMs,
+        HeartbeatIntervalMs = Plan.HeartbeatIntervalMs,
+        LeaseClockDriftBoundMs = isOdd ? null : Plan.LeaseClockDriftBoundMs,
+        StallBoundMs = Plan.StallBoundMs,
+        SnapshotEntries = Plan.SnapshotEntries,
+        SnapshotBytes = Plan.SnapshotBytes ?? long.MaxValue,
+        TrailingEntries = Plan.TrailingEntries,
+        EntryCacheBytes = Plan.EntryCacheBytes,
+        IsWitness = Application.IsWitness,
+        HasAutopilot = Supervisor?.HasAutopilot == true,
+        ForceNewCluster = Forces,
+    };
+
+    /// <summary>Only thresholds, so that a small load crosses them. A real leader probes without entries when they are large.</summary>
+    private ReplicaOptions WithSmallSizes(ReplicaOptions shipped) => shipped with
+    {
+        Raft = shipped.Raft with
         {
-            Id = Id,
-            IsWitness = Application.IsWitness,
-            Seed = Random.Next(),
-            ElectionTimeoutMs = Plan.ElectionTimeoutMs,
-            HeartbeatIntervalMs = Plan.HeartbeatIntervalMs,
-            LeaseClockDriftBoundMs = isOdd ? null : Plan.LeaseClockDriftBoundMs,
-            FastFailover = Plan.FastFailover && !(isOdd && Plan.LeaseClockDriftBoundMs is null),
             MaxEntriesPerAppend = Plan.MaxEntriesPerAppend,
-            ProbeWithoutEntries = Plan.ProbeWithoutEntries,
-            StallBoundMs = Plan.StallBoundMs,
             MaxInflightAppends = Plan.MaxInflightAppends,
-            ReadRequestsConfirm = Plan.FollowerCommitRoundTripMs is not null,
-            FollowerCommitRoundTripMs = Plan.FollowerCommitRoundTripMs,
+            ProbeWithoutEntries = Plan.ProbeWithoutEntries,
+            FollowerCommitRoundTripMs = shipped.Raft.FollowerCommitRoundTripMs * (Plan.IsEveryQuorumDistant ? 0 : 1),
         },
-        IsForWitnesses = _state!.IsForWitnesses,
         MaxCommandsPerWrite = Plan.MaxCommandsPerWrite,
         MaxProposalWritesInFlight = Plan.MaxProposalWritesInFlight,
         MaxEntriesPerApply = Plan.MaxEntriesPerApply,
-        EntryCacheBytes = Plan.EntryCacheBytes,
-        SnapshotEntries = Plan.SnapshotEntries,
-        TrailingEntries = Plan.TrailingEntries,
-        SnapshotBytes = Plan.SnapshotBytes ?? long.MaxValue,
-        SavedIndex = Application.SavedIndex,
-        LogIsRead = Application.Archives,
-        StateIsDurable = _state!.IsDurable,
-        MonitorsHealth = Plan.MonitorsHealth,
-        ReportsLostEntries = Supervisor is not null,
-        StartsSuspendedWhenAlone = Supervisor is not null,
-        SavedLineage = Supervisor is null ? null : LineageFile.Read(Disk),
     };
 
     private void CloseParts()
@@ -239,13 +260,17 @@ internal sealed partial class MemberHost
     /// <summary>A log that opens must hold what was durable, and of the writes that were interrupted a prefix.</summary>
     private void CheckRecovered(RaftStart start)
     {
+        (RepairPhase, long) before = _repair;
+        _repair = LogRepair.Read(LogDisk);
         if (!_hasOpenedDisk)
         {
             LogThread.GiveUp();
+            _lost.Clear();
+            _lostThroughTerm = _repair.LostThroughTerm;
             return;
         }
 
-        if (_isNew)
+        if (_repair.Phase == RepairPhase.Refilling && _repair != before)
         {
             CheckNew(start);
             return;

@@ -1,5 +1,6 @@
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Start;
 using Veche.Simulation.Tracing;
 
 namespace Veche.Simulation.Members;
@@ -38,6 +39,11 @@ internal sealed partial class MemberHost
             throw new ViolationException("a member found an invariant broken", $"{Id}: {exception.Message}");
         }
 
+        if (_output.HasLostEntries && Supervisor is null)
+        {
+            throw new ViolationException("a log has lost what it acknowledged", $"{Id} ends at {Core.LastPosition}");
+        }
+
         Application.Stepped(input, _output);
         Supervisor?.Stepped(_output);
         TraceStanding();
@@ -57,7 +63,7 @@ internal sealed partial class MemberHost
     /// <summary>A real member learns the sender's level when that connects, before its first message.</summary>
     private void Receive(ReplicaInput.Received received, MemberHost sender)
     {
-        if (Plan.FollowerCommitRoundTripMs is not null && Replica?.HasHeardLevelOf(received.Message.From) == false)
+        if (Plan.Extensions != ProtocolExtensions.None && Replica?.HasHeardLevelOf(received.Message.From) == false)
         {
             Step(new ReplicaInput.LevelHeard(received.Message.From, sender._level));
         }
@@ -67,7 +73,7 @@ internal sealed partial class MemberHost
 
     private void CarryOut()
     {
-        if (_output.Lineage is { } lineage && Supervisor is not null)
+        if (_output.Lineage is { } lineage)
         {
             SaveLineage(lineage);
         }

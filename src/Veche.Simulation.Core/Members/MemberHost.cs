@@ -1,5 +1,6 @@
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Storage;
 using Veche.Simulation.Disks;
 using Veche.Simulation.Faults;
 using Veche.Simulation.Tracing;
@@ -17,6 +18,9 @@ internal sealed partial class MemberHost
     /// <summary>What came while it was paused, in order. It happens when the process goes on or ends.</summary>
     private readonly Queue<ScheduledEvent> _putOff = new();
 
+    /// <summary>Apart from <see cref="Random"/>, so that a change to the start leaves the rest of a seed as it is.</summary>
+    private readonly SimulationRandom _startLuck;
+
     private bool _isTakenAway;
 
     public MemberHost(SimulatedCluster cluster, ulong clusterId, Configuration founders, Func<MemberHost, Application> create)
@@ -31,6 +35,7 @@ internal sealed partial class MemberHost
         IsUpgraded = cluster.IsDeployed;
         Random = _world.Random.Fork();
         Clock = new MemberClock(Random.Below(1_000_000_000_000), Random.Between(-Plan.ClockDriftPpm, Plan.ClockDriftPpm));
+        _startLuck = new SimulationRandom((ulong)Clock.Local(0));
         LogThread = new LogThread(_world, this, Random);
         Requests = new RequestTable(this);
         Application = create(this);
@@ -60,6 +65,14 @@ internal sealed partial class MemberHost
     public MemberClock Clock { get; }
 
     public VirtualDisk Disk { get; private set; } = new();
+
+    /// <summary>A server's <c>--wal-dir</c>.</summary>
+    public string? WalDirectory { get; set; }
+
+    public DataFiles Data => new(Disk.Files, "data", WalDirectory) { IsEmbedded = !Application.IsServer };
+
+    /// <summary>The log's directory; an empty one while there is none.</summary>
+    public VirtualDirectory LogDisk => Disk.Files.Find(Data.Log) ?? new VirtualDisk();
 
     public MemberState State
     {
@@ -205,7 +218,7 @@ internal sealed partial class MemberHost
         }
     }
 
-    /// <summary>Gives it another directory, while no member runs. A durable state is lost with the old one.</summary>
+    /// <summary>Gives it another disk, while no member runs.</summary>
     public void ReplaceDisk(VirtualDisk disk)
     {
         Disk = disk;
@@ -236,7 +249,7 @@ internal sealed partial class MemberHost
         Disk.ProcessEnded();
         State = MemberState.Down;
         _world.Note(Number, $"stops itself: {reason}", TraceKind.Stop, TraceRole.Down);
-        if (Cluster.Atlas.ExpectsRuin(Number) && !MayRepair)
+        if (Cluster.Atlas.ExpectsRuin(Number) && !Plan.RepairsLogs)
         {
             Ruin(reason);
         }

@@ -1,3 +1,4 @@
+using Veche.Replica.Start;
 using Veche.Simulation.Disks;
 
 namespace Veche.Simulation.Members;
@@ -35,16 +36,15 @@ public sealed record MemberPlan
     /// <summary>Null in worlds that do not judge the use of disks.</summary>
     internal long? SnapshotBytes { get; init; }
 
-    /// <summary>
-    /// Followers confirm their own reads, and commit by themselves where a quorum is at least so many milliseconds away. Null for members of earlier releases.
-    /// </summary>
-    internal int? FollowerCommitRoundTripMs { get; init; }
+    /// <summary>Which release the members run.</summary>
+    internal ProtocolExtensions Extensions { get; init; }
 
-    /// <summary>Members compare their health. False for members of earlier releases.</summary>
-    internal bool MonitorsHealth { get; init; }
+    /// <summary>Followers commit by themselves however near a quorum is, if their release can.</summary>
+    internal bool IsEveryQuorumDistant { get; init; }
 
-    /// <summary>See <see cref="Raft.RaftOptions.FastFailover"/>. False for members of earlier releases.</summary>
-    internal bool FastFailover { get; init; }
+    internal bool MonitorsHealth => Extensions >= ProtocolExtensions.HealthReports;
+
+    internal bool FastFailover => Extensions >= ProtocolExtensions.FastFailover;
 
     /// <summary>The share of processes that start without lease reads or, in a world that has none, without <see cref="FastFailover"/>.</summary>
     internal double OddProcesses { get; init; }
@@ -88,7 +88,7 @@ public sealed record MemberPlan
     /// <summary>A member that makes no progress for so long is ill, and gives leadership away; null for never.</summary>
     public int? StallBoundMs { get; init; }
 
-    /// <summary>A member whose log is damaged takes it anew from the others, where there are at least three; otherwise it is lost.</summary>
+    /// <summary>A member whose log is damaged takes it anew from the others, if they can elect a leader, as a server does; otherwise it is lost.</summary>
     public bool RepairsLogs { get; init; }
 
     /// <summary>How often a leader has the members' states compared, in milliseconds; null for never.</summary>

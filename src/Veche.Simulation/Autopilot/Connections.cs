@@ -2,6 +2,7 @@ using Veche.Raft;
 using Veche.Replica.Autopilot;
 using Veche.Replica.Peers;
 using Veche.Simulation.Members;
+using Veche.Store.Members;
 
 namespace Veche.Simulation.Autopilot;
 
@@ -17,9 +18,9 @@ internal sealed class Connections
     {
         _fleet = fleet;
         _self = self;
-        IReadOnlyList<MemberAddress> known = [new(Host.Id, self.Address), .. self.State.Members];
+        IReadOnlyList<MemberAddress> known = [new(Host.Id, self.Address), .. self.State.Members, .. fleet.HasAutopilot ? [] : Flagged()];
         Book = new(id => known.Where(one => one.Id == id).Select(static one => one.Address).Append(Host.Core.Configuration.AddressOf(id)).OfType<string>());
-        Identities = PeerFile.Open(Host.Disk, Host.Id, start);
+        Identities = PeerFile.Open(Host.LogDisk, Host.Id, start);
     }
 
     public AddressBook<string> Book { get; }
@@ -28,7 +29,12 @@ internal sealed class Connections
 
     private MemberHost Host => _self.Host;
 
+    /// <summary>A server has this in place of <see cref="Identities"/>.</summary>
+    private MemberRoster? Roster => _self.Server?.Roster;
+
     private bool HasEntries => Host.Core.LastPosition.Index > 0;
+
+    public bool IsRemoved(MemberId member) => Roster?.IsRemoved(member) ?? Identities.IsRemoved(member);
 
     public string AddressOf(MemberId member) => Host.Core.Configuration.AddressOf(member) ?? Book.CandidatesOf(member).FirstOrDefault($"member {member}");
 
@@ -46,7 +52,8 @@ internal sealed class Connections
     /// <summary>Null when no process accepts a connection for that member.</summary>
     public MemberHost? To(MemberId member)
     {
-        if (_open.TryGetValue(member, out (MemberHost Host, int Incarnation) open) && open.Host.IsRunning && open.Host.Incarnation == open.Incarnation)
+        if (_open.TryGetValue(member, out (MemberHost Host, int Incarnation) open) && open.Host.IsRunning && open.Host.Incarnation == open.Incarnation
+            && ((Machine)open.Host.Supervisor!).Server?.Roster.IsRemoved(Host.Id) != true)
         {
             return open.Host;
         }
@@ -54,19 +61,23 @@ internal sealed class Connections
         return Book.CandidatesOf(member).Select(address => Dial(member, address)).FirstOrDefault(static host => host is not null);
     }
 
+    /// <summary>An operator who moves a directory without autopilot also names its new address in the flags.</summary>
+    private IEnumerable<MemberAddress> Flagged() =>
+        _fleet.Machines.Where(one => one.Identity is { } log && log.MemberId != Host.Id).Select(static one => new MemberAddress(one.Identity!.Value.MemberId, one.Address));
+
     private MemberHost? Dial(MemberId member, string address)
     {
         Machine? listener = _fleet.Machines.Find(machine => machine.Host.IsRunning && machine.Address == address);
-        if (listener is null || _fleet.World.Network.Between(Host.Number, listener.Host.Number).Blocks > 0 || (_fleet.RefusesRemoved && Identities.IsRemoved(member)))
+        if (listener is null || _fleet.World.Network.Between(Host.Number, listener.Host.Number).Blocks > 0 || Refuses(member))
         {
             return null;
         }
 
-        var hello = new Handshake(Handshake.CurrentVersion, ConnectionPurpose.Messages, Host.ClusterId, Host.Id, member, _self.Directory.Incarnation);
+        var hello = new Handshake(Handshake.CurrentVersion, ConnectionPurpose.Messages, Host.ClusterId, Host.Id, member, Host.Opened.Incarnation.Value);
         HandshakeStatus answer = hello.Judge(listener.Host.ClusterId, listener.Host.Id, listener.Connections.Admit);
         if (answer is HandshakeStatus.Removed or HandshakeStatus.LostItsDisk)
         {
-            _self.Expel(answer == HandshakeStatus.Removed ? Expulsion.Removed : Expulsion.LostEntries);
+            _self.RefusedBy(listener, answer == HandshakeStatus.Removed ? Expulsion.Removed : Expulsion.LostEntries);
         }
 
         if (answer != HandshakeStatus.Welcome || !listener.Connections.Greet(this))
@@ -79,11 +90,15 @@ internal sealed class Connections
     }
 
     private HandshakeStatus Admit(MemberId caller, ulong incarnation) =>
-        _fleet.RefusesRemoved && Identities.IsRemoved(caller) ? HandshakeStatus.Removed : Identities.Admit(caller, incarnation);
+        Refuses(caller) ? HandshakeStatus.Removed : Roster?.Admit(caller, incarnation) ?? Identities.Admit(caller, incarnation);
+
+    private bool Refuses(MemberId member) => (_fleet.RefusesRemoved || Roster is not null) && IsRemoved(member);
 
     private bool Greet(Connections caller)
     {
-        GreetingVerdict verdict = Identities.Greet(caller.Host.Id, caller.Identities.Tell(caller.HasEntries), HasEntries, Host.LocalNow);
+        GreetingVerdict verdict = Roster is null
+            ? Identities.Greet(caller.Host.Id, caller.Identities.Tell(caller.HasEntries), HasEntries, Host.LocalNow)
+            : GreetingVerdict.Accepted;
         Save();
         _fleet.World.Count("peers with other founders", verdict == GreetingVerdict.Accepted ? 0 : 1);
         if (verdict == GreetingVerdict.Accepted)
@@ -98,5 +113,5 @@ internal sealed class Connections
         return verdict == GreetingVerdict.Accepted;
     }
 
-    private void Save() => _self.TryWrite(() => PeerFile.Save(Host.Disk, Identities));
+    private void Save() => Host.TryWrite(() => PeerFile.Save(Host.Opened.Disk, Identities));
 }

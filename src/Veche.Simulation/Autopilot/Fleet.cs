@@ -1,5 +1,6 @@
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Simulation.Mistakes;
 
 namespace Veche.Simulation.Autopilot;
 
@@ -15,6 +16,7 @@ internal sealed class Fleet
     public Fleet(SimulatedCluster cluster, bool isCareful)
     {
         Cluster = cluster;
+        cluster.CrashShare = 0.3;
         RefusesRemoved = World.Random.Chance(0.5);
         Machines = [.. cluster.Hosts.Select(host => new Machine(this, host))];
         Machines.ForEach(static machine => machine.Host.Supervisor = machine);
@@ -36,6 +38,9 @@ internal sealed class Fleet
 
     /// <summary>A removed member is refused in the handshake, as by the server. The embedded engine lets it ask.</summary>
     public bool RefusesRemoved { get; }
+
+    /// <summary>False when servers take their first members from flags, and only an operator changes them.</summary>
+    public bool HasAutopilot { get; init; } = true;
 
     public FleetOperator Operator { get; }
 

@@ -2,13 +2,18 @@ using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Autopilot;
+using Veche.Replica.Forks;
 using Veche.Replica.Recovery;
+using Veche.Simulation.Disks;
 using Veche.Simulation.Members;
+using Veche.Simulation.Mistakes;
+using Veche.Store.Directories;
+using Veche.Store.Members;
 
 namespace Veche.Simulation.Autopilot;
 
 /// <summary>An address with a directory. Its process runs the real <see cref="AutopilotDriver"/>, and opens the member that this decides on.</summary>
-internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
+internal sealed partial class Machine(Fleet fleet, MemberHost host) : ISupervisor
 {
     private const long UsualRoundTripNs = 25_000_000;
     private const long PatienceNs = 300_000_000;
@@ -16,6 +21,7 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
 
     private AutopilotDriver? _driver;
     private Connections? _connections;
+    private Refusals? _refusals;
     private Expulsion _expulsion;
     private int _crashes;
 
@@ -23,11 +29,9 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
 
     public string Address { get; set; } = $"m{host.Number + 1}";
 
-    public MachineDirectory Directory { get; private set; } = new();
-
     public AutopilotOptions Options { get; set; } = null!;
 
-    public AutopilotState State => host.HasProcess ? _driver!.State : Directory.Load() ?? new AutopilotState(MemberId.None);
+    public AutopilotState State => (host.HasProcess ? _driver?.State ?? _configured : null) ?? Files.Load() ?? new AutopilotState(MemberId.None);
 
     public AutopilotStatus Status { get; private set; } = new(AutopilotActivity.Working, "starting");
 
@@ -36,57 +40,51 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
     /// <summary>What an operator has asked of it, until its next round.</summary>
     public bool? Pauses { get; set; }
 
-    /// <summary>Its settings ask for a forced start.</summary>
-    public bool Forces { get; set; }
+    public bool HasAutopilot => fleet.HasAutopilot;
+
+    public AutopilotFiles Files => new(host.Data);
+
+    /// <summary>Whose log its directory holds; null without one.</summary>
+    public LogIdentity? Identity => StoredWrites.OwnerOf(host.LogDisk);
+
+    /// <summary>Null unless it admits its peers as a server does.</summary>
+    public StoreMember? Server => host.Application as StoreMember;
 
     /// <summary>Whether its directory would keep a cluster from being founded.</summary>
-    public bool RemembersCluster => Directory.Load()?.KnowsCluster == true || (Directory.Identity is not null && host.Durable.LastIndex > 0);
+    public bool RemembersCluster => Files.Load()?.KnowsCluster == true || (Identity is not null && host.Durable.LastIndex > 0);
 
     private SimulatedWorld World => fleet.World;
 
-    public bool HasLogOf(MemberId member) => Directory.Identity?.MemberId == member;
+    public bool HasLogOf(MemberId member) => Identity?.MemberId == member;
 
-    public void Wipe() => Replace(new MachineDirectory());
+    public void Wipe() => Replace(new VirtualDisk());
 
-    /// <summary>Ends the process. The next one finds this directory.</summary>
-    public void Replace(MachineDirectory directory)
+    /// <summary>Ends the process. The next one finds this disk.</summary>
+    public void Replace(VirtualDisk disk)
     {
         host.Kill();
-        Directory = directory;
         _crashes = 0;
-        Mount();
+        host.ReplaceDisk(disk);
     }
 
-    public void Started() => StopIfDiskFails(() =>
+    public void Started()
     {
-        _driver = new AutopilotDriver(Directory, () => fleet.NewId(this), (what, _) => World.Note(host.Number, $"autopilot {what}"));
-        _expulsion = Expulsion.None;
+        (_driver, _waiting, _expulsion) = (null, null, Expulsion.None);
         Status = new AutopilotStatus(AutopilotActivity.Working, "starting");
-        if (StartCheck.Of(Directory.Files, Directory.Identity?.MemberId ?? MemberId.None, Forces, isWitness: false) is { } refusal)
+        if (Completes("preparations", host.Application.IsServer ? PrepareServer : OpenDriver))
         {
-            World.Count("starts refused");
-            host.Fail(refusal.Describe());
-            return;
+            Continue();
         }
-
-        string? missing = Directory.LacksVolume ? "a volume is missing" : null;
-        _driver.Open(_ => Directory.Identity is { } stored ? new StoredMember(stored.MemberId, stored.ClusterId, missing) : null);
-        Continue();
-    });
-
-    public LogRecovery Recover(LogRecovery recovery)
-    {
-        if (Directory.Identity is null)
-        {
-            Directory.Incarnation = host.Random.Next() | 1;
-            Forces = false;
-        }
-
-        ForceOutcome outcome = ForcedCluster.Apply(host.Disk, host.LogOptions, ref recovery, Forces, context: default);
-        World.Count("clusters forced", outcome == ForceOutcome.Forced ? 1 : 0);
-        _connections = new Connections(fleet, this, recovery.Start);
-        return recovery with { Start = recovery.Start with { CommittedIndex = CommitHint.Read(host.Disk, Directory.Incarnation, recovery.Log) } };
     }
+
+    public void Opened()
+    {
+        World.Count("clusters forced", host.Opened.Force == ForceOutcome.Forced ? 1 : 0);
+        _refusals = new Refusals(host.Plan.ElectionTimeoutMs * 1_000_000L);
+        _connections = new Connections(fleet, this, host.Opened.Start);
+    }
+
+    public bool MayRefuse() => OperatorNotes.ExplainRefusal(host.Disk);
 
     public void Stepped(ReplicaOutput output)
     {
@@ -104,6 +102,11 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
         if (output.HasLostEntries)
         {
             World.Count("older copies recognized");
+            if (host.Core.LastPosition.Index > 0)
+            {
+                host.Opened.Incarnation.Renounce(host.Random.Next());
+            }
+
             Expel(Expulsion.LostEntries);
         }
     }
@@ -119,68 +122,101 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
         }
     }
 
+    public void Change(ConfigurationChange change)
+    {
+        var addresses = new Dictionary<MemberId, string>(change.Addresses);
+        View()!.Members.ToList().ForEach(member => addresses.TryAdd(member.Id, member.Address));
+        change = change with { Addresses = addresses, Context = Server is null ? default : MemberRoster.ContextOf(change, static address => address) };
+        host.Step(new ReplicaInput.Reconfigure(0, change) { Checks = new MembershipChecks([], []) });
+    }
+
+    /// <summary>A peer has refused its handshake.</summary>
+    public void RefusedBy(Machine peer, Expulsion why)
+    {
+        var committed = new History(peer.Host.Replica!.Lineage, peer.Host.Core.CommitIndex);
+        if (_expulsion == Expulsion.None && _refusals!.Stops(View()!, peer.Host.Id, committed, !peer.Host.Core.Leader.IsNone, host.LocalNow))
+        {
+            ToolJudge.Stops(fleet, this, peer);
+            Expel(why);
+        }
+    }
+
     public void Expel(Expulsion why)
     {
         if (_expulsion == Expulsion.None)
         {
             _expulsion = why;
             World.Note(host.Number, $"is refused: {why}");
-            host.After(0, () => host.Step(new ReplicaInput.Suspend(true) { IsFinal = true }));
+            host.After(0, HasAutopilot ? () => host.Step(new ReplicaInput.Suspend(true) { IsFinal = true }) : () => host.Fail("its peers do not accept it"));
         }
     }
 
-    /// <summary>For a file that a member goes on without.</summary>
-    public void TryWrite(Action write)
+    /// <summary>False when the work has ended the process.</summary>
+    private bool Completes(string what, Action work)
     {
         try
         {
-            write();
-        }
-        catch (IOException exception)
-        {
-            World.Note(host.Number, $"cannot write a file: {exception.Message}");
-        }
-    }
-
-    private void Mount()
-    {
-        if (host.Disk != Directory.Files)
-        {
-            host.ReplaceDisk(Directory.Files);
-        }
-    }
-
-    private void StopIfDiskFails(Action action)
-    {
-        try
-        {
-            action();
+            return host.Survives(what, work);
         }
         catch (IOException exception) when (host.Disk.IsFull)
         {
             host.Fail(exception.Message);
         }
+        catch (Exception exception) when (exception is IOException or InvalidDataException)
+        {
+            host.Refuse(exception);
+        }
+
+        return false;
+    }
+
+    private void OpenDriver()
+    {
+        _driver = new AutopilotDriver(Files, () => fleet.NewId(this), (what, _) => World.Note(host.Number, $"autopilot {what}"));
+
+        // The operator keeps an embedded member's settings with its directory.
+        _driver.Open(known => host.Application.IsServer ? StoredIdentity.Find(host.Data, known, host.Forces) : Files.FindEmbedded(known, Identity ?? default));
     }
 
     private void Continue()
     {
-        Mount();
-        if (State.Phase == AutopilotPhase.Member && !host.IsRunning)
+        if (_waiting is not null)
         {
-            Configuration founders = State.Joins || Directory.Identity is not null ? Configuration.Empty : Configuration.Of(State.Members.Select(static one => one.Id));
-            host.Id = State.Id;
-            host.ClusterId = State.ClusterId;
-            host.InitialBase = new SnapshotPoint(LogPosition.Zero, founders);
-            host.OpenMember();
-            if (!host.IsRunning)
-            {
-                return;
-            }
-
-            Directory.Identity = host.LogOptions.Identity;
+            AwaitRecovery();
+            return;
         }
 
-        BeginRound();
+        int process = host.Incarnation;
+        if (!host.IsRunning && State.Phase == AutopilotPhase.Member)
+        {
+            OpenMember();
+        }
+
+        if (HasAutopilot && host.HasProcess && host.Incarnation == process)
+        {
+            BeginRound();
+        }
+    }
+
+    private void OpenMember()
+    {
+        IEnumerable<MemberId> first = State.Members.Select(static one => one.Id);
+        if (host.Application.IsServer && !Completes("preparations", () => first = Identify().Members.Select(static one => new MemberId(one.Id))))
+        {
+            return;
+        }
+
+        if (Identity is null || host.LogOptions.Identity != Identity)
+        {
+            // The judges begin anew with another log. The operator forces no process without one.
+            host.ReplaceDisk(host.Disk);
+            host.Forces &= Identity is not null;
+        }
+
+        host.Id = State.Id;
+        host.ClusterId = State.ClusterId;
+        host.InitialBase = new SnapshotPoint(LogPosition.Zero, State.Joins || !first.Any() ? Configuration.Empty : Configuration.Of(first));
+        host.OpenMember();
     }
 
     /// <summary>Null while no member runs.</summary>
@@ -192,23 +228,23 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
         core.CommitIndex)
     {
         IsCommitted = core.ConfigurationIndex <= core.CommitIndex,
-        HasEntries = core.LastPosition.Index > 0,
-        AppliedIndex = host.AppliedIndex,
+        HasEntries = core.LastPosition.Index > 0 || core.IsRecovering,
+        AppliedIndex = core.IsRecovering ? -1 : host.AppliedIndex,
         Lineage = replica.Lineage,
         LastIndex = core.LastPosition.Index,
         SettledIndex = replica.SettledIndex,
         IsSuspended = replica.IsSuspended,
         HasMetFork = !replica.ForkedLeader.IsNone,
         Expulsion = _expulsion,
-        HasRemoved = Connections.Identities.IsRemoved,
+        HasRemoved = Connections.IsRemoved,
     };
 
-    private AutopilotReport Report() => AutopilotReport.Read(new MemoryStream(_driver!.Report(Options, View(), Status).Write()));
+    private AutopilotReport Report() => AutopilotReport.Read(new MemoryStream((_waiting ?? _driver!.Report(OptionsOfGeneration, View(), Status)).Write()));
 
     private void BeginRound()
     {
         MemberView? view = View();
-        AutopilotOptions options = Options;
+        AutopilotOptions options = OptionsOfGeneration;
         AutopilotReport[] own = view is null ? [] : [Report()];
         IEnumerable<MemberId> peers = view?.Configuration.AllMembers.Where(id => id != host.Id) ?? [];
         Ask([.. peers.Select(id => Connections.To(id)?.Supervisor).OfType<Machine>()], answers =>
@@ -251,7 +287,7 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
             if (isDue && !isOver)
             {
                 isOver = true;
-                StopIfDiskFails(() => answered([.. reports.Values]));
+                answered([.. reports.Values]);
             }
         }
 
@@ -261,13 +297,18 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
 
     private void Decide(AutopilotOptions options, MemberView? view, Survey survey)
     {
-        AutopilotStep step = _driver!.Next(options, view, survey, view is null ? null : Pauses, host.LocalNow);
+        AutopilotStep step = null!;
+        if (!Completes("rounds", () => step = _driver!.Next(options, view, survey, view is null ? null : Pauses, host.LocalNow)))
+        {
+            return;
+        }
+
         if (fleet.Copies is null)
         {
             fleet.Judge.Decided(this, options, view, survey, step);
         }
 
-        World.Count("rounds beside another history", _driver.SeesOtherHistory ? 1 : 0);
+        World.Count("rounds beside another history", _driver!.SeesOtherHistory ? 1 : 0);
         World.Count("rounds with a kept copy", _driver.KeptCopies.Count > 0 ? 1 : 0);
         if (step.Status != Status)
         {
@@ -294,7 +335,7 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
 
     private void TakeStep(MemberView view, AutopilotStep step)
     {
-        TryWrite(() => CommitHint.Write(host.Disk, Directory.Incarnation, host.Replica!.Applied));
+        host.WriteCommitHint();
         foreach ((MemberId member, string address) in step.Moved)
         {
             Connections.Book.Found(member, address);
@@ -305,16 +346,14 @@ internal sealed class Machine(Fleet fleet, MemberHost host) : ISupervisor
             host.Step(new ReplicaInput.Suspend(step.Suspends));
         }
 
-        if (!View()!.Continues(view))
+        if (View()?.Continues(view) != true)
         {
             return;
         }
 
         if (step.Change is { } change)
         {
-            var addresses = new Dictionary<MemberId, string>(change.Addresses);
-            view.Members.ToList().ForEach(member => addresses.TryAdd(member.Id, member.Address));
-            host.Step(new ReplicaInput.Reconfigure(0, change with { Addresses = addresses }) { Checks = new MembershipChecks([], []) });
+            Change(change);
         }
         else if (step.Successor is { } successor)
         {

@@ -2,16 +2,16 @@ using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Failures;
 using Veche.Replica.Integrity;
+using Veche.Replica.Start;
 using Veche.Simulation.Members;
 
 namespace Veche.Simulation.Embedded;
 
-/// <summary>A member of the embedded engine: runs the <see cref="FailureDriver"/> by events, and <see cref="VerifiedReplay"/> at each start.</summary>
+/// <summary>A member of the embedded engine: runs the <see cref="FailureDriver"/> by events, and judges the replay of each start.</summary>
 internal sealed class ExceptionMember(ExceptionScenario world, MemberHost host) : Application(host)
 {
     private const long AnswerNs = 100_000_000;
 
-    private AppliedRecord _record = null!;
     private FailureDriver _driver = null!;
     private List<Entry>? _waiting;
 
@@ -23,21 +23,19 @@ internal sealed class ExceptionMember(ExceptionScenario world, MemberHost host) 
 
     public Till Till { get; private set; } = new(version: 1);
 
-    public override IStateMachine OpenState() => Till = new Till(version: 1) { RollsBack = true };
+    public override IStateMachine OpenState() => Till = new Till(version: 1);
+
+    public override MemberSettings Adjust(MemberSettings settings) => settings with { IsolatesFailures = true };
 
     /// <summary>The handler throws nothing during the replay, as after a fix, so only the log keeps a bad input failed.</summary>
-    public override RaftStart Prepare(RaftStart start)
+    public override void Prepare(OpenedMember opened)
     {
-        SavedIndex = Till.Applied.Index;
-        _record = new AppliedRecord(Host.Disk, incarnation: 1);
         _waiting = null;
-        TryChangedRule();
-        _driver = NewDriver();
-        Require(VerifiedReplay.Run(Till, Host.Log, committedIndex: 0, _record, _driver) is null, "correct code is refused");
+        _driver = opened.Failures!;
+        TryChangedRule(opened);
         Require(world.LosesPower || Till.Applied.Index >= _lastResultIndex, "a result that was given is not verified");
         RequireTotal();
         Till.Paid = Throw;
-        return start;
     }
 
     public override void Stepped(ReplicaInput input, ReplicaOutput output)
@@ -78,7 +76,7 @@ internal sealed class ExceptionMember(ExceptionScenario world, MemberHost host) 
         }
 
         Require(_driver.Applied(entries[..batch.Count]) is null, "a state that is right was found wrong");
-        _record.WriteResults(Till, batch);
+        Host.Opened.Replay!.Applied(batch);
         return true;
     }
 
@@ -88,21 +86,17 @@ internal sealed class ExceptionMember(ExceptionScenario world, MemberHost host) 
         _driver.Installed(Till.Applied.Index);
     }
 
-    private FailureDriver NewDriver() => new(SkipLog.Read(Host.Log), Till.Applied.Index, Host.Log.Last.Index, isReplayVerified: true);
-
     /// <summary>A release that takes a fee without a new version meets the same data.</summary>
-    private void TryChangedRule()
+    private void TryChangedRule(OpenedMember opened)
     {
-        using var saved = new MemoryStream();
-        using IStateImage image = Till.Capture();
-        image.WriteTo(saved);
-        saved.Position = 0;
         var changed = new Till(version: 1);
         changed.Paid = _ => changed.Total--;
-        changed.Restore(saved, Till.Applied);
-        bool isRefused = VerifiedReplay.Run(changed, Host.Log, committedIndex: 0, _record, NewDriver()) is not null;
+        StoredState.Open(changed, opened.Log, opened.Snapshots);
+        using var record = new AppliedRecord(opened.Disk, opened.Incarnation.Value);
+        var failures = new FailureDriver(SkipLog.Read(opened.Log), changed.Applied.Index, opened.Log.Last.Index, isReplayVerified: true);
+        bool isRefused = VerifiedReplay.Run(changed, opened.Log, committedIndex: 0, record, failures) is not null;
         world.Count("changed rules refused", isRefused ? 1 : 0);
-        Require(isRefused || world.LosesPower || _lastResultIndex <= Till.Applied.Index, "a changed rule takes over the data");
+        Require(isRefused || world.LosesPower || _lastResultIndex <= opened.SavedIndex, "a changed rule takes over the data");
     }
 
     private void Throw(long amount)

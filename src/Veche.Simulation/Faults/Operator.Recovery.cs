@@ -34,7 +34,7 @@ internal sealed partial class Operator
         survivor.Host.Disk.FreeBytes = 1L << 40;
         survivor.Host.Disk.NextSyncFails = false;
         survivor.ForceNewCluster();
-        world.Later(random.Exponential(10_000_000_000), () => survivor.HasForceSetting = false);
+        world.Later(random.Exponential(10_000_000_000), () => survivor.Host.Forces = false);
     }
 
     /// <summary>A backup is taken, all members are lost, and a new cluster is restored from it, in part at the old addresses.</summary>

@@ -2,6 +2,7 @@ using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Start;
 using Veche.Simulation.Faults;
 using Veche.Simulation.Members;
 using Veche.Simulation.Network;
@@ -68,9 +69,7 @@ internal sealed class GrayScenario : Scenario
             SegmentBytes = 64 << 10,
             RequestTimeoutMs = 7000,
             StallBoundMs = 4000,
-            MonitorsHealth = true,
-            FastFailover = true,
-            FollowerCommitRoundTripMs = 5,
+            Extensions = ProtocolExtensions.FastFailover,
             LeaseClockDriftBoundMs = random.Chance(0.3) ? 100 : null,
         },
     };

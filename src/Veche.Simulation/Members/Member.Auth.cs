@@ -24,7 +24,7 @@ internal sealed partial class Member
     /// <summary>What the cluster's own people want done, through the log; nobody waits for it.</summary>
     public void Administer(Command command)
     {
-        command.Caller ??= Identity.Root.RecognisedBy(_store!.Auth);
+        command.Caller ??= Identity.Root.RecognisedBy(Store.Auth);
         Propose(null, command.ToByteArray());
     }
 
@@ -83,13 +83,13 @@ internal sealed partial class Member
             return;
         }
 
-        AuthView auth = _store!.Auth;
+        AuthView auth = Store.Auth;
         (bool, ulong) seen = (auth.IsEnabled, auth.Revision);
-        AuthState expected = _world.Model.AuthAt(_store.AppliedIndex);
+        AuthState expected = _world.Model.AuthAt(Store.AppliedIndex);
         if ((always || seen != _authSeen || seen != (expected.IsOn, expected.Revision))
             && expected.Difference(auth.IsEnabled, auth.Revision, auth.Users.Values, auth.Roles.Values) is { } difference)
         {
-            throw new ViolationException("a member's state is not what was committed", $"{Id} at {_store.Applied} {difference}");
+            throw new ViolationException("a member's state is not what was committed", $"{Id} at {Store.Applied} {difference}");
         }
 
         _authSeen = seen;

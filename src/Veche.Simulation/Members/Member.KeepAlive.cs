@@ -18,7 +18,7 @@ internal sealed partial class Member
     /// <param name="then">Gets the time to live in seconds, 0 when there is no such lease, null when this member cannot say; and why the
     /// caller may not, or null.</param>
     private void RenewFor(Operation operation, Action<long?, string?> then) =>
-        GoOn(new LeaseRenewal(_lessor!, _store!, operation.Lease, () => WhyNotKept(operation)), operation, isInTurn: false, then);
+        GoOn(new LeaseRenewal(_lessor!, Store, operation.Lease, () => WhyNotKept(operation)), operation, isInTurn: false, then);
 
     private void GoOn(LeaseRenewal renewal, Operation operation, bool isInTurn, Action<long?, string?> then)
     {
@@ -87,7 +87,7 @@ internal sealed partial class Member
     {
         if (!IsStateWrong && _world.Model.Leases.Any(lease => lease.Id == operation.Lease))
         {
-            throw new ViolationException("a lease was reported as gone that is there", $"{Id} at {_store!.Applied}: {operation}");
+            throw new ViolationException("a lease was reported as gone that is there", $"{Id} at {Store.Applied}: {operation}");
         }
 
         _world.Count("leases reported as gone");
@@ -117,7 +117,7 @@ internal sealed partial class Member
         StoreError? why;
         try
         {
-            why = _store!.CheckKeep(operation.Caller, operation.Lease);
+            why = Store.CheckKeep(operation.Caller, operation.Lease);
         }
         catch (StateDamagedException exception) when (IsStateWrong)
         {
@@ -125,13 +125,13 @@ internal sealed partial class Member
         }
 
         if (!IsStateWrong
-            && _world.Model.Index == _store.AppliedIndex
+            && _world.Model.Index == Store.AppliedIndex
             && _world.Model.WhyNotKept(operation.Caller, operation.Lease) is var expected
             && why?.Message != expected)
         {
             throw new ViolationException(
                 why is null ? "a lease was kept alive for a user without permission" : "a lease was not kept alive, without reason",
-                $"{Id} at {_store.Applied}: {operation}, for {operation.Caller}: {why?.Message}; it should be {expected}");
+                $"{Id} at {Store.Applied}: {operation}, for {operation.Caller}: {why?.Message}; it should be {expected}");
         }
 
         if (why is not null)

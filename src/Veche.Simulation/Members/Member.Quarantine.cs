@@ -39,12 +39,12 @@ internal sealed partial class Member
     public int StateLife { get; private set; }
 
     /// <summary>It has a state that can rot: one that survives the process.</summary>
-    public bool MayRot => _home is not null && IsRunning && !IsWitness && IsBelieved && _store!.Keys > 0;
+    public bool MayRot => IsRunning && Store.IsDurable && IsBelieved && Store.Keys > 0;
 
     /// <summary>Its state rots, and nobody has noticed yet.</summary>
     public void Rot(bool unreadable)
     {
-        string? what = unreadable ? "can no longer be read" : _home!.Change();
+        string? what = unreadable ? "can no longer be read" : Engine.Change();
         if (what is null)
         {
             return;
@@ -52,7 +52,7 @@ internal sealed partial class Member
 
         if (unreadable)
         {
-            _home!.BecomeUnreadable();
+            Engine.IsUnreadable = true;
         }
 
         IsStateWrong = true;
@@ -64,53 +64,47 @@ internal sealed partial class Member
     /// <summary>What was changed may be gone with a process that had not flushed it, or compacted: then the state is right again.</summary>
     public void LookForWhatIsWrong()
     {
-        if (!IsStateWrong || IsQuarantined || _store!.AwaitsState || _home!.IsUnreadable)
+        if (!IsStateWrong || IsQuarantined || Store.AwaitsState || Engine.IsUnreadable)
         {
             return;
         }
 
         ReferenceModel model = _world.Model;
         model.TakeThrough(_world.Judge.Canon.CommittedIndex);
-        long now = _store.CurrentRevision;
+        long now = Store.CurrentRevision;
         // The history first: reads do not look at it for a value that is kept twice, and fail where a reference does not match it.
-        foreach ((long revision, KeyValue kv, bool isFound) in _home!.Versions())
+        foreach ((long revision, KeyValue kv, bool isFound) in Engine.Versions())
         {
             int key = KeyNames.NumberOf(kv.Key);
             ReferenceModel.Version version = model.Read(key, revision);
-            bool isForgotten = revision <= _store.CompactRevision && model.Read(key, _store.CompactRevision).Revision != revision;
+            bool isForgotten = revision <= Store.CompactRevision && model.Read(key, Store.CompactRevision).Revision != revision;
             if (!isForgotten && (!isFound || version.Revision != revision || ValueBytes.Read(kv.Value) != version.Value))
             {
                 return;
             }
         }
 
-        for (long revision = Math.Max(1, _store.CompactRevision); revision <= now; revision++)
+        for (long revision = Math.Max(1, Store.CompactRevision); revision <= now; revision++)
         {
             var everything = new RangeRequest { Key = KeyNames.Bytes(0), RangeEnd = KeyNames.End, Revision = revision };
-            if (!_store.Range(everything, Cluster).Equals(model.Range(everything, now)))
+            if (!Store.Range(everything, Cluster).Equals(model.Range(everything, now)))
             {
                 return;
             }
         }
 
         _world.Count("changes of a state that were lost or compacted");
-        _world.Note(Number, $"no longer has what was changed of its state, at {_store.Applied}, revision {now}, compacted at {_store.CompactRevision}");
-        WrongThrough = _store.Applied.Index;
+        _world.Note(Number, $"no longer has what was changed of its state, at {Store.Applied}, revision {now}, compacted at {Store.CompactRevision}");
+        WrongThrough = Store.Applied.Index;
         IsStateWrong = false;
     }
 
-    /// <summary>Opens the state; one that was found damaged before is put aside, and the next begins empty.</summary>
-    private KeyValueStore OpenDurableState()
+    protected override void PutAside(string why)
     {
-        try
+        _world.Count("states put aside");
+        if (!IsStateWrong)
         {
-            return KeyValueStore.Open(_home!);
-        }
-        catch (StateDamagedException) when (IsStateWrong)
-        {
-            _world.Count("states put aside");
-            _home!.PutAside();
-            return KeyValueStore.Open(_home!);
+            base.PutAside(why);
         }
     }
 
@@ -120,19 +114,19 @@ internal sealed partial class Member
         _computing = null;
         _campaignsThrough = long.MaxValue;
         _quarantine = LogChecks.NewDriver(Id.Value, ((ulong)Incarnation << 20) + 1, Host.Plan.StateCheckIntervalMs * 1_000_000L);
-        _store!.StateChecked = Compute;
-        _store.StateHashed = Hear;
-        _store.StateReplaced = _quarantine.Renew;
+        Store.StateChecked = Compute;
+        Store.StateHashed = Hear;
+        Store.StateReplaced = _quarantine.Renew;
 
         // In the middle of something that will fail: it is seen to right after.
-        _store.Damaged = reason => Host.After(0, () => Suspect(reason));
+        Store.Damaged = reason => Host.After(0, () => Suspect(reason));
     }
 
     private void DistrustIfDue()
     {
-        if (_store!.AwaitsState || _store.IsQuarantined(Id.Value))
+        if (Store.AwaitsState || Store.IsQuarantined(Id.Value))
         {
-            Suspect("it was not trusted before the restart", _store.AwaitsState ? RepairCause.Distrusted : RepairCause.Unverified);
+            Suspect("it was not trusted before the restart", Store.AwaitsState ? RepairCause.Distrusted : RepairCause.Unverified);
         }
     }
 
@@ -149,7 +143,7 @@ internal sealed partial class Member
         StateLife++;
         _world.Count("states distrusted");
         _world.Note(Number, $"no longer trusts its state: {reason}");
-        LogChecks.Mark(_store!, cause);
+        Host.TryWrite(() => LogChecks.Mark(Store, cause));
         FailEverything();
         Step(new ReplicaInput.StateDistrusted(IsReplaced: cause == RepairCause.Unverified));
     }
@@ -184,7 +178,7 @@ internal sealed partial class Member
         _world.Note(Number, "trusts its state again");
         if (IsStateWrong)
         {
-            throw new ViolationException("a wrong state is trusted again", $"{Id} at {_store!.Applied}");
+            throw new ViolationException("a wrong state is trusted again", $"{Id} at {Store.Applied}");
         }
 
         _campaignsThrough = long.MaxValue;

@@ -1,24 +1,18 @@
-using Google.Protobuf;
-using Veche.Log;
 using Veche.Raft;
 using Veche.Replica.Recovery;
-using Veche.Simulation.Disks;
+using Veche.Replica.Start;
 using Veche.Store;
 using Veche.Store.Backups;
-using Veche.Store.Members;
 
 namespace Veche.Simulation.Members;
 
-/// <summary>What is left without a majority: the commit hint, forcing a new cluster, and restoring a backup.</summary>
+/// <summary>What is left without a majority: forcing a new cluster, and restoring a backup.</summary>
 internal sealed partial class Member
 {
     /// <summary>The operator wants the next start to force.</summary>
     private bool _isToForce;
 
-    /// <summary>It is started with <c>--force-new-cluster</c>: on purpose, or because the setting was left in its file.</summary>
-    public bool HasForceSetting { get; set; }
-
-    /// <summary>Its last start had that setting.</summary>
+    /// <summary>Its last start had <c>--force-new-cluster</c>: on purpose, or because the setting was left in its file.</summary>
     public bool StartedWithForceSetting { get; private set; }
 
     /// <summary>Restarts it as the only member. The setting stays until the operator removes it.</summary>
@@ -26,7 +20,7 @@ internal sealed partial class Member
     {
         Host.Kill();
         _isToForce = true;
-        HasForceSetting = true;
+        Host.Forces = true;
         Host.Start();
     }
 
@@ -36,42 +30,16 @@ internal sealed partial class Member
     /// <param name="term">The term that they start in.</param>
     public void Restore(byte[] backup, SnapshotPoint point, long term)
     {
-        _home = new VirtualStoreHome(_random.Fork());
-        KeyValueStore.Import(_home, directory: null, BackupFile.Open(new MemoryStream(backup), checkHash: false), point.Position, bumpRevision: 0);
-        RestoredLog.Begin(Host.Disk, Host.LogOptions with { InitialBase = point }, term);
+        var home = new StoreHome(Host.Data.Store, Volume);
+        KeyValueStore.Import(home, directory: null, BackupFile.Open(new MemoryStream(backup), checkHash: false), point.Position, bumpRevision: 0);
+        Host.Data.Files.UseDisk(Host.Data.Log, disk => RestoredLog.Begin(disk, Host.LogOptions with { InitialBase = point }, term));
     }
 
-    private long ReadCommitHint()
+    private void JudgeForce(OpenedMember opened)
     {
-        long hint = Peers is null || _store!.AwaitsState ? 0 : CommitHint.Read(Host.Disk, Peers.LogIncarnation, Host.Log);
-        if (hint > _store!.Applied.Index)
-        {
-            _world.Count("starts that apply without a leader");
-        }
-
-        return hint;
-    }
-
-    private void WriteCommitHint()
-    {
-        try
-        {
-            CommitHint.Write(Host.Disk, Peers!.LogIncarnation, Replica!.Applied);
-        }
-        catch (IOException)
-        {
-            _world.Count("commit hints not written");
-        }
-    }
-
-    public override LogRecovery Recover(LogRecovery recovery) => Peers is null ? recovery : ForceIfAsked(recovery);
-
-    private LogRecovery ForceIfAsked(LogRecovery recovery)
-    {
-        LogPosition last = recovery.Log.Last;
-        byte[] context = MemberRoster.ForcedChange(Id, Peers!.InitialUrls.Keys.Order()).ToByteArray();
-        ForceOutcome outcome = ForcedCluster.Apply(Host.Disk, Host.LogOptions, ref recovery, HasForceSetting, context);
-        StartedWithForceSetting = HasForceSetting;
+        ForceOutcome outcome = opened.Force;
+        LogPosition last = opened.Log.Last;
+        StartedWithForceSetting = Host.Forces;
         if ((outcome == ForceOutcome.Forced) != _isToForce)
         {
             throw new ViolationException(
@@ -82,8 +50,8 @@ internal sealed partial class Member
         if (outcome == ForceOutcome.Forced)
         {
             List<Entry> forced = [];
-            recovery.Log.Read(last.Index + 1, last.Index + 1, long.MaxValue, forced);
-            if (_world.Judge.Canon.Append(forced[0], last.Term) is { } wrong)
+            opened.Log.Read(last.Index, last.Index, long.MaxValue, forced);
+            if (_world.Judge.Canon.Append(forced[0], opened.Log.PositionAt(last.Index - 1)?.Term ?? 0) is { } wrong)
             {
                 throw new ViolationException("logs do not match", $"{Id}: {wrong}");
             }
@@ -92,7 +60,5 @@ internal sealed partial class Member
         {
             _world.Count("starts with the force setting left over");
         }
-
-        return recovery;
     }
 }

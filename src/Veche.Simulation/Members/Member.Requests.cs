@@ -38,7 +38,7 @@ internal sealed partial class Member
             _world.Count("requests to removed members");
         }
 
-        operation.Caller = operation.Who?.RecognisedBy(_store!.Auth);
+        operation.Caller = operation.Who?.RecognisedBy(Store.Auth);
         switch (operation.Kind)
         {
             case OperationKind.Get or OperationKind.GetAll or OperationKind.ReadTransact:
@@ -112,7 +112,7 @@ internal sealed partial class Member
         if (Peers is { } peers)
         {
             peers.Sweep();
-            WriteCommitHint();
+            Host.WriteCommitHint();
             _world.PeerRules.Check(this);
         }
 
@@ -182,7 +182,7 @@ internal sealed partial class Member
     private void Propose(Operation? operation, ReadOnlyMemory<byte> command, Action<object?>? then = null)
     {
         Submission submission = Host.Requests.Add(operation, command, then);
-        if (operation is not null && !Host.HasRoom && !_store!.MayUseReserve(command))
+        if (operation is not null && !Host.HasRoom && !Store.MayUseReserve(command))
         {
             Host.Requests.Take(submission.Sequence);
             Refuse(operation, "no space");
@@ -274,25 +274,25 @@ internal sealed partial class Member
     /// <summary>From the state as it is here.</summary>
     private void Serve(Operation operation)
     {
-        operation.JudgedAt = _store!.AppliedIndex;
+        operation.JudgedAt = Store.AppliedIndex;
         try
         {
             switch (operation.Request)
             {
                 case RangeRequest range:
-                    RangeResponse found = _store!.Range(range, operation.Caller);
+                    RangeResponse found = Store.Range(range, operation.Caller);
                     operation.Response = found;
                     operation.Revision = found.Header.Revision;
                     Reply(operation, Outcome.Done);
                     break;
                 case TxnRequest transaction:
-                    TxnResponse response = _store!.ReadTransaction(transaction, operation.Caller);
+                    TxnResponse response = Store.ReadTransaction(transaction, operation.Caller);
                     operation.Response = response;
                     operation.Revision = response.Header.Revision;
                     Reply(operation, Outcome.Done);
                     break;
                 default:
-                    Answer(operation, _store!.Range((RangeRequest)operation.ReadRequest, operation.Caller));
+                    Answer(operation, Store.Range((RangeRequest)operation.ReadRequest, operation.Caller));
                     break;
             }
         }

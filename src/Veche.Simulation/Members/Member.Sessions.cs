@@ -11,17 +11,17 @@ internal sealed partial class Member
     /// <summary>Somebody asks what came of a number. Judged where the model is as far as this member, for it knows sessions only as they are now.</summary>
     public void AskOutcome(long session, long number)
     {
-        if (State != MemberState.Up || IsWitness || !IsBelieved || _world.Model.Index != _store!.AppliedIndex)
+        if (State != MemberState.Up || IsWitness || !IsBelieved || _world.Model.Index != Store.AppliedIndex)
         {
             return;
         }
 
-        Caller? caller = Identity.Root.RecognisedBy(_store.Auth);
+        Caller? caller = Identity.Root.RecognisedBy(Store.Auth);
         string? refusal = null;
         AskOutcomeResponse? told = null;
         try
         {
-            told = _store.FindOutcome(session, number, caller);
+            told = Store.FindOutcome(session, number, caller);
         }
         catch (StoreException exception)
         {
@@ -33,7 +33,7 @@ internal sealed partial class Member
         {
             throw new ViolationException(
                 "an answer is not what the model says",
-                $"{Id} at {_store.Applied}, what came of {number} in session {session}: {refusal ?? told?.ToString()}; expected {expected}");
+                $"{Id} at {Store.Applied}, what came of {number} in session {session}: {refusal ?? told?.ToString()}; expected {expected}");
         }
 
         _world.Count("outcomes asked for");

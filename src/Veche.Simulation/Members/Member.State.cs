@@ -42,19 +42,19 @@ internal sealed partial class Member : IEventSink
     private void ChooseStoreFormat()
     {
         ulong choice = (_world.Plan.Seed + (ulong)Number + (ulong)Incarnation) % 3;
-        _store!.LargeValueBytes = choice == 0 ? 1 : ValueBytes.ShortLength + 1;
+        Store.LargeValueBytes = choice == 0 ? 1 : ValueBytes.ShortLength + 1;
         if (choice < 2 || IsStateWrong)
         {
-            _store.AllowFormat2();
+            Store.AllowFormat2();
             return;
         }
 
-        if (_store.Format > 1)
+        if (Store.Format > 1)
         {
             _world.Count("stores converted to format 1");
         }
 
-        _store.ConvertToFormat1();
+        Store.ConvertToFormat1();
     }
 
     public override bool TryApply(List<Entry> entries, ApplyBatch batch)
@@ -63,11 +63,11 @@ internal sealed partial class Member : IEventSink
         _world.Model.TakeThrough(entries[^1].Index);
         try
         {
-            _store!.Apply(batch);
-            if (_store.NeedsTidying)
+            Store.Apply(batch);
+            if (Store.NeedsTidying)
             {
                 // A server does it when it is due by its clock; here a piece comes behind each batch.
-                _store.Tidy();
+                Store.Tidy();
             }
         }
         catch (StateDamagedException exception) when (IsStateWrong)
@@ -88,7 +88,11 @@ internal sealed partial class Member : IEventSink
         ServeThoseWithTokens();
     }
 
-    public override void Restored() => IsStateWrong = false;
+    public override void Restored()
+    {
+        base.Restored();
+        IsStateWrong = false;
+    }
 
     public override void Installed()
     {
@@ -132,38 +136,38 @@ internal sealed partial class Member : IEventSink
 
         ReferenceModel model = _world.Model;
         model.TakeThrough(_world.Judge.Canon.CommittedIndex);
-        long now = _store!.CurrentRevision;
-        long oldest = Math.Max(1, _store.CompactRevision);
+        long now = Store.CurrentRevision;
+        long oldest = Math.Max(1, Store.CompactRevision);
         for (int look = 0; look < 3; look++)
         {
             var everything = new RangeRequest { Key = KeyNames.Bytes(0), RangeEnd = KeyNames.End, Revision = look == 0 ? 0 : _random.Between(oldest, now) };
-            RangeResponse found = _store.Range(everything, Cluster);
+            RangeResponse found = Store.Range(everything, Cluster);
             RangeResponse expected = model.Range(everything, now);
             if (!found.Equals(expected))
             {
                 throw new ViolationException(
                     "a member's state is not what was committed",
-                    $"{Id} at {_store.Applied}, revision {everything.Revision}: has {found}; should have {expected}");
+                    $"{Id} at {Store.Applied}, revision {everything.Revision}: has {found}; should have {expected}");
             }
 
-            if (look == 0 && _store.Keys != found.Count)
+            if (look == 0 && Store.Keys != found.Count)
             {
-                throw new ViolationException("a member's state is not what was committed", $"{Id} has {found.Count} keys and counts {_store.Keys}");
+                throw new ViolationException("a member's state is not what was committed", $"{Id} has {found.Count} keys and counts {Store.Keys}");
             }
         }
 
-        if (_store.Applied.Index == model.Index && !_store.Alarms.Select(static alarm => (alarm.MemberID, alarm.Alarm)).Order().SequenceEqual(model.Alarms))
+        if (Store.Applied.Index == model.Index && !Store.Alarms.Select(static alarm => (alarm.MemberID, alarm.Alarm)).Order().SequenceEqual(model.Alarms))
         {
             throw new ViolationException(
                 "a member's state is not what was committed",
-                $"{Id} has alarms {string.Join(' ', _store.Alarms)}; should have {string.Join(' ', model.Alarms)}");
+                $"{Id} has alarms {string.Join(' ', Store.Alarms)}; should have {string.Join(' ', model.Alarms)}");
         }
 
-        if (_store.Applied.Index == model.Index && !_store.Leases().SequenceEqual(model.Leases))
+        if (Store.Applied.Index == model.Index && !Store.Leases().SequenceEqual(model.Leases))
         {
             throw new ViolationException(
                 "a member's state is not what was committed",
-                $"{Id} has leases {string.Join(' ', _store.Leases())}; should have {string.Join(' ', model.Leases)}");
+                $"{Id} has leases {string.Join(' ', Store.Leases())}; should have {string.Join(' ', model.Leases)}");
         }
 
         CheckAuth(always: true);
@@ -175,7 +179,7 @@ internal sealed partial class Member : IEventSink
     /// </summary>
     private void CheckLeaseTimes()
     {
-        if (!_leads || !IsBelieved || _countsInTerm == Core.Term || _world.Model.Index != _store!.Applied.Index)
+        if (!_leads || !IsBelieved || _countsInTerm == Core.Term || _world.Model.Index != Store.Applied.Index)
         {
             return;
         }
@@ -199,13 +203,13 @@ internal sealed partial class Member : IEventSink
 
     private void CheckThatThereIsNone()
     {
-        if (_store!.Keys > 0
-            || _store.CurrentRevision != KeyValueStore.FirstRevision
-            || _store.Leases().Any()
-            || _store.Auth.Users.Count > 0
-            || _store.Auth.Roles.Count > 0)
+        if (Store.Keys > 0
+            || Store.CurrentRevision != KeyValueStore.FirstRevision
+            || Store.Leases().Any()
+            || Store.Auth.Users.Count > 0
+            || Store.Auth.Roles.Count > 0)
         {
-            throw new ViolationException("a witness holds data", $"{Id} at {_store.Applied} has {_store.Keys} keys at revision {_store.CurrentRevision}");
+            throw new ViolationException("a witness holds data", $"{Id} at {Store.Applied} has {Store.Keys} keys at revision {Store.CurrentRevision}");
         }
     }
 

@@ -11,7 +11,7 @@ internal sealed partial class Member
 
     private void ServeAfter(Operation operation)
     {
-        if (RevisionBarrier<Operation>.Shows(operation.AfterRevision, 0, _store!.CurrentRevision, _store.AppliedIndex))
+        if (RevisionBarrier<Operation>.Shows(operation.AfterRevision, 0, Store.CurrentRevision, Store.AppliedIndex))
         {
             Serve(operation);
         }
@@ -30,7 +30,7 @@ internal sealed partial class Member
             return;
         }
 
-        _barrier.Take(_store!.CurrentRevision, _store.AppliedIndex, _through);
+        _barrier.Take(Store.CurrentRevision, Store.AppliedIndex, _through);
         foreach (Operation operation in _through)
         {
             Serve(operation);

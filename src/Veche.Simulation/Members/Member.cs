@@ -1,25 +1,23 @@
+using Google.Protobuf;
 using Veche.Raft;
 using Veche.Replica;
-using Veche.Simulation.Disks;
+using Veche.Replica.Start;
+using Veche.Simulation.Archives;
 using Veche.Simulation.Verdicts;
-using Veche.Store;
 using Veche.Store.Leases;
+using Veche.Store.Members;
 using Veche.Store.Watching;
 
 namespace Veche.Simulation.Members;
 
 /// <summary>What a server runs on its host: the store, with its clients' requests, leases, watches and archive.</summary>
-internal sealed partial class Member : Application
+internal sealed partial class Member : ServerApplication
 {
     private readonly StoreScenario _world;
     private readonly SimulationRandom _random;
 
     /// <summary>Luck of its own for what is changed of its settings; null where nothing is.</summary>
     private readonly SimulationRandom? _settingsLuck;
-
-    /// <summary>Where its state is kept, when it is durable.</summary>
-    private VirtualStoreHome? _home;
-    private KeyValueStore? _store;
 
     public Member(StoreScenario world, MemberHost host, IReadOnlyDictionary<MemberId, string>? urls)
         : base(host)
@@ -34,18 +32,14 @@ internal sealed partial class Member : Application
     /// <summary>Null in a world without addresses.</summary>
     public Peers? Peers { get; }
 
-    public KeyValueStore Store => _store!;
-
     public int Incarnation => Host.Incarnation;
-
-    public override bool AwaitsState => Store.AwaitsState;
 
     public override bool HasTrustedState => IsBelieved;
 
     /// <summary>A wrong state that is not noticed yet would spread, until no member could tell which is right. That is not asked of a cluster.</summary>
     public override bool MaySendState => !IsStateWrong;
 
-    public override bool IsFlushed => _home!.IsFlushed;
+    public bool Archives => _world.Archive is not null && !IsWitness;
 
     private long LocalNow => Host.LocalNow;
 
@@ -60,25 +54,23 @@ internal sealed partial class Member : Application
 
     public override IStateMachine OpenState()
     {
-        if (Host.Plan.DurableState && !IsWitness)
-        {
-            _home ??= new VirtualStoreHome(_random.Fork());
-            _store = OpenDurableState();
-        }
-        else
-        {
-            _store = KeyValueStore.Open(new StoreOptions());
-        }
-
+        base.OpenState();
         ChooseStoreFormat();
-        return _store;
+        return Store;
     }
 
-    public override RaftStart Prepare(RaftStart start)
+    public override MemberSettings Adjust(MemberSettings settings) => base.Adjust(settings) with
     {
-        Issued.Adopt(start);
-        Peers?.Open(Host.Log, start);
-        return start with { CommittedIndex = ReadCommitHint() };
+        LogIsRead = Archives,
+        ForceNewClusterContext = Peers is null ? null : MemberRoster.ForcedChange(Id, Peers.InitialUrls.Keys.Order()).ToByteArray(),
+    };
+
+    public override void Prepare(OpenedMember opened)
+    {
+        JudgeForce(opened);
+        Issued.Adopt(opened.Start);
+        Peers?.Open(opened.Log, opened.Start);
+        _world.Count("starts that apply without a leader", opened.Start.CommittedIndex > Store.Applied.Index ? 1 : 0);
     }
 
     public override void Attach(ReplicaOptions options)
@@ -88,7 +80,9 @@ internal sealed partial class Member : Application
         LookForWhatIsWrong();
         _hub = new WatchHub(Store);
         _lessor = new Lessor();
-        Store.EventSink = this;
+
+        // Any sink but the hub makes the store keep every event of a large batch. The watchers judge what the hub delivers.
+        Store.EventSink = TakesShortcuts ? _hub : this;
         Store.LeaseObserver = _lessor;
         _leads = false;
         _commitSeen = Core.CommitIndex;
@@ -104,7 +98,10 @@ internal sealed partial class Member : Application
         }
 
         ScheduleSweep();
-        BeginArchiving();
+        if (Archives && IsRunning)
+        {
+            new SimulatedArchiver(this, _world.Archive!).Begin();
+        }
     }
 
     public override bool Connect(MemberHost to) => Peers?.Connect((Member)to.Application) != false;
@@ -114,17 +111,9 @@ internal sealed partial class Member : Application
         DropWaitingForTokens();
         _wasQuarantined = IsQuarantined;
         _quarantine = null;
-
-        // Before the store is closed, which would flush it: a process that ends in a hurry does not come to that.
-        _home?.ProcessEnded();
-        _store?.Dispose();
-        _store = null;
         _hub = null;
+        base.CloseState();
     }
 
-    public override void LoseState()
-    {
-        _home = null;
-        IsStateWrong = false;
-    }
+    public override void LoseState() => IsStateWrong = false;
 }

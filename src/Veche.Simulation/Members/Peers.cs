@@ -31,11 +31,12 @@ internal sealed class Peers(StoreScenario world, Member self, IReadOnlyDictionar
     public IReadOnlyDictionary<MemberId, string> InitialUrls => initialUrls;
 
     /// <summary>The number that was made with its log.</summary>
-    public ulong LogIncarnation => self.Id.Value * 1001;
+    public ulong LogIncarnation { get; private set; }
 
     /// <summary>A process has opened its log and state.</summary>
     public void Open(WriteAheadLog log, RaftStart start)
     {
+        LogIncarnation = self.Host.Opened.Incarnation.Value;
         _roster = new MemberRoster(self.Store);
         _roster.Recover(log, start);
         _book = new AddressBook<string>(member => member == self.Id ? [.. StoredUrlsOf(member), Url] : StoredUrlsOf(member));

@@ -2,29 +2,21 @@ using Google.Protobuf;
 using Veche.Api.Commands;
 using Veche.Raft;
 using Veche.Replica;
-using Veche.Simulation.Disks;
 using Veche.Simulation.Members;
 using Veche.Store;
 
 namespace Veche.Simulation.Sites;
 
 /// <summary>A store that follows another cluster, or is followed. Raft's own rules are judged in a <see cref="StoreScenario"/>, not here.</summary>
-internal sealed class SiteMember(StandbyScenario world, Site site, MemberHost host) : Application(host)
+internal sealed class SiteMember(StandbyScenario world, Site site, MemberHost host) : ServerApplication(host)
 {
-    private VirtualStoreHome? _home;
-    private KeyValueStore? _store;
-
     /// <summary>The batch that is being applied has written a rollback file.</summary>
     private bool _hasSaved;
 
     public Site Site => site;
 
-    public KeyValueStore Store => _store!;
-
     /// <summary>What its process does about the other clusters; null while no member runs.</summary>
     public StandbyProcess? Standby { get; private set; }
-
-    public override bool IsFlushed => _home!.IsFlushed;
 
     /// <summary>Proposes a command. The callback gets the store's answer, or null when there is none.</summary>
     public void Propose(Command command, Action<object?> done)
@@ -42,23 +34,23 @@ internal sealed class SiteMember(StandbyScenario world, Site site, MemberHost ho
 
     public override IStateMachine OpenState()
     {
-        _store = Host.Plan.DurableState ? KeyValueStore.Open(_home ??= new VirtualStoreHome(Host.Random.Fork())) : KeyValueStore.Open(new StoreOptions());
+        base.OpenState();
         if (world.IsCombined)
         {
-            _store.LargeValueBytes = 1;
+            Store.LargeValueBytes = 1;
             if (!site.Cluster.IsDeployed)
             {
                 // The old release knows no other.
-                _store.ConvertToFormat1();
+                Store.ConvertToFormat1();
             }
         }
 
-        _store.RollingBack = forkRevision =>
+        Store.RollingBack = forkRevision =>
         {
             _hasSaved = true;
             world.Judge.RollsBack(this, forkRevision);
         };
-        return _store;
+        return Store;
     }
 
     public override void Started()
@@ -108,12 +100,7 @@ internal sealed class SiteMember(StandbyScenario world, Site site, MemberHost ho
 
     public override void CloseState()
     {
-        // Before the store is closed, which would flush it.
-        _home?.ProcessEnded();
-        _store?.Dispose();
-        _store = null;
+        base.CloseState();
         Standby = null;
     }
-
-    public override void LoseState() => _home = null;
 }

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Veche.Api.Commands;
 using Veche.Log;
 using Veche.Raft;
@@ -28,6 +29,17 @@ public sealed class MemberRoster(KeyValueStore store)
     /// <param name="founders">The first members. One that never published its name is not in the store, and is removed too.</param>
     public static MembershipChange ForcedChange(MemberId self, IEnumerable<MemberId> founders) =>
         new() { Only = self.Value, Removed = { founders.Where(founder => founder != self).Select(static founder => founder.Value) } };
+
+    /// <summary>The context of any other change: what the store is to learn from it.</summary>
+    internal static byte[] ContextOf(ConfigurationChange change, Func<string, string> urlOf)
+    {
+        IEnumerable<ulong> Of(ConfigurationOperation kind) => change.Operations.Where(one => one.Operation == kind).Select(static one => one.Member.Value);
+        MembershipChange context = MembershipChange.Parser.ParseFrom(change.Context.Span);
+        context.Added.Add(change.Addresses.Select(added => new MemberAttributes { Id = added.Key.Value, PeerUrls = { urlOf(added.Value) } }));
+        context.Promoted.Add(Of(ConfigurationOperation.Promote));
+        context.Removed.Add(Of(ConfigurationOperation.Remove));
+        return context.ToByteArray();
+    }
 
     /// <summary>Reads the entries that the store lacks from a log that was just opened.</summary>
     /// <exception cref="LogDamagedException">An entry cannot be read.</exception>

@@ -78,9 +78,6 @@ public sealed class WatchHub(IEventHistory history) : IEventSink
     /// <summary>Bounds the queues of all streams together. Default: no bound.</summary>
     internal EventMemory Memory { get; init; } = new(long.MaxValue);
 
-    /// <summary>When a queue is dropped, the stream's watchers that have missed nothing stay synced, so a compaction cannot cancel them. Default false.</summary>
-    internal bool KeepsUnaffectedSynced { get; init; }
-
     internal IEventHistory History => history;
 
     internal System.Threading.Lock Lock => _lock;
@@ -243,7 +240,7 @@ public sealed class WatchHub(IEventHistory history) : IEventSink
         GivenThrough = revision - 1;
         foreach (WatchStream stream in _overfull)
         {
-            stream.FallBehind(includesUnaffected: !KeepsUnaffectedSynced);
+            stream.FallBehind(includesUnaffected: false);
         }
 
         _overfull.Clear();

@@ -12,7 +12,7 @@ public sealed class EventMemoryTests : IDisposable
     private readonly StoreHarness _data = StoreHarness.InMemory();
     private readonly WatchHub _hub;
 
-    public EventMemoryTests() => _data.Store.EventSink = _hub = new WatchHub(_data.Store) { Memory = new EventMemory(MaxBytes), KeepsUnaffectedSynced = true };
+    public EventMemoryTests() => _data.Store.EventSink = _hub = new WatchHub(_data.Store) { Memory = new EventMemory(MaxBytes) };
 
     public void Dispose() => _data.Dispose();
 

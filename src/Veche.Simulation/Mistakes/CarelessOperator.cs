@@ -2,19 +2,22 @@ using Veche.Log;
 using Veche.Raft;
 using Veche.Replica.Autopilot;
 using Veche.Replica.Recovery;
+using Veche.Replica.Start;
+using Veche.Simulation.Autopilot;
 using Veche.Simulation.Disks;
+using Veche.Store.Directories;
 
-namespace Veche.Simulation.Autopilot;
+namespace Veche.Simulation.Mistakes;
 
 /// <summary>Does to directories and settings whatever an operator can. Each seed draws some kinds of action, and takes them in random order.</summary>
-internal sealed class CarelessOperator
+internal sealed partial class CarelessOperator
 {
     private const long Second = 1_000_000_000;
 
     private readonly Fleet _fleet;
     private readonly SimulationRandom _random;
     private readonly List<(string Name, Action<Machine> Act)> _actions;
-    private readonly List<(Machine From, MachineDirectory Directory)> _oldCopies = [];
+    private readonly List<VirtualDisk[]> _oldCopies = [];
     private readonly List<(ulong Cluster, LogPosition Position, ulong State)> _backups = [];
     private readonly Func<bool> _isSettled;
 
@@ -31,20 +34,24 @@ internal sealed class CarelessOperator
         Size = _random.Pick([1, 1, 2, 3, 3, 4]);
         _actions =
         [
-            ("directories emptied", machine => Replace(machine, new MachineDirectory())),
+            ("directories emptied", machine => Replace(machine, new VirtualDisk())),
             ("directories swapped", Swap),
-            ("directories cloned", machine => Replace(machine, _random.Pick(Machines).Directory.Clone())),
+            ("directories cloned", machine => Replace(machine, _random.Pick(Machines).Host.Disk.Clone())),
             ("directories put back", PutBack),
-            ("restores", Restore),
+            ("restores", HasServers ? RestoreServers : Restore),
             ("forced starts", Force),
-            ("addresses changed", machine => WithSome(machine, 0.7).ForEach(Move)),
-            ("seeds left out", LeaveOutSeeds),
-            ("volumes not mounted", machine => WithSome(machine, 0.3).ForEach(Unmount)),
-            ("members asked to leave", machine => WithSome(machine, 0.5).ForEach(static one => one.Directory.IsAskedToLeave = true)),
         ];
+        if (fleet.HasAutopilot)
+        {
+            _actions.Add(("addresses changed", machine => WithSome(machine, 0.7).ForEach(Move)));
+            _actions.Add(("seeds left out", LeaveOutSeeds));
+            _actions.Add(("members asked to leave", machine => WithSome(machine, 0.5).FindAll(HasLog).ForEach(static one => one.Files.IsAskedToLeave = true)));
+        }
+
+        _actions.AddRange(HasServers ? ActionsOnServers() : []);
         _actions.RemoveAll(_ => _random.Chance(0.6));
         _actions.Add(("outages", machine => WithSome(machine, 0.6).ForEach(lost => Restart(lost, 6 * Second))));
-        _actions.Add(("sizes changed", _ => Configure(_random.Between(1, 4))));
+        _actions.Add(fleet.HasAutopilot ? ("sizes changed", _ => Configure(_random.Between(1, 4))) : ("members changed", _ => ChangeMembers()));
     }
 
     public int Size { get; private set; }
@@ -59,6 +66,7 @@ internal sealed class CarelessOperator
     public void Start()
     {
         Configure(Size);
+        SetFlags(Machines[..Size]);
         Machines.ForEach(machine => Restart(machine, Second));
         Repeat();
     }
@@ -68,15 +76,19 @@ internal sealed class CarelessOperator
     /// <summary>Keeps one member's history, and empties all other machines.</summary>
     public void FollowRunbook() => _fleet.Copies!.OperatorDoes(() =>
     {
-        Machine? survivor = Machines.Where(static machine => machine.Host.AppliedIndex > 0).MaxBy(static machine => machine.Host.AppliedIndex);
-        Machines.FindAll(machine => machine != survivor).ForEach(machine => Replace(machine, new MachineDirectory()));
+        Machine? survivor = Machines
+            .Where(static machine => machine.Host is { AppliedIndex: > 0, Core.IsRecovering: false } && machine.Server?.Roster.IsRemoved(machine.Host.Id) != true)
+            .MaxBy(static machine => machine.Host.AppliedIndex);
+        SetFlags(survivor is null ? Machines[..Size] : []);
+        Machines.ForEach(machine => machine.Generation = survivor is null ? 0 : GenerationFiles.Read(survivor.Host.Data));
+        Machines.FindAll(machine => machine != survivor).ForEach(machine => Replace(machine, new VirtualDisk()));
         if (survivor is not null)
         {
             // A forced start counts again only after a start without it.
             foreach (bool forces in (bool[])[false, true])
             {
                 survivor.Host.Kill();
-                survivor.Forces = forces;
+                survivor.Host.Forces = forces;
                 survivor.Host.Start();
             }
         }
@@ -92,7 +104,7 @@ internal sealed class CarelessOperator
         TakeCopies();
         if (!_isPatient || _isSettled())
         {
-            Machine machine = _random.Pick(Machines.FindAll(one => one.Directory.Identity is not null || _random.Chance(0.2)) is [_, ..] some ? some : Machines);
+            Machine machine = _random.Pick(Machines.FindAll(one => one.Identity is not null || _random.Chance(0.2)) is [_, ..] some ? some : Machines);
             (string name, Action<Machine> act) = _random.Pick(_actions);
             World.Count(name);
             World.Note(machine.Host.Number, $"operator: {name}");
@@ -104,38 +116,52 @@ internal sealed class CarelessOperator
 
     private void TakeCopies()
     {
-        _oldCopies.AddRange(Machines.Where(_ => _random.Chance(0.5)).Select(static machine => (machine, machine.Directory.Clone())));
+        _oldCopies.Add([.. Machines.Select(static machine => machine.Host.Disk.Clone())]);
+        if (_snapshots.Count < 2 && _random.Pick(Machines).Server is { AppliedIndex: > 0 } server)
+        {
+            _snapshots.Add(ServerTools.SnapshotOf(server.Store));
+        }
+
         if (_backups.Count < 2 && _random.Pick(Machines).Host is { AppliedIndex: > 0, Application: DigestMember state } host)
         {
             _backups.Add((host.ClusterId, state.Applied, state.Digest));
         }
     }
 
-    private void Replace(Machine machine, MachineDirectory directory)
+    private static bool HasLog(Machine machine) => machine.Identity is not null;
+
+    private void Replace(Machine machine, VirtualDisk disk)
     {
-        MemberId? id = directory.Identity?.MemberId ?? directory.Load()?.Id;
-        bool makesTwins = id is not null && Machines.Exists(other => other != machine && (other.Directory.Identity?.MemberId ?? other.State.Id) == id);
-        NeedsRunbook |= makesTwins || Size < 3 || !_isSettled();
-        machine.Replace(directory);
+        NeedsRunbook |= Size < 3 || !_isSettled() || !_fleet.HasAutopilot;
+        machine.Replace(disk);
+        static MemberId IdOf(Machine one) => one.Identity?.MemberId ?? one.State.Id;
+        NeedsRunbook |= !IdOf(machine).IsNone && Machines.Exists(other => other != machine && IdOf(other) == IdOf(machine));
         Restart(machine, Second);
     }
 
     private void Swap(Machine machine)
     {
+        NeedsRunbook |= !_fleet.HasAutopilot;
         Machine other = _random.Pick(Machines);
         Restart(machine, Second);
         Restart(other, Second);
-        MachineDirectory own = machine.Directory;
-        machine.Replace(other.Directory);
+        VirtualDisk own = machine.Host.Disk;
+        machine.Replace(other.Host.Disk);
         other.Replace(own);
     }
 
+    /// <summary>Often several, to volume snapshots of one moment, after all have stopped.</summary>
     private void PutBack(Machine machine)
     {
-        if (_oldCopies.FindAll(copy => copy.From == machine) is [_, ..] copies)
+        VirtualDisk[] disks = _random.Pick(_oldCopies);
+        if (_random.Chance(0.5))
         {
-            Replace(machine, _random.Pick(copies).Directory.Clone());
+            Replace(machine, disks[machine.Host.Number].Clone());
+            return;
         }
+
+        Machines.ForEach(one => Restart(one, 4 * Second));
+        WithSome(machine, 0.5).ForEach(one => Replace(one, disks[one.Host.Number].Clone()));
     }
 
     /// <summary>The ids follow from the settings, so a second restore has those of the first. The members of one restore may get different backups.</summary>
@@ -146,61 +172,44 @@ internal sealed class CarelessOperator
         foreach (Machine machine in _backups.Count > 0 ? machines : [])
         {
             NeedsRunbook = true;
-            Replace(machine, _random.Chance(0.9) ? new MachineDirectory() : machine.Directory);
-            MachineDirectory directory = machine.Directory;
+            Replace(machine, _random.Chance(0.9) ? new VirtualDisk() : machine.Host.Disk);
             (ulong source, LogPosition position, ulong state) = _random.Chance(0.8) ? _backups[0] : _backups[^1];
-            var identity = new LogIdentity(2, SimulatedCluster.IdOf(machine.Host.Number));
-            var restore = new BackupRestore(directory.Files, machine.Host.LogOptions with { Identity = identity, InitialBase = founders }, source);
-            if (restore.Check() is not null || directory.Files.IsFull)
+            LogOptions log = machine.Host.LogOptions with { Identity = new LogIdentity(2, SimulatedCluster.IdOf(machine.Host.Number)), InitialBase = founders };
+            RunTool(machine, () => machine.Host.Data.Files.UseDisk(machine.Host.Data.Log, disk =>
             {
-                World.Count("restores refused");
-                continue;
-            }
-
-            try
-            {
-                directory.Files.OperationsUntilCrash = _random.Chance(0.1) ? _random.Below(15) : -1;
-                restore.Run(position, new MemoryStream(BitConverter.GetBytes(state)), (uint)_random.Next(), value => directory.Incarnation = value);
-                directory.Identity = identity;
-            }
-            catch (CrashException)
-            {
-                World.Count("restores interrupted");
-            }
-
-            directory.Files.ProcessEnded();
+                var restore = new BackupRestore(disk, log, source);
+                void Run() => restore.Run(position, new MemoryStream(BitConverter.GetBytes(state)), (uint)_random.Next(), value => Incarnation.Create(disk, value));
+                if (restore.Check() is not null || machine.Files.Load() is not null)
+                {
+                    World.Count("restores refused");
+                }
+                else if (!machine.Host.Survives("restores", Run))
+                {
+                    OperatorNotes.ExpectRefusal(machine.Host.Disk);
+                }
+            }));
         }
     }
+
+    /// <summary>A tool is the product, so it runs outside <see cref="LastCopyJudge.OperatorDoes"/>.</summary>
+    private void RunTool(Machine machine, Action tool) => World.Later(0, () =>
+    {
+        Restart(machine, Second);
+        tool();
+    });
 
     private void Force(Machine machine)
     {
         NeedsRunbook = true;
-        machine.Forces = true;
+        machine.Host.Forces = true;
         Restart(machine, Second);
-        World.Later(_random.Below(8 * Second), () => machine.Forces = false);
-    }
-
-    private void Unmount(Machine machine)
-    {
-        // A founder that has seen no entry yet gives up its id when most of the others seem to have lost theirs.
-        NeedsRunbook |= Machines.Exists(static one => one.State is { Phase: not AutopilotPhase.Spare, KnowsCluster: false });
-        MachineDirectory directory = machine.Directory;
-        directory.LacksVolume = directory.Identity is not null;
-        Restart(machine, Second);
-        World.Later(_random.Below(6 * Second), () =>
-        {
-            if (directory.LacksVolume)
-            {
-                directory.LacksVolume = false;
-                Machines.FindAll(one => one.Directory == directory).ForEach(one => Restart(one, Second));
-            }
-        });
+        World.Later(_random.Below(8 * Second), () => machine.Host.Forces = false);
     }
 
     private void Move(Machine machine)
     {
         // A founder that moves before it has a log takes a new id. The others cannot tell that from a machine that is down with data.
-        NeedsRunbook |= machine is { State.Phase: not AutopilotPhase.Spare, Directory.Identity: null };
+        NeedsRunbook |= machine is { State.Phase: not AutopilotPhase.Spare, Identity: null };
         Restart(machine, Second);
         machine.Address = $"m{machine.Host.Number + 1}.{++_moves}";
         Configure(Size);

@@ -1,15 +1,20 @@
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Simulation.Autopilot;
 using Veche.Simulation.Faults;
+using Veche.Simulation.Members;
 using Veche.Simulation.Tracing;
 using Veche.Simulation.Verdicts;
 
-namespace Veche.Simulation.Autopilot;
+namespace Veche.Simulation.Mistakes;
 
-/// <summary>A cluster under autopilot and a <see cref="CarelessOperator"/>. In the end it must recover: by itself if it can, and otherwise by the runbook.</summary>
+/// <summary>A cluster and a <see cref="CarelessOperator"/>. In the end it must recover: by itself if it can, and otherwise by the runbook.</summary>
 internal sealed class MistakesScenario : Scenario
 {
     public const string Name = "mistakes";
+
+    /// <summary>The same with the store in place of a digest, and in half of the seeds without autopilot.</summary>
+    public const string OnServersName = "server-mistakes";
 
     public const int MachineCount = 5;
 
@@ -19,6 +24,7 @@ internal sealed class MistakesScenario : Scenario
     private readonly Fleet _fleet;
     private readonly LastCopyJudge _judge;
     private readonly CarelessOperator _operator;
+    private readonly Dictionary<ulong, SharedArchive> _archives = [];
     private long _lastAcknowledged;
 
     private MistakesScenario(SimulationPlan plan, TraceRecorder? trace)
@@ -26,20 +32,43 @@ internal sealed class MistakesScenario : Scenario
     {
         FaultPlan faults = plan.Faults.Only(FaultKind.Partition, FaultKind.OneWay, FaultKind.Clog, FaultKind.Kill, FaultKind.PowerLoss, FaultKind.TotalPowerLoss);
         var cluster = new SimulatedCluster(this, plan.Member, faults) { HasConnections = true };
+        bool hasServers = plan.Scenario == OnServersName;
+        string? walDirectory = hasServers && Random.Chance(0.5) ? "wal" : null;
+        Archives = hasServers && Random.Chance(0.5);
         for (int i = 0; i < MachineCount; i++)
         {
-            cluster.Add(clusterId: 0, Configuration.Empty, host => new DigestMember(host, Applied));
+            cluster.Add<Application>(clusterId: 0, Configuration.Empty, host => hasServers ? new StoreMember(this, host) : new DigestMember(host, Applied));
+            Hosts[i].WalDirectory = walDirectory;
         }
 
-        _fleet = new Fleet(cluster, isCareful: false);
+        _fleet = new Fleet(cluster, isCareful: false) { HasAutopilot = !hasServers || Random.Chance(0.5) };
         _fleet.Copies = _judge = new LastCopyJudge(_fleet);
         _operator = new CarelessOperator(_fleet, IsSettled);
     }
+
+    public LastCopyJudge Judge => _judge;
+
+    public bool Archives { get; }
+
+    /// <summary>A hash of each set of keys that a server has had.</summary>
+    public HashSet<ulong> States { get; } = [];
 
     public static SimulationResult Run(SimulationPlan plan, TraceRecorder? trace)
     {
         var world = new MistakesScenario(plan, trace);
         return world.ResultOf(world.Run);
+    }
+
+    /// <summary>Each has a standby.</summary>
+    public SharedArchive ArchiveOf(ulong clusterId)
+    {
+        if (!_archives.TryGetValue(clusterId, out SharedArchive? archive))
+        {
+            _archives[clusterId] = archive = new SharedArchive(this);
+            new ArchiveStandby(this, clusterId, archive).Begin();
+        }
+
+        return archive;
     }
 
     private void Run()
@@ -80,7 +109,13 @@ internal sealed class MistakesScenario : Scenario
     /// <summary>The only members are the wanted number of voters, with one configuration, and their autopilot has nothing to do.</summary>
     private bool IsSettled()
     {
-        List<Machine> members = _fleet.Machines.FindAll(static machine => machine.Directory.Identity is not null);
+        if (!_fleet.HasAutopilot)
+        {
+            return _fleet.Cluster.Leader is { Core: var leader } && !leader.Configuration.IsJoint && leader.Configuration.Voters.All(id =>
+                Hosts.FindAll(host => host.IsRunning && host.Id == id) is [{ Core: { IsRecovering: false } core }] && core.Leader == leader.Id);
+        }
+
+        List<Machine> members = _fleet.Machines.FindAll(static machine => machine.Identity is not null);
         return members.Count == _operator.Size && members.TrueForAll(machine =>
             machine is { Status.Activity: AutopilotActivity.Idle, Host.Replica: { IsSuspended: false, Core.Configuration: { IsJoint: false } all } }
             && all.Voters.Count == members.Count && members.TrueForAll(other => all.IsVoter(other.Host.Id)));
@@ -93,9 +128,9 @@ internal sealed class MistakesScenario : Scenario
         long write = NowNs;
         if (Random.Pick(Hosts) is { IsRunning: true } host)
         {
-            host.Propose(BitConverter.GetBytes(write), result =>
+            host.Propose(host.Application.IsServer ? StoreMember.Put(write) : BitConverter.GetBytes(write), result =>
             {
-                if (result is LogPosition)
+                if (result is LogPosition or Api.PutResponse)
                 {
                     Count("operations done");
                     _judge.Acknowledged(_lastAcknowledged = write);

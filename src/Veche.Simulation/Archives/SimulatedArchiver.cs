@@ -2,65 +2,74 @@ using Veche.Archive;
 using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
-using Veche.Simulation.Archives;
+using Veche.Simulation.Members;
 
-namespace Veche.Simulation.Members;
+namespace Veche.Simulation.Archives;
 
 /// <summary>What a server does for its archive, with the same rules.</summary>
-internal sealed partial class Member
+internal class SimulatedArchiver(ServerApplication server, ArchiveStorage archive)
 {
     private const long ArchivingNs = 100_000_000;
     private const int PartBytes = 1000;
 
-    private ArchivePlan? _archive;
-    private ulong _archiveWriter;
-    private bool _archiveListed;
+    private readonly SimulatedWorld _world = server.Host.Cluster.World;
+    private ArchivePlan _plan = null!;
+    private bool _hasListed;
 
-    /// <summary>It takes part in writing an archive.</summary>
-    public override bool Archives => _world.Archive is not null && !IsWitness;
+    protected ulong Writer { get; } = archive.Random.Next();
 
-    private void BeginArchiving()
+    protected MemberHost Host => server.Host;
+
+    private RaftCore Core => Host.Core;
+
+    private long AppliedIndex => Host.AppliedIndex;
+
+    /// <summary>It runs until the process ends.</summary>
+    public void Begin()
     {
-        if (Archives && IsRunning)
-        {
-            _archiveWriter = _world.Archive!.Random.Next();
-            _archive = new ArchivePlan(_world.Archive.Policy, _archiveWriter);
-            _archiveListed = false;
-            Host.After(_world.Archive.Random.Below(ArchivingNs), ArchiveSome);
-        }
+        _plan = new ArchivePlan(archive.Policy, Writer);
+        Host.After(archive.Random.Below(ArchivingNs), ArchiveSome);
     }
+
+    /// <summary>Whether it may write now. A world with one history has no second writer.</summary>
+    protected virtual bool Admits(LogView view, ArchiveName? end) => true;
+
+    /// <summary>It is about to write or delete an object.</summary>
+    protected virtual void Changes() { }
 
     private void ArchiveSome()
     {
-        WorldArchive archive = _world.Archive!;
         try
         {
-            ArchiveName? end = _archive!.Catalog.Latest?.End;
-            bool all = end is null || !_archiveListed || archive.Random.Chance(0.05);
+            ArchiveName? end = _plan.Catalog.Latest?.End;
+            bool all = end is null || !_hasListed || archive.Random.Chance(0.05);
             List<ArchiveName> names = archive.List(all ? null : end!.ToString());
             if (all)
             {
-                _archive.Reload(names);
-                _archiveListed = true;
+                _plan.Reload(names);
+                _hasListed = true;
             }
             else
             {
-                _archive.Catalog.Add(names);
+                _plan.Catalog.Add(names);
             }
 
+            bool isAdmitted = Admits(ViewForArchive(), _plan.Catalog.Latest?.End);
+
             // A crash may come between any two of them.
-            for (int i = archive.Random.Between(1, 4); i > 0 && ArchiveNext(archive); i--)
+            for (int i = archive.Random.Between(1, 4); i > 0 && isAdmitted && ArchiveNext(); i--)
             {
                 _world.Count("archive steps");
             }
 
-            if (all && Core.Role == Role.Leader)
+            if (all && isAdmitted && Core.Role == Role.Leader)
             {
-                foreach (ArchiveName name in ArchiveRetention.Outdated(_archive.Catalog, archive.NowMs, archive.Policy))
+                foreach (ArchiveName name in ArchiveRetention.Outdated(_plan.Catalog, archive.NowMs, archive.Policy))
                 {
+                    Changes();
                     archive.Delete(name);
                     _world.Count("archive objects removed");
-                    _archiveListed = false;
+                    _hasListed = false;
                 }
             }
         }
@@ -72,16 +81,16 @@ internal sealed partial class Member
         }
         catch (IOException exception)
         {
-            _world.Note(Number, $"cannot archive: {exception.Message}");
+            _world.Note(Host.Number, $"cannot archive: {exception.Message}");
         }
 
-        long taken = Math.Max(_archive!.ArchivedThrough - 1, AppliedIndex - archive.MaxKeptEntries);
+        long taken = Math.Max(_plan.ArchivedThrough - 1, AppliedIndex - archive.MaxKeptEntries);
         if (taken > 0)
         {
-            Step(new ReplicaInput.LogTaken(taken));
+            Host.Step(new ReplicaInput.LogTaken(taken));
         }
 
-        if (IsRunning)
+        if (Host.IsRunning)
         {
             Host.After(ArchivingNs, ArchiveSome);
         }
@@ -91,20 +100,20 @@ internal sealed partial class Member
     {
         List<Entry> last = [];
         bool leads = Core.Role == Role.Leader && Host.Log.Read(AppliedIndex, AppliedIndex, 1, last) > 0 && last[0].Term == Core.Term;
-        return new LogView(leads, Host.Log.Base.Index + 1, AppliedIndex, Core.LastPosition.Index, _world.NowNs / 1_000_000, _world.Archive!.NowMs);
+        return new LogView(leads, Host.Log.Base.Index + 1, AppliedIndex, Core.LastPosition.Index, _world.NowNs / 1_000_000, archive.NowMs);
     }
 
-    private bool ArchiveNext(WorldArchive archive)
+    private bool ArchiveNext()
     {
         LogView view = ViewForArchive();
-        switch (_archive!.Next(view))
+        switch (_plan.Next(view))
         {
             case ArchiveStep.Compare compare:
                 List<Entry> own = [];
                 bool isHeld = Host.Log.Read(compare.End.Last.Index, compare.End.Last.Index, 1, own) > 0;
                 if (isHeld || view.Leads)
                 {
-                    _archive.Compared(compare.End, isHeld && own[0].Position == compare.End.Last);
+                    _plan.Compared(compare.End, isHeld && EndsWith(compare.End, own[0]));
                 }
 
                 return isHeld || view.Leads;
@@ -116,22 +125,23 @@ internal sealed partial class Member
                     return false;
                 }
 
-                ArchiveName segment = _archive.SegmentName(StoreScenario.FirstClusterId, append.Stretch, append.First, entries[^1].Position, archive.NowMs);
+                ArchiveName segment = _plan.SegmentName(Host.ClusterId, append.Stretch, append.First, entries[^1].Position, archive.NowMs);
+                Changes();
                 archive.Write(segment, SegmentFormat.Encode(entries, [new TimeMark(entries[^1].Index, archive.NowMs)]));
-                _archive.Catalog.Add([segment]);
+                _plan.Catalog.Add([segment]);
                 return true;
 
             case ArchiveStep.AddBase add:
-                return ArchiveState(archive, add.Stretch);
+                return ArchiveState(add.Stretch);
 
             case ArchiveStep.Begin begin:
-                string stretch = _archive.NewStretch(archive.NowMs);
-                if (!ArchiveState(archive, stretch))
+                string stretch = _plan.NewStretch(archive.NowMs);
+                if (!ArchiveState(stretch))
                 {
                     return false;
                 }
 
-                _archive.Begun(stretch);
+                _plan.Begun(stretch);
                 _world.Count(begin.Lost is null ? "archives begun" : "archive gaps");
                 return true;
 
@@ -140,14 +150,17 @@ internal sealed partial class Member
         }
     }
 
-    private bool ArchiveState(WorldArchive archive, string stretch)
+    private bool EndsWith(ArchiveName end, Entry own) => own.Position == end.Last
+        && (end.Kind != ArchiveKind.Segment || SegmentFormat.Decode(end, archive.Read(end)).Entries[^1].Data.Span.SequenceEqual(own.Data.Span));
+
+    private bool ArchiveState(string stretch)
     {
-        if (IsStateWrong || IsQuarantined || AppliedIndex == 0)
+        if (!server.HasTrustedState || AppliedIndex == 0)
         {
             return false;
         }
 
-        using IStateImage image = _store!.Capture(out long revision);
+        using IStateImage image = server.Store.Capture(out long revision);
         var content = new MemoryStream();
         image.WriteTo(content);
         byte[] bytes = content.ToArray();
@@ -156,18 +169,19 @@ internal sealed partial class Member
         {
             var name = new ArchiveName
             {
-                ClusterId = StoreScenario.FirstClusterId,
+                ClusterId = Host.ClusterId,
                 Stretch = stretch,
                 Kind = part == last ? ArchiveKind.BaseEnd : ArchiveKind.BasePart,
                 First = image.Applied.Index,
                 Last = image.Applied,
                 Revision = revision,
                 TimeMs = archive.NowMs,
-                Writer = _archiveWriter,
+                Writer = Writer,
                 Part = part,
             };
+            Changes();
             archive.Write(name, bytes.AsSpan(part * PartBytes, Math.Min(PartBytes, bytes.Length - (part * PartBytes))));
-            _archive!.Catalog.Add([name]);
+            _plan.Catalog.Add([name]);
         }
 
         archive.Began();

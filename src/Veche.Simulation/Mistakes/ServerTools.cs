@@ -1,0 +1,160 @@
+using Veche.Replica.Autopilot;
+using Veche.Replica.Storage;
+using Veche.Simulation.Autopilot;
+using Veche.Simulation.Disks;
+using Veche.Simulation.Members;
+using Veche.Store;
+using Veche.Store.Backups;
+using Veche.Store.Directories;
+
+namespace Veche.Simulation.Mistakes;
+
+/// <summary>Runs the real restore, takeover, recovery and salvage on a machine's disk, and shows the judge what they make.</summary>
+internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
+{
+    private const string Database = "db";
+    private const string Mounts = "mounts" + DataFiles.ScratchSuffix;
+
+    private MemberHost Host => server.Host;
+
+    private DataFiles Data => Host.Data;
+
+    public static byte[] SnapshotOf(KeyValueStore store)
+    {
+        using var content = new MemoryStream();
+        using StoreBackup backup = store.OpenBackup("3.5.0");
+        backup.WriteTo(content);
+        return content.ToArray();
+    }
+
+    /// <summary>After a crash, the directory must admit another restore or hold the whole member.</summary>
+    public void Restore(byte[] snapshot, StoredIdentity identity)
+    {
+        if (!Data.MayRestore)
+        {
+            world.Count("restores refused");
+            return;
+        }
+
+        if (Host.Survives("restores", () => Data.Restore(unfinished => Fill(unfinished, snapshot, identity))))
+        {
+            Host.Disk.Crash(Host.Plan.Crash, Host.Random);
+        }
+        else if (Data.MayRestore)
+        {
+            OperatorNotes.ExpectRefusal(Host.Disk);
+            return;
+        }
+
+        Data.FinishInterrupted();
+        JudgeMember("a restore", snapshot, identity);
+    }
+
+    /// <summary>As <c>etcdutl snapshot restore</c> does. The identity stands for etcd's log.</summary>
+    public void RestoreWithEtcd(byte[] snapshot, StoredIdentity identity)
+    {
+        Data.Files.CreateDirectory(Data.Etcd);
+        OperatorNotes.Write(Host.Disk.Files.At(Data.Etcd), Database, (snapshot, identity));
+    }
+
+    public void TakeOverIfDue()
+    {
+        if (Host.Disk.Files.Find(Data.Etcd) is not { } etcd || !etcd.Exists(Database))
+        {
+            return;
+        }
+
+        (byte[] snapshot, StoredIdentity identity) = ((byte[], StoredIdentity))etcd.ContentOf(Database).Attachment!;
+        if (!Data.HasOwnMember && !Data.Files.FileExists(Data.TakeoverRecord))
+        {
+            world.Count("takeovers");
+            Data.TakeOver(unfinished => Fill(unfinished, snapshot, identity), () => Data.Files.Write(Data.TakeoverRecord, []));
+        }
+
+        // However often a crash has come in between. Then the operator removes etcd's data.
+        JudgeMember("a takeover", snapshot, identity);
+        etcd.Delete(Database);
+        etcd.SyncDirectory();
+    }
+
+    /// <summary>Commits a new generation from this machine's data. False when that is not intact.</summary>
+    public bool TryRecover(GenerationFiles files, Generations generations, List<Machine> heard)
+    {
+        try
+        {
+            using KeyValueStore store = new StoppedStore(server.Volume).OpenIntact(Data, string.Empty, Path.Combine(files.Scratch, "store"));
+            ToolJudge.Keeps("a recovery", heard.SelectMany(static machine => StoredWrites.CommittedAt(machine.Host)), StoredWrites.In(store.Engine));
+            ulong id = Host.Random.Next() | 1;
+            var identity = new StoredIdentity(Host.Random.Next(), id, [new StoredIdentity.Known(id, string.Empty, [server.Machine.Address])]);
+            var member = new DataFiles(Data.Files, Path.Combine(files.Scratch, "member"));
+            member.Restore(unfinished => Fill(unfinished, SnapshotOf(store), identity, generations.BumpFrom(store.CurrentRevision)));
+            files.Commit(member, generations.Wanted);
+            world.Count("generations founded");
+            return true;
+        }
+        catch (Exception exception) when (exception is IOException or InvalidDataException)
+        {
+            world.Note(Host.Number, $"does not recover: {exception.Message}");
+            files.DeleteScratch();
+            return false;
+        }
+    }
+
+    /// <summary>Salvages copies of these stopped machines' disks. Null when that leaves no snapshot.</summary>
+    public byte[]? Salvage(List<Machine> machines)
+    {
+        List<VirtualDisk> disks = machines.ConvertAll(static machine => machine.Host.Disk.Clone());
+        long[] given = [.. machines.SelectMany(static machine => StoredWrites.CommittedAt(machine.Host))];
+        string[] mounts = [.. machines.Select(static machine => Path.Combine(Mounts, machine.Address))];
+        foreach ((string mount, VirtualDisk disk) in mounts.Zip(disks))
+        {
+            Data.Files.CreateDirectory(mount);
+            Host.Disk.Files.At(mount).AddCopyOf(disk);
+        }
+
+        string path = Path.Combine(Mounts, "salvaged");
+        string[] In(string? name) => name is null ? [] : [.. mounts.Select(mount => Path.Combine(mount, name)).Where(Data.Files.DirectoryExists)];
+        var salvage = new DirectorySalvage(server.Volume, "run") { Chosen = Host.Random.Chance(0.3) ? In(Data.Root).FirstOrDefault() : null };
+        SalvageReport? report = null;
+        try
+        {
+            Host.Survives("salvages", () => report = salvage.Run(In(Data.Root), In(Data.WalDirectory), path, static _ => { }));
+        }
+        catch (IOException exception)
+        {
+            world.Count("salvages refused");
+            world.Note(Host.Number, $"does not salvage: {exception.Message}");
+        }
+
+        byte[]? snapshot = Data.Files.Read(path);
+        HashSet<long> saved = snapshot is null ? [] : WritesIn(snapshot, checkHash: true);
+        if (report is { Problems.Count: 0, Missing.Count: 0, MaybeStale.Count: 0 })
+        {
+            world.Count("salvages without a warning");
+            ToolJudge.Keeps("a salvage", given, saved);
+        }
+
+        Host.Disk.Delete(Mounts);
+        Host.Disk.SyncDirectory();
+        return snapshot;
+    }
+
+    private static HashSet<long> WritesIn(byte[] snapshot, bool checkHash)
+    {
+        using var engine = new Store.Engine.MemoryEngine();
+        new BackupImport(engine).Run(BackupFile.Open(new MemoryStream(snapshot), checkHash), 0);
+        return StoredWrites.In(engine);
+    }
+
+    private long Fill(DataFiles unfinished, byte[] snapshot, StoredIdentity identity, long bump = 0) =>
+        new StoreRestore(server.Volume, identity, Host.Plan.SegmentBytes, salt: 1).Fill(unfinished, BackupFile.Open(new MemoryStream(snapshot), false), bump);
+
+    private void JudgeMember(string tool, byte[] snapshot, StoredIdentity identity)
+    {
+        ToolJudge.Keeps(tool, WritesIn(snapshot, checkHash: false), StoredWrites.CommittedAt(Host));
+        if (StoredIdentity.Read(Data)?.OfLog != identity.OfLog || server.Machine.Identity != identity.OfLog)
+        {
+            throw new ViolationException($"{tool} leaves half of a member", string.Join(' ', Data.Files.List(Data.Root)));
+        }
+    }
+}

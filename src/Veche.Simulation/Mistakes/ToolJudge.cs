@@ -1,0 +1,42 @@
+using Veche.Raft;
+using Veche.Simulation.Autopilot;
+using Veche.Simulation.Members;
+
+namespace Veche.Simulation.Mistakes;
+
+/// <summary>What a server's tools and its start must keep to, whatever the operator has done before.</summary>
+internal static class ToolJudge
+{
+    /// <summary>A tool has reported success without a warning.</summary>
+    public static void Keeps(string tool, IEnumerable<long> given, HashSet<long> result)
+    {
+        if (given.Except(result).Order().ToArray() is [var first, ..] missing)
+        {
+            throw new ViolationException($"{tool} silently leaves out committed writes", $"{missing.Length}; the first was made at {first / 1_000_000} ms");
+        }
+    }
+
+    public static void Repairs(MemberHost member)
+    {
+        if (OperatorNotes.MembersBeforeDamage(member.Disk) is var members && members?.IsLost(id => id == member.Id) != false)
+        {
+            throw new ViolationException("a member gives up its store although no leader can be elected without it", $"{member.Id} in {members}");
+        }
+    }
+
+    /// <summary>A member exits because a peer has refused it.</summary>
+    public static void Stops(Fleet fleet, Machine refused, Machine peer)
+    {
+        RaftCore own = refused.Host.Core;
+        bool Serves(Machine one) => one != peer && one.Host.ClusterId == refused.Host.ClusterId && one.Host.Replica is { Core: var core, Applied: var applied }
+            && !core.Leader.IsNone && (core.Leader, core.Term, applied.Term) == (own.Leader, own.Term, own.Term);
+        bool isInMajority = own.Configuration.IsVoter(own.Id) && Serves(refused)
+            && own.Configuration.HasQuorum(id => fleet.Machines.Exists(one => one.Host.Id == id && Serves(one)));
+
+        // A member that an operator has just forced is about to lead, and is meant to replace the others.
+        if (isInMajority && peer.Host.Core.Leader.IsNone && !peer.Host.Core.Configuration.HasQuorum(id => id == peer.Host.Id))
+        {
+            throw new ViolationException("one member without a leader stops a majority that serves", $"{peer.Address} stops {refused.Address}");
+        }
+    }
+}

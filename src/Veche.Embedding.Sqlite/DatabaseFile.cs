@@ -2,6 +2,9 @@ using Microsoft.Data.Sqlite;
 using Veche.Log;
 using static SQLitePCL.raw;
 
+// This type owns the database's files.
+#pragma warning disable RS0030
+
 namespace Veche.Embedding.Sqlite;
 
 /// <summary>Opens a member's database. SQLite cannot overwrite one whose header or schema is unreadable, so that is set aside, and an empty one takes its place.</summary>

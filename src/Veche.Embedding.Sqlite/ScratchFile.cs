@@ -21,7 +21,9 @@ internal static class ScratchFile
         }
         finally
         {
+#pragma warning disable RS0030 // Only temporary copies.
             File.Delete(path);
+#pragma warning restore RS0030
         }
     }
 }

@@ -193,7 +193,9 @@ public abstract partial class SqliteStateMachine : DurableStateMachine, IDisposa
         // The writer's lock shows that no other process uses these copies.
         if (Directory.Exists(_scratchDirectory))
         {
+#pragma warning disable RS0030 // Only temporary copies.
             Directory.Delete(_scratchDirectory, recursive: true);
+#pragma warning restore RS0030
         }
 
         if (_checkpoints.TryResume(Resume))

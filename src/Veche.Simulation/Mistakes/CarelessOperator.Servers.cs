@@ -3,6 +3,7 @@ using Veche.Raft;
 using Veche.Replica.Autopilot;
 using Veche.Simulation.Autopilot;
 using Veche.Simulation.Disks;
+using Veche.Store.Directories;
 
 namespace Veche.Simulation.Mistakes;
 
@@ -80,7 +81,7 @@ internal sealed partial class CarelessOperator
 
             byte[] snapshot = _random.Chance(0.8) ? _snapshots[^1] : _snapshots[0];
             ServerTools tools = machine.Server!.Tools;
-            Action<byte[], Store.Directories.StoredIdentity> restore = usesEtcd ? tools.RestoreWithEtcd : tools.Restore;
+            Action<byte[], StoredIdentity> restore = usesEtcd ? tools.RestoreWithEtcd : tools.Restore;
             RunTool(machine, () => restore(snapshot, Machine.IdentityOf(FlagsOf(machine, founders))));
         }
     }
@@ -150,7 +151,9 @@ internal sealed partial class CarelessOperator
     /// <summary>Also on clones. A process that has joined anew keeps the empty volume that it has found.</summary>
     private void MountAll(string wal)
     {
-        foreach (Machine machine in Machines.Where(one => one.Host.Disk.Child(Unmounted) is not null && one.Host.Disk.Child(wal) is null))
+        bool Waits(Machine one) => one.Host.Disk.Child(Unmounted) is { } volume && one.Host.Disk.Child(wal) is null
+            && StoredWrites.OwnerOf(volume) == StoredIdentity.Read(one.Host.Data)?.OfLog;
+        foreach (Machine machine in Machines.Where(Waits))
         {
             Restart(machine, Second);
             machine.Host.Disk.Rename(Unmounted, wal);

@@ -6,7 +6,7 @@ using Veche.Replica;
 namespace Veche.Samples.Jobs;
 
 /// <summary>Jobs that workers take, each for a minute. A job that is not finished by then goes to another worker.</summary>
-internal sealed class JobQueue : ImmutableStateMachine<Backlog>
+public sealed class JobQueue : ImmutableStateMachine<Backlog>
 {
     private static readonly TimeSpan TimeToFinish = TimeSpan.FromMinutes(1);
 
@@ -69,17 +69,17 @@ internal sealed class JobQueue : ImmutableStateMachine<Backlog>
     }
 }
 
-internal sealed record Backlog(long LastId, ImmutableList<Job> Jobs);
+public sealed record Backlog(long LastId, ImmutableList<Job> Jobs);
 
-internal sealed record Job(long Id, string Work, string? Worker = null, DateTimeOffset? Until = null);
+public sealed record Job(long Id, string Work, string? Worker = null, DateTimeOffset? Until = null);
 
-internal sealed record AddJob(string Work) : ICommand<Job>, IUntypedCommand;
+public sealed record AddJob(string Work) : ICommand<Job>, IUntypedCommand;
 
-internal sealed record TakeJob(string Worker, DateTimeOffset Now) : ICommand<Job?>, IUntypedCommand;
+public sealed record TakeJob(string Worker, DateTimeOffset Now) : ICommand<Job?>, IUntypedCommand;
 
-internal sealed record FinishJob(long Id, string Worker) : ICommand<bool>, IUntypedCommand;
+public sealed record FinishJob(long Id, string Worker) : ICommand<bool>, IUntypedCommand;
 
-internal sealed record ReleaseOverdue(DateTimeOffset Now) : ICommand<int>;
+public sealed record ReleaseOverdue(DateTimeOffset Now) : ICommand<int>;
 
 /// <summary>The format of the earlier version's commands. A new application needs none.</summary>
 [JsonDerivedType(typeof(AddJob), "add")]

@@ -6,13 +6,13 @@ using Veche.Replica;
 namespace Veche.Samples.Ledger;
 
 /// <summary>Moves money. The result is the receiver's new balance; null when the transfer is invalid or not covered. Only "bank" may be overdrawn.</summary>
-internal sealed record Transfer(string From, string To, int Amount) : ICommand<long?>;
+public sealed record Transfer(string From, string To, int Amount) : ICommand<long?>;
 
 [JsonSerializable(typeof(Transfer))]
 [JsonSerializable(typeof(long?))]
-internal sealed partial class LedgerFormats : JsonSerializerContext;
+public sealed partial class LedgerFormats : JsonSerializerContext;
 
-internal sealed class Ledger : SqliteStateMachine
+public sealed class Ledger : SqliteStateMachine
 {
     public Ledger(StateDirectory directory)
         : base(directory, LedgerFormats.Default, "CREATE TABLE accounts (name TEXT PRIMARY KEY, balance INTEGER NOT NULL) WITHOUT ROWID")

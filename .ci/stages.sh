@@ -133,7 +133,7 @@ regression_seeds_twice() {
     simulate_each <"$results/regression-seeds" >"$results/hashes2" || status=1
     wait $pid || status=1
     [ $status = 0 ] || { grep VIOLATED "$results/hashes2"; return 1; }
-    same_hashes "$(grep -c 'InlineData(' "$tests")" "$results/hashes1" "$results/hashes2"
+    same_hashes "$(grep -c 'InlineData([0-9]' "$tests")" "$results/hashes1" "$results/hashes2"
 }
 
 simulate_each() {

@@ -23,12 +23,10 @@ public sealed class RegressionSeedTests
 
     /// <summary>The stage <c>regression-seeds</c> reads these rows.</summary>
     [Theory]
-    [InlineData(250, null, "log repairs interrupted before their first step")]
     [InlineData(1150, null, "configurations that only a damaged member has at the healing")]
     [InlineData(1293, null, "retries refused after the write was done")]
-    [InlineData(12396, "archives", "archived states beyond the archived entries")]
-    [InlineData(617, "states", "damaged states hashed after their replacement")]
-    [InlineData(39, null, "states of a leader replaced before its lease times were checked")]
+    [InlineData(3101101, "archives", "archived states beyond the archived entries")]
+    [InlineData(22, "states", "states of a leader replaced before its lease times were checked")]
     [InlineData(550247709235006443, null, "reports of a wrong state heard under other voters")]
     public void A_seed_reaches_its_situation_and_violates_nothing(ulong seed, string? scenario, string situation) =>
         AssertReaches(situation, Drawn.Result(seed, scenario));
@@ -52,12 +50,14 @@ public sealed class RegressionSeedTests
             Faults = new FaultPlan { MeanIntervalMs = new SortedDictionary<FaultKind, int> { [FaultKind.SyncStall] = 200 }, MeanDurationMs = 3_600_000 },
         }));
 
-    [Fact]
-    public void A_log_repair_survives_a_crash_in_its_last_step() => AssertReaches(
-        "log repairs interrupted after their last step",
-        Simulation.Run(new SimulationPlan
+    [Theory]
+    [InlineData("before their first step")]
+    [InlineData("after their last step")]
+    public void A_log_repair_survives_a_crash_at_either_end(string when) => AssertSomeSeedReaches(
+        $"log repairs interrupted {when}",
+        static seed => new SimulationPlan
         {
-            Seed = 34,
+            Seed = seed,
             Clients = 1,
             Watchers = 0,
             FaultsMs = 30_000,
@@ -69,7 +69,7 @@ public sealed class RegressionSeedTests
                 MeanRestartMs = 100,
                 MeanDurationMs = 100,
             },
-        }));
+        });
 
     [Fact]
     public void After_the_healing_a_client_waits_longer_until_a_slow_disk_can_answer()
@@ -96,6 +96,14 @@ public sealed class RegressionSeedTests
         Member = new MemberPlan { StateCheckIntervalMs = 100, RequestTimeoutMs = 30_000 },
         Faults = FaultPlan.None.With(FaultKind.Clog, 1000) with { MeanDurationMs = 20_000 },
     });
+
+    [Fact]
+    public void A_hash_may_find_the_damage_of_a_state_that_has_been_replaced() =>
+        AssertSomeSeedReaches("damaged states hashed after their replacement", static seed =>
+        {
+            SimulationPlan plan = RottingStates(seed);
+            return plan with { Member = plan.Member with { HashMs = 300, StateCheckIntervalMs = 400 } };
+        });
 
     [Fact]
     public void A_leader_with_a_wrong_state_is_replaced_for_a_follower_that_needs_a_snapshot() =>

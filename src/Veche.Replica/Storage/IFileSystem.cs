@@ -45,7 +45,7 @@ internal interface IFileSystem
     /// <summary>As <see cref="DurablePath.CreateDirectory(string)"/>.</summary>
     void CreateDirectory(string path);
 
-    /// <summary>As <see cref="DurablePath.Move"/>. Only <see cref="DataFiles"/> may call it.</summary>
+    /// <summary>As <c>DurablePath.Move</c>. Only <see cref="DataFiles"/> may call it.</summary>
     void Move(string from, string to);
 
     /// <summary>Deletes a file or a directory, if it exists. Until its parent is synced, any part may return. Only <see cref="DataFiles"/> may call it.</summary>

@@ -36,6 +36,9 @@ public sealed record MemberPlan
     /// <summary>Null in worlds that do not judge the use of disks.</summary>
     internal long? SnapshotBytes { get; init; }
 
+    /// <summary>Mean time to hash a store for a comparison, in milliseconds.</summary>
+    internal long HashMs { get; init; } = 20;
+
     /// <summary>Which release the members run.</summary>
     internal ProtocolExtensions Extensions { get; init; }
 

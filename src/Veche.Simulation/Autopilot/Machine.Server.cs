@@ -1,7 +1,6 @@
 using Veche.Raft;
 using Veche.Replica.Autopilot;
 using Veche.Replica.Storage;
-using Veche.Simulation.Mistakes;
 using Veche.Store.Directories;
 
 namespace Veche.Simulation.Autopilot;

@@ -6,7 +6,6 @@ using Veche.Replica.Integrity;
 using Veche.Simulation.Clients;
 using Veche.Simulation.Tracing;
 using Veche.Simulation.Verdicts;
-using Veche.Store;
 using Veche.Store.Integrity;
 
 namespace Veche.Simulation.Members;
@@ -196,7 +195,7 @@ internal sealed partial class Member
 
         _computing = check;
         ulong state = _quarantine!.Vote.State;
-        Host.After(_random.Exponential(20_000_000), () => Report(check, state));
+        Host.After(_random.Exponential(Host.Plan.HashMs * 1_000_000), () => Report(check, state));
     }
 
     private void Report(StateCheck check, ulong state)

@@ -1,4 +1,5 @@
 using Veche.Log;
+using Veche.Raft;
 using Veche.Replica.Forks;
 using static Veche.Replica.Tests.Forks.WrittenLogs;
 

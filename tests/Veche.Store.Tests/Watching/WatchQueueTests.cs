@@ -74,7 +74,7 @@ public sealed class WatchQueueTests
     }
 
     [Fact]
-    public void A_revision_without_kept_events_sets_back_only_a_stream_that_waits_for_its_keys()
+    public void A_revision_without_kept_events_sets_back_only_a_watcher_that_waits_for_its_keys()
     {
         _store.Data.Store.MaxHeldBytes = 1;
         _store.Create("a");
@@ -83,7 +83,7 @@ public sealed class WatchQueueTests
         Assert.Equal((0, 1), Load);
         Assert.Equal("0@1 created, 1@1 created, 1@2 b", _store.Pump());
         _store.Put("b");
-        Assert.Equal((0, 2), Load);
+        Assert.Equal((0, 1), Load);
         Assert.Equal("1@3 b", _store.Pump());
     }
 

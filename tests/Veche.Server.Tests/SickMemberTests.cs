@@ -13,6 +13,17 @@ public sealed class SickMemberTests
     private static readonly PutRequest Put = new() { Key = B("k"), Value = B("v") };
 
     [Fact]
+    public async Task A_keep_alive_that_requires_a_leader_hears_that_there_is_none_when_the_quorum_stops()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(new TestClusterOptions { Members = 2, ElectionTimeout = TimeSpan.FromSeconds(1) });
+        TestMember leader = await cluster.WaitForLeaderAsync();
+        using GrpcChannel channel = leader.Connect();
+        using var keepAlive = new Api.Lease.LeaseClient(channel).LeaseKeepAlive(new Metadata { { "hasleader", "true" } });
+        await cluster.Members.Single(member => member != leader).KillAsync();
+        Assert.Equal("etcdserver: no leader", (await Assert.ThrowsAsync<RpcException>(() => keepAlive.ResponseStream.MoveNext())).Status.Detail);
+    }
+
+    [Fact]
     public async Task A_leader_whose_disk_hangs_hands_over_and_refuses_only_what_needs_its_disk()
     {
         using var directory = new SyncedDirectory();

@@ -98,12 +98,16 @@ public sealed class RegressionSeedTests
     });
 
     [Fact]
-    public void A_hash_may_find_the_damage_of_a_state_that_has_been_replaced() =>
-        AssertSomeSeedReaches("damaged states hashed after their replacement", static seed =>
-        {
-            SimulationPlan plan = RottingStates(seed);
-            return plan with { Member = plan.Member with { HashMs = 300, StateCheckIntervalMs = 400 } };
-        });
+    public void A_hash_may_find_damage_in_a_replaced_state() => AssertSomeSeedReaches("damaged states hashed after their replacement", static seed => new()
+    {
+        Seed = seed,
+        Clients = 1,
+        Watchers = 0,
+        FaultsMs = 3000,
+        Workload = new WorkloadPlan { ThinkUs = 150_000 },
+        Member = new MemberPlan { ElectionTimeoutMs = 300, HeartbeatIntervalMs = 60, DurableState = true, StateCheckIntervalMs = 400, HashMs = 400 },
+        Faults = FaultPlan.None.With(FaultKind.StateRot, 100),
+    });
 
     [Fact]
     public void A_leader_with_a_wrong_state_is_replaced_for_a_follower_that_needs_a_snapshot() =>

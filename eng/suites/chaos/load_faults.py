@@ -157,5 +157,6 @@ class Faults:
         wait_for("rollback files with their values, their concern, and that they were acknowledged", are_kept, HEAL_SECONDS)
         self._check("writes at leader: the cluster has none of them", not weak.keys() & store.below(other, folder).keys())
         for file in files():
-            rollback("reapply", file, "--endpoints", store.endpoints)
+            done = subprocess.run([store.program, "rollback", "reapply", file, "--endpoints", store.endpoints, "--timeout=30s"], capture_output=True, text=True)
+            print(done.stdout, done.stderr, flush=True)
         self._check("writes at leader: reapply writes them", wait_until(lambda: weak.items() <= store.below(other, folder).items(), 20)[0])

@@ -8,7 +8,7 @@ internal sealed partial class HostLog
     [LoggerMessage(
         EventId = 766,
         Level = LogLevel.Error,
-        Message = "{Reason}. Look for a handler that is not deterministic, or that was changed without a new CodeVersion")]
+        Message = "{Reason}. If its files are damaged, check the disk. Otherwise look for a handler that is not deterministic, or that was changed without a new CodeVersion")]
     public partial void StateDiffers(string reason);
 
     [LoggerMessage(EventId = 767, Level = LogLevel.Warning, Message = "the state was replaced at index {Index}, and agrees with the majority; serving again")]

@@ -2,10 +2,8 @@ using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Cli.Members;
 using Veche.Cli.Tests.Client;
-using Veche.Hosting;
 using Veche.Server;
 using Veche.Server.Options;
-using Veche.Server.Recovery;
 using Veche.Server.Start;
 
 namespace Veche.Cli.Tests.Members;

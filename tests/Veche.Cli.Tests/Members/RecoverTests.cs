@@ -4,7 +4,6 @@ using Veche.Cli.Members;
 using Veche.Cli.Tests.Client;
 using Veche.Server;
 using Veche.Server.Options;
-using Veche.Server.Start;
 
 namespace Veche.Cli.Tests.Members;
 

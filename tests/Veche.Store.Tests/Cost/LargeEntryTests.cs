@@ -107,13 +107,16 @@ public sealed class LargeEntryTests : IDisposable
         _store.Delete("k/", "k0");
         _store.Put("other", "x");
         _store.Put("k/next", "x");
-        Assert.Equal(0, stream.QueuedCount);
+
+        // Only the event of the watch that has missed nothing.
+        Assert.Equal(1, stream.QueuedCount);
 
         List<WatchResponse> responses = Drain(stream, takesMessages: true)[2..];
-        List<WatchResponse> parts = responses[..(responses.FindIndex(static response => !response.Fragment) + 1)];
+        int first = responses.FindIndex(static response => response.WatchId == 0);
+        List<WatchResponse> parts = responses[first..(responses.FindIndex(first, static response => !response.Fragment) + 1)];
         Assert.Equal(wantsFragments, parts.Count > 1);
         Assert.Equal(Enumerable.Range(2, keys), parts.SelectMany(static part => part.Events).Select(static told => (int)told.PrevKv.ModRevision));
-        Assert.Equal(["other", "k/next"], responses[parts.Count..].Select(static response => Assert.Single(response.Events).Kv.Key.ToStringUtf8()));
+        Assert.Equal(["other", "k/next"], responses.Except(parts).Select(static response => Assert.Single(response.Events).Kv.Key.ToStringUtf8()));
     }
 
     [Fact]

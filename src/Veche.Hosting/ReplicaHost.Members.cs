@@ -112,7 +112,9 @@ public sealed partial class ReplicaHost
 
         if (_options.Autopilot is null && refusal.WhyKeep(own) is { } warning)
         {
-            string reason = refusal.Verdict == PeerVerdict.Removed ? $"{RemovedMessage}." : "this member's disk was lost or replaced, or is an older copy.";
+            string reason = refusal.Verdict == PeerVerdict.Removed
+                ? $"{RemovedMessage}."
+                : "this member's disk was lost or replaced, is an older copy, or was not restored together with the others from the same backup.";
             _life.Fail(new MemberExpelledException(refusal.Verdict, $"{warning} As the other side sees it, {reason}"));
         }
         else

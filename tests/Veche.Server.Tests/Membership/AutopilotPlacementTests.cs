@@ -56,7 +56,7 @@ public sealed class AutopilotPlacementTests
 
         await victim.StartAsync(Split);
         await UntilAsync(() => victim.Status!.Configuration is { AllMembers.Count: 3 } members && members.IsVoter(victim.Id) && !members.Contains(old));
-        Assert.True(Directory.Exists(Path.Combine(victim.Options.AuditDirectory!, victim.Id.ToString())));
+        Assert.True(Directory.Exists(Path.Combine(victim.Options.DataDirectory + "-audit", victim.Id.ToString())));
     }
 
     private static ServerOptions Piloted(ServerOptions options, int size) => options with

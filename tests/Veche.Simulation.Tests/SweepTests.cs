@@ -16,7 +16,7 @@ public sealed class SweepTests
         "requests to removed members", "rolling restarts", "settings changed", "snapshots installed", "snapshots saved", "swizzles", "syncs failed",
         "syncs stalled", "transfers asked for", "commits by a follower before its leader")]
     [InlineData(
-        "states", 1, 60,
+        "states", 21, 60,
         "states changed", "states made unreadable", "states hashed", "states distrusted", "states put aside", "states reseeded", "states trusted again")]
     [InlineData(
         "embedded", 1, 40,

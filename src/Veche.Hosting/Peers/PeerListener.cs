@@ -458,6 +458,12 @@ internal sealed class PeerListener : IAsyncDisposable
 
             if (batch.Count > 0)
             {
+                if (!caller.HasDelivered && batch[0] is not ReplicaInput.LevelHeard)
+                {
+                    // The first releases send no greeting. Without a level, the replica would wait for their health reports.
+                    batch.Insert(0, new ReplicaInput.LevelHeard(from, 0));
+                }
+
                 caller.HasDelivered = true;
                 receiver.Deliver(batch);
                 batch.Clear();

@@ -15,6 +15,7 @@ namespace Veche.Hosting.Tests.Threads;
 public sealed class PeerThreadTests : IPeerLog, IPeerReceiver
 {
     private readonly TaskCompletionSource<string?> _taken = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<ReplicaInput> _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     [Theory]
     [InlineData(false)]
@@ -44,12 +45,18 @@ public sealed class PeerThreadTests : IPeerLog, IPeerReceiver
             new MemberId(1), new DnsEndPoint("127.0.0.1", bound.Port), ConnectionPurpose.Messages, TestContext.Current.CancellationToken);
         await connection.Stream.WriteAsync(new byte[] { 0, 0, 0, 0, (byte)FrameKind.Message }, TestContext.Current.CancellationToken);
         Assert.Equal("veche-peer", await _taken.Task);
+
+        // It came without a greeting, as from the first releases.
+        Assert.Equal(new ReplicaInput.LevelHeard(new MemberId(2), 0), await _first.Task);
     }
 
-    void IPeerReceiver.ReceiveFrame(MemberId from, FrameKind kind, ReadOnlySpan<byte> body, List<ReplicaInput> batch, ref Lineage? lineage) =>
+    void IPeerReceiver.ReceiveFrame(MemberId from, FrameKind kind, ReadOnlySpan<byte> body, List<ReplicaInput> batch, ref Lineage? lineage)
+    {
         _taken.TrySetResult(Thread.CurrentThread.Name);
+        batch.Add(new ReplicaInput.Suspend(false));
+    }
 
-    void IPeerReceiver.Deliver(List<ReplicaInput> batch) => Assert.Fail("There is nothing.");
+    void IPeerReceiver.Deliver(List<ReplicaInput> batch) => _first.TrySetResult(batch[0]);
 
     void IPeerReceiver.ReceivedBytes(MemberId from, int count)
     {

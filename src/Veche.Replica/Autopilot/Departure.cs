@@ -76,14 +76,14 @@ internal static class Departure
         }
 
         long index = isExpelled ? view.SettledIndex : Math.Max(view.SettledIndex, Math.Min(state.MemberAt ?? 0, view.LastIndex));
-        return report.CommitIndex >= index && view.Lineage.Compare(report.Lineage, index) switch
+        return report.CommitIndex >= index && new History(view.Lineage, index).RelationTo(new History(report.Lineage, index)) switch
         {
             // An operator who repeats a restore may mean to undo what has followed it.
-            HistoryMatch.Same when index == Lineage.Restored.Index && view.Lineage.BeginsWithRestore => isExpelled,
-            HistoryMatch.Same => true,
+            HistoryRelation.Same when index == Lineage.Restored.Index && view.Lineage.BeginsWithRestore => isExpelled,
+            HistoryRelation.Same => true,
 
             // Earlier releases prove nothing. Their refusal counts, and the data is then kept for good.
-            HistoryMatch.Unknown => isExpelled,
+            HistoryRelation.Unknown => isExpelled,
             _ => false,
         };
     }

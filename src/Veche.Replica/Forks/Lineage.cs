@@ -115,8 +115,21 @@ internal sealed class Lineage
     /// <summary>True when the two name different leaders for one term, which no single history has (Raft §5.2).</summary>
     public bool Contradicts(Lineage other)
     {
-        Dictionary<long, ulong> theirs = other._terms.Where(static start => start.RunId != 0).ToDictionary(static start => start.Term, static start => start.RunId);
-        return Array.Exists(_terms, own => own.RunId != 0 && theirs.GetValueOrDefault(own.Term, own.RunId) != own.RunId);
+        ReadOnlySpan<TermStart> theirs = other._terms;
+        foreach (TermStart own in _terms)
+        {
+            while (theirs is [var earlier, ..] && earlier.Term < own.Term)
+            {
+                theirs = theirs[1..];
+            }
+
+            if (theirs is [{ RunId: not 0 } next, ..] && next.Term == own.Term && own.RunId != 0 && next.RunId != own.RunId)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     public long TermAt(long index) => At(index).Term;
@@ -128,6 +141,8 @@ internal sealed class Lineage
     public bool IsSameAs(Lineage other) => _terms.AsSpan().SequenceEqual(other._terms);
 
     public Lineage Through(long index) => new([.. _terms.Where(start => start.Index <= index)]);
+
+    public Lineage Last(int terms) => new([.. _terms.TakeLast(terms)]);
 
     /// <summary>Of a log that ends with this entry. Nothing before it is known unless this lineage has it.</summary>
     public Lineage EndingAt(LogPosition position) => Has(position) ? Through(position.Index) : Empty.Append(position, runId: 0);

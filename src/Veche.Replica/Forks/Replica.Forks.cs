@@ -90,7 +90,8 @@ public sealed partial class Replica
             return true;
         }
 
-        if (heartbeat.Commit <= _core.LastPosition.Index && _checkedLeader.Lineage?.Compare(Lineage, heartbeat.Commit) != HistoryMatch.Forked)
+        var acknowledged = new History(_checkedLeader.Lineage ?? Lineage.Empty, heartbeat.Commit);
+        if (heartbeat.Commit <= _core.LastPosition.Index && !acknowledged.IsForkOf(new History(Lineage, heartbeat.Commit)))
         {
             return true;
         }

@@ -1,5 +1,6 @@
 using Veche.Log;
 using Veche.Raft;
+using Veche.Replica.Forks;
 
 namespace Veche.Replica.Recovery;
 
@@ -59,6 +60,7 @@ internal sealed class BackupRestore(IDisk disk, LogOptions log, ulong sourceClus
 
         saveIncarnation(founders.IncarnationWith(random));
         RestoredLog.Begin(disk, log with { InitialBase = point }, position.Term + SkippedTerms);
+        LineageFile.Write(disk, Lineage.Empty.Append(position, runId: ((ulong)founders.Tag << 1) | 1));
         RestoredFounders.Complete(disk);
     }
 }

@@ -66,7 +66,7 @@ internal sealed class RestoredFounders(uint tag, IReadOnlyList<MemberId> members
         }
 
         disk.SyncDirectory();
-        foreach (string name in disk.List().Where(static name => IsOfAMember(name) || name == Forks.LineageFile.Name))
+        foreach (string name in disk.List().Where(IsOfAMember))
         {
             disk.Delete(name);
         }

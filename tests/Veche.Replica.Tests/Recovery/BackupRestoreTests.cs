@@ -1,5 +1,6 @@
 using Veche.Log;
 using Veche.Raft;
+using Veche.Replica.Forks;
 using Veche.Replica.Recovery;
 using static Veche.Replica.Tests.ScriptedReplica;
 
@@ -41,6 +42,20 @@ public sealed class BackupRestoreTests
     });
 
     [Fact]
+    public void A_restored_history_begins_with_the_identity_of_its_backup()
+    {
+        Assert.Equal(HistoryRelation.Same, RestoredFrom(Source).RelationTo(RestoredFrom(Source)));
+        Assert.Equal(HistoryRelation.Forked, RestoredFrom(Source).RelationTo(RestoredFrom(3)));
+
+        static History RestoredFrom(ulong source)
+        {
+            var disk = new MemoryDisk(canCrash: true);
+            Restore(disk, At(5), source: source);
+            return new History(LineageFile.Read(disk.Crash(static () => false)), 5);
+        }
+    }
+
+    [Fact]
     public void It_needs_first_members_with_data_and_a_new_cluster_id()
     {
         Assert.Equal(RestoreRefusal.NotFirstMembers, Check(Configuration.Empty, Source));
@@ -55,7 +70,7 @@ public sealed class BackupRestoreTests
     public void Any_file_of_a_member_stops_it_and_an_applications_file_does_not()
     {
         Restore(_disk, At(5));
-        Assert.All(_disk.List().Except(["restored", "wal-spare"]), static name => Assert.Equal(RestoreRefusal.HoldsMember, CheckWith(name)));
+        Assert.All(_disk.List().Except(["restored", "wal-spare", "lineage"]), static name => Assert.Equal(RestoreRefusal.HoldsMember, CheckWith(name)));
         Assert.Null(CheckWith("notes"));
 
         static RestoreRefusal? CheckWith(string name)
@@ -82,7 +97,8 @@ public sealed class BackupRestoreTests
         Restore(_disk, At(5));
         Assert.Equal(Three.Voters, RestoredFounders.Read(_disk)!.Members);
         Assert.Equal(Point(5), Assert.Single(SnapshotStore.Open(_disk, Options.Identity).List()));
-        Assert.Equal((false, true), (_disk.Exists("lineage"), _disk.Exists("notes")));
+        Assert.Equal([5], LineageFile.Read(_disk).FirstIndexes);
+        Assert.True(_disk.Exists("notes"));
         using WriteAheadLog log = WriteAheadLog.Open(_disk, Options).Log;
         Assert.Equal(At(5), log.Last);
     }

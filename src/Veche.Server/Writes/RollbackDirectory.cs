@@ -16,6 +16,7 @@ internal static class RollbackDirectory
     private const long MaxTotalBytes = 256 << 20;
     private const int ChunkChars = 1 << 20;
     private const string Unfinished = ".tmp";
+    private const string BeforeTerm = "Z-term";
 
     /// <summary>Writes a file, a chunk at a time, and returns its path.</summary>
     /// <param name="directory">Made when there is none.</param>
@@ -85,11 +86,13 @@ internal static class RollbackDirectory
         file.Sync();
     }
 
+    /// <summary>Gives the order of age. The time in a name may be from a wrong clock.</summary>
+    private static long TermOf(string name) => long.TryParse(name.Split(BeforeTerm)[1].Split('-')[0], CultureInfo.InvariantCulture, out long term) ? term : long.MaxValue;
+
     private static void MakeRoom(RealDisk disk, string newest)
     {
-        // Names begin with the time, so the order of names is that of age.
         List<(string Name, long Bytes)> files = [];
-        foreach (string name in disk.List().Where(static name => name.Contains("Z-term", StringComparison.Ordinal)))
+        foreach (string name in disk.List().Where(static name => name.Contains(BeforeTerm, StringComparison.Ordinal)).OrderBy(TermOf))
         {
             using IDiskFile file = disk.Open(name);
             files.Add((name, file.Length));

@@ -66,6 +66,21 @@ public sealed class SupersededRevisionsTests : IDisposable
     }
 
     [Fact]
+    public void The_limit_on_rollback_files_takes_the_oldest_whatever_the_clock_said()
+    {
+        string older = RollbackDirectory.Write(Rollbacks, DateTimeOffset.MaxValue, "-term9-index5", static _ => { });
+        string newer = RollbackDirectory.Write(Rollbacks, DateTimeOffset.UnixEpoch, "-term10-index7", static _ => { });
+        foreach (string path in new[] { older, newer })
+        {
+            using FileStream sparse = File.Create(path);
+            sparse.SetLength(150 << 20);
+        }
+
+        RollbackDirectory.Write(Rollbacks, DateTimeOffset.UnixEpoch, "-term11-index9", static _ => { });
+        Assert.Equal((false, true), (File.Exists(older), File.Exists(newer)));
+    }
+
+    [Fact]
     public void Revisions_that_a_compaction_has_removed_are_named_and_nothing_is_guessed()
     {
         Do(new Command { Compact = new CompactionRequest { Revision = 6 } });

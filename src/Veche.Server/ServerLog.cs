@@ -68,6 +68,19 @@ internal sealed partial class ServerLog(ILogger logger)
 
     public void LogStaysInDataDirectory(string asked, string directory) => LogStaysInDataDirectory(logger, asked, directory);
 
+    [LoggerMessage(
+        EventId = 906,
+        Level = LogLevel.Warning,
+        Message = "etcd's old files in {Directory} are gone. That has reset nothing: to reset this member, stop it and empty its whole data directory")]
+    private static partial void NotReset(ILogger logger, string directory);
+
+    public void NotReset(string directory) => NotReset(logger, directory);
+
+    [LoggerMessage(EventId = 907, Level = LogLevel.Warning, Message = "cannot put a marker into {Directory}, so its deletion would go unnoticed: {Reason}")]
+    private static partial void NotMarked(ILogger logger, string directory, string reason);
+
+    public void NotMarked(string directory, string reason) => NotMarked(logger, directory, reason);
+
     public void TookOverAlarm(string warning) => TookOverAlarm(logger, warning);
 
     public void TookOverEtcd(long revision, string directory) => TookOverEtcd(logger, revision, directory);

@@ -65,6 +65,9 @@ internal sealed partial class DataFiles(IFileSystem files, string root, string? 
 
     public string Etcd => In("member");
 
+    /// <summary>Shows that a marker was put into <see cref="Etcd"/>.</summary>
+    public string MarkerRecord => In("member-is-marked");
+
     public string TakeoverRecord => In("taken-from-etcd.json");
 
     /// <summary>Holds only what a recovery derives from its source.</summary>
@@ -131,6 +134,8 @@ internal sealed partial class DataFiles(IFileSystem files, string root, string? 
     }
 
     public void DeleteLeaveRequest() => files.Delete(LeaveRequest, recursive: false);
+
+    public void DeleteMarkerRecord() => DeleteDurably(files, MarkerRecord);
 
     public void DeleteAutopilotState() => DeleteDurably(files, Autopilot);
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Veche.Replica.Storage;
 using Veche.Server.Membership;
 using Veche.Server.Options;
 using Veche.Server.Snapshots;
@@ -29,14 +30,25 @@ internal sealed class EtcdLeftovers(ServerOptions options, string etcd, string d
             return;
         }
 
-        string aside = Unused(Path.Combine(_directory, "before-restore"));
-        string[] own = [.. DataDirectory.MemberNames.Select(name => Path.Combine(_directory, name)).Where(Path.Exists).Select(static path => $"'{path}'")];
-        string log = DataDirectory.LogOf(options);
-        string logElsewhere = log == DataDirectory.LogIn(_directory) ? string.Empty : $" '{log}'/wal-*";
         throw new ServerStartException(
             $"{_directory} holds two states: Veche's own ({Describe(OwnState)}), and one of etcd in {etcd} that it has not taken over "
             + $"({Describe(EtcdState)}). Nothing was changed. To keep Veche's: mv '{etcd}' '{Unused(etcd + "-unused")}'. To start from etcd's instead, as after a "
-            + $"restore, at every member: mkdir -m 700 '{aside}' && mv {string.Join(' ', own)}{logElsewhere} '{aside}'");
+            + $"restore, at every member: {MoveAsideCommand(options, "before-restore")}");
+    }
+
+    /// <summary>The shell command that moves a member's own data, and these other paths, into a new folder of its directory.</summary>
+    public static string MoveAsideCommand(ServerOptions options, string folder, params string[] others)
+    {
+        string directory = options.DataDirectory;
+        string aside = Unused(Path.Combine(directory, folder));
+        IEnumerable<string> own = DataDirectory.MemberNames.Select(name => Path.Combine(directory, name)).Concat(others).Where(Path.Exists);
+        string log = DataDirectory.LogOf(options);
+        if (log != DataDirectory.LogIn(directory) && Directory.Exists(log))
+        {
+            own = own.Concat(Directory.EnumerateFiles(log).Where(static path => DataFiles.IsLogFile(Path.GetFileName(path))));
+        }
+
+        return $"mkdir -m 700 '{aside}' && mv {string.Join(' ', own.Select(static path => $"'{path}'"))} '{aside}'";
     }
 
     /// <summary>The advice may have been followed before.</summary>

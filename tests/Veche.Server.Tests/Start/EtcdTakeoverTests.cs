@@ -110,6 +110,7 @@ public sealed class EtcdTakeoverTests : IDisposable
         Assert.Equal("ruined", await ReadAndStopAsync());
         if (replaced == "member" && !OperatingSystem.IsWindows())
         {
+            Veche.Log.DurablePath.Delete(PathOf("member"));
             Directory.Move(PathOf("member-unused"), PathOf("member"));
             using var advice = System.Diagnostics.Process.Start("sh", ["-c", refusal[refusal.IndexOf("mkdir", StringComparison.Ordinal)..]]);
             await advice.WaitForExitAsync();

@@ -19,6 +19,8 @@ public sealed partial class ReplicaHost
 
     internal IPeerRoster Roster => _opened.Roster;
 
+    internal RefusedForks RefusedForks { get; } = new();
+
     /// <inheritdoc cref="ForcedCluster.LastTerm"/>
     internal long ForcedTerm => ForcedCluster.LastTerm(_storage.Disk);
 
@@ -120,6 +122,14 @@ public sealed partial class ReplicaHost
         else
         {
             Expel(refusal.Verdict);
+        }
+    }
+
+    private void OnRefusedFork(MemberId peer, string summary)
+    {
+        if (RefusedForks.Add(peer, summary, Clock.NowNs) is { } other)
+        {
+            _log.ForkRefused(other);
         }
     }
 

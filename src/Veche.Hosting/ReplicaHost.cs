@@ -112,6 +112,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
             options.Id, options.ClusterId, () => storage.Incarnation.Value, options.Tls, Math.Max(2 * options.ElectionTimeoutMs, 1000), Clock, _log, OnRefused)
         {
             Identities = () => Roster.Tell(HasEntries()),
+            View = () => View(Replica.Autopilot.Expulsion.None),
         };
         _addresses = new AddressBook<DnsEndPoint>(Roster.AddressesOf);
         _links = new PeerLinks(options, Roster, _addresses, dialer, _loop, _metrics, HasEntries, member => _listener!.IsConnectedFrom(member));
@@ -155,6 +156,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
             Admit = Roster.Admit,
             Introduce = Introduce,
             History = DescribeHistory,
+            RefusedFork = OnRefusedFork,
         };
     }
 

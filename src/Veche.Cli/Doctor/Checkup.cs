@@ -33,7 +33,7 @@ internal static class Checkup
             OfAll(Elections), OfAnswers(Versions), OfAll(Clocks), OfAll(RoundTrips), OfAll(DiskLatency), OfAll(DiskSpace), OfAll(Quota), OfAll(History),
             OfAll(OpenFiles), OfAll(Overload), SecurityChecks.ClientEncryption(patient), SecurityChecks.PeerEncryption(patient),
             SecurityChecks.Certificates(patient), SecurityChecks.Users(patient), BackupCheck.Of(patient), OfAll(WeakWrites), OfAll(ForceSetting),
-            .. StandbyCheck.Of(patient), .. Autopilot(patient), .. KeptCopies(patient), .. Addresses(patient),
+            .. StandbyCheck.Of(patient), .. Autopilot(patient), .. KeptCopies(patient), .. RefusedForks(patient), .. Addresses(patient),
         ];
     }
 
@@ -122,6 +122,15 @@ internal static class Checkup
         from path in member.Status.More?.Autopilot?.KeptCopies ?? []
         select new Finding(
             "copies", Verdict.Look, $"{member.Status.Name} keeps {path}, which may hold writes that the cluster lacks", "see docs/runbooks.md#a-copy-is-kept");
+
+    private static IEnumerable<Finding> RefusedForks(Patient patient) =>
+        from member in patient.Members
+        from other in member.Status.More?.RefusedForks ?? []
+        select new Finding(
+            "histories",
+            Verdict.Look,
+            $"in the last day {member.Status.Name} has refused {other}. That is another history, and may have writes that the cluster lacks",
+            "keep that member's data, and see docs/runbooks.md#two-histories");
 
     private static IEnumerable<Finding> Addresses(Patient patient) => MovedMembers.Of([.. patient.Members.Select(static member => member.Status)])
         .Select(static moved => new Finding("addresses", Verdict.Look, MovedMembers.Describe(moved), MovedMembers.Advise(moved)));

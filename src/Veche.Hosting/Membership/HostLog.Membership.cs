@@ -53,4 +53,10 @@ internal sealed partial class HostLog
         Message = "{Peer} refuses this member, but may have another history, such as the one before a restore. This member goes on while a quorum may "
             + "accept it. See docs/runbooks.md#two-histories")]
     public partial void RefusalIgnored(string peer);
+
+    [LoggerMessage(
+        EventId = 905,
+        Level = LogLevel.Warning,
+        Message = "refused {Other}. That is another history, and may have writes that this cluster lacks. See docs/runbooks.md#two-histories")]
+    public partial void ForkRefused(string other);
 }

@@ -22,6 +22,9 @@ internal sealed class PeerDialer(
 
     private readonly PeerOutages _outages = new();
 
+    /// <summary>This member, for a peer that refuses it.</summary>
+    public Func<Replica.Autopilot.MemberView>? View { get; init; }
+
     public MemberId Self => self;
 
     public MemberClock Clock => clock;
@@ -59,7 +62,7 @@ internal sealed class PeerDialer(
                 {
                     var refusal = new PeerRefusal(
                         answer == HandshakeStatus.Removed ? PeerVerdict.Removed : PeerVerdict.LostItsDisk, peer, SocketFileEndPoint.NameOf(address));
-                    expelled(await refusal.ReadHistoryAsync(stream, address, timeout.Token).ConfigureAwait(false));
+                    expelled(await refusal.ExchangeHistoriesAsync(stream, address, View?.Invoke(), timeout.Token).ConfigureAwait(false));
                 }
 
                 throw new PeerRefusedException(answer, $"{SocketFileEndPoint.NameOf(address)} refused the connection: {Handshake.Explain(answer)}");

@@ -62,6 +62,9 @@ internal sealed class PeerListener : IAsyncDisposable
     /// <summary>What this member tells a peer whose id it refuses: see <see cref="PeerRefusal"/>.</summary>
     public Func<byte[]>? History { get; init; }
 
+    /// <summary>Such a peer has answered with the summary of another history.</summary>
+    public Action<MemberId, string>? RefusedFork { get; init; }
+
     /// <summary>What a process tells autopilot's peers before its own autopilot runs.</summary>
     public Func<byte[]>? WaitingReport { get; init; }
 
@@ -348,9 +351,10 @@ internal sealed class PeerListener : IAsyncDisposable
         if (status != HandshakeStatus.Welcome)
         {
             _log.PeerRefused(remote, $"its handshake was answered with {status}");
-            if (status is HandshakeStatus.Removed or HandshakeStatus.LostItsDisk && History is not null)
+            if (status is HandshakeStatus.Removed or HandshakeStatus.LostItsDisk && History is not null
+                && await DescribeAsync(stream, History()).ConfigureAwait(false) is { Length: > 0 } summary)
             {
-                await DescribeAsync(stream, History()).ConfigureAwait(false);
+                RefusedFork?.Invoke(handshake.From, summary);
             }
 
             return null;
@@ -370,22 +374,25 @@ internal sealed class PeerListener : IAsyncDisposable
 
     private bool IsCutOff(MemberId member) => _receiver is null ? !member.IsNone : _options.Hears?.Invoke(member) == false;
 
-    private async Task DescribeAsync(Stream stream, ReadOnlyMemory<byte> description)
+    private Task<string> DescribeAsync(Stream stream, ReadOnlyMemory<byte> description)
     {
         byte[] answer = new byte[4 + description.Length];
         BinaryPrimitives.WriteInt32LittleEndian(answer, description.Length);
         description.Span.CopyTo(answer.AsSpan(4));
-        await AnswerAsync(stream, answer).ConfigureAwait(false);
+        return AnswerAsync(stream, answer);
     }
 
-    private async Task AnswerAsync(Stream stream, byte[] answer)
+    /// <summary>Returns the start of what the other side sends after it.</summary>
+    private async Task<string> AnswerAsync(Stream stream, byte[] answer)
     {
         using Deadline timeout = _clock.Limit(HandshakeTimeout, _stop.Token);
         await stream.WriteAsync(answer, timeout.Token).ConfigureAwait(false);
         await stream.FlushAsync(timeout.Token).ConfigureAwait(false);
 
         // The other side closes when it has everything.
-        await stream.ReadAsync(new byte[1], timeout.Token).ConfigureAwait(false);
+        byte[] reply = new byte[1024];
+        int length = await stream.ReadAtLeastAsync(reply, reply.Length, throwOnEndOfStream: false, timeout.Token).ConfigureAwait(false);
+        return System.Text.Encoding.UTF8.GetString(reply, 0, length);
     }
 
     /// <summary>How many bytes have come on the connections that are open from a member; -1 when there are none.</summary>

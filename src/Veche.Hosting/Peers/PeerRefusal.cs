@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Veche.Raft;
 using Veche.Replica.Autopilot;
 using Veche.Replica.Forks;
@@ -52,16 +53,25 @@ internal sealed record PeerRefusal(PeerVerdict Verdict, MemberId Member, string 
         }
     }
 
-    public async Task<PeerRefusal> ReadHistoryAsync(Stream stream, DnsEndPoint address, CancellationToken cancellationToken)
+    /// <summary>Reads the peer's history. If this member's is a fork of it, the rest of the connection is its summary.</summary>
+    public async Task<PeerRefusal> ExchangeHistoriesAsync(Stream stream, DnsEndPoint address, MemberView? own, CancellationToken cancellationToken)
     {
+        PeerRefusal refusal = this;
         try
         {
-            return WithHistory(await ClusterQuery.ReadAsync(stream, address, cancellationToken).ConfigureAwait(false));
+            refusal = WithHistory(await ClusterQuery.ReadAsync(stream, address, cancellationToken).ConfigureAwait(false));
+            if (own is not null && refusal.Committed.IsForkOf(new History(own.Lineage, own.LastIndex)))
+            {
+                await stream.WriteAsync(Encoding.UTF8.GetBytes(own.Summary), cancellationToken).ConfigureAwait(false);
+                await stream.FlushAsync(cancellationToken).ConfigureAwait(false);
+            }
+
+            return refusal;
         }
         catch (IOException)
         {
             // An earlier release closes the connection.
-            return this;
+            return refusal;
         }
     }
 

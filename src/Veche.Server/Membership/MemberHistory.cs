@@ -10,6 +10,16 @@ namespace Veche.Server.Membership;
 /// <summary>Lets a tool that asks several members tell whether they have one history. The members themselves may not know of each other.</summary>
 internal static class MemberHistory
 {
+    /// <summary>A standby asks several times a second, so it has seen all earlier terms.</summary>
+    private const int TermsInReport = 8;
+
+    public static void Describe(MemberContext member, Api.Replication.SourceReport report)
+    {
+        var status = member.Host.Status;
+        report.Lineage = ByteString.CopyFrom(status.Lineage.Through(status.AppliedIndex).Last(TermsInReport).Write());
+        report.AppliedIndex = status.AppliedIndex;
+    }
+
     public static void Describe(MemberContext member, DescribeReply reply)
     {
         if (member.Host is not Hosting.ReplicaHost host)
@@ -22,6 +32,7 @@ internal static class MemberHistory
         reply.TermRevisions = ByteString.CopyFrom(member.IsWitness ? [] : member.Store.TermRevisions.Write());
         reply.CommitIndex = view.CommitIndex;
         reply.History = view.Summary;
+        reply.RefusedForks.AddRange(host.RefusedForks.At(member.Clock.NowNs));
         if (view.HasMetFork && member.Options.AutopilotRunner is null && reply.Condition.Length == 0)
         {
             reply.Condition = "since its start it has met the leader of another history. See docs/runbooks.md#two-histories";

@@ -72,6 +72,11 @@ internal sealed class Promotion(MemberContext member, Sources sources, StandbyCo
                 + $"To keep those, run 'veche standby follow --source {string.Join(',', primary.Endpoints)}' instead of this");
         }
 
+        if (reply.IsSourceWritable && await WhyTakenAsync(remote, cancellationToken).ConfigureAwait(false) is { } taken)
+        {
+            reply.Warnings.Add(taken);
+        }
+
         if (!request.DryRun)
         {
             var promote = new StandbyCommand.Types.Promote { EpochId = StandbyCommands.NewEpochId(), Bump = reply.Bump };
@@ -138,6 +143,7 @@ internal sealed class Promotion(MemberContext member, Sources sources, StandbyCo
         try
         {
             Require(state.Source.Kind == Kind.Etcd ? await commands.AskForCutoverAsync(cancellationToken).ConfigureAwait(false) : null);
+            Require(await WhyTakenAsync(state.Source, cancellationToken).ConfigureAwait(false));
             reply.Warnings.AddRange(await source.PrepareTakeoverAsync(request.AllowsDirectClients, cancellationToken).ConfigureAwait(false));
             Comparison comparison = reply.Comparison = await new SourceComparison(member, source).RunAsync(cancellationToken).ConfigureAwait(false);
             string differs = comparison.Differences.FirstOrDefault() ?? $"HashKV at revision {comparison.Revision}";
@@ -154,6 +160,11 @@ internal sealed class Promotion(MemberContext member, Sources sources, StandbyCo
             throw new SourceException($"nothing was changed: {exception.Message}", exception);
         }
     }
+
+    private async Task<string?> WhyTakenAsync(RemoteCluster remote, CancellationToken cancellationToken) =>
+        remote.Kind == Kind.Veche && (await sources.ProbeAsync(remote, then: null, cancellationToken).ConfigureAwait(false)).Report is { } report
+            ? Registrations.WhyTaken(report, commands.Self())
+            : null;
 
     private static void Require(string? obstacle)
     {

@@ -17,6 +17,7 @@ internal sealed class StandbyCommands(MemberContext member, Proposals proposals,
     public RemoteCluster Self() => new()
     {
         ClusterId = member.Identity.ClusterId,
+        IsAdvertised = true,
         Endpoints =
         {
             directory.List()

@@ -128,6 +128,7 @@ internal sealed class StandbyService(
         SourceReport report = Report(request);
         report.AgeMs = isPrimary ? 0 : asOfNs is { } known ? Math.Max(0, arrivedMs - (known / 1_000_000) + 1) : -1;
         report.Problem = member.Standby.WhyStopped ?? string.Empty;
+        Membership.MemberHistory.Describe(member, report);
         report.Upstream.AddRange(member.Standby.Upstream);
         report.Endpoints.AddRange(request.After == 0 || request.WantsInventory ? commands.Self().Endpoints : []);
         return report;

@@ -1,5 +1,7 @@
 using Veche.Api.Replication;
+using Veche.Replica.Forks;
 using Kind = Veche.Api.Replication.RemoteCluster.Types.Kind;
+using LogLineage = Veche.Replica.Forks.Lineage;
 
 namespace Veche.Store.Standby;
 
@@ -13,6 +15,8 @@ public sealed partial class StandbyDriver
 
     /// <summary>What this leader has found, until the store has recorded it.</summary>
     private string? _divergence;
+
+    private (ulong ClusterId, History History) _lastHeard = (0, new(LogLineage.Empty, 0));
 
     private enum Proof
     {
@@ -35,6 +39,11 @@ public sealed partial class StandbyDriver
             _divergence = wentBack ? problem : null;
             yield break;
         }
+
+        // A source whose log has forked may still have every revision that is here. Only its hash shows that.
+        var heard = new History(LogLineage.TryRead(report.Lineage.Span) ?? LogLineage.Empty, report.AppliedIndex);
+        _needs = report.ClusterId == _lastHeard.ClusterId && heard.IsForkOf(_lastHeard.History) ? Proof.Hash : _needs;
+        _lastHeard = (report.ClusterId, heard);
 
         bool isEnough = _needs == Proof.Fingerprint && own.Fingerprint != 0 && report.Fingerprint != 0 && store.UsedBytes > MaxBytesAlwaysHashed;
         _needs = _needs == Proof.None || isEnough || isArchive || revision == KeyValueStore.FirstRevision ? Proof.None : Proof.Hash;

@@ -55,11 +55,11 @@ public sealed partial class StandbyDriver
         yield return new StandbyStep.Wait(state.Standbys.Count > 0 ? options.PollIntervalMs : long.MaxValue, state);
     }
 
-    private static string? FaultOf(Lineage lineage, SourceReport report) => (lineage.Relation, report.State) switch
+    private string? FaultOf(Lineage lineage, SourceReport report) => (lineage.Relation, report.State) switch
     {
         (Relation.Split, { Source: null }) => SourceChecks.Unfit(lineage, report),
-        (Relation.OtherIsOlder, { Role: ClusterRole.Primary }) =>
-            $"the old primary, cluster {report.ClusterId:x}, still accepts writes; stop it, or fix its --veche-source-* settings so that it can call this one",
+        (Relation.OtherIsOlder, { Role: ClusterRole.Primary }) => Registrations.WhyUnnoticed(report, options.Self())
+            ?? $"the old primary, cluster {report.ClusterId:x}, still accepts writes; stop it, or fix its --veche-source-* settings so that it can call this one",
         (Relation.Unrelated, { Role: ClusterRole.Primary, History.Count: > 1 }) =>
             $"cluster {report.ClusterId:x} was promoted, and this one restored; start this one empty, and run 'veche standby follow --source URLS'",
         (Relation.Unrelated, { Role: ClusterRole.Primary }) => $"cluster {report.ClusterId:x} has lost its copy, and accepts writes; "

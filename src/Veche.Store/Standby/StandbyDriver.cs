@@ -21,8 +21,6 @@ public sealed partial class StandbyDriver(KeyValueStore store, StandbyDriverOpti
     private long _fineAtMs;
     private bool _doubtsUsers;
     private long _inventoryDueMs = long.MinValue;
-    private long _attachDueMs = long.MinValue;
-    private string? _attachProblem;
 
     /// <summary>Why the last proposal failed, or why its outcome is unknown.</summary>
     private string? _refusal;
@@ -92,22 +90,9 @@ public sealed partial class StandbyDriver(KeyValueStore store, StandbyDriverOpti
         if (round.Heard is { } report && state.Source.Kind == RemoteCluster.Types.Kind.Veche)
         {
             // Also when it does not follow: a restored source has forgotten its standbys, and must show that this one has stopped.
-            var self = new RemoteCluster(options.Self()) { Divergence = _divergence ?? state.Source.Divergence };
-            if (self.Divergence.Length == 0 && _needs != Proof.None && !report.State.Standbys.Contains(self))
+            foreach (StandbyStep step in Register(state, report))
             {
-                self.Divergence = RelatedClusters.NotCompared;
-            }
-
-            if (report.State.Standbys.Contains(self))
-            {
-                _attachProblem = null;
-            }
-            else if (options.NowMs() >= _attachDueMs)
-            {
-                var attach = new StandbyStep.Attach(state.Source, self);
-                yield return attach;
-                _attachProblem = attach.Error is { } error ? $"cannot register with the source: {error}" : null;
-                _attachDueMs = attach.Error is null ? long.MinValue : options.NowMs() + options.PollIntervalMs;
+                yield return step;
             }
 
             foreach (StandbyStep step in round.Report is null ? [] : Learn(state, report).Concat(LearnSourceMembers(state, report)))

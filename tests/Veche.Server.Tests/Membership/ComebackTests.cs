@@ -116,13 +116,18 @@ public sealed class ComebackTests : SocketClusterTests
         await PutAsync("m1", "only the others have this");
         await CrashAsync("m1", "m2");
         await RestartAsync("m0", static options => options with { ForceNewCluster = true });
+        await PutAsync("m0", "only the forced one has this");
         VecheServer old = await RestartAsync("m1");
         var reason = Assert.IsType<MemberExpelledException>(await old.Failure);
         Assert.Equal(PeerVerdict.Removed, reason.Verdict);
-        Assert.Matches("Do not delete .* This member has revision .* the voters .* The other has revision 1 .* the voters .*#two-histories", reason.Message);
+        Assert.Matches("Do not delete .* This member has revision .* the voters .* The other has revision 2 .* the voters .*#two-histories", reason.Message);
         Assert.DoesNotContain("must be removed", reason.Message, StringComparison.Ordinal);
         await PutAsync("m0", "after");
         Assert.Single(Servers["m0"].Status.Configuration.AllMembers);
+
+        var forced = (ReplicaHost)Servers["m0"].Member.Host;
+        await UntilAsync(() => forced.RefusedForks.At(0).Length > 0);
+        Assert.StartsWith($"member {old.MemberId}, which has revision", Assert.Single(forced.RefusedForks.At(0)), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -37,6 +37,24 @@ public sealed class DriverContinuityTests
         Assert.Equal("Fetch Hash", site.Round());
     }
 
+    [Theory]
+    [InlineData(7, false)]
+    [InlineData(0, false)]
+    [InlineData(8, true)]
+    public void A_source_whose_log_has_forked_is_hashed_whatever_its_size_and_without_an_outage(ulong runId, bool isHashed)
+    {
+        using var site = new ScriptedStandby(usedBytes: LargeBytes);
+        site.Round(LedBy(7));
+        Assert.Equal(isHashed, site.Round(LedBy(runId)).Contains(nameof(StandbyStep.Hash), StringComparison.Ordinal));
+
+        // A lineage of one term: first index, term, run id.
+        static Action<SourceReport> LedBy(ulong runId) => report =>
+        {
+            report.Lineage = Google.Protobuf.ByteString.CopyFrom([.. BitConverter.GetBytes(1L), .. BitConverter.GetBytes(2L), .. BitConverter.GetBytes(runId)]);
+            report.AppliedIndex = 5;
+        };
+    }
+
     [Fact]
     public void An_archive_that_is_behind_may_only_be_late()
     {

@@ -45,10 +45,14 @@ internal sealed class RevisionTimes
     public (long Surely, long Possibly) At(long ms, long current)
     {
         long possibly = _notBefore.Where(bound => bound.Ms > ms).Select(static bound => bound.Revision - 1).Append(current).Min();
-        (long surely, long byMs) = _notAfter.FindLast(bound => bound.Ms <= ms);
+        long surely = _notAfter.FindLast(bound => bound.Ms <= ms).Revision;
+        return (Math.Min(possibly, surely), IsAmbiguous(ms) ? Math.Max(possibly, surely) : possibly);
+    }
 
-        // Where a wrong clock makes the bounds contradict each other, either may be the true one.
-        bool contradicts = _notBefore.Exists(bound => bound.Revision <= surely && Archive.ClockSteps.RunsBackwards(bound.Ms, byMs));
-        return (Math.Min(possibly, surely), contradicts ? Math.Max(possibly, surely) : possibly);
+    /// <summary>A wrong clock makes the bounds contradict each other at this time, and either may be the true one.</summary>
+    public bool IsAmbiguous(long ms)
+    {
+        (long surely, long byMs) = _notAfter.FindLast(bound => bound.Ms <= ms);
+        return _notBefore.Exists(bound => bound.Revision <= surely && bound.Ms > ms && Archive.ClockSteps.RunsBackwards(bound.Ms, byMs));
     }
 }

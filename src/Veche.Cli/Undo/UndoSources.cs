@@ -98,6 +98,13 @@ internal sealed class UndoSources(ClientContext context, CancellationToken cance
                 + "Give --to-revision, or add --from ARCHIVE");
         }
 
+        if (times.IsAmbiguous(timeMs))
+        {
+            throw new CommandFailedException(
+                ExitCode.Refused,
+                $"a member's clock was wrong, so {ArchiveReader.Text(timeMs)} may be any revision from {surely} to {possibly}. Give --to-revision");
+        }
+
         string doubt = possibly > surely ? $" or up to {possibly}; the plan uses the earliest" : string.Empty;
         context.Error.WriteLine($"At {ArchiveReader.Text(timeMs)} the cluster was at revision {surely}{doubt}.");
         return surely;

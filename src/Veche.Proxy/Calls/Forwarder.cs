@@ -40,6 +40,7 @@ internal sealed class Forwarder(MemberPool members, Translations translations, G
     public async Task InvokeAsync(HttpContext context)
     {
         string path = context.Request.Path.Value!;
+        await using RelayMemory.Claim claim = RelayMemory.OfProcess.Begin(context.Abort);
         try
         {
             if (!translations.MayPass(path))
@@ -48,10 +49,11 @@ internal sealed class Forwarder(MemberPool members, Translations translations, G
             }
 
             Translation? translation = translations.For(path);
-            byte[] request = await Frames.ReadAsync(
-                context.Request.Body, options.MaxSendBytes, "trying to send message larger than max", context.RequestAborted).ConfigureAwait(false)
+            byte[] request = await claim.AwaitClientAsync(Frames.ReadAsync(
+                context.Request.Body, options.MaxSendBytes, "trying to send message larger than max", context.RequestAborted, claim)).ConfigureAwait(false)
                 ?? throw new RpcException(new Status(StatusCode.Internal, "veche: the call has no message"));
             request = translation?.Request(request) ?? request;
+            claim.MayRefuse = Harmless.Contains(path);
             (MemberLink member, HttpResponseMessage response) = await AskAsync(context, path, request, translation is not null).ConfigureAwait(false);
             using (response)
             {
@@ -60,7 +62,7 @@ internal sealed class Forwarder(MemberPool members, Translations translations, G
                     members.MoveOn(member, "it reports that it is unavailable");
                 }
 
-                await Reply.PassOnAsync(context, response, translation, options.MaxReceiveBytes).ConfigureAwait(false);
+                await Reply.PassOnAsync(context, response, translation, options.MaxReceiveBytes, claim).ConfigureAwait(false);
             }
         }
         catch (RpcException exception)

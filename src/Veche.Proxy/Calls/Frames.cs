@@ -15,8 +15,10 @@ internal static class Frames
     /// <param name="most">Bytes it may have.</param>
     /// <param name="tooLarge">The text of the refusal otherwise: etcd's, with the two numbers.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="RpcException">It is larger, or cut off.</exception>
-    public static async ValueTask<byte[]?> ReadAsync(Stream body, int most, string tooLarge, CancellationToken cancellationToken)
+    /// <param name="claim">Is charged its length, and as much again for its copies.</param>
+    /// <exception cref="RpcException">It is larger, or cut off, or there is no memory for it.</exception>
+    public static async ValueTask<byte[]?> ReadAsync(
+        Stream body, int most, string tooLarge, CancellationToken cancellationToken, RelayMemory.Claim? claim = null)
     {
         byte[] header = new byte[HeaderBytes];
         int read = await body.ReadAtLeastAsync(header, HeaderBytes, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false);
@@ -31,6 +33,7 @@ internal static class Frames
             throw new RpcException(new Status(StatusCode.ResourceExhausted, $"{tooLarge} ({length} vs. {most})"));
         }
 
+        claim?.Hold(2L * length);
         int whole = HeaderBytes + (int)length;
         byte[] frame = new byte[Math.Min(whole, FirstBytes)];
         header.CopyTo(frame, 0);

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
@@ -83,15 +84,15 @@ internal static class Reply
         || (response.Headers.NonValidated.TryGetValues("grpc-message", out HeaderStringValues message)
             && message.ToString().EndsWith("database space exceeded", StringComparison.Ordinal));
 
-    public static async Task PassOnAsync(HttpContext context, HttpResponseMessage response, Translation? translation, int mostBytes)
+    public static async Task PassOnAsync(HttpContext context, HttpResponseMessage response, Translation? translation, int mostBytes, RelayMemory.Claim claim)
     {
         CopyHeaders(response, context.Response);
         Stream body = await response.Content.ReadAsStreamAsync(context.RequestAborted).ConfigureAwait(false);
         await using (body.ConfigureAwait(false))
         {
             await (translation is null && mostBytes == int.MaxValue
-                ? CopyAsync(body, context)
-                : CopyMessagesAsync(body, context, translation, mostBytes)).ConfigureAwait(false);
+                ? CopyAsync(body, context, claim)
+                : CopyMessagesAsync(body, context, translation, mostBytes, claim)).ConfigureAwait(false);
         }
 
         CopyTrailers(response, context.Response);
@@ -115,15 +116,19 @@ internal static class Reply
     }
 
     /// <summary>Each piece goes out before the next is read, so no answer is in memory as a whole.</summary>
-    private static async Task CopyAsync(Stream body, HttpContext context)
+    private static async Task CopyAsync(Stream body, HttpContext context, RelayMemory.Claim claim)
     {
         byte[] piece = ArrayPool<byte>.Shared.Rent(PieceBytes);
         try
         {
-            int read;
-            while ((read = await body.ReadAsync(piece, context.RequestAborted).ConfigureAwait(false)) > 0)
+            int read = await body.ReadAtLeastAsync(piece, Frames.HeaderBytes, throwOnEndOfStream: false, context.RequestAborted).ConfigureAwait(false);
+            long length = Forwarder.IsCall(context.Request) && read >= Frames.HeaderBytes ? BinaryPrimitives.ReadUInt32BigEndian(piece.AsSpan(1)) : read;
+
+            // The member's window, this piece, and one that waits for the client.
+            claim.Hold(length > RelayMemory.SmallBytes ? Math.Min(length, RelayMemory.WindowBytes) + (2 * PieceBytes) : 0);
+            for (; read > 0; read = await body.ReadAsync(piece, context.RequestAborted).ConfigureAwait(false))
             {
-                await context.Response.Body.WriteAsync(piece.AsMemory(0, read), context.RequestAborted).ConfigureAwait(false);
+                await claim.AwaitClientAsync(context.Response.BodyWriter.WriteAsync(piece.AsMemory(0, read), context.RequestAborted)).ConfigureAwait(false);
             }
         }
         finally
@@ -132,11 +137,18 @@ internal static class Reply
         }
     }
 
-    private static async Task CopyMessagesAsync(Stream body, HttpContext context, Translation? translation, int mostBytes)
+    private static async Task CopyMessagesAsync(Stream body, HttpContext context, Translation? translation, int mostBytes, RelayMemory.Claim claim)
     {
-        while (await Frames.ReadAsync(body, mostBytes, "grpc: received message larger than max", context.RequestAborted).ConfigureAwait(false) is { } frame)
+        const string TooLarge = "grpc: received message larger than max";
+        while (await Frames.ReadAsync(body, mostBytes, TooLarge, context.RequestAborted, claim).ConfigureAwait(false) is { } frame)
         {
-            await context.Response.Body.WriteAsync(translation?.Response(frame) ?? frame, context.RequestAborted).ConfigureAwait(false);
+            claim.MayRefuse = false;
+            byte[] message = translation?.Response(frame) ?? frame;
+            for (int start = 0; start < message.Length; start += PieceBytes)
+            {
+                Memory<byte> piece = message.AsMemory(start, Math.Min(PieceBytes, message.Length - start));
+                await claim.AwaitClientAsync(context.Response.BodyWriter.WriteAsync(piece, context.RequestAborted)).ConfigureAwait(false);
+            }
         }
     }
 

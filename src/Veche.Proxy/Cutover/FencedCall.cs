@@ -39,6 +39,10 @@ internal sealed class FencedCall(HttpContext context, Fence fence, Upstream etcd
         {
             await RefuseAsync(StatusCode.ResourceExhausted, $"veche: the gateway passes on requests of at most {MaxRequestBytes} bytes").ConfigureAwait(false);
         }
+        catch (RpcException exception) when (exception.StatusCode == StatusCode.ResourceExhausted)
+        {
+            await RefuseAsync(exception.StatusCode, exception.Status.Detail).ConfigureAwait(false);
+        }
         catch (Exception exception) when (
             exception is UpstreamException or TimeoutException or OperationCanceledException or IOException or HttpRequestException or RpcException
                 or System.Net.Sockets.SocketException)
@@ -65,7 +69,9 @@ internal sealed class FencedCall(HttpContext context, Fence fence, Upstream etcd
     private async Task RelayAsync(CancellationTokenSource ended)
     {
         CancellationToken token = ended.Token;
-        ArraySegment<byte> body = _kind == CallKind.Duplex ? default : await ReadRequestAsync(token).ConfigureAwait(false);
+        await using RelayMemory.Claim claim = RelayMemory.OfProcess.Begin(context.Abort);
+        ArraySegment<byte> body = _kind == CallKind.Duplex ? default : await ReadRequestAsync(claim, token).ConfigureAwait(false);
+        claim.MayRefuse = false;
         Side side = await fence.AdmitAsync(_kind == CallKind.Short, MaxHold, token).ConfigureAwait(false);
         bool waitsAtEtcd = side == Side.Etcd && _kind == CallKind.Blocking;
         using CancellationTokenRegistration onSwitch = side == Side.Etcd && !waitsAtEtcd ? fence.Switched.Register(ended.Cancel) : default;
@@ -74,7 +80,7 @@ internal sealed class FencedCall(HttpContext context, Fence fence, Upstream etcd
         {
             // The rest of this answer was decided before the fence, however long the client takes to read it.
             onSwitch.Unregister();
-            await Reply.PassOnAsync(context, response, translation: null, int.MaxValue).ConfigureAwait(false);
+            await Reply.PassOnAsync(context, response, translation: null, int.MaxValue, claim).ConfigureAwait(false);
             return;
         }
 
@@ -148,11 +154,17 @@ internal sealed class FencedCall(HttpContext context, Fence fence, Upstream etcd
         }
     }
 
-    private async Task<ArraySegment<byte>> ReadRequestAsync(CancellationToken token)
+    private async Task<ArraySegment<byte>> ReadRequestAsync(RelayMemory.Claim claim, CancellationToken token)
     {
         context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = MaxRequestBytes;
         using var body = new MemoryStream();
-        await context.Request.Body.CopyToAsync(body, token).ConfigureAwait(false);
+        byte[] piece = new byte[4 << 10];
+        while (await claim.AwaitClientAsync(context.Request.Body.ReadAsync(piece, token)).ConfigureAwait(false) is var read and > 0)
+        {
+            body.Write(piece, 0, read);
+            claim.Hold(body.Capacity);
+        }
+
         return new ArraySegment<byte>(body.GetBuffer(), 0, (int)body.Length);
     }
 

@@ -103,7 +103,7 @@ internal sealed class Upstream : IDisposable
         // No member is at a socket file, so the request alone decides where to connect.
         ConnectCallback = (context, cancellationToken) => tls.ConnectAsync(any, context, cancellationToken),
         EnableMultipleHttp2Connections = true,
-        InitialHttp2StreamWindowSize = 1 << 20,
+        InitialHttp2StreamWindowSize = Calls.RelayMemory.WindowBytes,
         KeepAlivePingDelay = PingTime,
         KeepAlivePingTimeout = PingTime,
         KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,

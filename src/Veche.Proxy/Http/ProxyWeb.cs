@@ -134,8 +134,8 @@ internal static class ProxyWeb
         kestrel.Limits.MinRequestBodyDataRate = null;
         kestrel.Limits.MinResponseDataRate = null;
         kestrel.Limits.Http2.MaxStreamsPerConnection = options.MaxConcurrentStreams;
-        kestrel.Limits.Http2.InitialConnectionWindowSize = 4 << 20;
-        kestrel.Limits.Http2.InitialStreamWindowSize = 1 << 20;
+        kestrel.Limits.Http2.InitialConnectionWindowSize = 4 * RelayMemory.WindowBytes;
+        kestrel.Limits.Http2.InitialStreamWindowSize = RelayMemory.WindowBytes;
         if (options.KeepAliveInterval > TimeSpan.Zero)
         {
             kestrel.Limits.Http2.KeepAlivePingDelay = Usable(options.KeepAliveInterval);

@@ -25,7 +25,7 @@ internal sealed class MemberLink : IDisposable
             ConnectTimeout = ConnectTimeout,
             ConnectCallback = (context, cancellationToken) => tls.ConnectAsync(address, context, cancellationToken),
             EnableMultipleHttp2Connections = true,
-            InitialHttp2StreamWindowSize = 1 << 20,
+            InitialHttp2StreamWindowSize = Calls.RelayMemory.WindowBytes,
             KeepAlivePingDelay = ProxyWeb.Usable(options.DialKeepAliveTime),
             KeepAlivePingTimeout = ProxyWeb.Usable(options.DialKeepAliveTimeout),
             KeepAlivePingPolicy = options.DialKeepAliveWithoutCalls ? HttpKeepAlivePingPolicy.Always : HttpKeepAlivePingPolicy.WithActiveRequests,

@@ -250,6 +250,14 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
         var progress = new RuleProgress(terms);
         ValueTask<object?> answer = Propose(command, terms.TimeoutMs ?? _options.RequestTimeoutMs, progress, isBrief: false, cancellationToken);
+        if (progress.Early is { } early)
+        {
+            Task<object?> settled = answer.AsTask();
+            Task<ProposalOutcome> first = terms.Rule is null ? Task.FromResult(ProposalOutcome.Queued) : early;
+            await Task.WhenAny(first, settled).ConfigureAwait(false);
+            return first.IsCompleted ? await first.ConfigureAwait(false) with { Settled = settled } : (ProposalOutcome)(await settled.ConfigureAwait(false))!;
+        }
+
         if (progress.IsUnattended)
         {
             return ProposalOutcome.Queued;
@@ -270,6 +278,11 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         if (!HasRoom && !_space.MayUseReserve(command.Memory))
         {
             throw new RefusedException(RefusalReason.NoSpace, "the disk is full: free some space, and writes go on by themselves");
+        }
+
+        if (command.Length > Replica.Start.QueueLimits.SmallCommandBytes && _metrics.ProposedBytes >= _options.Queues.ProposedBytes)
+        {
+            throw new RefusedException(RefusalReason.TooBusy, "too many large commands are under way for this member's memory; retry, or propose fewer at once");
         }
 
         cancellationToken.ThrowIfCancellationRequested();

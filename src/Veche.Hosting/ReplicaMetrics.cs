@@ -20,6 +20,7 @@ public sealed class ReplicaMetrics
     private long _installing;
     private readonly ConcurrentDictionary<MemberId, PeerMetrics> _peers = [];
     private long _unattendedRefused;
+    private long _proposedBytes;
 
     /// <summary>How long making a batch of log writes durable took, in seconds.</summary>
     public DurationHistogram LogSyncSeconds { get; } = new();
@@ -86,6 +87,17 @@ public sealed class ReplicaMetrics
     internal void InstallBegins() => Interlocked.Increment(ref _installing);
 
     internal void InstallEnds() => Interlocked.Decrement(ref _installing);
+
+    /// <summary>Of the large commands that were proposed here and are still waited for.</summary>
+    internal long ProposedBytes => Interlocked.Read(ref _proposedBytes);
+
+    internal void AddProposed(int bytes)
+    {
+        if (Math.Abs(bytes) > Replica.Start.QueueLimits.SmallCommandBytes)
+        {
+            Interlocked.Add(ref _proposedBytes, bytes);
+        }
+    }
 
     internal void RefusedUnattended() => Interlocked.Increment(ref _unattendedRefused);
 

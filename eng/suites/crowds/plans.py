@@ -3,7 +3,8 @@ import random
 from dataclasses import dataclass
 
 PROMPT, STOPPED = 0, -1
-CALLS = ["put", "get", "list", "sorted-list", "create-or-get", "grant", "resume", "watch-deletion", "watch-own", "watch-shared", "many-watches"]
+CALLS = ["put", "get", "list", "sorted-list", "create-or-get", "grant", "resume", "watch-deletion", "watch-own", "watch-shared", "many-watches",
+         "weak-put"]
 SIZES = [10, 100, 3000, 20_000, 100_000, 500_000, 1_000_000, 1_400_000]
 # Bytes of one round of a group's calls. More would only measure the processor.
 MAX_ROUND_BYTES = 1_500_000_000
@@ -29,6 +30,7 @@ class Crowd:
     mib: int = 256
     only_at_leader: bool = False
     seconds: int = 8
+    through_proxy: bool = False
 
 
 NAMED = {
@@ -39,6 +41,10 @@ NAMED = {
     "resumed-watches": Crowd([Group("resume", 500, 100)], only_at_leader=True),
     "create-or-get": Crowd([Group("create-or-get", 200, 500_000)], only_at_leader=True),
     "leases": Crowd([Group("grant", 12, depth=100)], seconds=40),
+    "weak-puts": Crowd([Group("weak-put", 90, 1_000_000)]),
+    "every-share": Crowd([Group("grant", 12, depth=100), Group("many-watches", 10, depth=20), Group("put", 40, 1_000_000), Group("get", 40, 1_400_000, 300_000),
+                          Group("watch-own", 40, 200_000, STOPPED)], only_at_leader=True, seconds=90),
+    "proxy": Crowd([Group("put", 200, 1_000_000), Group("list", 300, 100_000, STOPPED)], only_at_leader=True, through_proxy=True),
 }
 
 

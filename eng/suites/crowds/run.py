@@ -6,7 +6,7 @@ from contextlib import ExitStack
 from dataclasses import asdict
 from pathlib import Path
 
-from harness import Checks, Store, debian_go, wait_until
+from harness import Checks, Store, debian_go, shell, wait_until
 from harness.api import BROKEN
 from harness.cgroups import memory_limit
 
@@ -42,16 +42,30 @@ def run(checks: Checks, name: str, crowd: Crowd, binary: str, home: str, logs: s
     store = Store(home, logs, names=[f"{name}-m{number}" for number in (1, 2, 3)], own_sessions=False)
     with ExitStack() as stack:
         commands = {member: [*stack.enter_context(memory_limit(crowd.mib * MIB)), binary, "serve", *FLAGS] for member in store.names}
+        proxy_limit = stack.enter_context(memory_limit(crowd.mib * MIB))
         stack.callback(store.stop_all, 0)
         for member, command in commands.items():
             store.start(member, command=command)
         store.require_healthy()
         leader = store.ready()[0] or store.names[0]
-        if _load(checks, name, crowd, store, [leader] if crowd.only_at_leader else store.names):
+        asked = [leader] if crowd.only_at_leader else store.names
+        if crowd.through_proxy:
+            asked = [_start_proxy(store, [*proxy_limit, binary], leader)]
+        if _load(checks, name, crowd, store, asked):
             follower = next(member for member in store.names if member != leader)
             store.kill(follower)
             store.start(follower, command=commands[follower])
             checks.that(f"{name}: a member restarts in the same memory", wait_until(lambda: store.healthy(follower), PATIENCE_SECONDS)[0])
+
+
+def _start_proxy(store: Store, command: list[str], member: str) -> str:
+    """The store stops it with the members, and it may exit no more than they."""
+    name, address = "proxy", "127.0.0.1:23790"
+    store.client[name] = f"http://{address}"
+    store.processes[name] = shell.spawn([*command, "grpc-proxy", "start", f"--endpoints={store.client[member]}", f"--listen-addr={address}"],
+                                        f"{store.logs}/{name}.log", False)
+    wait_until(lambda: store.healthy(name), PATIENCE_SECONDS)
+    return name
 
 
 def _load(checks: Checks, name: str, crowd: Crowd, store: Store, asked: list[str]) -> bool:

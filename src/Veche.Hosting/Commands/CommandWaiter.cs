@@ -55,13 +55,18 @@ internal sealed class CommandWaiter : IValueTaskSource<object?>
         waiter.Progress = progress;
         waiter._isBrief = isBrief;
         waiter._metrics = metrics;
+        metrics.AddProposed(data.Length);
 
         // The threads of the host must not run the rest of somebody's request.
         waiter._core.RunContinuationsAsynchronously = true;
         return waiter;
     }
 
-    public void Complete(object? result) => _core.SetResult(Progress is { } progress ? progress.Outcome : result);
+    public void Complete(object? result)
+    {
+        _metrics?.AddProposed(-Data.Length);
+        _core.SetResult(Progress is { } progress ? progress.Outcome : result);
+    }
 
     /// <summary>The same from a thread that has nothing else to do. It runs the rest of a brief caller's request, which costs less than waking the pool.</summary>
     public void CompleteAtLeisure(object? result)
@@ -74,6 +79,7 @@ internal sealed class CommandWaiter : IValueTaskSource<object?>
     {
         // One that did not reach its rule in time has been applied.
         _metrics?.ProposalsFailed(exception is RuleNotReachedException ? 0 : 1);
+        _metrics?.AddProposed(-Data.Length);
         _core.SetException(exception);
     }
 

@@ -25,6 +25,9 @@ public sealed record ProposalTerms
     /// before everything that later leaders append. Default null: any leader may append it.
     /// </summary>
     public long? OnlyInTerm { get; init; }
+
+    /// <summary>Asks for <see cref="ProposalOutcome.Settled"/>. Only without <see cref="AwaitsResult"/>.</summary>
+    internal bool TracksSettlement { get; init; }
 }
 
 /// <summary>How far a command has come when its proposer is answered.</summary>
@@ -41,6 +44,9 @@ public sealed record ProposalOutcome(bool IsApplied, bool IsAcknowledged, object
     /// that is behind or away; always true of what is applied where there are no witnesses.
     /// </summary>
     public bool IsCopied { get; init; }
+
+    /// <summary>Of an early answer: ends, perhaps with an error, when the command is applied here or given up. It takes memory until then.</summary>
+    internal Task? Settled { get; init; }
 
     /// <summary>Queued here, and nothing more is known.</summary>
     public static readonly ProposalOutcome Queued = new(false, false, null);

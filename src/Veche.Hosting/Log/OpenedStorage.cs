@@ -47,6 +47,7 @@ internal sealed record OpenedStorage(OpenedMember Member, IPeerRoster Roster, Da
         SnapshotEntries = options.SnapshotEntries,
         SnapshotBytes = options.SnapshotBytes,
         TrailingEntries = options.TrailingEntries,
+        Queues = options.Queues,
         EntryCacheBytes = options.EntryCacheBytes,
         IsWitness = options.IsWitness,
         LogIsRead = options.LogIsRead,

@@ -15,9 +15,6 @@ namespace Veche.Hosting.Peers;
 /// </summary>
 internal sealed class PeerLink : IAsyncDisposable
 {
-    /// <summary>Unsent bytes after which a connection counts as stuck and is dropped.</summary>
-    private const int MaxUnsentBytes = 64 << 20;
-
     /// <summary>Unsent bytes that make a second connection worth its thread.</summary>
     private const int BulkBytes = 16 << 10;
 
@@ -63,6 +60,9 @@ internal sealed class PeerLink : IAsyncDisposable
 
     public MemberId Peer { get; }
 
+    /// <summary>Unsent bytes after which a connection counts as stuck and is dropped.</summary>
+    public long MaxUnsentBytes { get; init; } = Replica.Start.QueueLimits.Largest.UnsentBytes;
+
     public bool IsConnected => Volatile.Read(ref _connection) is not null;
 
     /// <summary>The link for heartbeats, reads and calls. Once this one has carried bulk it is a second connection, so that they do not queue behind entries.</summary>
@@ -99,7 +99,7 @@ internal sealed class PeerLink : IAsyncDisposable
             encode(_buffer, state);
             if (_buffer.Length > BulkBytes && _lost is not null && _disposed == 0)
             {
-                _control ??= new PeerLink(Peer, _dialer, _addresses, _metrics, lost: null);
+                _control ??= new PeerLink(Peer, _dialer, _addresses, _metrics, lost: null) { MaxUnsentBytes = MaxUnsentBytes };
             }
 
             if (_buffer.Length > MaxUnsentBytes)

@@ -62,7 +62,10 @@ internal sealed class PeerLinks(
         {
             if (!_links.ContainsKey(member) && !_isClosed)
             {
-                _links[member] = new PeerLink(member, dialer, addresses, metrics.OfPeer(member), OnLost, OnRefused);
+                _links[member] = new PeerLink(member, dialer, addresses, metrics.OfPeer(member), OnLost, OnRefused)
+                {
+                    MaxUnsentBytes = options.Queues.UnsentBytes,
+                };
             }
         }
     }

@@ -50,6 +50,8 @@ internal sealed record MemberSettings
 
     public required long EntryCacheBytes { get; init; }
 
+    public QueueLimits Queues { get; init; } = QueueLimits.Largest;
+
     public bool IsWitness { get; init; }
 
     public bool HasAutopilot { get; init; }

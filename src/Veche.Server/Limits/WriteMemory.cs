@@ -4,11 +4,11 @@ using Veche.Server.Options;
 
 namespace Veche.Server.Limits;
 
-/// <summary>Bounds the commands that this member has proposed and not yet answered, and with them their copies in the log, for the peers and in the store.</summary>
+/// <summary>Bounds the commands that this member has proposed and not yet applied, and with them their copies in the log, for the peers and in the store.</summary>
 internal sealed class WriteMemory(long maxBytes, ServerOptions options)
 {
     /// <summary>A smaller command never waits: the fixed charge of its call covers it.</summary>
-    private const int FreeBytes = 1 << 10;
+    public const int FreeBytes = Replica.Start.QueueLimits.SmallCommandBytes;
 
     private readonly MemoryQueue _queue = new((taken, bytes) => taken == 0 || taken + bytes <= maxBytes);
 
@@ -27,6 +27,13 @@ internal sealed class WriteMemory(long maxBytes, ServerOptions options)
         {
             _queue.Add(-bytes);
         }
+    }
+
+    /// <summary>A write that was answered before its commit keeps its memory until it is settled.</summary>
+    public async Task ReleaseAsync(long bytes, Task settled)
+    {
+        await settled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Release(bytes);
     }
 
     private async Task WaitAsync(long bytes, CancellationToken cancellationToken)

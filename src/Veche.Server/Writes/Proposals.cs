@@ -121,7 +121,7 @@ internal sealed class Proposals
         }
         finally
         {
-            memory.Release(heldBytes);
+            _ = memory.ReleaseAsync(heldBytes, write?.Settled ?? Task.CompletedTask);
             ticket.End(isCompleted);
         }
     }

@@ -5,6 +5,7 @@ using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Hosting;
 using Veche.Raft;
+using Veche.Replica;
 using Veche.Server.Membership;
 using Veche.Server.Services;
 using Veche.Store;
@@ -86,7 +87,11 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
         bool isAnswered = false;
         try
         {
-            outcome = await member.Host.ProposeAsync(command.ToBuffer(), write.Terms, CancellationToken.None).ConfigureAwait(false);
+            CommandBuffer buffer = command.ToBuffer();
+            bool outlastsAnswer = !write.Terms.AwaitsResult && buffer.Length > Limits.WriteMemory.FreeBytes;
+            ProposalTerms terms = outlastsAnswer ? write.Terms with { TracksSettlement = true } : write.Terms;
+            outcome = await member.Host.ProposeAsync(buffer, terms, CancellationToken.None).ConfigureAwait(false);
+            write.Settled = outcome.Settled;
             isAnswered = true;
         }
         catch (RuleNotReachedException exception)
@@ -214,4 +219,7 @@ internal sealed record Write(WriteConcern Concern, ProposalTerms Terms, Metadata
 {
     /// <summary>Nobody has asked for anything: the answer is etcd's, but for a warning where there is need of one.</summary>
     public bool IsUsual { get; init; }
+
+    /// <inheritdoc cref="ProposalOutcome.Settled"/>
+    public Task? Settled { get; set; }
 }

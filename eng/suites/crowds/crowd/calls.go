@@ -11,6 +11,7 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc/metadata"
 )
 
 const (
@@ -30,6 +31,11 @@ var noise = func() []byte {
 
 var calls = map[string]func(*client){
 	"put": func(c *client) { c.repeat(0, func() error { return c.put(c.number) }) },
+	"weak-put": func(c *client) {
+		concern := []string{"none", "leader", "majority-memory"}[c.number/3%3]
+		weak := metadata.AppendToOutgoingContext(c, "veche-write-concern", concern)
+		c.repeat(0, func() error { return failure(c.kv().Put(weak, &pb.PutRequest{Key: c.key(c.number), Value: noise[:c.Size]})) })
+	},
 	"get": func(c *client) { c.read(&pb.RangeRequest{Key: c.key(0)}) },
 	"list": func(c *client) {
 		c.read(&pb.RangeRequest{Key: c.key(0), RangeEnd: c.end()})

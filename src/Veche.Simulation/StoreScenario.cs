@@ -149,12 +149,14 @@ internal sealed class StoreScenario : Scenario
         _pipelines.ForEach(static client => client.IsStopped = true);
     }
 
-    /// <summary>The history goes on from its last committed entry, with other members and as another cluster.</summary>
-    public void BeginRestoredCluster(SnapshotPoint point)
+    /// <summary>The state goes on from the last committed entry, in another cluster whose indexes and terms begin anew.</summary>
+    public void BeginRestoredCluster(Configuration founders)
     {
         ClusterId++;
-        PeerRules.Restored(point.Configuration);
-        Judge.Canon.Restored(point);
+        Model.TakeThrough(Judge.Canon.CommittedIndex);
+        Acknowledgements.End();
+        PeerRules.Restored(founders);
+        Judge.Restored(founders);
     }
 
     /// <param name="joins">It begins without a configuration.</param>

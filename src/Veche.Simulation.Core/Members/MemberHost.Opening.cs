@@ -1,10 +1,8 @@
 using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
-using Veche.Replica.Recovery;
 using Veche.Replica.Start;
 using Veche.Replica.Storage;
-using Veche.Simulation.Disks;
 using Veche.Simulation.Tracing;
 
 namespace Veche.Simulation.Members;
@@ -95,17 +93,6 @@ internal sealed partial class MemberHost
         Ruin(Cluster.Atlas.ExpectsRuin(Number)
             ? exception.Message
             : throw new ViolationException("a member refuses its own disk", $"{Id}: {exception.Message}"));
-    }
-
-    /// <summary>Replaces the directory by one that begins with a snapshot, as a restore does. While no member runs.</summary>
-    public void Restore(SnapshotPoint point, ReadOnlySpan<byte> image)
-    {
-        ReplaceDisk(new VirtualDisk());
-        Disk.Files.CreateDirectory(Data.Log);
-        RestoredLog.Begin(LogDisk, LogOptions with { InitialBase = point }, point.Position.Term);
-        using SnapshotWriter writer = SnapshotStore.Open(LogDisk, LogOptions.Identity).Begin(point);
-        writer.Content.Write(image);
-        writer.Commit();
     }
 
     private void OpenOrRepair()

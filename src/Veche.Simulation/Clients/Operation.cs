@@ -89,10 +89,10 @@ public sealed class Operation
     /// <summary>Who the member takes the caller for; null while authentication is off there.</summary>
     internal Veche.Api.Commands.Caller? Caller { get; set; }
 
-    /// <summary>The index at which the member judged whether the caller may see what it reads; null when it did not come to that.</summary>
+    /// <summary>The entry, counted across restores, at which the member judged whether the caller may see what it reads; null for none.</summary>
     internal long? JudgedAt { get; set; }
 
-    /// <summary>The last index that was committed when a read was asked.</summary>
+    /// <summary>The last entry, counted across restores, that was committed when a read was asked.</summary>
     internal long CommittedBefore { get; set; }
 
     /// <summary>A read as the API has it.</summary>

@@ -1,6 +1,5 @@
 using Veche.Raft;
 using Veche.Simulation.Members;
-using Veche.Store.Backups;
 
 namespace Veche.Simulation.Faults;
 
@@ -50,14 +49,8 @@ internal sealed partial class Operator
             return;
         }
 
-        var content = new MemoryStream();
-        using (StoreBackup backup = source.Store.OpenBackup("3.5.0"))
-        {
-            backup.WriteTo(content);
-        }
-
+        byte[] snapshot = ServerApplication.SnapshotOf(source.Store);
         LogPosition position = source.Store.Applied;
-        long term = HighestTerm() + 1;
         LoseAllBut(null);
         world.Count("clusters restored");
         world.Note(-1, $"a new cluster is restored from a backup of index {position.Index}");
@@ -67,10 +60,10 @@ internal sealed partial class Operator
             urls.Add(SimulatedCluster.IdOf(world.Members.Count + i), FreeUrl(urls.Values));
         }
 
-        var point = new SnapshotPoint(position, Configuration.Of(urls.Keys));
-        world.BeginRestoredCluster(point);
+        Configuration founders = Configuration.Of(urls.Keys);
+        world.BeginRestoredCluster(founders);
         List<Member> restored = [.. urls.Select(_ => world.AddMember(joins: true, urls: urls))];
-        restored.ForEach(member => member.Restore(content.ToArray(), point, term));
+        restored.ForEach(member => member.Restore(snapshot, founders));
         restored.ForEach(static member => member.Host.Start());
     }
 
@@ -79,7 +72,9 @@ internal sealed partial class Operator
         && !world.Atlas.ExpectsRuin(member.Number)
         && !world.Atlas.IsRecovering(member.Number);
 
-    private long HighestTerm() => world.Members.Max(static member => Math.Max(member.Issued.HardState.Term, member.Host.Durable.HardState.Term));
+    private long HighestTerm() => world.Members
+        .Where(member => member.Host.ClusterId == world.ClusterId)
+        .Max(static member => Math.Max(member.Issued.HardState.Term, member.Host.Durable.HardState.Term));
 
     private void LoseAllBut(Member? survivor)
     {

@@ -1,12 +1,10 @@
 using Veche.Raft;
 using Veche.Replica.Recovery;
 using Veche.Replica.Start;
-using Veche.Store;
-using Veche.Store.Backups;
 
 namespace Veche.Simulation.Members;
 
-/// <summary>What is left without a majority: forcing a new cluster, and restoring a backup.</summary>
+/// <summary>What is left without a majority: forcing a new cluster.</summary>
 internal sealed partial class Member
 {
     /// <summary>The operator wants the next start to force.</summary>
@@ -22,17 +20,6 @@ internal sealed partial class Member
         _isToForce = true;
         Host.Forces = true;
         Host.Start();
-    }
-
-    /// <summary>Fills its empty disks from a backup.</summary>
-    /// <param name="backup">As <c>veche snapshot save</c> writes it, without the hash at its end.</param>
-    /// <param name="point">The position that the state stands for, with the members of the new cluster.</param>
-    /// <param name="term">The term that they start in.</param>
-    public void Restore(byte[] backup, SnapshotPoint point, long term)
-    {
-        var home = new StoreHome(Host.Data.Store, Volume);
-        KeyValueStore.Import(home, directory: null, BackupFile.Open(new MemoryStream(backup), checkHash: false), point.Position, bumpRevision: 0);
-        Host.Data.Files.UseDisk(Host.Data.Log, disk => RestoredLog.Begin(disk, Host.LogOptions with { InitialBase = point }, term));
     }
 
     private void JudgeForce(OpenedMember opened)

@@ -1,8 +1,11 @@
+using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Recovery;
 using Veche.Replica.Start;
+using Veche.Replica.Storage;
 using Veche.Simulation.Disks;
 using Veche.Store;
+using Veche.Store.Backups;
 using Veche.Store.Directories;
 
 namespace Veche.Simulation.Members;
@@ -28,6 +31,26 @@ internal abstract class ServerApplication(MemberHost host) : Application(host)
     protected VirtualEngine Engine => (VirtualEngine)Store.Engine;
 
     private StoreStart Start => new(Volume, Host.Data, Host.LogOptions, Host.Forces && !ForcedCluster.IsUsedUp(Host.LogDisk, null, Id));
+
+    public static byte[] SnapshotOf(KeyValueStore store)
+    {
+        using var content = new MemoryStream();
+        using StoreBackup backup = store.OpenBackup("3.5.0");
+        backup.WriteTo(content);
+        return content.ToArray();
+    }
+
+    /// <summary>Runs <c>veche restore</c> on a new disk, and then cuts the power.</summary>
+    public void Restore(byte[] snapshot, Configuration founders)
+    {
+        var identity = new StoredIdentity(Host.ClusterId, Id.Value, [.. founders.Voters.Select(static id => new StoredIdentity.Known(id.Value, string.Empty, []))]);
+        Host.ReplaceDisk(new VirtualDisk());
+        Host.Data.Restore(unfinished => Fill(unfinished, snapshot, identity));
+        Host.Disk.Crash(Host.Plan.Crash, Host.Random);
+    }
+
+    public long Fill(DataFiles unfinished, byte[] snapshot, StoredIdentity identity, long bump = 0) =>
+        new StoreRestore(Volume, identity, Host.Plan.SegmentBytes, salt: 1).Fill(unfinished, BackupFile.Open(new MemoryStream(snapshot), checkHash: false), bump);
 
     public override IStateMachine OpenState()
     {

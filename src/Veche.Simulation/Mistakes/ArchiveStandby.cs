@@ -73,7 +73,7 @@ internal sealed class ArchiveStandby
                 fetch.Report.ClusterId = _source.ClusterId;
                 break;
             case StandbyStep.Download download:
-                download.Snapshot = BackupFile.Open(new MemoryStream(ServerTools.SnapshotOf(CatchUp(0))), checkHash: false);
+                download.Snapshot = BackupFile.Open(new MemoryStream(Members.ServerApplication.SnapshotOf(CatchUp(0))), checkHash: false);
                 break;
         }
     }

@@ -5,6 +5,7 @@ using Veche.Replica.Recovery;
 using Veche.Replica.Start;
 using Veche.Simulation.Autopilot;
 using Veche.Simulation.Disks;
+using Veche.Simulation.Members;
 using Veche.Store.Directories;
 
 namespace Veche.Simulation.Mistakes;
@@ -119,7 +120,7 @@ internal sealed partial class CarelessOperator
         _oldCopies.Add([.. Machines.Select(static machine => machine.Host.Disk.Clone())]);
         if (_snapshots.Count < 2 && _random.Pick(Machines).Server is { AppliedIndex: > 0 } server)
         {
-            _snapshots.Add(ServerTools.SnapshotOf(server.Store));
+            _snapshots.Add(ServerApplication.SnapshotOf(server.Store));
         }
 
         if (_backups.Count < 2 && _random.Pick(Machines).Host is { AppliedIndex: > 0, Application: DigestMember state } host)

@@ -19,14 +19,6 @@ internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
 
     private DataFiles Data => Host.Data;
 
-    public static byte[] SnapshotOf(KeyValueStore store)
-    {
-        using var content = new MemoryStream();
-        using StoreBackup backup = store.OpenBackup("3.5.0");
-        backup.WriteTo(content);
-        return content.ToArray();
-    }
-
     /// <summary>After a crash, the directory must admit another restore or hold the whole member.</summary>
     public void Restore(byte[] snapshot, StoredIdentity identity)
     {
@@ -36,7 +28,7 @@ internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
             return;
         }
 
-        if (Host.Survives("restores", () => Data.Restore(unfinished => Fill(unfinished, snapshot, identity))))
+        if (Host.Survives("restores", () => Data.Restore(unfinished => server.Fill(unfinished, snapshot, identity))))
         {
             Host.Disk.Crash(Host.Plan.Crash, Host.Random);
         }
@@ -68,7 +60,7 @@ internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
         if (!Data.HasOwnMember && !Data.Files.FileExists(Data.TakeoverRecord))
         {
             world.Count("takeovers");
-            Data.TakeOver(unfinished => Fill(unfinished, snapshot, identity), () => Data.Files.Write(Data.TakeoverRecord, []));
+            Data.TakeOver(unfinished => server.Fill(unfinished, snapshot, identity), () => Data.Files.Write(Data.TakeoverRecord, []));
         }
 
         // However often a crash has come in between. Then the operator removes etcd's data.
@@ -87,7 +79,7 @@ internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
             ulong id = Host.Random.Next() | 1;
             var identity = new StoredIdentity(Host.Random.Next(), id, [new StoredIdentity.Known(id, string.Empty, [server.Machine.Address])]);
             var member = new DataFiles(Data.Files, Path.Combine(files.Scratch, "member"));
-            member.Restore(unfinished => Fill(unfinished, SnapshotOf(store), identity, generations.BumpFrom(store.CurrentRevision)));
+            member.Restore(unfinished => server.Fill(unfinished, ServerApplication.SnapshotOf(store), identity, generations.BumpFrom(store.CurrentRevision)));
             files.Commit(member, generations.Wanted);
             world.Count("generations founded");
             return true;
@@ -145,9 +137,6 @@ internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
         new BackupImport(engine).Run(BackupFile.Open(new MemoryStream(snapshot), checkHash), 0);
         return StoredWrites.In(engine);
     }
-
-    private long Fill(DataFiles unfinished, byte[] snapshot, StoredIdentity identity, long bump = 0) =>
-        new StoreRestore(server.Volume, identity, Host.Plan.SegmentBytes, salt: 1).Fill(unfinished, BackupFile.Open(new MemoryStream(snapshot), false), bump);
 
     private void JudgeMember(string tool, byte[] snapshot, StoredIdentity identity)
     {

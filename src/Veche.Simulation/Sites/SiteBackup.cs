@@ -1,52 +1,43 @@
-using Veche.Raft;
 using Veche.Replica;
-using Veche.Store.Images;
-using Veche.Store.Mvcc;
+using Veche.Simulation.Members;
+using Veche.Store;
 
 namespace Veche.Simulation.Sites;
 
-/// <summary>A cluster's state as a snapshot has it: without its role, its epochs and its standbys.</summary>
-internal sealed record SiteBackup(LogPosition Position, byte[] Image)
+/// <summary>A snapshot of a cluster, and the revision that a restore must bring back.</summary>
+internal sealed record SiteBackup(MadeRevision Tip, byte[] Snapshot)
 {
-    public static SiteBackup Of(SiteCanon canon)
-    {
-        using MemoryStream whole = new(), kept = new();
-        using IStateImage image = canon.Store.Capture();
-        image.WriteTo(whole);
-        whole.Position = ImageFormat.Magic.Length;
-        using var reader = new BinaryReader(whole);
-        var writer = new PairWriter(kept);
-        while ((reader.ReadInt32(), reader.ReadInt32()) is ( > 0 and int keyLength, int valueLength))
-        {
-            (byte[] key, byte[] value) = (reader.ReadBytes(keyLength), reader.ReadBytes(valueLength));
-            if (key[0] != KeyLayout.Standby)
-            {
-                writer.Write(key, value);
-            }
-        }
-
-        writer.End();
-        return new SiteBackup(image.Applied, kept.ToArray());
-    }
+    public static SiteBackup Of(SiteCanon canon) => new(canon.Tip, ServerApplication.SnapshotOf(canon.Store));
 
     /// <summary>Replaces the cluster's data. Its members have stopped. The later writes are given up on purpose.</summary>
     public void Restore(Site site)
     {
         SiteCanon canon = site.Canon;
-        MadeRevision tip = canon.Past[(int)Position.Index].Tip;
-        foreach (MadeRevision made in canon.Tip.Lineage().Except(tip.Lineage()))
+        foreach (MadeRevision made in canon.Tip.Lineage().Except(Tip.Lineage()))
         {
             made.IsRolledBack = true;
         }
 
-        canon.Store.Restore(new MemoryStream(Image), Position);
-        canon.Past.RemoveRange((int)Position.Index, canon.Past.Count - (int)Position.Index);
-        canon.DropsOnlyCopyAt.RemoveWhere(index => index > Position.Index);
-        canon.Past.Add((canon.State, canon.Tip = tip));
-        site.RestoredFrom = this;
         foreach (SiteMember member in site.Members)
         {
-            member.Host.Restore(new SnapshotPoint(Position, site.Founders), Image);
+            member.Host.Plan = member.Host.Plan with { DurableState = true };
+            member.Restore(Snapshot, site.Founders);
         }
+
+        CopyState(site.Members[0], canon.Store);
+        canon.Past.RemoveRange(1, canon.Past.Count - 1);
+        canon.Past.Add((canon.State, canon.Tip = Tip));
+        canon.DropsOnlyCopyAt.Clear();
+        site.RestoredFrom = this;
+    }
+
+    private static void CopyState(SiteMember stopped, KeyValueStore target)
+    {
+        using var store = KeyValueStore.Open(new StoreHome(stopped.Host.Data.Store, stopped.Volume));
+        using IStateImage image = store.Capture();
+        using var content = new MemoryStream();
+        image.WriteTo(content);
+        content.Position = 0;
+        target.Restore(content, image.Applied);
     }
 }

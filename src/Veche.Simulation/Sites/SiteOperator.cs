@@ -109,7 +109,7 @@ internal sealed class SiteOperator(StandbyScenario world, SimulationRandom rando
         }
 
         world.Count("sources restored");
-        world.Note(-1, $"{site} is restored to {_backup.Position}");
+        world.Note(-1, $"{site} is restored to revision {_backup.Tip.Number}");
         Lose(site, RestoreNs);
         _backup.Restore(site);
         (_backup, _restoredAtNs) = (null, world.NowNs);

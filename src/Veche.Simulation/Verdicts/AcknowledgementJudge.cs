@@ -86,7 +86,7 @@ internal sealed class AcknowledgementJudge(Canon canon, Action<string> count, Fu
     private static bool IsNamed(IReadOnlyList<Rollback> named, long writeId, long first, long last) =>
         named.Any(rollback => rollback.WriteId == writeId && rollback.FirstIndex <= first && rollback.LastIndex >= last);
 
-    /// <summary>The run is over: counts what was acknowledged and is not in the history.</summary>
+    /// <summary>The cluster has ended: counts what was acknowledged and is not in the history.</summary>
     public void End()
     {
         foreach ((string level, LogPosition position) in _given)
@@ -96,6 +96,8 @@ internal sealed class AcknowledgementJudge(Canon canon, Action<string> count, Fu
                 count($"lost after {level}");
             }
         }
+
+        _given.Clear();
     }
 
     private static (string Name, AckRule? Rule, bool IsCommit) LevelOf(long sequence) => Levels[(int)(sequence % Levels.Length)];

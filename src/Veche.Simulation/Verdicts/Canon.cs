@@ -1,6 +1,7 @@
 using Veche.Api.Commands;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Forks;
 
 namespace Veche.Simulation.Verdicts;
 
@@ -11,10 +12,10 @@ namespace Veche.Simulation.Verdicts;
 internal sealed class Canon
 {
     /// <summary>By index, the term of the entry that is committed there, and the term of the member that first knew it to be.</summary>
-    private readonly LongList<(long Term, long KnownIn)> _committed = new();
+    private LongList<(long Term, long KnownIn)> _committed = new();
 
     /// <summary>By index, the entry that was appended first there. Most are the only ones.</summary>
-    private readonly LongList<Appended> _appended = new();
+    private LongList<Appended> _appended = new();
 
     /// <summary>Every other entry that was appended.</summary>
     private readonly Dictionary<(long Index, long Term), Appended> _others = [];
@@ -27,6 +28,9 @@ internal sealed class Canon
 
     /// <summary>The highest index known committed by anybody.</summary>
     public long CommittedIndex => _committed.Count;
+
+    /// <summary>Added to an index, gives the entry's number in the whole history, across restores.</summary>
+    public long Offset { get; private set; }
 
     /// <summary>The configuration that the cluster began with.</summary>
     public Configuration Founders { get; init; } = Configuration.Empty;
@@ -56,8 +60,17 @@ internal sealed class Canon
         configuration.Equals(ConfigurationAt(index))
         || (configuration.AllMembers.Count == 0 && (_configurations.Count == 0 || _configurations[0].Index > index));
 
-    /// <summary>A restored cluster goes on from the last committed entry, with a configuration that no entry has brought.</summary>
-    public void Restored(SnapshotPoint point) => _configurations.Add((point.Position.Index, point.Configuration));
+    /// <summary>A new log begins. Its first entry stands for all that was committed, and has a configuration that no entry has brought.</summary>
+    public void Restored(Configuration founders)
+    {
+        LogPosition first = Lineage.Restored;
+        Offset += CommittedIndex - first.Index;
+        _committed = [(first.Term, first.Term)];
+        _appended = [new Appended(first.Term, 0, EntryKind.Configuration, default)];
+        _others.Clear();
+        _configurations.Clear();
+        _configurations.Add((first.Index, founders));
+    }
 
     public long CommittedTerm(long index) => index == 0 ? 0 : _committed[(int)index - 1].Term;
 

@@ -34,7 +34,7 @@ internal sealed partial class History(StoreScenario world)
     public void Began(Operation operation)
     {
         _operations.Add(operation);
-        operation.CommittedBefore = world.Judge.Canon.CommittedIndex;
+        operation.CommittedBefore = world.Judge.Canon.Offset + world.Judge.Canon.CommittedIndex;
         _floors.Add(operation.Id, _acknowledgedRevision);
     }
 

@@ -28,16 +28,24 @@ internal sealed class Judge
     public long Checks { get; private set; }
 
     /// <summary>Terms in which somebody led.</summary>
-    public int TermsLed => _leaders.Count;
+    public int TermsLed { get; private set; }
 
     /// <summary>The highest term in which somebody led.</summary>
     public long TermLed { get; private set; }
+
+    public void Restored(Configuration founders)
+    {
+        _leaders.Clear();
+        TermLed = 0;
+        Canon.Restored(founders);
+    }
 
     /// <summary>A member leads a term.</summary>
     public void Leads(RaftCore core)
     {
         Checks++;
-        if (!_leaders.TryAdd(core.Term, core.Id) && _leaders[core.Term] != core.Id)
+        TermsLed += _leaders.TryAdd(core.Term, core.Id) ? 1 : 0;
+        if (_leaders[core.Term] != core.Id)
         {
             throw new ViolationException("two leaders in one term", $"{core.Id} leads term {core.Term}, which {_leaders[core.Term]} led");
         }

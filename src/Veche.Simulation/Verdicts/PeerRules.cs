@@ -1,6 +1,7 @@
 using Veche.Api.Commands;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Forks;
 using Veche.Replica.Peers;
 using Veche.Simulation.Members;
 
@@ -31,6 +32,7 @@ internal sealed class PeerRules(StoreScenario world)
     public void Restored(Configuration founders)
     {
         CatchUp();
+        _index = Lineage.Restored.Index;
         _configuration = founders;
         _everMembers.Clear();
         _everMembers.UnionWith(founders.AllMembers);

@@ -13,7 +13,7 @@ internal sealed class PreferenceRules(StoreScenario world)
     /// <summary>Members that compare their health do not hand over to one that has just been as slow.</summary>
     private const int TimeoutsThatAStallIsReported = 10;
 
-    private readonly HashSet<long> _ledByOneThatIsNotTo = [];
+    private readonly HashSet<(MemberId Leader, long Term)> _ledByOneThatIsNotTo = [];
 
     /// <summary>Nothing but disks that stall: then an ill leader has no excuse.</summary>
     private readonly bool _onlyDisksStall = world.Plan.Network.Loss == 0
@@ -32,7 +32,7 @@ internal sealed class PreferenceRules(StoreScenario world)
         if (!MayLead(core))
         {
             world.Count("led by one that is not to lead");
-            _ledByOneThatIsNotTo.Add(core.Term);
+            _ledByOneThatIsNotTo.Add((core.Id, core.Term));
         }
     }
 
@@ -41,7 +41,7 @@ internal sealed class PreferenceRules(StoreScenario world)
     {
         if (_ledByOneThatIsNotTo.Count > 0
             && core.Role == Role.Leader
-            && _ledByOneThatIsNotTo.Contains(core.Term)
+            && _ledByOneThatIsNotTo.Contains((core.Id, core.Term))
             && write.Entries.Any(static entry => entry.Kind == EntryKind.Command))
         {
             throw new ViolationException(

@@ -17,7 +17,7 @@ internal sealed partial class ReferenceModel
     private const string DeniedText = "etcdserver: permission denied";
     private const string OldText = "etcdserver: revision of auth store is old";
 
-    private readonly List<(long Index, AuthState State)> _authStates = [(0, new AuthState())];
+    private readonly List<(long Number, AuthState State)> _authStates = [(0, new AuthState())];
 
     private AuthState Auth => _authStates[^1].State;
 
@@ -26,7 +26,7 @@ internal sealed partial class ReferenceModel
     {
         TakeThrough(index);
         int last = _authStates.Count - 1;
-        while (_authStates[last].Index > index)
+        while (_authStates[last].Number > canon.Offset + index)
         {
             last--;
         }

@@ -58,7 +58,7 @@ internal sealed partial class ReferenceModel(Canon canon)
     public long Compacted { get; private set; }
 
     /// <summary>The last index taken.</summary>
-    public long Index => _expected.Count;
+    public long Index => _expected.Count - canon.Offset;
 
     /// <summary>The leases there are now, and what is recorded of their time.</summary>
     public IEnumerable<LeaseRecord> Leases => _leaseTimes.Values;
@@ -70,7 +70,7 @@ internal sealed partial class ReferenceModel(Canon canon)
     public Expected At(long index)
     {
         TakeThrough(index);
-        return _expected[(int)index - 1];
+        return _expected[(int)(canon.Offset + index) - 1];
     }
 
     /// <summary>The same for the one who was asked for it. Nobody else is, so the answer itself, which may be long, is not kept.</summary>
@@ -79,7 +79,7 @@ internal sealed partial class ReferenceModel(Canon canon)
         Expected expected = At(index);
         if (expected.Answer is not null)
         {
-            _expected[(int)index - 1] = expected with { Answer = null };
+            _expected[(int)(canon.Offset + index) - 1] = expected with { Answer = null };
         }
 
         return expected;
@@ -87,9 +87,9 @@ internal sealed partial class ReferenceModel(Canon canon)
 
     public void TakeThrough(long index)
     {
-        while (_expected.Count < index)
+        while (Index < index)
         {
-            (EntryKind kind, ReadOnlyMemory<byte> data) = canon.EntryAt(_expected.Count + 1);
+            (EntryKind kind, ReadOnlyMemory<byte> data) = canon.EntryAt(Index + 1);
             _wrote = false;
             if (kind == EntryKind.Configuration && ConfigurationEntry.TryDecode(data, out _, out ReadOnlyMemory<byte> context))
             {
@@ -97,7 +97,7 @@ internal sealed partial class ReferenceModel(Canon canon)
             }
 
             _expected.Add(kind == EntryKind.Command && CommandHeader.TryRead(data, out _, out _, out ReadOnlyMemory<byte> command)
-                ? DoOnce(Command.Parser.ParseFrom(command.Span), canon.CommittedTerm(_expected.Count + 1))
+                ? DoOnce(Command.Parser.ParseFrom(command.Span), canon.CommittedTerm(Index + 1))
                 : new Expected(Revision, true, null, false));
             if (_wrote)
             {

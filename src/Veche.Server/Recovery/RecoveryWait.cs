@@ -2,13 +2,11 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Veche.Hosting;
 using Veche.Hosting.Peers;
-using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Autopilot;
 using Veche.Replica.Storage;
 using Veche.Server.Http;
 using Veche.Server.Options;
-using Veche.Server.Start;
 using Veche.Store.Directories;
 
 namespace Veche.Server.Recovery;
@@ -24,6 +22,7 @@ internal sealed class RecoveryWait
     private readonly Func<AutopilotOptions> _readOptions;
     private readonly ReplicaHostOptions _network;
     private readonly GenerationFiles _files;
+    private readonly GenerationStart _start;
     private readonly Generations _generations;
     private readonly HostLog _log;
     private volatile AutopilotReport _report = null!;
@@ -35,7 +34,8 @@ internal sealed class RecoveryWait
         _network = network;
         _files = files;
         _log = log;
-        _generations = new Generations(options.InitialClusterToken, Math.Max(files.Generation, options.Autopilot!.Generation ?? 0));
+        _start = new GenerationStart(files, options.InitialClusterToken, options.Autopilot!.Generation);
+        _generations = _start.Generations;
     }
 
     /// <returns>The generation that the directory is of afterwards.</returns>
@@ -43,32 +43,21 @@ internal sealed class RecoveryWait
         ServerOptions options,
         Func<AutopilotOptions> readOptions,
         ReplicaHostOptions network,
-        AutopilotFiles disk,
-        ILogger logger,
+        GenerationFiles files,
+        HostLog log,
         CancellationToken cancellationToken)
     {
-        var log = new HostLog(logger, MemberId.None);
-        var files = new GenerationFiles(DataDirectory.Of(options), disk);
-        disk.WasPutAside = log.DataPutAside;
-        files.Complete();
         var wait = new RecoveryWait(options, readOptions, network, files, log);
-        return options.Autopilot!.Generation is null || await wait.IsCurrentAsync(cancellationToken).ConfigureAwait(false)
-            ? files.Generation
-            : await WaitingProbes.WhileAsync(options, "this process waits for a recovery", wait.WaitAsync, cancellationToken).ConfigureAwait(false);
-    }
-
-    /// <summary>It asks the seeds too, because a rollback of the settings may have lowered the generation.</summary>
-    private async Task<bool> IsCurrentAsync(CancellationToken cancellationToken)
-    {
-        int wanted = _generations.Wanted;
-        return _files.Fits(wanted) && _generations.Latest(await AskAsync(cancellationToken).ConfigureAwait(false)) <= wanted;
+        Survey? survey = wait._start.AsksSeeds ? await wait.AskAsync(cancellationToken).ConfigureAwait(false) : null;
+        return wait._start.Waits(survey)
+            ? await WaitingProbes.WhileAsync(options, "this process waits for a recovery", wait.WaitAsync, cancellationToken).ConfigureAwait(false)
+            : files.Generation;
     }
 
     private async Task<int> WaitAsync(CancellationToken cancellationToken)
     {
-        _report = _files.ReadReport(_readOptions(), _generations.Wanted, why => _log.AutopilotTrouble($"cannot read the log: {why}"));
         using Socket commands = RecoverySocket.Listen(_options.DataDirectory);
-        _files.DeleteScratch();
+        _report = _start.BeginWait(_readOptions(), why => _log.AutopilotTrouble($"cannot read the log: {why}"));
         var peers = new PeerListener(_network, _log, receiver: null) { WaitingReport = () => _report.Write() };
         await using (peers.ConfigureAwait(false))
         {
@@ -94,13 +83,12 @@ internal sealed class RecoveryWait
         }
 
         Survey survey = await AskAsync(cancellationToken).ConfigureAwait(false);
-        int latest = _generations.Latest(survey);
-        if (_generations.MayJoin(_report.Recovery!, survey))
+        if (_start.TryJoin(_report, survey))
         {
-            _files.Enter(latest);
             return true;
         }
 
+        int latest = _generations.Latest(survey);
         string next = latest > _generations.Wanted
             ? $"The cluster is at generation {latest}: restart this process with that one"
             : $"It waits for a leader of generation {_generations.Wanted}, or for `veche recover`";

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Veche.Hosting;
 using Veche.Hosting.Peers;
+using Veche.Raft;
 using Veche.Replica.Autopilot;
 using Veche.Server.Http;
 using Veche.Server.Membership;
@@ -22,9 +23,12 @@ internal static class AutopilotStart
     {
         Uri own = options.AdvertisePeerUrls[0];
         Check(options, settings, own);
+        var hostLog = new HostLog(logger, MemberId.None);
+        var disk = new AutopilotFiles(options.Memory ? null : DataDirectory.Of(options)) { WasPutAside = hostLog.DataPutAside };
+        var generations = new GenerationFiles(DataDirectory.Of(options), disk);
         if (!options.Memory)
         {
-            EtcdTakeover.RunIfDue(options, log);
+            DataDirectory.Start(options, log, generations);
             DataDirectory.Prepare(options);
         }
 
@@ -32,11 +36,10 @@ internal static class AutopilotStart
         {
             Tls = options.PeerTls is { } files ? TlsSetup.ForPeers(files, log.CertificatesNotUsed) : null,
         };
-        var disk = new AutopilotFiles(options.Memory ? null : DataDirectory.Of(options));
         int generation = options.Memory
             ? 0
-            : await RecoveryWait.RunAsync(options, () => OptionsOf(options, settings, 0), network, disk, logger, cancellationToken).ConfigureAwait(false);
-        var runner = new AutopilotRunner(() => OptionsOf(options, settings, generation), network, disk, logger);
+            : await RecoveryWait.RunAsync(options, () => OptionsOf(options, settings), network, generations, hostLog, cancellationToken).ConfigureAwait(false);
+        var runner = new AutopilotRunner(() => GenerationStart.OptionsOf(OptionsOf(options, settings), generation), network, disk, logger);
         bool isStored = false;
         StoredMember? Find(AutopilotState known)
         {
@@ -95,7 +98,7 @@ internal static class AutopilotStart
             : null;
     }
 
-    private static AutopilotOptions OptionsOf(ServerOptions options, AutopilotSettings settings, int generation)
+    private static AutopilotOptions OptionsOf(ServerOptions options, AutopilotSettings settings)
     {
         try
         {
@@ -109,13 +112,13 @@ internal static class AutopilotStart
         static string AddressOf(Uri url) => SocketFileEndPoint.NameOf(Urls.ToPeer(url));
         return new AutopilotOptions(
             AddressOf(options.AdvertisePeerUrls[0]),
-            Generations.TokenOf(options.InitialClusterToken, generation),
+            options.InitialClusterToken,
             settings.Size,
             [.. settings.Seeds.Select(AddressOf).Distinct()],
             settings.ReplaceAfter)
         {
             Zone = options.Zone,
-            MayFound = !options.JoinExisting && generation == 0,
+            MayFound = !options.JoinExisting,
             Runbook = settings.Generation is null ? "docs/runbooks.md#a-majority-is-lost-for-good" : RecoveryWait.Runbook,
         };
     }

@@ -34,6 +34,10 @@ internal static class DataDirectory
 
     public static bool HasLog(ServerOptions options) => Of(options).HasLog;
 
+    /// <summary>Runs <see cref="DirectoryStart"/>.</summary>
+    public static void Start(ServerOptions options, ServerLog log, GenerationFiles? generations = null) =>
+        DirectoryStart.Run(Of(options), new EtcdTakeover(options, log), options.JoinExisting, generations);
+
     /// <summary>Makes the directory when there is none, and looks whether the member may write there.</summary>
     /// <exception cref="ServerStartException">It may not; the message says what to do.</exception>
     public static void Prepare(ServerOptions options)

@@ -3,6 +3,7 @@ using Veche.Replica.Storage;
 using Veche.Server.Options;
 using Veche.Server.Snapshots;
 using Veche.Store.Backups;
+using Veche.Store.Directories;
 
 namespace Veche.Server.Start;
 
@@ -11,46 +12,27 @@ namespace Veche.Server.Start;
 /// restore</c> has made, or that of a cluster of one that was stopped in order. Ids, names and addresses are those that etcd would go on with. Its own files
 /// stay as they are.
 /// </summary>
-internal static class EtcdTakeover
+internal sealed class EtcdTakeover(ServerOptions options, ServerLog log) : IEtcdData
 {
-    /// <summary>Does so when the directory is one of etcd's and not yet of Veche's.</summary>
+    private readonly DataFiles _data = DataDirectory.Of(options);
+
+    public bool Exists => HasSnapFolder(_data.Etcd);
+
+    public bool WasTakenOver => File.Exists(Database) && TakeoverRecord.Covers(_data.Root, Database);
+
+    private string Database => Path.Combine(_data.Etcd, "snap", "db");
+
+    public void CheckBesideOwnData() => new EtcdLeftovers(options, _data.Etcd, Database).Check();
+
     /// <exception cref="ServerStartException">It cannot be taken over; the message says how its data comes over.</exception>
-    public static void RunIfDue(ServerOptions options, ServerLog log)
+    public void TakeOver()
     {
-        string directory = options.DataDirectory;
-        DataFiles data = DataDirectory.Of(options);
-        data.FinishInterrupted();
-        string etcd = data.Etcd;
-        if (!HasSnapFolder(etcd))
-        {
-            return;
-        }
-
-        string database = Path.Combine(etcd, "snap", "db");
-        if (data.HasOwnMember)
-        {
-            new EtcdLeftovers(options, etcd, database).Check();
-            return;
-        }
-
-        if (File.Exists(database) && TakeoverRecord.Covers(directory, database))
-        {
-            // The data that continued it is gone. A member that joins gets the cluster's.
-            if (options.JoinExisting || options.Autopilot is not null)
-            {
-                return;
-            }
-
-            throw new ServerStartException($"{etcd} was taken over before and lacks all later writes, but Veche's own data is gone from {directory}. "
-                + $"Put that back, or delete {TakeoverRecord.PathIn(directory)} to start from etcd's old state again");
-        }
-
-        ClusterIdentity identity = Identify(options, etcd, database);
-        DataDirectory.Prepare(directory);
-        long revision = data.TakeOver(
-            unfinished => SnapshotRestore.Fill(unfinished, database, checkHash: false, bumpRevision: 0, identity), () => TakeoverRecord.Write(directory, database));
-        log.TookOverEtcd(revision, etcd);
-        foreach (string warning in RestoredAlarms.WarningsFor(database))
+        ClusterIdentity identity = Identify(options, _data.Etcd, Database);
+        DataDirectory.Prepare(_data.Root);
+        long revision = _data.TakeOver(
+            unfinished => SnapshotRestore.Fill(unfinished, Database, checkHash: false, bumpRevision: 0, identity), () => TakeoverRecord.Write(_data.Root, Database));
+        log.TookOverEtcd(revision, _data.Etcd);
+        foreach (string warning in RestoredAlarms.WarningsFor(Database))
         {
             log.TookOverAlarm(warning);
         }

@@ -24,9 +24,9 @@ internal static class MemberIdentification
 
     private static async Task<ClusterIdentity> IdentifyAsync(ServerOptions options, ServerLog log, CancellationToken cancellationToken)
     {
-        if (!options.Memory)
+        if (!options.Memory && options.Autopilot is null)
         {
-            EtcdTakeover.RunIfDue(options, log);
+            DataDirectory.Start(options, log);
         }
 
         if (!options.Memory && MemberIdentityFile.Read(options.DataDirectory) is { } known)

@@ -1,6 +1,8 @@
 using Veche.Raft;
 using Veche.Replica.Autopilot;
 using Veche.Replica.Storage;
+using Veche.Simulation.Members;
+using Veche.Simulation.Mistakes;
 using Veche.Store.Directories;
 
 namespace Veche.Simulation.Autopilot;
@@ -13,54 +15,82 @@ internal sealed partial class Machine
 
     /// <summary>Who a process without autopilot is.</summary>
     private AutopilotState? _configured;
+    private GenerationStart _start = null!;
     private int _generationOfData;
 
     /// <summary>Without autopilot: who an empty directory becomes. Null for a machine that is not in use.</summary>
     public AutopilotState? Flags { get; set; }
 
-    /// <summary>The generation in its settings.</summary>
-    public int Generation { get; set; }
+    /// <summary>The generation in its settings, if they have one.</summary>
+    public int? Generation { get; set; }
 
     /// <summary>The operator runs <c>veche recover --survivor</c> here, without these addresses. Null once that has ended.</summary>
     public string[]? RecoversWithout { get; set; }
 
     private GenerationFiles GenerationFiles => new(host.Data, Files);
 
-    private Generations Generations => new(Options.Token, Math.Max(Generation, GenerationFiles.Generation));
-
-    private AutopilotOptions OptionsOfGeneration =>
-        _generationOfData == 0 ? Options : Options with { Token = Generations.TokenOf(Options.Token, _generationOfData), MayFound = false };
+    private AutopilotOptions OptionsOfGeneration => GenerationStart.OptionsOf(Options, _generationOfData);
 
     public static StoredIdentity IdentityOf(AutopilotState state) =>
         new(state.ClusterId, state.Id.Value, [.. state.Members.Select(static one => new StoredIdentity.Known(one.Id.Value, string.Empty, [one.Address]))]);
 
-    private void PrepareServer()
+    private void StartServer()
     {
-        DataFiles data = host.Data;
-        data.FinishInterrupted();
-        Server?.Tools.TakeOverIfDue();
-        data.Files.CreateDirectory(data.Root);
+        if (!Completes("preparations", PrepareDirectory))
+        {
+            return;
+        }
+
         if (!HasAutopilot)
         {
-            _configured = StoredIdentity.Read(data) is not { } stored ? Flags : new AutopilotState(stored.Self)
-            {
-                Phase = AutopilotPhase.Member,
-                ClusterId = stored.Cluster,
-                Members = [.. stored.Members.Select(static one => new MemberAddress(new MemberId(one.Id), one.PeerUrls[0]))],
-                Joins = Flags?.Joins == true,
-            };
-            return;
+            Continue();
         }
-
-        GenerationFiles.Complete();
-        if (GenerationFiles.Fits(Generations.Wanted))
+        else if (_start.AsksSeeds)
         {
-            EndWait();
+            AskSeeds(WaitOrStart);
+        }
+        else
+        {
+            WaitOrStart(null);
+        }
+    }
+
+    private void PrepareDirectory()
+    {
+        DataFiles data = host.Data;
+        var etcd = new EtcdRestore((ServerApplication)host.Application);
+        DirectoryStart.Run(data, etcd, Flags?.Joins == true, HasAutopilot ? GenerationFiles : null);
+        etcd.JudgeAndRemove();
+        data.Files.CreateDirectory(data.Root);
+        if (HasAutopilot)
+        {
+            _start = new GenerationStart(GenerationFiles, Options.Token, Generation);
             return;
         }
 
-        _waiting = GenerationFiles.ReadReport(Options, Generations.Wanted, why => World.Note(host.Number, $"cannot read its log: {why}"));
-        GenerationFiles.DeleteScratch();
+        _configured = StoredIdentity.Read(data) is not { } stored ? Flags : new AutopilotState(stored.Self)
+        {
+            Phase = AutopilotPhase.Member,
+            ClusterId = stored.Cluster,
+            Members = [.. stored.Members.Select(static one => new MemberAddress(new MemberId(one.Id), one.PeerUrls[0]))],
+            Joins = Flags?.Joins == true,
+        };
+    }
+
+    private void WaitOrStart(Survey? survey)
+    {
+        void BeginWait() => _waiting = _start.BeginWait(Options, why => World.Note(host.Number, $"cannot read its log: {why}"));
+        if (Completes("preparations", _start.Waits(survey) ? BeginWait : EndWait))
+        {
+            Continue();
+        }
+    }
+
+    private void AskSeeds(Action<Survey> answered)
+    {
+        string[] seeds = [.. Options.Seeds.Except([Address])];
+        Ask(fleet.Machines.FindAll(machine => seeds.Contains(machine.Address)), reports =>
+            answered(new Survey(reports) { SilentSeeds = [.. seeds.Except(reports.Select(static report => report.Address))], Seeded = seeds }));
     }
 
     private StoredIdentity Identify()
@@ -84,11 +114,9 @@ internal sealed partial class Machine
     {
         (string[]? without, RecoversWithout) = (RecoversWithout, null);
         _waiting = _waiting! with { Recovery = _waiting.Recovery! with { IsRecovering = without is not null } };
-        string[] seeds = [.. Options.Seeds.Except([Address])];
         long askedNs = World.NowNs;
-        Ask(fleet.Machines.FindAll(machine => seeds.Contains(machine.Address)), reports =>
+        AskSeeds(survey =>
         {
-            var survey = new Survey(reports) { SilentSeeds = [.. seeds.Except(reports.Select(static report => report.Address))], Seeded = seeds };
             if (Completes("recoveries", without is null ? () => JoinIfDue(survey) : () => Recover(survey, without, askedNs)))
             {
                 host.After(PatienceNs, Continue);
@@ -98,17 +126,16 @@ internal sealed partial class Machine
 
     private void JoinIfDue(Survey survey)
     {
-        if (Generations.MayJoin(_waiting!.Recovery!, survey))
+        if (_start.TryJoin(_waiting!, survey))
         {
             World.Count("generations entered");
-            GenerationFiles.Enter(Generations.Latest(survey));
             EndWait();
         }
     }
 
     private void Recover(Survey survey, string[] without, long askedNs)
     {
-        if (Generations.WhyNotRecover(_waiting!, survey, usesOwnData: true, without) is { } refusal)
+        if (_start.Generations.WhyNotRecover(_waiting!, survey, usesOwnData: true, without) is { } refusal)
         {
             World.Count("recoveries refused");
             World.Note(host.Number, $"does not recover: {refusal}");
@@ -119,7 +146,7 @@ internal sealed partial class Machine
         List<Machine> heard = fleet.Machines.FindAll(other => other == this
             || (other.Host.HasProcess && other.Host.StartedNs < askedNs && other._waiting?.Recovery!.Generation >= _waiting!.Recovery!.Generation
                 && survey.Seeded.Except(without).Contains(other.Address)));
-        if (Server!.Tools.TryRecover(GenerationFiles, Generations, heard))
+        if (Server!.Tools.TryRecover(GenerationFiles, _start.Generations, heard))
         {
             GenerationFiles.Complete();
             EndWait();

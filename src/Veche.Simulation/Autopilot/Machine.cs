@@ -71,7 +71,11 @@ internal sealed partial class Machine(Fleet fleet, MemberHost host) : ISuperviso
     {
         (_driver, _waiting, _expulsion) = (null, null, Expulsion.None);
         Status = new AutopilotStatus(AutopilotActivity.Working, "starting");
-        if (Completes("preparations", host.Application.IsServer ? PrepareServer : OpenDriver))
+        if (host.Application.IsServer)
+        {
+            StartServer();
+        }
+        else if (Completes("preparations", OpenDriver))
         {
             Continue();
         }
@@ -274,7 +278,7 @@ internal sealed partial class Machine(Fleet fleet, MemberHost host) : ISuperviso
         {
             World.Delivery.Call(host, other.Host, () =>
             {
-                if (other.Host.State == MemberState.Up)
+                if (other.Host.State == MemberState.Up && (other._waiting is not null || other._driver is not null))
                 {
                     AutopilotReport report = other.Report();
                     World.Delivery.Call(other.Host, host, () => reports.TryAdd(other, report));

@@ -80,8 +80,7 @@ internal sealed partial class CarelessOperator
             }
 
             byte[] snapshot = _random.Chance(0.8) ? _snapshots[^1] : _snapshots[0];
-            ServerTools tools = machine.Server!.Tools;
-            Action<byte[], StoredIdentity> restore = usesEtcd ? tools.RestoreWithEtcd : tools.Restore;
+            Action<byte[], StoredIdentity> restore = usesEtcd ? new EtcdRestore(machine.Server!).Run : machine.Server!.Tools.Restore;
             RunTool(machine, () => restore(snapshot, Machine.IdentityOf(FlagsOf(machine, founders))));
         }
     }
@@ -124,7 +123,7 @@ internal sealed partial class CarelessOperator
         string[] without = [.. Machines.Where(_ => _random.Chance(0.1)).Select(static one => one.Address)];
         foreach (Machine machine in Machines)
         {
-            machine.Generation++;
+            machine.Generation = (machine.Generation ?? 0) + 1;
             machine.RecoversWithout = null;
             Restart(machine, Second);
             World.Later(_random.Between(Second, 4 * Second), () => machine.RecoversWithout = without);

@@ -9,10 +9,9 @@ using Veche.Store.Directories;
 
 namespace Veche.Simulation.Mistakes;
 
-/// <summary>Runs the real restore, takeover, recovery and salvage on a machine's disk, and shows the judge what they make.</summary>
+/// <summary>Runs the real restore, recovery and salvage on a machine's disk, and shows the judge what they make.</summary>
 internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
 {
-    private const string Database = "db";
     private const string Mounts = "mounts" + DataFiles.ScratchSuffix;
 
     private MemberHost Host => server.Host;
@@ -39,34 +38,7 @@ internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
         }
 
         Data.FinishInterrupted();
-        JudgeMember("a restore", snapshot, identity);
-    }
-
-    /// <summary>As <c>etcdutl snapshot restore</c> does. The identity stands for etcd's log.</summary>
-    public void RestoreWithEtcd(byte[] snapshot, StoredIdentity identity)
-    {
-        Data.Files.CreateDirectory(Data.Etcd);
-        OperatorNotes.Write(Host.Disk.Files.At(Data.Etcd), Database, (snapshot, identity));
-    }
-
-    public void TakeOverIfDue()
-    {
-        if (Host.Disk.Files.Find(Data.Etcd) is not { } etcd || !etcd.Exists(Database))
-        {
-            return;
-        }
-
-        (byte[] snapshot, StoredIdentity identity) = ((byte[], StoredIdentity))etcd.ContentOf(Database).Attachment!;
-        if (!Data.HasOwnMember && !Data.Files.FileExists(Data.TakeoverRecord))
-        {
-            world.Count("takeovers");
-            Data.TakeOver(unfinished => server.Fill(unfinished, snapshot, identity), () => Data.Files.Write(Data.TakeoverRecord, []));
-        }
-
-        // However often a crash has come in between. Then the operator removes etcd's data.
-        JudgeMember("a takeover", snapshot, identity);
-        etcd.Delete(Database);
-        etcd.SyncDirectory();
+        ToolJudge.MakesMember("a restore", Host, snapshot, identity);
     }
 
     /// <summary>Commits a new generation from this machine's data. False when that is not intact.</summary>
@@ -119,7 +91,7 @@ internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
         }
 
         byte[]? snapshot = Data.Files.Read(path);
-        HashSet<long> saved = snapshot is null ? [] : WritesIn(snapshot, checkHash: true);
+        HashSet<long> saved = snapshot is null ? [] : StoredWrites.InSnapshot(snapshot, checkHash: true);
         if (report is { Problems.Count: 0, Missing.Count: 0, MaybeStale.Count: 0 })
         {
             world.Count("salvages without a warning");
@@ -129,21 +101,5 @@ internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
         Host.Disk.Delete(Mounts);
         Host.Disk.SyncDirectory();
         return snapshot;
-    }
-
-    private static HashSet<long> WritesIn(byte[] snapshot, bool checkHash)
-    {
-        using var engine = new Store.Engine.MemoryEngine();
-        new BackupImport(engine).Run(BackupFile.Open(new MemoryStream(snapshot), checkHash), 0);
-        return StoredWrites.In(engine);
-    }
-
-    private void JudgeMember(string tool, byte[] snapshot, StoredIdentity identity)
-    {
-        ToolJudge.Keeps(tool, WritesIn(snapshot, checkHash: false), StoredWrites.CommittedAt(Host));
-        if (StoredIdentity.Read(Data)?.OfLog != identity.OfLog || server.Machine.Identity != identity.OfLog)
-        {
-            throw new ViolationException($"{tool} leaves half of a member", string.Join(' ', Data.Files.List(Data.Root)));
-        }
     }
 }

@@ -5,6 +5,7 @@ using Veche.Raft;
 using Veche.Replica;
 using Veche.Simulation.Disks;
 using Veche.Simulation.Members;
+using Veche.Store.Backups;
 using Veche.Store.Engine;
 using Veche.Store.Mvcc;
 
@@ -73,6 +74,13 @@ internal sealed class StoredWrites
     {
         using IEngineView view = engine.OpenView();
         return In(view);
+    }
+
+    public static HashSet<long> InSnapshot(byte[] snapshot, bool checkHash)
+    {
+        using var engine = new MemoryEngine();
+        new BackupImport(engine).Run(BackupFile.Open(new MemoryStream(snapshot), checkHash), 0);
+        return In(engine);
     }
 
     /// <summary>Those that a stopped server can know to be committed: by its store, and by its commit hint.</summary>

@@ -1,6 +1,7 @@
 using Veche.Raft;
 using Veche.Simulation.Autopilot;
 using Veche.Simulation.Members;
+using Veche.Store.Directories;
 
 namespace Veche.Simulation.Mistakes;
 
@@ -13,6 +14,15 @@ internal static class ToolJudge
         if (given.Except(result).Order().ToArray() is [var first, ..] missing)
         {
             throw new ViolationException($"{tool} silently leaves out committed writes", $"{missing.Length}; the first was made at {first / 1_000_000} ms");
+        }
+    }
+
+    public static void MakesMember(string tool, MemberHost host, byte[] snapshot, StoredIdentity identity)
+    {
+        Keeps(tool, StoredWrites.InSnapshot(snapshot, checkHash: false), StoredWrites.CommittedAt(host));
+        if (StoredIdentity.Read(host.Data)?.OfLog != identity.OfLog || StoredWrites.OwnerOf(host.LogDisk) != identity.OfLog)
+        {
+            throw new ViolationException($"{tool} leaves half of a member", string.Join(' ', host.Data.Files.List(host.Data.Root)));
         }
     }
 

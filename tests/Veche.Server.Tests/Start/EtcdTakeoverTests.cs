@@ -61,7 +61,7 @@ public sealed class EtcdTakeoverTests : IDisposable
     {
         using var directory = new SyncedDirectory();
         Extract("restored-3.5", directory.PathOf("data"));
-        EtcdTakeover.RunIfDue(QuickServer.Options with { Memory = false, DataDirectory = directory.PathOf("data") }, new ServerLog(NullLogger.Instance));
+        DataDirectory.Start(QuickServer.Options with { Memory = false, DataDirectory = directory.PathOf("data") }, new ServerLog(NullLogger.Instance));
         Assert.All(["identity.json", "log", "store/store-1"], name => Assert.True(directory.IsDurable($"data/{name}"), name));
         await using VecheServer server = await QuickServer.StartAsync(
             QuickServer.Options with { Memory = false, DataDirectory = directory.PathOf("data") });

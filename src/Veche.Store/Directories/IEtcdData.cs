@@ -1,0 +1,15 @@
+namespace Veche.Store.Directories;
+
+/// <summary>What etcd, or its restore tool, has left in a server's directory.</summary>
+internal interface IEtcdData
+{
+    bool Exists { get; }
+
+    /// <summary>The directory has a record of taking over this very database.</summary>
+    bool WasTakenOver { get; }
+
+    /// <summary>Throws unless the server's own data continues it.</summary>
+    void CheckBesideOwnData();
+
+    void TakeOver();
+}

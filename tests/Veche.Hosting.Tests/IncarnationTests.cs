@@ -95,6 +95,16 @@ public sealed class IncarnationTests : IDisposable
         Assert.True(second > first + (1L << 32), $"{second} after {first}");
     }
 
+    /// <summary>A member that was put back answered its clients with the entries of its earlier process, and so acknowledged writes that no log had.</summary>
+    [Fact]
+    public void Two_processes_that_start_from_copies_of_one_directory_use_different_numbers()
+    {
+        var disk = new MemoryDisk(canCrash: true);
+        Open(disk, Start, 1L << 50);
+        long AfterMs(long ms) => Open(disk.Crash(static () => false), Start, (1L << 50) + (ms << 20)).FirstNumber;
+        Assert.Equal(1000L << 20, AfterMs(2000) - AfterMs(1000));
+    }
+
     [Fact]
     public void Its_number_and_that_it_has_taken_part_survive_a_power_loss()
     {

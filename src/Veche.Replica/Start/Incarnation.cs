@@ -88,7 +88,9 @@ internal sealed class Incarnation
         byte[] bytes = new byte[8];
         using IDiskFile file = _disk.Open(FileName);
         long last = file.Read(Length, bytes) == bytes.Length ? BinaryPrimitives.ReadInt64LittleEndian(bytes) : 0;
-        long first = Math.Max(byClock, last + NumbersOfAProcess);
+
+        // Another process may have begun from this very file, if it is a copy. With equal numbers, this one would take the other's entries for its own commands.
+        long first = Math.Max(byClock, last + NumbersOfAProcess + (byClock % (NumbersOfAProcess / 4)));
         BinaryPrimitives.WriteInt64LittleEndian(bytes, first);
         file.Write(Length, bytes);
         file.Sync();

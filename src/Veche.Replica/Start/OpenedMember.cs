@@ -20,8 +20,9 @@ internal sealed class OpenedMember : IDisposable
 
     private OpenedMember(IDisk disk, MemberSettings settings, IStateMachine stateMachine, SnapshotStore snapshots, LogRecovery recovery)
     {
-        // By the clock there are a million numbers for each millisecond.
-        Incarnation = Incarnation.Open(disk, recovery.Start, settings.WallClockMs() << 20, settings.Random);
+        // By the clock there are a million numbers for each millisecond. The seed separates two clones that start at once.
+        long numbersByClock = (settings.WallClockMs() << 20) + (long)(settings.Seed & 0x7_FFF8);
+        Incarnation = Incarnation.Open(disk, recovery.Start, numbersByClock, settings.Random);
         _stateMachine = stateMachine;
         Settings = settings;
         Disk = disk;

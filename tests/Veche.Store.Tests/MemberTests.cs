@@ -63,6 +63,16 @@ public sealed class MemberTests
     }
 
     [Fact]
+    public void A_member_that_is_forced_while_it_leaves_is_a_member_again()
+    {
+        Change(new MembershipChange { Removed = { 1, 2 } }, 1);
+        Change(new MembershipChange { Only = 2 }, 2);
+        Say(new MemberAttributes { Id = 2, Name = "b" }, 3);
+        Assert.Equal("b", Assert.Single(_harness.Store.Members).Name);
+        Assert.Equal([1ul], _harness.Store.RemovedMembers);
+    }
+
+    [Fact]
     public void An_image_carries_who_was_removed()
     {
         Say(new MemberAttributes { Id = 1, Name = "a" });

@@ -93,7 +93,9 @@ internal sealed partial class ReferenceModel(Canon canon)
             _wrote = false;
             if (kind == EntryKind.Configuration && ConfigurationEntry.TryDecode(data, out _, out ReadOnlyMemory<byte> context))
             {
-                _removedMembers.UnionWith(MembershipChange.Parser.ParseFrom(context.Span).Removed);
+                MembershipChange change = MembershipChange.Parser.ParseFrom(context.Span);
+                _removedMembers.UnionWith(change.Removed);
+                _removedMembers.Remove(change.Only);
             }
 
             _expected.Add(kind == EntryKind.Command && CommandHeader.TryRead(data, out _, out _, out ReadOnlyMemory<byte> command)

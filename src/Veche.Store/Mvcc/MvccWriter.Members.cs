@@ -87,6 +87,13 @@ internal sealed partial class MvccWriter
 
         if (change.Only != 0)
         {
+            if (IsRemoved(change.Only))
+            {
+                // The others were lost while it was leaving. It would otherwise stop as removed at every start.
+                engine.Batch.Delete(KeyLayout.RemovedKey(change.Only));
+                KeepMember(new MemberAttributes { Id = change.Only });
+            }
+
             foreach (ulong other in AllMembers())
             {
                 if (other != change.Only)

@@ -6,7 +6,7 @@ internal sealed class FileContent(Stack<byte[]> spare)
     /// <summary>What a disk writes whole or not at all, in bytes.</summary>
     public const int SectorBytes = 512;
 
-    private const int PieceBytes = 32 << 10;
+    private const int PieceBytes = 2 << 10;
 
     private readonly List<Unsynced> _unsynced = [];
 

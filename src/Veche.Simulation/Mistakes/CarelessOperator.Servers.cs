@@ -24,13 +24,21 @@ internal sealed partial class CarelessOperator
         Members = [.. founders.Select(static one => new MemberAddress(SimulatedCluster.IdOf(one.Host.Number), one.Address))],
     };
 
-    private IEnumerable<(string, Action<Machine>)> ActionsOnServers()
+    private IEnumerable<(string, Action<Machine>)> MistakesOnServers()
     {
         yield return ("logs damaged", Damage);
-        yield return ("salvages", Salvage);
         if (_fleet.HasAutopilot)
         {
             yield return ("volumes not mounted", machine => WithSome(machine, 0.3).ForEach(Unmount));
+        }
+    }
+
+    /// <summary>An operator who has broken the cluster often tries one of these, whatever the seed has drawn.</summary>
+    private IEnumerable<(string, Action<Machine>)> Remedies()
+    {
+        yield return ("salvages", Salvage);
+        if (_fleet.HasAutopilot)
+        {
             yield return ("generations raised", _ => Recover());
         }
     }

@@ -13,6 +13,9 @@ namespace Veche.Simulation.Mistakes;
 /// <summary>Does to directories and settings whatever an operator can. Each seed draws some kinds of action, and takes them in random order.</summary>
 internal sealed partial class CarelessOperator
 {
+    /// <summary>How long <see cref="FollowRunbook"/> takes. A start may first wait for the seeds to answer.</summary>
+    public const long RunbookNs = Second / 2;
+
     private const long Second = 1_000_000_000;
 
     private readonly Fleet _fleet;
@@ -49,7 +52,7 @@ internal sealed partial class CarelessOperator
             _actions.Add(("members asked to leave", machine => WithSome(machine, 0.5).FindAll(HasLog).ForEach(static one => one.Files.IsAskedToLeave = true)));
         }
 
-        _actions.AddRange(HasServers ? ActionsOnServers() : []);
+        _actions.AddRange(HasServers ? MistakesOnServers().Concat(Remedies()) : []);
         _actions.RemoveAll(_ => _random.Chance(0.6));
         _actions.Add(("outages", machine => WithSome(machine, 0.6).ForEach(lost => Restart(lost, 6 * Second))));
         _actions.Add(fleet.HasAutopilot ? ("sizes changed", _ => Configure(_random.Between(1, 4))) : ("members changed", _ => ChangeMembers()));
@@ -86,14 +89,17 @@ internal sealed partial class CarelessOperator
         if (survivor is not null)
         {
             // A forced start counts again only after a start without it.
-            foreach (bool forces in (bool[])[false, true])
-            {
-                survivor.Host.Kill();
-                survivor.Host.Forces = forces;
-                survivor.Host.Start();
-            }
+            Start(survivor.Host, forces: false);
+            World.Later(RunbookNs, () => Start(survivor.Host, forces: true));
         }
     });
+
+    private static void Start(MemberHost host, bool forces)
+    {
+        host.Kill();
+        host.Forces = forces;
+        host.Start();
+    }
 
     private void Repeat() => World.Later(_random.Exponential(2 * Second), () =>
     {
@@ -103,10 +109,11 @@ internal sealed partial class CarelessOperator
         }
 
         TakeCopies();
-        if (!_isPatient || _isSettled())
+        bool triesRemedy = NeedsRunbook && HasServers && !_isSettled() && _random.Chance(0.25);
+        if (triesRemedy || !_isPatient || _isSettled())
         {
             Machine machine = _random.Pick(Machines.FindAll(one => one.Identity is not null || _random.Chance(0.2)) is [_, ..] some ? some : Machines);
-            (string name, Action<Machine> act) = _random.Pick(_actions);
+            (string name, Action<Machine> act) = _random.Pick(triesRemedy ? [.. Remedies()] : _actions);
             World.Count(name);
             World.Note(machine.Host.Number, $"operator: {name}");
             _fleet.Copies!.OperatorDoes(() => act(machine));

@@ -53,6 +53,9 @@ internal sealed class MistakesScenario : Scenario
     /// <summary>A hash of each set of keys that a server has had.</summary>
     public HashSet<ulong> States { get; } = [];
 
+    /// <summary>By the id of each cluster that a recovery has founded.</summary>
+    public Dictionary<ulong, int> Generations { get; } = [];
+
     public static SimulationResult Run(SimulationPlan plan, TraceRecorder? trace)
     {
         var world = new MistakesScenario(plan, trace);
@@ -88,6 +91,7 @@ internal sealed class MistakesScenario : Scenario
             Count("runbooks followed");
             Note(-1, "the operator follows the runbook");
             _operator.FollowRunbook();
+            RunUntil(NowNs + CarelessOperator.RunbookNs);
             healedNs = NowNs;
             Recovers(Serves);
         }

@@ -10,7 +10,7 @@ using Veche.Store.Directories;
 namespace Veche.Simulation.Mistakes;
 
 /// <summary>Runs the real restore, recovery and salvage on a machine's disk, and shows the judge what they make.</summary>
-internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
+internal sealed class ServerTools(MistakesScenario world, StoreMember server)
 {
     private const string Mounts = "mounts" + DataFiles.ScratchSuffix;
 
@@ -52,6 +52,7 @@ internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
             var identity = new StoredIdentity(Host.Random.Next(), id, [new StoredIdentity.Known(id, string.Empty, [server.Machine.Address])]);
             var member = new DataFiles(Data.Files, Path.Combine(files.Scratch, "member"));
             member.Restore(unfinished => server.Fill(unfinished, ServerApplication.SnapshotOf(store), identity, generations.BumpFrom(store.CurrentRevision)));
+            world.Generations[identity.Cluster] = generations.Wanted;
             files.Commit(member, generations.Wanted);
             world.Count("generations founded");
             return true;

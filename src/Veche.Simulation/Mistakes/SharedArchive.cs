@@ -22,6 +22,7 @@ internal sealed class SharedArchive(SimulatedWorld world) : ArchiveStorage(world
             throw new ViolationException("a second cluster takes over an archive whose owner serves", $"{member.Machine.Address} beside {owner.Machine.Address}");
         }
 
-        _writer = member.Host.Leads ? (member, member.Host.Incarnation, member.Core.Term) : _writer;
+        // A leader that has applied nothing of its term has written for the history before it.
+        _writer = member.Host.Leads && member.Store.Applied.Term == member.Core.Term ? (member, member.Host.Incarnation, member.Core.Term) : _writer;
     }
 }

@@ -47,6 +47,7 @@ internal sealed class StoreMember(MistakesScenario world, MemberHost host) : Ser
 
     public override void Prepare(OpenedMember opened)
     {
+        ToolJudge.Opens(Host, world.Generations.GetValueOrDefault(Host.ClusterId));
         Roster = new MemberRoster(Store);
         Roster.Recover(opened.Log, opened.Start);
         _isPublished = false;

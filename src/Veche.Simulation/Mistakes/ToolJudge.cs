@@ -26,6 +26,14 @@ internal static class ToolJudge
         }
     }
 
+    public static void Opens(MemberHost member, int generationOfCluster)
+    {
+        if (GenerationFiles.Read(member.Data) is var claimed && claimed != generationOfCluster)
+        {
+            throw new ViolationException("data passes for that of another generation", $"{member.Id} of generation {generationOfCluster} starts in {claimed}");
+        }
+    }
+
     public static void Repairs(MemberHost member)
     {
         if (OperatorNotes.MembersBeforeDamage(member.Disk) is var members && members?.IsLost(id => id == member.Id) != false)

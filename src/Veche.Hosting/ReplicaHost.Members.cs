@@ -100,7 +100,7 @@ public sealed partial class ReplicaHost
         MemberView own = View(Expulsion.None);
         lock (_ignoredRefusals)
         {
-            _refusals ??= new Refusals(_options.ElectionTimeoutMs * 1_000_000L);
+            _refusals ??= new Refusals(_options.ElectionTimeoutMs * 1_000_000L, member => _links.Find(member)?.ConnectedSinceNs);
             if (!_refusals.Stops(own, refusal.Member, refusal.Committed, !refusal.IsLeaderless, Clock.NowNs))
             {
                 if (_ignoredRefusals.Add(refusal.Member))

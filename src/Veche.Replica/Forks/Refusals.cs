@@ -8,7 +8,8 @@ namespace Veche.Replica.Forks;
 /// majority. A refused member keeps dialing, and so asks again and again.
 /// </summary>
 /// <param name="electionTimeoutNs">Of this member.</param>
-internal sealed class Refusals(long electionTimeoutNs)
+/// <param name="connectedSinceNs">When a peer has accepted the connection that is open. That ends an earlier refusal: the peer may have been restored since.</param>
+internal sealed class Refusals(long electionTimeoutNs, Func<MemberId, long?> connectedSinceNs)
 {
     private readonly Dictionary<MemberId, long> _refusedAtNs = [];
     private long? _ledAtNs;
@@ -22,7 +23,7 @@ internal sealed class Refusals(long electionTimeoutNs)
     {
         // Longer than an election, and than the pause between two dials.
         bool IsRecent(long? atNs) => nowNs - atNs < Math.Max(10 * electionTimeoutNs, 5_000_000_000);
-        bool Refuses(MemberId member) => _refusedAtNs.TryGetValue(member, out long atNs) && IsRecent(atNs);
+        bool Refuses(MemberId member) => _refusedAtNs.TryGetValue(member, out long atNs) && IsRecent(atNs) && !(connectedSinceNs(member) > atNs);
 
         _refusedAtNs[peer] = nowNs;
         _ledAtNs = own.Leader.IsNone || Refuses(own.Leader) ? _ledAtNs : nowNs;

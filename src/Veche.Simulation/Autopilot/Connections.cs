@@ -11,7 +11,7 @@ internal sealed class Connections
 {
     private readonly Fleet _fleet;
     private readonly Machine _self;
-    private readonly Dictionary<MemberId, (MemberHost Host, int Incarnation)> _open = [];
+    private readonly Dictionary<MemberId, (MemberHost Host, int Incarnation, long SinceNs)> _open = [];
     private (Configuration?, bool) _followed;
 
     public Connections(Fleet fleet, Machine self, RaftStart start)
@@ -50,16 +50,13 @@ internal sealed class Connections
     }
 
     /// <summary>Null when no process accepts a connection for that member.</summary>
-    public MemberHost? To(MemberId member)
-    {
-        if (_open.TryGetValue(member, out (MemberHost Host, int Incarnation) open) && open.Host.IsRunning && open.Host.Incarnation == open.Incarnation
-            && ((Machine)open.Host.Supervisor!).Server?.Roster.IsRemoved(Host.Id) != true)
-        {
-            return open.Host;
-        }
+    public MemberHost? To(MemberId member) =>
+        IsOpen(member) ? _open[member].Host : Book.CandidatesOf(member).Select(address => Dial(member, address)).FirstOrDefault(static host => host is not null);
 
-        return Book.CandidatesOf(member).Select(address => Dial(member, address)).FirstOrDefault(static host => host is not null);
-    }
+    public long? ConnectedSinceNs(MemberId member) => IsOpen(member) ? _open[member].SinceNs : null;
+
+    private bool IsOpen(MemberId member) => _open.GetValueOrDefault(member) is ({ IsRunning: true } peer, var incarnation, _) && peer.Incarnation == incarnation
+        && ((Machine)peer.Supervisor!).Server?.Roster.IsRemoved(Host.Id) != true;
 
     /// <summary>An operator who moves a directory without autopilot also names its new address in the flags.</summary>
     private IEnumerable<MemberAddress> Flagged() =>
@@ -85,7 +82,7 @@ internal sealed class Connections
             return null;
         }
 
-        _open[member] = (listener.Host, listener.Host.Incarnation);
+        _open[member] = (listener.Host, listener.Host.Incarnation, Host.LocalNow);
         return listener.Host;
     }
 

@@ -84,8 +84,8 @@ internal sealed partial class Machine(Fleet fleet, MemberHost host) : ISuperviso
     public void Opened()
     {
         World.Count("clusters forced", host.Opened.Force == ForceOutcome.Forced ? 1 : 0);
-        _refusals = new Refusals(host.Plan.ElectionTimeoutMs * 1_000_000L);
         _connections = new Connections(fleet, this, host.Opened.Start);
+        _refusals = new Refusals(host.Plan.ElectionTimeoutMs * 1_000_000L, _connections.ConnectedSinceNs);
     }
 
     public bool MayRefuse() => OperatorNotes.ExplainRefusal(host.Disk);

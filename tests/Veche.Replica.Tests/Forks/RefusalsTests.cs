@@ -8,7 +8,10 @@ namespace Veche.Replica.Tests.Forks;
 /// <summary>Member 1 of three has the log "2a 2a".</summary>
 public sealed class RefusalsTests
 {
-    private readonly Refusals _refusals = new(1_000_000_000);
+    private readonly Dictionary<ulong, long?> _connectedSinceNs = [];
+    private readonly Refusals _refusals;
+
+    public RefusalsTests() => _refusals = new(1_000_000_000, member => _connectedSinceNs.GetValueOrDefault(member.Value));
 
     [Fact]
     public void A_peer_that_has_all_its_entries_stops_it() => Assert.True(Stops(peer: 3, ownLeader: 1, log: "2a 2a 3b"));
@@ -36,6 +39,16 @@ public sealed class RefusalsTests
     {
         Assert.False(Stops(peer: 3, ownLeader: 1));
         Assert.Equal(stops, Stops(peer: 2, ownLeader: 1, second: second));
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(3, false)]
+    public void A_refusal_ends_when_that_peer_accepts_a_later_connection(int second, bool stops)
+    {
+        Assert.False(Stops(peer: 2, ownLeader: 0, second: 2));
+        _connectedSinceNs[2] = second * 1_000_000_000L;
+        Assert.Equal(stops, Stops(peer: 3, ownLeader: 2, second: 4));
     }
 
     private bool Stops(ulong peer, ulong ownLeader, bool peerServes = false, string log = "2b", int second = 0)

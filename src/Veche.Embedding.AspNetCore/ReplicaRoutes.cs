@@ -31,7 +31,7 @@ public static class ReplicaRoutes
         // No POST: a page of another site could send one with an operator's cookie.
         RouteGroupBuilder group = routes.MapGroup(prefix);
         group.MapGet("/status", guard.Around(http => WriteAsync(http, Views.Status(replica.Host, replica))));
-        group.MapGet("/members", guard.Around(http => WriteAsync(http, Views.Members(replica.Host))));
+        group.MapGet("/members", guard.Around(http => WriteAsync(http, Views.Members(replica.Host, replica.KnownAddressOf))));
         group.MapPut("/members/{id}", guard.Around(http => AddMemberAsync(http, replica)));
         group.MapDelete("/members/{id}", guard.Around(http => replica.RemoveMemberAsync(Number<ulong>(http, "id"), http.RequestAborted)));
         group.MapGet("/backup", guard.Around(async http =>

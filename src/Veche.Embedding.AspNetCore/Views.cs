@@ -33,13 +33,13 @@ internal static class Views
         };
     }
 
-    public static JsonArray Members(IReplicaHost host)
+    public static JsonArray Members(IReplicaHost host, Func<MemberId, string?> addressOf)
     {
         MemberStatus status = host.Status;
         return new JsonArray([.. status.Configuration.AllMembers.Order().Select(member => new JsonObject
         {
             ["id"] = IdOf(member),
-            ["address"] = ((ReplicaHost)host).KnownAddressOf(member),
+            ["address"] = addressOf(member),
             ["voter"] = status.Configuration.Voters.Contains(member),
             ["leader"] = member == status.Leader,
             ["connected"] = member == host.Id || host.IsConnected(member),

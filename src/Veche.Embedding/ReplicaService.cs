@@ -77,6 +77,8 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
         ?? throw new InvalidOperationException(
             $"The replica of {typeof(TStateMachine).Name} is not running yet. It starts with the application, before the StartAsync of every hosted service.");
 
+    public string? KnownAddressOf(MemberId member) => Member.KnownAddressOf(member);
+
     private CommandProposer Proposer => _proposer ?? CreateProposer();
 
     public ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, CancellationToken cancellationToken = default) =>

@@ -12,7 +12,7 @@ namespace Veche.Simulation.Mistakes;
 internal sealed class LastCopyJudge(Fleet fleet)
 {
     private readonly StoredWrites _disks = new();
-    private readonly Dictionary<long, ulong> _stateAfter = [];
+    private readonly Dictionary<(long Write, LogPosition At), ulong> _stateAfter = [];
     private readonly Dictionary<long, (ulong Cluster, ulong State)> _firstAt = [];
     private readonly SortedSet<long> _acknowledged = [];
     private readonly HashSet<long> _rolledBack = [];
@@ -26,18 +26,26 @@ internal sealed class LastCopyJudge(Fleet fleet)
     {
         long write = entry.Kind == EntryKind.Command ? StoredWrites.In(entry.Data.Span) : 0;
         _disks.Digests.TryAdd(member.Digest, (member.Previous, write));
-        Applied(member.Host, entry, write, member.Digest);
+        Applied(member.Host, entry, write, member.Digest, isRepeated: write != 0 && !_stateAfter.ContainsKey((write, entry.Position)) && Had(member, write));
     }
 
     /// <param name="member">Has applied the entry.</param>
     /// <param name="entry">Any.</param>
     /// <param name="write">In the entry, or 0.</param>
     /// <param name="state">A hash of the state after it.</param>
-    public void Applied(MemberHost member, Committed entry, long write, ulong state)
+    /// <param name="isRepeated">The state had that write before.</param>
+    public void Applied(MemberHost member, Committed entry, long write, ulong state, bool isRepeated)
     {
+        if (isRepeated)
+        {
+            throw new ViolationException("one history has a write twice", $"{member.Id} applies it again at {entry.Position}");
+        }
+
         _firstAt.TryAdd(entry.Position.Index, (member.ClusterId, state));
         HasForked |= _firstAt[entry.Position.Index] != (member.ClusterId, state);
-        if (write != 0 && !_stateAfter.TryAdd(write, state) && _stateAfter[write] != state)
+
+        // Both sides of a fork may have a write once: a member proposes again what its own side has lost.
+        if (write != 0 && !_stateAfter.TryAdd((write, entry.Position), state) && _stateAfter[(write, entry.Position)] != state)
         {
             throw new ViolationException("two histories are merged", $"{member.Id} applies {entry.Position} to another state than its leader had");
         }
@@ -67,6 +75,8 @@ internal sealed class LastCopyJudge(Fleet fleet)
         fleet.World.Count("writes rolled back before their commit was known", missing.Length);
         _acknowledged.ExceptWith(missing);
     }
+
+    private bool Had(DigestMember member, long write) => _disks.InDigest(member.Previous).Contains(write);
 
     private HashSet<long> Stored(bool withStaged)
     {

@@ -71,9 +71,10 @@ internal sealed class StoreMember(MistakesScenario world, MemberHost host) : Ser
         foreach (Committed entry in batch.Entries)
         {
             long write = entry.Kind == EntryKind.Command ? StoredWrites.In(entry.Data.Span) : 0;
-            _hashOfKeys ^= write != 0 && Keys.Add(write) ? StateDigest.Mix((ulong)write) : 0;
+            bool isRepeated = write != 0 && !Keys.Add(write);
+            _hashOfKeys ^= write != 0 ? StateDigest.Mix((ulong)write) : 0;
             world.States.Add(_hashOfKeys);
-            world.Judge.Applied(Host, entry, write, _hashOfKeys);
+            world.Judge.Applied(Host, entry, write, _hashOfKeys, isRepeated);
         }
 
         return true;

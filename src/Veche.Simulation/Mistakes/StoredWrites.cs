@@ -95,6 +95,14 @@ internal sealed class StoredWrites
         return writes;
     }
 
+    public IEnumerable<long> InDigest(ulong digest)
+    {
+        for (; digest != 0; digest = Digests[digest].Previous)
+        {
+            yield return Digests[digest].Write;
+        }
+    }
+
     /// <param name="directory">Searched with all below it, but for what is temporary.</param>
     /// <param name="withStaged">Also counts stores that are not in use yet. A member may decline those, so they must not become the last copy.</param>
     /// <param name="writes">Gets them.</param>
@@ -105,10 +113,7 @@ internal sealed class StoredWrites
         if (OpenLog(halves.Select(directory.Child).OfType<VirtualDirectory>().Append(directory)) is var (recovery, copy))
         {
             writes.UnionWith(In(recovery.Log, 1, recovery.Log.Last.Index));
-            for (ulong digest = Digests.Count > 0 ? DigestIn(recovery.Log, copy) : 0; digest != 0; digest = Digests[digest].Previous)
-            {
-                writes.Add(Digests[digest].Write);
-            }
+            writes.UnionWith(InDigest(Digests.Count > 0 ? DigestIn(recovery.Log, copy) : 0));
         }
 
         foreach (string name in directory.Names.Where(static name => !Array.Exists(Temporary, ending => name.EndsWith(ending, StringComparison.Ordinal))))

@@ -34,8 +34,16 @@ internal sealed class SalvageChoice(string? chosen)
 
         others.ForEach(static piece => piece.LeaveOut());
         return [.. others.DistinctBy(static piece => piece.Directory)
-            .Select(piece => $"left out: {Describe(piece, kept!)}. After the restore, `veche rollback extract` finds their writes")];
+            .Select(piece => $"left out: {Describe(piece, kept!)}. After the restore, `veche rollback extract` finds their writes"), .. Doubts(longestFirst)];
     }
+
+    /// <summary>A store that has outlived its lineage may be of any history. Data of an earlier release, which has none anywhere, is not doubted.</summary>
+    private static IEnumerable<string> Doubts(List<Piece> longestFirst) => longestFirst
+        .Where(piece => piece.History.Lineage.KnowsWriterOf(piece.History.Index) && longestFirst
+            .TakeWhile(longest => longest.History.Index == longestFirst[0].History.Index)
+            .All(longest => longest.History.Lineage.TermAt(piece.History.Index) == 0 && longest.History.LastTerm != piece.History.LastTerm))
+        .Select(piece => $"writes of {piece.Directory} may be missing: nothing shows that the longer history in {longestFirst[0].Directory} continues its own")
+        .Distinct();
 
     private static string Describe(Piece own, Piece other)
     {

@@ -61,7 +61,10 @@ internal sealed class SalvagedLogs : IDisposable
                 opened.Start.Entries.LastOrDefault(static entry => entry.Configuration is not null).Configuration ?? opened.Start.Base.Configuration;
             bool isWitness = configuration.IsWitness(identity.Self) || identity.Members.Any(member => member.Id == identity.Member && member.Witness);
             Logs.Intact.Add(new MemberLog(identity.Self, opened.Log, configuration, isWitness, hasLostEntries));
-            Histories[dataDirectory] = (ReadLineage(disk).FitTo(opened.Start), Logs.Intact[^1]);
+
+            // Until a repair has got an entry, the saved lineage is that of the store which it has put aside.
+            Lineage saved = ReadLineage(disk);
+            Histories[dataDirectory] = (hasLostEntries && opened.Log.Last.Index == 0 ? saved : saved.FitTo(opened.Start), Logs.Intact[^1]);
             return true;
         }
         catch (WrongIdentityException)

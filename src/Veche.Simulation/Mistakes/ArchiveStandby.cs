@@ -4,6 +4,7 @@ using Veche.Api.Replication;
 using Veche.Archive;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Simulation.Members;
 using Veche.Store;
 using Veche.Store.Backups;
 using Veche.Store.Standby;
@@ -73,7 +74,7 @@ internal sealed class ArchiveStandby
                 fetch.Report.ClusterId = _source.ClusterId;
                 break;
             case StandbyStep.Download download:
-                download.Snapshot = BackupFile.Open(new MemoryStream(Members.ServerApplication.SnapshotOf(CatchUp(0))), checkHash: false);
+                download.Snapshot = BackupFile.Open(new MemoryStream(ServerApplication.SnapshotOf(CatchUp(0))), checkHash: false);
                 break;
         }
     }

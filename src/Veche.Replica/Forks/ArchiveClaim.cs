@@ -22,7 +22,7 @@ internal sealed record ArchiveClaim(ulong Writer, string Description, string Pla
     /// </summary>
     public (long Epoch, long Index) Rank { get; init; }
 
-    /// <summary>The archive's last object when the claim was granted. It may be of an earlier owner.</summary>
+    /// <summary>The archive's last object when the first claim of this epoch was granted. It may be of an earlier owner.</summary>
     public string EndAtGrant { get; init; } = string.Empty;
 
     public string Name => string.Create(CultureInfo.InvariantCulture, $"{(IsGranted ? "owner" : "claim")}-{Rank.Epoch:x8}-{Rank.Index:x16}-{Writer:x16}");

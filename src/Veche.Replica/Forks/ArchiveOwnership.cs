@@ -39,6 +39,9 @@ internal sealed class ArchiveOwnership(ArchiveClaim self)
     public static ArchiveClaim? OwnerOf(IEnumerable<ArchiveClaim> claims) =>
         claims.Where(static claim => claim.IsGranted).MaxBy(static claim => (claim.Rank, claim.Writer));
 
+    /// <summary>Then the owner must begin a timeline. Its log may have the same index and term there, and a base has no entry to compare.</summary>
+    public static bool EndsWithEarlierOwner(IEnumerable<ArchiveClaim> claims, string end) => OwnerOf(claims) is { Rank.Epoch: > 1 } owner && owner.EndAtGrant == end;
+
     /// <summary>The claims of other histories than the owner's.</summary>
     public static IEnumerable<ArchiveClaim> Rivals(IReadOnlyCollection<ArchiveClaim> claims) =>
         OwnerOf(claims) is { } owner ? claims.Where(claim => !claim.IsGranted && claim.History.IsForkOf(owner.History)) : [];
@@ -71,7 +74,7 @@ internal sealed class ArchiveOwnership(ArchiveClaim self)
             return hasBeenLed ? TakeOver(member, claims, owner, archived, claim, end.Name) : new OwnershipStep.Wait();
         }
 
-        ArchiveClaim renewed = claim.Granted(owner.Rank.Epoch, end.Name);
+        ArchiveClaim renewed = claim.Granted(owner.Rank.Epoch, owner.EndAtGrant);
         if (own.LastTerm == archived.LastTerm)
         {
             return member.Leads ? Answer(claims, owner, renewed) : new OwnershipStep.Proceed();

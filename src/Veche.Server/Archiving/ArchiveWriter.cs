@@ -8,6 +8,7 @@ using Veche.Archive;
 using Veche.Hosting;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Forks;
 using Veche.Server.Dashboard;
 using Veche.Server.Options;
 using Veche.Server.Start;
@@ -307,6 +308,11 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         _provenMs = _clock.ProvenMs(_plan.Catalog);
         _isRemovalDue |= all;
         await _admission!.CheckAsync(log, names, _plan.Catalog.Latest?.End, cancellationToken).ConfigureAwait(false);
+        if (_plan.Catalog.Latest?.End is { } last && ArchiveOwnership.EndsWithEarlierOwner(_claims.All, last.ToString()))
+        {
+            _plan.Compared(last, isSame: false);
+        }
+
         if (_isRemovalDue && log.Leads && _admission.Term > 0)
         {
             _isRemovalDue = false;

@@ -32,7 +32,7 @@ internal class SimulatedArchiver(ServerApplication server, ArchiveStorage archiv
     }
 
     /// <summary>Whether it may write now. A world with one history has no second writer.</summary>
-    protected virtual bool Admits(LogView view, ArchiveName? end) => true;
+    protected virtual bool Admits(LogView view, ArchivePlan plan) => true;
 
     /// <summary>It is about to write or delete an object.</summary>
     protected virtual void Changes() { }
@@ -54,7 +54,7 @@ internal class SimulatedArchiver(ServerApplication server, ArchiveStorage archiv
                 _plan.Catalog.Add(names);
             }
 
-            bool isAdmitted = Admits(ViewForArchive(), _plan.Catalog.Latest?.End);
+            bool isAdmitted = Admits(ViewForArchive(), _plan);
 
             // A crash may come between any two of them.
             for (int i = archive.Random.Between(1, 4); i > 0 && isAdmitted && ArchiveNext(); i--)

@@ -17,8 +17,9 @@ internal sealed class ClaimingArchiver(StoreMember server, SharedArchive archive
 
     private ArchiveOwnership Ownership => field ??= new ArchiveOwnership(new ArchiveClaim(Writer, _server.Machine.Address, _server.Machine.Address, AnswerMs));
 
-    protected override bool Admits(LogView view, ArchiveName? end)
+    protected override bool Admits(LogView view, ArchivePlan plan)
     {
+        ArchiveName? end = plan.Catalog.Latest?.End;
         _firstLedTerm ??= Host.Core.Leader.IsNone ? null : Host.Core.Term;
         Lineage lineage = Host.Replica!.Lineage;
         long refounded = Math.Max(_forcedTerm, lineage.BeginsWithRestore ? Lineage.Restored.Term + 1 : 0);
@@ -40,6 +41,12 @@ internal sealed class ClaimingArchiver(StoreMember server, SharedArchive archive
             case OwnershipStep.Proceed when view.Leads:
                 ArchiveOwnership.Obsolete(claims.Values).ToList().ForEach(claim => claims.Remove(claim.Name));
                 break;
+        }
+
+        if (end is not null && ArchiveOwnership.EndsWithEarlierOwner(claims.Values, end.ToString()))
+        {
+            Host.Cluster.World.Count("archives that end with an earlier owner");
+            plan.Compared(end, isSame: false);
         }
 
         return step is OwnershipStep.Proceed;

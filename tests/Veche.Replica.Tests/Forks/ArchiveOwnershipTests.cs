@@ -14,6 +14,19 @@ public sealed class ArchiveOwnershipTests
     private long _nowMs;
 
     [Fact]
+    public void A_restored_cluster_continues_its_own_timeline_and_not_that_of_the_earlier_owner()
+    {
+        Run(2, Start("a", _empty));
+        string earlier = _end.Name;
+        Cluster restored = Start("a", _restored, refoundedTerm: 2);
+        Run(6, restored);
+        string own = _end.Name;
+        Run(2, Start("a", restored.Applied, refoundedTerm: 2));
+        Assert.True(ArchiveOwnership.EndsWithEarlierOwner(_claims.Values, earlier));
+        Assert.False(ArchiveOwnership.EndsWithEarlierOwner(_claims.Values, own));
+    }
+
+    [Fact]
     public void No_clone_ever_writes_once_it_has_run_beside_the_owner()
     {
         for (int seed = 0; seed < 300; seed++)

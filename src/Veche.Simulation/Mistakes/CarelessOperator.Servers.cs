@@ -24,13 +24,21 @@ internal sealed partial class CarelessOperator
         Members = [.. founders.Select(static one => new MemberAddress(SimulatedCluster.IdOf(one.Host.Number), one.Address))],
     };
 
-    private IEnumerable<(string, Action<Machine>)> ActionsOnServers()
+    private IEnumerable<(string, Action<Machine>)> MistakesOnServers()
     {
         yield return ("logs damaged", Damage);
-        yield return ("salvages", Salvage);
         if (_fleet.HasAutopilot)
         {
             yield return ("volumes not mounted", machine => WithSome(machine, 0.3).ForEach(Unmount));
+        }
+    }
+
+    /// <summary>An operator who has broken the cluster often tries one of these, whatever the seed has drawn.</summary>
+    private IEnumerable<(string, Action<Machine>)> Remedies()
+    {
+        yield return ("salvages", Salvage);
+        if (_fleet.HasAutopilot)
+        {
             yield return ("generations raised", _ => Recover());
         }
     }
@@ -80,8 +88,7 @@ internal sealed partial class CarelessOperator
             }
 
             byte[] snapshot = _random.Chance(0.8) ? _snapshots[^1] : _snapshots[0];
-            ServerTools tools = machine.Server!.Tools;
-            Action<byte[], StoredIdentity> restore = usesEtcd ? tools.RestoreWithEtcd : tools.Restore;
+            Action<byte[], StoredIdentity> restore = usesEtcd ? new EtcdRestore(machine.Server!).Run : machine.Server!.Tools.Restore;
             RunTool(machine, () => restore(snapshot, Machine.IdentityOf(FlagsOf(machine, founders))));
         }
     }
@@ -124,7 +131,7 @@ internal sealed partial class CarelessOperator
         string[] without = [.. Machines.Where(_ => _random.Chance(0.1)).Select(static one => one.Address)];
         foreach (Machine machine in Machines)
         {
-            machine.Generation++;
+            machine.Generation = (machine.Generation ?? 0) + 1;
             machine.RecoversWithout = null;
             Restart(machine, Second);
             World.Later(_random.Between(Second, 4 * Second), () => machine.RecoversWithout = without);

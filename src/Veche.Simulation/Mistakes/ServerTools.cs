@@ -9,23 +9,14 @@ using Veche.Store.Directories;
 
 namespace Veche.Simulation.Mistakes;
 
-/// <summary>Runs the real restore, takeover, recovery and salvage on a machine's disk, and shows the judge what they make.</summary>
-internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
+/// <summary>Runs the real restore, recovery and salvage on a machine's disk, and shows the judge what they make.</summary>
+internal sealed class ServerTools(MistakesScenario world, StoreMember server)
 {
-    private const string Database = "db";
     private const string Mounts = "mounts" + DataFiles.ScratchSuffix;
 
     private MemberHost Host => server.Host;
 
     private DataFiles Data => Host.Data;
-
-    public static byte[] SnapshotOf(KeyValueStore store)
-    {
-        using var content = new MemoryStream();
-        using StoreBackup backup = store.OpenBackup("3.5.0");
-        backup.WriteTo(content);
-        return content.ToArray();
-    }
 
     /// <summary>After a crash, the directory must admit another restore or hold the whole member.</summary>
     public void Restore(byte[] snapshot, StoredIdentity identity)
@@ -36,7 +27,7 @@ internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
             return;
         }
 
-        if (Host.Survives("restores", () => Data.Restore(unfinished => Fill(unfinished, snapshot, identity))))
+        if (Host.Survives("restores", () => Data.Restore(unfinished => server.Fill(unfinished, snapshot, identity))))
         {
             Host.Disk.Crash(Host.Plan.Crash, Host.Random);
         }
@@ -47,34 +38,7 @@ internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
         }
 
         Data.FinishInterrupted();
-        JudgeMember("a restore", snapshot, identity);
-    }
-
-    /// <summary>As <c>etcdutl snapshot restore</c> does. The identity stands for etcd's log.</summary>
-    public void RestoreWithEtcd(byte[] snapshot, StoredIdentity identity)
-    {
-        Data.Files.CreateDirectory(Data.Etcd);
-        OperatorNotes.Write(Host.Disk.Files.At(Data.Etcd), Database, (snapshot, identity));
-    }
-
-    public void TakeOverIfDue()
-    {
-        if (Host.Disk.Files.Find(Data.Etcd) is not { } etcd || !etcd.Exists(Database))
-        {
-            return;
-        }
-
-        (byte[] snapshot, StoredIdentity identity) = ((byte[], StoredIdentity))etcd.ContentOf(Database).Attachment!;
-        if (!Data.HasOwnMember && !Data.Files.FileExists(Data.TakeoverRecord))
-        {
-            world.Count("takeovers");
-            Data.TakeOver(unfinished => Fill(unfinished, snapshot, identity), () => Data.Files.Write(Data.TakeoverRecord, []));
-        }
-
-        // However often a crash has come in between. Then the operator removes etcd's data.
-        JudgeMember("a takeover", snapshot, identity);
-        etcd.Delete(Database);
-        etcd.SyncDirectory();
+        ToolJudge.MakesMember("a restore", Host, snapshot, identity);
     }
 
     /// <summary>Commits a new generation from this machine's data. False when that is not intact.</summary>
@@ -87,7 +51,8 @@ internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
             ulong id = Host.Random.Next() | 1;
             var identity = new StoredIdentity(Host.Random.Next(), id, [new StoredIdentity.Known(id, string.Empty, [server.Machine.Address])]);
             var member = new DataFiles(Data.Files, Path.Combine(files.Scratch, "member"));
-            member.Restore(unfinished => Fill(unfinished, SnapshotOf(store), identity, generations.BumpFrom(store.CurrentRevision)));
+            member.Restore(unfinished => server.Fill(unfinished, ServerApplication.SnapshotOf(store), identity, generations.BumpFrom(store.CurrentRevision)));
+            world.Generations[identity.Cluster] = generations.Wanted;
             files.Commit(member, generations.Wanted);
             world.Count("generations founded");
             return true;
@@ -127,7 +92,7 @@ internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
         }
 
         byte[]? snapshot = Data.Files.Read(path);
-        HashSet<long> saved = snapshot is null ? [] : WritesIn(snapshot, checkHash: true);
+        HashSet<long> saved = snapshot is null ? [] : StoredWrites.InSnapshot(snapshot, checkHash: true);
         if (report is { Problems.Count: 0, Missing.Count: 0, MaybeStale.Count: 0 })
         {
             world.Count("salvages without a warning");
@@ -137,24 +102,5 @@ internal sealed class ServerTools(SimulatedWorld world, StoreMember server)
         Host.Disk.Delete(Mounts);
         Host.Disk.SyncDirectory();
         return snapshot;
-    }
-
-    private static HashSet<long> WritesIn(byte[] snapshot, bool checkHash)
-    {
-        using var engine = new Store.Engine.MemoryEngine();
-        new BackupImport(engine).Run(BackupFile.Open(new MemoryStream(snapshot), checkHash), 0);
-        return StoredWrites.In(engine);
-    }
-
-    private long Fill(DataFiles unfinished, byte[] snapshot, StoredIdentity identity, long bump = 0) =>
-        new StoreRestore(server.Volume, identity, Host.Plan.SegmentBytes, salt: 1).Fill(unfinished, BackupFile.Open(new MemoryStream(snapshot), false), bump);
-
-    private void JudgeMember(string tool, byte[] snapshot, StoredIdentity identity)
-    {
-        ToolJudge.Keeps(tool, WritesIn(snapshot, checkHash: false), StoredWrites.CommittedAt(Host));
-        if (StoredIdentity.Read(Data)?.OfLog != identity.OfLog || server.Machine.Identity != identity.OfLog)
-        {
-            throw new ViolationException($"{tool} leaves half of a member", string.Join(' ', Data.Files.List(Data.Root)));
-        }
     }
 }

@@ -5,6 +5,7 @@ using Veche.Raft;
 using Veche.Replica;
 using Veche.Simulation.Disks;
 using Veche.Simulation.Members;
+using Veche.Store.Backups;
 using Veche.Store.Engine;
 using Veche.Store.Mvcc;
 
@@ -75,6 +76,13 @@ internal sealed class StoredWrites
         return In(view);
     }
 
+    public static HashSet<long> InSnapshot(byte[] snapshot, bool checkHash)
+    {
+        using var engine = new MemoryEngine();
+        new BackupImport(engine).Run(BackupFile.Open(new MemoryStream(snapshot), checkHash), 0);
+        return In(engine);
+    }
+
     /// <summary>Those that a stopped server can know to be committed: by its store, and by its commit hint.</summary>
     public static HashSet<long> CommittedAt(MemberHost host)
     {
@@ -87,6 +95,14 @@ internal sealed class StoredWrites
         return writes;
     }
 
+    public IEnumerable<long> InDigest(ulong digest)
+    {
+        for (; digest != 0; digest = Digests[digest].Previous)
+        {
+            yield return Digests[digest].Write;
+        }
+    }
+
     /// <param name="directory">Searched with all below it, but for what is temporary.</param>
     /// <param name="withStaged">Also counts stores that are not in use yet. A member may decline those, so they must not become the last copy.</param>
     /// <param name="writes">Gets them.</param>
@@ -97,10 +113,7 @@ internal sealed class StoredWrites
         if (OpenLog(halves.Select(directory.Child).OfType<VirtualDirectory>().Append(directory)) is var (recovery, copy))
         {
             writes.UnionWith(In(recovery.Log, 1, recovery.Log.Last.Index));
-            for (ulong digest = Digests.Count > 0 ? DigestIn(recovery.Log, copy) : 0; digest != 0; digest = Digests[digest].Previous)
-            {
-                writes.Add(Digests[digest].Write);
-            }
+            writes.UnionWith(InDigest(Digests.Count > 0 ? DigestIn(recovery.Log, copy) : 0));
         }
 
         foreach (string name in directory.Names.Where(static name => !Array.Exists(Temporary, ending => name.EndsWith(ending, StringComparison.Ordinal))))

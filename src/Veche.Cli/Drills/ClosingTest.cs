@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Veche.Api;
 using Veche.Cli.Status;
 using static Veche.Cli.Drills.DrillLoad;
@@ -112,7 +111,7 @@ internal sealed class ClosingTest(DrillLoad load, DrillSettings settings, Record
         HashKVResponse? reply = null;
         await UntilAsync(
             async () => (reply = await client.SendAsync((member, options) => new Maintenance.MaintenanceClient(member).HashKVAsync(request, options))
-                .ConfigureAwait(false)) is not null || IsDenied(client) || IsCompacted(client) || (IsOptional(store) && Says(client, "learner")),
+                .ConfigureAwait(false)) is not null || IsDenied(client) || IsCompacted(client) || (IsOptional(store) && client.FailureSays("learner")),
             PatienceWith(store)).ConfigureAwait(false);
         return (store, reply is null ? null : new StoreHash(store.Number, revision, reply.CompactRevision, reply.Hash), client);
     }
@@ -120,10 +119,7 @@ internal sealed class ClosingTest(DrillLoad load, DrillSettings settings, Record
     /// <summary>etcd's learners give no hash.</summary>
     private static bool IsOptional(Target store) => store.Kind == TargetKind.Learner;
 
-    private static bool IsCompacted(RecordingClient client) => Says(client, "has been compacted");
+    private static bool IsCompacted(RecordingClient client) => client.FailureSays("has been compacted");
 
     private static bool IsDenied(RecordingClient client) => MetricsStatus.IsDenied(client.Failure);
-
-    private static bool Says(RecordingClient client, string text) =>
-        client.Failure is RpcException failure && failure.Status.Detail.Contains(text, StringComparison.Ordinal);
 }

@@ -119,12 +119,26 @@ internal sealed class Drill(Recording recording, Connection connection, DrillSet
             Unknown(limit);
         }
 
+        await SurveyAsync().ConfigureAwait(false);
         Say("reading all keys back from every member");
         await Task.WhenAll(Present.Select(_load.TourAsync)).ConfigureAwait(false);
         await new ClosingTest(_load, settings, recording, _absent, connection.Settings is not { User: null, CertificateFile: null })
             .RunAsync(fromRevision).ConfigureAwait(false);
         await stopWatches.CancelAsync().ConfigureAwait(false);
         await watches.ConfigureAwait(false);
+    }
+
+    private async Task SurveyAsync()
+    {
+        if (IsTroubled || !space.HasSpaceFor(Present.Length * Survey.SpaceBytes))
+        {
+            recording.NotTested.Enqueue(
+                $"each kind of comparison, range, size and watch at each member, since {(IsTroubled ? "the drill had a problem" : "a quota is nearly used")}");
+            return;
+        }
+
+        Say("asking every member each kind of comparison, range, size and watch");
+        await Task.WhenAll(Present.Select(server => _load.SurveyAsync(server, Random.Shared))).ConfigureAwait(false);
     }
 
     private async Task FollowPlansAsync(EndpointStatus[] members, DrillLock turn, CancellationToken interrupted)
@@ -181,7 +195,7 @@ internal sealed class Drill(Recording recording, Connection connection, DrillSet
         foreach (Call failed in failures.OfType<Call>().Where(_ => !interrupted.IsCancellationRequested))
         {
             _absent.Add(failed.Member);
-            Unknown($"{recording.Members[failed.Member]} did not serve a {failed.Function} {when}: {failed.Error}");
+            Unknown($"{recording.Members[failed.Member]} did not serve a {failed.Name} {when}: {failed.Error}");
         }
 
         await AwaitWatchesAsync(when, interrupted).ConfigureAwait(false);
@@ -194,7 +208,7 @@ internal sealed class Drill(Recording recording, Connection connection, DrillSet
             if (!interrupted.IsCancellationRequested)
             {
                 _absent.Add(watcher.Member.Number);
-                string? error = recording.Calls.LastOrDefault(call => call.Function == "watch" && call.Member == watcher.Member.Number)?.Error;
+                string? error = recording.Calls.LastOrDefault(call => call.Function == Function.Watch && call.Member == watcher.Member.Number)?.Error;
                 Unknown($"the watch at {watcher.Member.Name} did not deliver its events {when}{(error is null ? null : $": {error}")}");
             }
         }

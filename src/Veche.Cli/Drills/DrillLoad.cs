@@ -19,7 +19,7 @@ internal sealed class DrillLoad(Connection connection, DrillSettings settings, R
     private const int Registers = 12;
     private const int LockClients = 3;
     private const int RequestsPerLock = 4;
-    private const int ClientsPerMember = 3;
+    private const int ClientsPerMember = 4;
 
     /// <summary>The clients that keep, contest and abandon leases count as one.</summary>
     private const int LeaseClients = 1;
@@ -103,6 +103,7 @@ internal sealed class DrillLoad(Connection connection, DrillSettings settings, R
             .. Servers.Select(server => RepeatAsync(Client($"writer{server.Number + 1}", server), AppendAsync, pause, stop)),
             .. Servers.Select(server => RepeatAsync(Client($"reader{server.Number + 1}", server), client => client.ReadAsync(_lastEntry!.Key), pause, stop)),
             .. Servers.Select(server => RepeatAsync(Client($"mixed{server.Number + 1}", server), UseRegisters(), pause, stop)),
+            .. Servers.Select(server => ProbeAsync(Client($"prober{server.Number + 1}", server), pause, stop)),
             .. recording.Targets.Where(static target => target is { HasEndpoint: true, Kind: not TargetKind.Route })
                 .Select(member => RepeatAsync(Client("monitor", member), client => SampleAsync(client, metrics), PollInterval, stop)),
         ]).ConfigureAwait(false);
@@ -110,9 +111,13 @@ internal sealed class DrillLoad(Connection connection, DrillSettings settings, R
 
     public Task WatchAsync(long fromRevision, CancellationToken stop)
     {
-        Watchers = [.. Servers.Select(server => new RecordingWatcher(Client("watcher", server), settings.Prefix, fromRevision, recording))];
-        return Task.WhenAll(Watchers.Select(watcher => watcher.RunAsync(stop)));
+        var all = new WatchShape(KeyRange.Below(settings.Prefix));
+        Watchers = [.. Servers.Select(server => new RecordingWatcher(Client("watcher", server), all, fromRevision))];
+        return Task.WhenAll(Watchers.Select(async watcher => recording.Watches.Enqueue(await watcher.RunAsync(stop).ConfigureAwait(false))));
     }
+
+    public Task SurveyAsync(Target server, Random random) =>
+        new Survey(() => Patient($"survey{server.Number + 1}", server), settings, recording, random).RunAsync();
 
     /// <summary>
     /// Sends a member one request of each kind. Returns the first call that got no answer, or null. Its commits follow all early acknowledgements.
@@ -206,6 +211,12 @@ internal sealed class DrillLoad(Connection connection, DrillSettings settings, R
             await operation(client).ConfigureAwait(false);
             await Task.Delay(pause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    private Task ProbeAsync(RecordingClient client, TimeSpan pause, CancellationToken stop)
+    {
+        var prober = new Prober(client, settings.Prefix + "probe/", Random.Shared);
+        return RepeatAsync(client, async _ => NoteCommit(await prober.SendAsync(prober.Draw()).ConfigureAwait(false)), pause, stop);
     }
 
     private Func<RecordingClient, Task> UseRegisters()

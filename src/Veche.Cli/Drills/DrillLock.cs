@@ -13,6 +13,7 @@ internal sealed class DrillLock(Func<RecordingClient> newClient, DrillSettings s
 {
     private const int LeaseSeconds = 15;
     private const int MaxNotes = 20;
+    private const string NoHolder = "its holder was not told";
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(1);
 
     private readonly RecordingClient _client = newClient();
@@ -52,7 +53,12 @@ internal sealed class DrillLock(Func<RecordingClient> newClient, DrillSettings s
         holder = holder is null && FallsBack() ? await TakeAsync(_client).ConfigureAwait(false) : holder;
         if (holder != _holder)
         {
-            Exception refusal = holder is null ? DrillLoad.Refusal(_client, _parent, user) : Busy(holder);
+            Exception refusal = holder switch
+            {
+                null => DrillLoad.Refusal(_client, _parent, user),
+                NoHolder => DrillCommand.Refusal($"the cluster compares wrongly: one transaction said that {Key} exists, and found no such key"),
+                _ => Busy(holder),
+            };
             await ReleaseAsync(keepsNote: true).ConfigureAwait(false);
             throw refusal;
         }
@@ -149,6 +155,6 @@ internal sealed class DrillLock(Func<RecordingClient> newClient, DrillSettings s
         return await TransactAsync(client, request).ConfigureAwait(false) is not { } reply ? null
             : reply.Succeeded ? _holder
             : reply.Responses is [{ ResponseRange.Kvs: [var held] }] ? Texts.Printable(held.Value)
-            : "its holder was not told";
+            : NoHolder;
     }
 }

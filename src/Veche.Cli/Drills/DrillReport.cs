@@ -26,10 +26,10 @@ internal static class DrillReport
         Recording.WriteHistory(history, recording.History());
         using FileStream locks = File.Create(Path.Combine(directory, "locks.jsonl"));
         Recording.WriteHistory(locks, recording.Holds.SelectMany(static hold =>
-            new[] { hold with { Function = "acquire", EndNs = hold.StartNs }, hold with { Function = "release", StartNs = hold.EndNs } }));
+            new[] { hold with { Function = Function.Acquire, EndNs = hold.StartNs }, hold with { Function = Function.Release, StartNs = hold.EndNs } }));
         File.WriteAllLines(
             Path.Combine(directory, "watches.jsonl"),
-            recording.Watches.Select(
+            recording.Watches.Concat(recording.SurveyWatches).Select(
                 watch => JsonSerializer.Serialize(watch.ToRecord(recording.Members[watch.Member], result.Prefix), OutputJson.Lines.WatchRecord)));
         File.WriteAllText(Path.Combine(directory, "result.json"), Json(result) + "\n");
         File.WriteAllText(Path.Combine(directory, "report.html"), Page(recording, result));
@@ -189,8 +189,10 @@ internal static class DrillReport
         Member = call.Member,
         Client = client,
         Outcome = call.Outcome switch { Outcome.Ok => Shown.Outcome.Done, Outcome.Fail => Shown.Outcome.Refused, _ => Shown.Outcome.Unknown },
-        Operation = call.Function is "read" or "list" or "ttl" or "watch" ? Shown.OperationKind.Get : Shown.OperationKind.Put,
-        Text = $"{call.Function} {call.Key[(call.Key.LastIndexOf('/') + 1)..]}{(call.Value is null ? null : " = ")}{call.Value} "
+        Operation = call is { Function: Function.Read or Function.List or Function.Ttl or Function.Watch } or { Probe.RequestRange: not null }
+            ? Shown.OperationKind.Get
+            : Shown.OperationKind.Put,
+        Text = $"{call.Name} {call.Key[(call.Key.LastIndexOf('/') + 1)..]}{(call.Value is null ? null : " = ")}{call.Value} "
             + $"at {recording.Members[call.Member]}: {call.Outcome switch { Outcome.Ok => "done", Outcome.Fail => "failed", _ => "outcome unknown" }}",
     };
 }

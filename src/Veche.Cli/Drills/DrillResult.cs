@@ -1,9 +1,6 @@
-using Veche.Checking;
 using Veche.Checking.Histories;
-using Veche.Checking.Models;
 using Veche.Cli.Client;
 using Veche.Cli.Drills.Judging;
-using Violation = Veche.Cli.Drills.Judging.Violation;
 
 namespace Veche.Cli.Drills;
 
@@ -15,10 +12,11 @@ internal sealed record FaultResult(string Plan, string Action, double AtSeconds,
 /// <summary>The first example of a broken guarantee.</summary>
 internal sealed record Anomaly(string Kind, string Example, double AtSeconds);
 
-/// <summary>The judgement of a recording, and its JSON. A count is null when it could not be checked.</summary>
+/// <summary>The verdict and the counts of a recording, and their JSON. A count is null when it could not be checked.</summary>
 internal sealed class DrillResult
 {
     private readonly Recording _recording;
+    private readonly Findings _findings;
     private readonly (long FromNs, long ToNs)[] _pauses;
 
     /// <summary>Not public, or the JSON generator would take in all that a recording holds.</summary>
@@ -26,47 +24,31 @@ internal sealed class DrillResult
     {
         _recording = recording;
         var seen = new Evidence(recording, settings);
+        _findings = Findings.Of(seen);
         Call[] writes = [.. seen.Calls.Where(static call => call.IsAcknowledgedWrite)];
 
         // With a weak concern puts are acknowledged while nothing commits, and with a strong one it is the other way round.
-        _pauses = [.. Gaps(writes.Where(static call => call.Revision > 0)), .. Gaps(writes.Where(static call => call.Function == "write"))];
+        _pauses = [.. Gaps(writes.Where(static call => call.Revision > 0)), .. Gaps(writes.Where(static call => call.Function == Function.Write))];
         (Prefix, ElectionTimeoutSeconds, MaxPauseSeconds) = (settings.Prefix, settings.ElectionTimeout?.TotalSeconds, settings.MaxPause.TotalSeconds);
         Members = [.. recording.Targets.Select(target => new MemberResult(seen, target))];
         Operations = Enum.GetValues<Outcome>()
             .ToDictionary(static outcome => outcome.ToString().ToLowerInvariant(), outcome => seen.Calls.Count(call => call.Outcome == outcome));
         CheckedWrites = writes.Count(call => seen.IsInLedger(call.Key));
-        Reads = seen.Calls.Count(static call => call is { Function: "read", IsAnswered: true });
+        Reads = seen.Calls.Count(static call => call is { Function: Function.Read, IsAnswered: true });
         Answers = seen.Calls.Count(static call => call.IsAnswered);
         ExpiredLeases = LeaseCheck.Expiries(seen);
-        Unknowns = [.. recording.Unknowns, .. Members.SelectMany(static member => member.Unknowns), .. StoreCheck.Unknowns(seen), .. WatchCheck.Unknowns(seen)];
-
-        (Call Write, int[] At)[] lost = [.. StoreCheck.LostWrites(seen)];
-        int lostCount = Count(lost.Select(one => new Violation(
-            "lost write",
-            $"{seen.NameOf(one.Write.Member)} acknowledged {one.Write.Key}, and it is gone at {string.Join(", ", one.At.Select(seen.NameOf))}",
-            one.Write.EndNs)));
-        LostWrites = seen.Copies.Length == 0 ? null : lostCount;
-        PhantomWrites = Count(StoreCheck.PhantomWrites(seen));
-        MembersAgree = Count(StoreCheck.Differences(seen)) > 0 ? false
-            : Members.All(static member => member.Kind == "witness" || member is { Keys: not null, Hash: not null })
-                && recording.Hashes.DistinctBy(static hash => hash.CompactRevision).Count() == 1 ? true
-            : null;
-        StaleReads = Count(AnswerCheck.StaleReads(seen, lost.Select(static one => one.Write)));
-        Count(WatchCheck.WrongEvents(seen));
+        LostWrites = seen.Copies.Length == 0 ? null : _findings.LostWrites.Length;
         MissedEvents = recording.LastRevision is null ? null : Members.Sum(static member => member.MissedEvents ?? 0);
-        WrongAnswers = Count(AnswerCheck.WrongAnswers(seen).Concat(AnswerCheck.WrongRevisions(seen)).Concat(LeaseCheck.Violations(seen)));
-        OverlappingLocks = Count(LeaseCheck.Overlaps(seen));
-        Linearizable = seen.ForeignDeletions.Length > 0 ? null : CheckHistory();
-
         Faults = [.. recording.Steps.Select(step => new FaultResult(
             step.Plan.Name, step.Action, recording.Seconds(step.StartNs), Math.Round((step.EndNs - step.StartNs) / 1e9, 3), step.WasObserved,
             LongestPause(step.StartNs, step.EndNs), LeaseCheck.WasHeldThrough(seen, step)))];
-        Anomalies.AddRange(recording.Outages.Select(outage => new Anomaly("outage", outage, Faults is [.., var last] ? last.AtSeconds : 0)));
-        (string What, int Count)[] checkedKinds = [("write", CheckedWrites), ("read", Reads), ("watch", Events), ("lock", Locks)];
-        Unknowns.AddRange(checkedKinds.Where(static kind => kind.Count == 0).Select(static kind => $"no {kind.What} succeeded, so none was checked"));
-        Unknowns.AddRange(recording.Steps.Where(step => step.Plan.OutlastsLease && !LeaseCheck.WasHeldThrough(seen, step))
-            .Select(static step => $"{step.Plan.Name}: the lock was not held through the fault, since its lease could not be renewed in time"));
-        NotTested = [.. recording.NotTested, .. Untested(settings)];
+        Anomalies = [.. FirstExamples()];
+        Unknowns =
+        [
+            .. recording.Unknowns, .. Members.SelectMany(static member => member.Unknowns), .. StoreCheck.Unknowns(seen), .. WatchCheck.Unknowns(seen),
+            .. Unchecked(seen),
+        ];
+        NotTested = [.. recording.NotTested.Distinct(), .. Untested(settings)];
     }
 
     public string Verdict => Anomalies.Count > 0 ? "failed" : Unknowns.Count > 0 ? "unknown" : "passed";
@@ -94,7 +76,7 @@ internal sealed class DrillResult
 
     public double MaxPauseSeconds { get; }
 
-    public List<Anomaly> Anomalies { get; } = [];
+    public List<Anomaly> Anomalies { get; }
 
     public List<string> Unknowns { get; }
 
@@ -130,16 +112,16 @@ internal sealed class DrillResult
 
     public int Reads { get; }
 
-    public int StaleReads { get; }
+    public int StaleReads => _findings.StaleReads.Length;
 
-    public int PhantomWrites { get; }
+    public int PhantomWrites => _findings.PhantomWrites.Length;
 
     /// <summary>In the drill's keys, and in the hash of all keys.</summary>
-    public bool? MembersAgree { get; }
+    public bool? MembersAgree => _findings.Differences.Length > 0 ? false : WereAllCompared ? true : null;
 
     public int Answers { get; }
 
-    public int WrongAnswers { get; }
+    public int WrongAnswers => _findings.WrongAnswers.Length;
 
     public int Events => Members.Sum(static member => member.Events ?? 0);
 
@@ -147,11 +129,14 @@ internal sealed class DrillResult
 
     public int Locks => _recording.Holds.Count;
 
-    public int OverlappingLocks { get; }
+    public int OverlappingLocks => _findings.Overlaps.Length;
 
     public int ExpiredLeases { get; }
 
-    public bool? Linearizable { get; }
+    public bool? Linearizable => _findings.History?.Verdict switch { Checking.Verdict.Valid => true, Checking.Verdict.Invalid => false, _ => null };
+
+    private bool WereAllCompared => Members.All(static member => member.Kind == "witness" || member is { Keys: not null, Hash: not null })
+        && _recording.Hashes.DistinctBy(static hash => hash.CompactRevision).Count() == 1;
 
     private IEnumerable<string> Untested(DrillSettings settings)
     {
@@ -163,38 +148,49 @@ internal sealed class DrillResult
             (settings.Plans.Any(static plan => plan.Fault == Fault.None), "errors, pauses and watch delays during record, which are shown and not judged"),
             (ExpiredLeases == 0, "the expiry of a lease, for which the drill was too short"),
             (true, "syncs to disk: a killed process loses nothing that the operating system has, so only a --kill that cuts the power tests them"),
+            (true, $"values above {Survey.MaxValueBytes} bytes or not in UTF-8, ranges without an end, puts that keep a value or lease, "
+                + "and watches that share a stream or ask for fragments or progress"),
             (true, "terms and status fields, the election service, users, membership changes, compaction and backups"),
         ];
         return gaps.Where(static gap => gap.Applies).Select(static gap => gap.What);
     }
 
-    private bool? CheckHistory()
+    private IEnumerable<Anomaly> FirstExamples()
     {
-        using var history = new MemoryStream();
-        Recording.WriteHistory(history, _recording.History());
-        history.Position = 0;
-        HistoryVerdict verdict = HistoryChecker.Check(HistoryReader.Read(history), HistoryModel.CasRegister, CheckLimits.Default);
-        if (verdict.Verdict == Checking.Verdict.Unknown)
+        foreach (IGrouping<string, Violation> kind in _findings.Violations.GroupBy(static violation => violation.Kind))
         {
-            Unknowns.Add($"linearizability was not decided: {verdict.Summary}");
-            return null;
+            Violation first = kind.MinBy(static violation => violation.TimeNs);
+            yield return new Anomaly(first.Kind, Veche.Server.SafeText.Escape(first.Example), _recording.Seconds(first.TimeNs));
         }
 
-        if (verdict.Verdict == Checking.Verdict.Invalid)
+        if (_findings.History is { Verdict: Checking.Verdict.Invalid } history)
         {
-            Anomalies.Add(new Anomaly("history", verdict.Summary, _recording.Seconds(_recording.EndNs)));
+            yield return new Anomaly("history", history.Summary, Seconds);
         }
 
-        return verdict.Verdict == Checking.Verdict.Valid;
+        foreach (string outage in _recording.Outages)
+        {
+            yield return new Anomaly("outage", outage, Faults is [.., var last] ? last.AtSeconds : 0);
+        }
     }
 
-    /// <summary>Keeps the first of each kind as its example.</summary>
-    private int Count(IEnumerable<Violation> violations)
+    private IEnumerable<string> Unchecked(Evidence seen)
     {
-        Violation[] all = [.. violations];
-        Anomalies.AddRange(all.GroupBy(static violation => violation.Kind).Select(static kind => kind.MinBy(static violation => violation.TimeNs))
-            .Select(first => new Anomaly(first.Kind, Veche.Server.SafeText.Escape(first.Example), _recording.Seconds(first.TimeNs))));
-        return all.Length;
+        if (_findings.History is { Verdict: Checking.Verdict.Unknown } history)
+        {
+            yield return $"linearizability was not decided: {history.Summary}";
+        }
+
+        (string What, int Count)[] kinds = [("write", CheckedWrites), ("read", Reads), ("watch", Events), ("lock", Locks)];
+        foreach ((string what, _) in kinds.Where(static kind => kind.Count == 0))
+        {
+            yield return $"no {what} succeeded, so none was checked";
+        }
+
+        foreach (Step step in _recording.Steps.Where(step => step.Plan.OutlastsLease && !LeaseCheck.WasHeldThrough(seen, step)))
+        {
+            yield return $"{step.Plan.Name}: the lock was not held through the fault, since its lease could not be renewed in time";
+        }
     }
 
     private IEnumerable<(long FromNs, long ToNs)> Gaps(IEnumerable<Call> calls)

@@ -1,3 +1,4 @@
+using Veche.Checking;
 using Veche.Cli.Client;
 
 namespace Veche.Cli.Drills;
@@ -39,6 +40,8 @@ internal sealed record DrillSettings
     public bool AllowsOutage { get; init; }
 
     public bool KeepsKeys { get; init; }
+
+    public CheckLimits CheckLimits { get; init; } = CheckLimits.Default;
 
     /// <summary>An election takes up to two timeouts, and is repeated after a split vote.</summary>
     public TimeSpan MaxPause => GivenMaxPause ?? AtLeast(10, timeouts: 10);

@@ -50,7 +50,10 @@ internal sealed class Recording(IReadOnlyList<Target> targets)
     /// <summary>The times in which a client held a lock and its lease was certainly valid.</summary>
     public ConcurrentQueue<Call> Holds { get; } = [];
 
+    /// <summary>One at each member, of all of the drill's keys.</summary>
     public ConcurrentQueue<Watched> Watches { get; } = [];
+
+    public ConcurrentQueue<Watched> SurveyWatches { get; } = [];
 
     public ConcurrentQueue<Sample> Samples { get; } = [];
 
@@ -84,15 +87,15 @@ internal sealed class Recording(IReadOnlyList<Target> targets)
     /// <summary>The operations on single keys, and a last read of each key from the closing test.</summary>
     public IEnumerable<Call> History()
     {
-        Call[] calls = [.. Calls.Where(static call => call.Function is "read" or "write" or "cas" or "delete")];
-        if (Calls.FirstOrDefault(static call => call is { Function: "copy", IsAnswered: true, MayBeStale: false }) is not { } copy)
+        Call[] calls = [.. Calls.Where(static call => call.Function is Function.Read or Function.Write or Function.Cas or Function.Delete)];
+        if (Calls.FirstOrDefault(static call => call is { Function: Function.Copy, IsAnswered: true, MayBeStale: false }) is not { } copy)
         {
             return calls;
         }
 
         ILookup<string, Item> stored = copy.Found.ToLookup(static item => item.Key);
         return calls.Concat(calls.Select(static call => call.Key).Distinct().Select((key, number) =>
-            new Call($"final{number}", -1, "read", key, stored[key].FirstOrDefault()?.Value, copy.StartNs, copy.EndNs, Outcome.Ok)));
+            new Call($"final{number}", -1, Function.Read, key, stored[key].FirstOrDefault()?.Value, copy.StartNs, copy.EndNs, Outcome.Ok)));
     }
 
     /// <summary>In the format of <c>veche check</c>, where a deletion is a write of null.</summary>
@@ -105,11 +108,11 @@ internal sealed class Recording(IReadOnlyList<Target> targets)
             json.WriteStartObject();
             json.WriteString("process", call.Client);
             json.WriteString("type", isStart ? "invoke" : call.Outcome.ToString().ToLowerInvariant());
-            json.WriteString("f", call.Function == "delete" ? "write" : call.Function);
+            json.WriteString("f", call.Function == Function.Delete ? "write" : call.Name);
             json.WriteString("key", call.Key);
             if (call.Expected is null)
             {
-                json.WriteString("value", isStart && call.Function == "read" ? null : call.Value);
+                json.WriteString("value", isStart && call.Function == Function.Read ? null : call.Value);
             }
             else
             {

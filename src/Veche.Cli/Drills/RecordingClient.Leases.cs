@@ -10,7 +10,7 @@ internal sealed partial class RecordingClient
 {
     public async Task<Call> GrantAsync(long seconds)
     {
-        Call call = Begin("grant", "lease", null) with { AskedSeconds = seconds };
+        Call call = Begin(Function.Grant, "lease", null) with { AskedSeconds = seconds };
         return await SendAsync((member, options) => new Lease.LeaseClient(member).LeaseGrantAsync(new LeaseGrantRequest { TTL = seconds }, options))
             .ConfigureAwait(false) is { } reply
             ? Answered(call with { Lease = reply.ID, GrantedSeconds = reply.TTL }, reply.Header)
@@ -20,7 +20,7 @@ internal sealed partial class RecordingClient
     /// <summary>A lease that has ended is answered with a time to live of 0, and a reply about another lease is recorded with -1.</summary>
     public async Task<Call> RenewAsync(long lease)
     {
-        Call call = Begin("renew", "lease", null) with { Lease = lease };
+        Call call = Begin(Function.Renew, "lease", null) with { Lease = lease };
         return await KeepAliveAsync(lease).ConfigureAwait(false) is { } reply
             ? Answered(call with { GrantedSeconds = reply.ID == lease ? reply.TTL : -1 }, reply.Header)
             : Failed(call, OutcomeOfFailure());
@@ -41,7 +41,7 @@ internal sealed partial class RecordingClient
 
     public async Task<Call> TimeToLiveAsync(long lease)
     {
-        Call call = Begin("ttl", "lease", null) with { Lease = lease };
+        Call call = Begin(Function.Ttl, "lease", null) with { Lease = lease };
         var request = new LeaseTimeToLiveRequest { ID = lease, Keys = true };
         return await SendAsync((member, options) => new Lease.LeaseClient(member).LeaseTimeToLiveAsync(request, options)).ConfigureAwait(false) is { } reply
             ? Answered(
@@ -60,7 +60,7 @@ internal sealed partial class RecordingClient
     {
         for (int tried = 1; ; tried++)
         {
-            Call call = Begin("revoke", "lease", null) with { Lease = lease };
+            Call call = Begin(Function.Revoke, "lease", null) with { Lease = lease };
             if (await SendAsync((member, options) => new Lease.LeaseClient(member).LeaseRevokeAsync(new LeaseRevokeRequest { ID = lease }, options))
                 .ConfigureAwait(false) is { } reply)
             {
@@ -79,7 +79,7 @@ internal sealed partial class RecordingClient
     /// <summary>Waits for the lock until the request times out, or for a shorter time. A request that fails may have queued its key.</summary>
     public async Task<Call> LockAsync(string key, long lease, TimeSpan? wait = null)
     {
-        Call call = Begin("lock", key, null) with { Lease = lease };
+        Call call = Begin(Function.Lock, key, null) with { Lease = lease };
         var request = new LockRequest { Name = Bytes(key), Lease = lease };
         return await SendAsync((member, options) =>
             new Api.Lock.LockClient(member).LockAsync(request, wait is { } time ? options.WithDeadline(DateTime.UtcNow + time) : options))
@@ -91,7 +91,7 @@ internal sealed partial class RecordingClient
     public async Task<Call> UnlockAsync(Call locked)
     {
         string key = locked.Puts[0].Key;
-        Call call = Begin("unlock", key, null) with { Lease = locked.Lease };
+        Call call = Begin(Function.Unlock, key, null) with { Lease = locked.Lease };
         return await SendAsync((member, options) => new Api.Lock.LockClient(member).UnlockAsync(new UnlockRequest { Key = Bytes(key) }, options))
             .ConfigureAwait(false) is { } reply
             ? Answered(call, reply.Header)
@@ -104,7 +104,7 @@ internal sealed partial class RecordingClient
         long endNs = Math.Min(Recording.NowNs, LeaseCheck.ValidUntilNs(grant, renewal));
         if (locked.EndNs < endNs)
         {
-            recording.Holds.Enqueue(locked with { Function = "hold", Value = null, StartNs = locked.EndNs, EndNs = endNs });
+            recording.Holds.Enqueue(locked with { Function = Function.Hold, Value = null, StartNs = locked.EndNs, EndNs = endNs });
         }
     }
 

@@ -38,25 +38,16 @@ internal sealed partial class RecordingClient(string name, Target[] members, Con
 
     public async Task<Call> ReadAsync(string key)
     {
-        Call call = Begin("read", key, null) with { MayBeStale = ReadsMayBeStale };
-        RangeResponse? reply = await RangeAsync(new RangeRequest { Key = Bytes(key) }, settings.ReadConcern).ConfigureAwait(false);
+        Call call = Begin(Function.Read, key, null) with { MayBeStale = ReadsMayBeStale };
+        RangeResponse? reply = await RangeAsync(call.ToRequest().RequestRange, settings.ReadConcern).ConfigureAwait(false);
         return reply is null
             ? Failed(call, Outcome.Fail) : Answered(With(call, reply) with { Value = reply.Kvs.FirstOrDefault()?.Value.ToStringUtf8() }, reply.Header);
     }
 
     public async Task<Call> ListAsync(string key, Query query)
     {
-        Call call = Begin("list", key, null) with { Query = query, MayBeStale = ReadsMayBeStale };
-        var request = new RangeRequest
-        {
-            Key = Bytes(key),
-            RangeEnd = Bytes(query.End),
-            Revision = query.Revision,
-            Limit = query.Limit,
-            SortOrder = query.IsDescending ? RangeRequest.Types.SortOrder.Descend : RangeRequest.Types.SortOrder.None,
-            KeysOnly = query.KeysOnly,
-            CountOnly = query.CountOnly,
-        };
+        Call call = Begin(Function.List, key, null) with { Query = query, MayBeStale = ReadsMayBeStale };
+        RangeRequest request = call.ToRequest().RequestRange;
         return await RangeAsync(request, settings.ReadConcern).ConfigureAwait(false) is { } reply
             ? Answered(With(call, reply), reply.Header)
             : Failed(call, Outcome.Fail, isNormal: query.Revision > 0 && Failure is RpcException { StatusCode: StatusCode.OutOfRange });
@@ -66,7 +57,7 @@ internal sealed partial class RecordingClient(string name, Target[] members, Con
     public async Task<Call> CopyAsync(long reached)
     {
         var query = new Query(DrillSettings.EndOf(settings.Prefix));
-        Call call = Begin("copy", settings.Prefix, null) with { Query = query, MayBeStale = Member.Kind == TargetKind.Learner };
+        Call call = Begin(Function.Copy, settings.Prefix, null) with { Query = query, MayBeStale = Member.Kind == TargetKind.Learner };
         var request =
             new RangeRequest { Key = Bytes(settings.Prefix), RangeEnd = Bytes(query.End), Limit = PageKeys, Revision = call.MayBeStale ? reached : 0 };
         List<Item> found = [];
@@ -90,8 +81,8 @@ internal sealed partial class RecordingClient(string name, Target[] members, Con
 
     public async Task<Call> PutAsync(string key, string value, string? concern, bool wantsPrevious = false, long lease = 0)
     {
-        Call call = Begin(lease == 0 ? "write" : "attach", key, value) with { WantsPrevious = wantsPrevious, Lease = lease };
-        var request = new PutRequest { Key = Bytes(key), Value = Bytes(value), PrevKv = wantsPrevious, Lease = lease };
+        Call call = Begin(lease == 0 ? Function.Write : Function.Attach, key, value) with { WantsPrevious = wantsPrevious, Lease = lease };
+        PutRequest request = call.ToRequest().RequestPut;
         if (await SendAsync((member, options) => new KV.KVClient(member).PutAsync(request, options), (MetadataNames.WriteConcern, concern))
             .ConfigureAwait(false) is not { } reply)
         {
@@ -105,15 +96,8 @@ internal sealed partial class RecordingClient(string name, Target[] members, Con
     /// <summary>Without the write concern, since a transaction cannot be answered before its commit. Either branch ends with a read of the key.</summary>
     public async Task<Call> CompareAndSetAsync(string key, string expected)
     {
-        Call call = Begin("cas", key, NextValue()) with { Expected = expected };
-        var read = new RequestOp { RequestRange = new RangeRequest { Key = Bytes(key) } };
-        var request = new TxnRequest
-        {
-            Compare = { new Compare { Key = Bytes(key), Target = Compare.Types.CompareTarget.Value, Value = Bytes(expected) } },
-            Success =
-                { call.Puts.Select(static put => new RequestOp { RequestPut = new PutRequest { Key = Bytes(put.Key), Value = Bytes(put.Value) } }), read },
-            Failure = { read },
-        };
+        Call call = Begin(Function.Cas, key, NextValue()) with { Expected = expected };
+        TxnRequest request = call.ToRequest().RequestTxn;
         if (await SendAsync((member, options) => new KV.KVClient(member).TxnAsync(request, options)).ConfigureAwait(false) is not { } reply)
         {
             return Failed(call, OutcomeOfFailure());
@@ -131,15 +115,15 @@ internal sealed partial class RecordingClient(string name, Target[] members, Con
 
     public async Task<Call> DeleteAsync(string key)
     {
-        Call call = Begin("delete", key, null);
-        var request = new DeleteRangeRequest { Key = Bytes(key), PrevKv = true };
+        Call call = Begin(Function.Delete, key, null);
+        DeleteRangeRequest request = call.ToRequest().RequestDeleteRange;
         return await SendAsync((member, options) => new KV.KVClient(member).DeleteRangeAsync(request, options)).ConfigureAwait(false) is { } reply
             ? Answered(call with { Found = [.. reply.PrevKvs.Select(Item.Of)], Count = reply.Deleted }, reply.Header)
             : Failed(call, OutcomeOfFailure());
     }
 
     /// <summary>Records that a stream has just failed.</summary>
-    public void RecordFailure(string function, string key) => Failed(Begin(function, key, null), Outcome.Fail);
+    public void RecordFailure(Function function, string key) => Failed(Begin(function, key, null), Outcome.Fail);
 
     /// <summary>A read that is not recorded. Null when it fails.</summary>
     public Task<RangeResponse?> RangeAsync(RangeRequest request, string? concern)
@@ -197,7 +181,7 @@ internal sealed partial class RecordingClient(string name, Target[] members, Con
     /// <summary>etcd may store a put and still answer that it has no space, so few refusals prove that nothing happened.</summary>
     private Outcome OutcomeOfFailure() => Failure is RpcException failure && !CallFailure.WasNotBegun(failure) ? Outcome.Info : Outcome.Fail;
 
-    private Call Begin(string function, string key, string? value) =>
+    private Call Begin(Function function, string key, string? value) =>
         new(name, Member.Number, function, key, value, recording.Pending[this] = Recording.NowNs, 0, Outcome.Info);
 
     private Call Answered(Call call, ResponseHeader? header, Outcome outcome = Outcome.Ok) => End(call with

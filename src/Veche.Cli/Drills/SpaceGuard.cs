@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Veche.Api;
 using static System.FormattableString;
 
@@ -25,6 +26,7 @@ internal sealed class SpaceGuard(DrillSettings settings, IReadOnlyDictionary<int
     /// <summary>Beside the prefix, for each version or deletion of a key.</summary>
     private const int VersionBytes = 80;
 
+    private readonly ConcurrentDictionary<int, long> _spareBytes = [];
     private volatile string? _shortage;
     private int _keys;
 
@@ -45,9 +47,18 @@ internal sealed class SpaceGuard(DrillSettings settings, IReadOnlyDictionary<int
     /// <summary>Its deletion at the end takes space too.</summary>
     public void CountKey() => Interlocked.Increment(ref _keys);
 
+    /// <summary>By each member's last status.</summary>
+    public bool HasSpaceFor(long bytes) => _spareBytes.Values.All(spare => spare >= bytes);
+
     public void Note(Target member, StatusResponse status)
     {
-        if (quotas.TryGetValue(member.Number, out Quota? quota) && quota.FreeBytes(status) < Volatile.Read(ref _keys) * BytesPerVersion)
+        if (!quotas.TryGetValue(member.Number, out Quota? quota))
+        {
+            return;
+        }
+
+        _spareBytes[member.Number] = quota.FreeBytes(status) - (Volatile.Read(ref _keys) * BytesPerVersion);
+        if (_spareBytes[member.Number] < 0)
         {
             _shortage ??= $"the drill stopped writing, since {Describe(member, status, quota)}";
         }

@@ -37,7 +37,7 @@ public sealed class AnswerCheckTests
         _scene.Watch(Put(First.Key, 2), Put(Second.Key, 3), Deletion(First.Key, 4));
         _scene.Add(call, Answer("read", 0, 1));
         Assert.Equal(
-            fault is null ? "" : $"m1 answered a {call.Function} of {call.Key} at revision {call.Revision} {fault}",
+            fault is null ? "" : $"m1 answered a {call.Name} of {call.Key} at revision {call.Revision} {fault}",
             Examples(AnswerCheck.WrongAnswers(_scene.Seen)));
     }
 
@@ -54,7 +54,7 @@ public sealed class AnswerCheckTests
     {
         _scene.Add(Answer("write", 0, 5) with { Member = 1 }, Answer("read", 200, 5), Answer(function, startMs, revision) with { MayBeStale = mayBeStale });
         Assert.Equal(
-            fault is null ? "" : $"m1 answered a {function} of /a with revision {revision}, {fault}", Examples(AnswerCheck.WrongRevisions(_scene.Seen)));
+            fault is null ? "" : $"m1 answered a {function} of /a with revision {revision}, {fault}", Examples(OrderCheck.WrongRevisions(_scene.Seen)));
     }
 
     private static Call Lock(int lease) => Answer("lock", 0, 3, "/l") with { Lease = lease, Value = $"/l/{lease}" };

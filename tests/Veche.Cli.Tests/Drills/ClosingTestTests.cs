@@ -31,7 +31,7 @@ public sealed class ClosingTestTests
     {
         _compactRevision = compactRevision;
         await RunAsync();
-        Assert.Equal(["write", "copy", "copy", "copy", "write"], Recording.Calls.Select(static call => call.Function));
+        Assert.Equal(["write", "copy", "copy", "copy", "write"], Recording.Calls.Select(static call => call.Name));
         Assert.Equal([0, 0, 11], _scene.Seen.Copies.Select(static copy => copy.Query!.Revision));
         Assert.Equal([new(0, 12, 1, 112), new(1, 12, 1, 112), new StoreHash(2, 12, 1, 112)], Recording.Hashes);
         Assert.Equal((12, wasCompacted), (Recording.LastRevision, Recording.WasCompacted));
@@ -79,7 +79,7 @@ public sealed class ClosingTestTests
     {
         _refused.Add("Put");
         await RunAsync(absent: 0);
-        Assert.Equal([(1, 0), (0, 11), (0, 12)], Recording.Calls.Where(static call => call.Function == "write").Select(call => (call.Member, call.Revision)));
+        Assert.Equal([(1, 0), (0, 11), (0, 12)], Recording.Calls.Where(static call => call.Name == "write").Select(call => (call.Member, call.Revision)));
     }
 
     [Fact]

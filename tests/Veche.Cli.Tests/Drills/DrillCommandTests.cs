@@ -103,6 +103,7 @@ public sealed class DrillCommandTests : IDisposable
             new SpaceGuard(new DrillSettings { Plans = [], Prefix = "/d/run/" }, new Dictionary<int, Quota> { [0] = new(2_000_000, CountsFile: false) });
         guard.Note(member, status);
         Assert.Equal((isRefused, stops), (guard.Refusal(member, status, seconds: 60) is not null, guard.Shortage is not null));
+        Assert.Equal(!isRefused, guard.HasSpaceFor(Survey.SpaceBytes));
     }
 
     [Fact]

@@ -23,9 +23,10 @@ public sealed class DrillResultTests
     private readonly Target[] _targets = [.. Enumerable.Range(0, 3).Select(static i => new Target(i, $"m{i + 1}", $"url{i}", TargetKind.Voter, (ulong)i + 1))];
     private readonly List<Call> _calls = [];
     private readonly List<Change[]>[] _watches = [[.. Events], [.. Events], [.. Events]];
-    private readonly List<Call> _holds = [new("keeper", 0, "hold", Prefix + "held", null, 21 * Second, 27 * Second, Outcome.Ok) { Lease = 7 }];
+    private readonly List<Call> _holds = [new("keeper", 0, Function.Hold, Prefix + "held", null, 21 * Second, 27 * Second, Outcome.Ok) { Lease = 7 }];
     private readonly uint[] _hashes = [1, 1, 1];
     private readonly long[] _delaysNs = [0, 0, 0];
+    private DrillSettings _settings = Settings;
     private Action<Recording> _more = static _ => { };
 
     public DrillResultTests()
@@ -116,7 +117,7 @@ public sealed class DrillResultTests
             }
 
             _more(recording);
-            return new DrillResult(recording, Settings);
+            return new DrillResult(recording, _settings);
         }
     }
 
@@ -129,6 +130,14 @@ public sealed class DrillResultTests
         Assert.Equal(("passed", 0, 2, 0, true, true),
             (result.Verdict, result.LostWrites, result.CheckedWrites, result.MissedEvents, result.MembersAgree, result.Linearizable));
         Assert.Contains(result.NotTested, static gap => gap.StartsWith("syncs", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_history_that_the_checker_leaves_undecided_is_not_passed()
+    {
+        _settings = Settings with { CheckLimits = new() { Steps = 1 } };
+        Assert.Equal(("unknown", null), (Result.Verdict, Result.Linearizable));
+        Assert.StartsWith("linearizability was not decided", Assert.Single(Result.Unknowns), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -220,7 +229,7 @@ public sealed class DrillResultTests
     public void Errors_count_against_a_member_only_outside_the_faults(int errors, int start, string verdict)
     {
         _calls.AddRange(Enumerable.Range(0, errors).Select(i =>
-            new Call($"c{i}", 2, "read", A.Key, null, start * Second, (start + 1) * Second, Outcome.Fail) { Error = "refused" }));
+            new Call($"c{i}", 2, Function.Read, A.Key, null, start * Second, (start + 1) * Second, Outcome.Fail) { Error = "refused" }));
         Assert.Equal((verdict, errors), (Result.Verdict, Result.Members[2].Errors));
     }
 
@@ -237,7 +246,7 @@ public sealed class DrillResultTests
     [InlineData("lock", 26, 0, "passed")]
     public void Two_holders_of_one_lock_must_not_overlap(string name, int start, int overlaps, string verdict)
     {
-        _holds.Add(new Call("rival", 0, "hold", Prefix + name, null, start * Second, 29 * Second, Outcome.Ok));
+        _holds.Add(new Call("rival", 0, Function.Hold, Prefix + name, null, start * Second, 29 * Second, Outcome.Ok));
         Assert.Equal((verdict, overlaps), (Result.Verdict, Result.OverlappingLocks));
     }
 
@@ -259,9 +268,10 @@ public sealed class DrillResultTests
         Item[] items = [.. Enumerable.Range(2, 20).Select(static i => Put($"k{i}", "v", i) with { Lease = i == 2 ? 5 : 0 })];
         var recording = new Recording(_targets) { StartNs = 0, EndNs = 30 * Second };
         recording.Calls.Enqueue(
-            new Call("c", 0, "grant", "lease", null, 0, 1, Outcome.Ok) { IsAnswered = true, Lease = 5, AskedSeconds = 2, GrantedSeconds = 2 });
+            new Call("c", 0, Function.Grant, "lease", null, 0, 1, Outcome.Ok) { IsAnswered = true, Lease = 5, AskedSeconds = 2, GrantedSeconds = 2 });
         Array.ForEach(items, item => recording.Calls.Enqueue(
-            new Call("c", 0, item.Lease == 0 ? "write" : "attach", item.Key, "v", item.Modified * Second, (item.Modified * Second) + 1, Outcome.Ok)
+            new Call(
+                "c", 0, item.Lease == 0 ? Function.Write : Function.Attach, item.Key, "v", item.Modified * Second, (item.Modified * Second) + 1, Outcome.Ok)
             {
                 IsAnswered = true,
                 Lease = item.Lease,
@@ -324,7 +334,7 @@ public sealed class DrillResultTests
 
     /// <summary>An answered call at m1 that takes a second.</summary>
     private void Add(string client, string function, string key, string? value, int start, long revision, params Item[] found) =>
-        _calls.Add(new Call(client, 0, function, key, value, start * Second, (start + 1) * Second, Outcome.Ok)
+        _calls.Add(new Call(client, 0, Enum.Parse<Function>(function, ignoreCase: true), key, value, start * Second, (start + 1) * Second, Outcome.Ok)
         {
             IsAnswered = true,
             Revision = revision,

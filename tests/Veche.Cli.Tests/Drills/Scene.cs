@@ -23,7 +23,7 @@ internal sealed class Scene
 
     /// <summary>A call that m1 answers after 100 ms.</summary>
     public static Call Answer(string function, long startMs = 0, long revision = 0, string key = "/a") =>
-        new($"{function}{startMs}", 0, function, key, "v", startMs * Ms, (startMs + 100) * Ms, Outcome.Ok)
+        new($"{function}{startMs}", 0, Enum.Parse<Function>(function, ignoreCase: true), key, "v", startMs * Ms, (startMs + 100) * Ms, Outcome.Ok)
         {
             IsAnswered = true,
             Revision = revision,

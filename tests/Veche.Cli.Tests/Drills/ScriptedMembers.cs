@@ -37,7 +37,7 @@ internal sealed class ScriptedMembers : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _web.DisposeAsync();
 
-    private async Task ServeAsync(HttpContext context, Func<int, string, byte[], object> answer)
+    public static async Task<byte[]> ReadRequestAsync(HttpContext context)
     {
         byte[] header = new byte[HeaderBytes];
         await context.Request.Body.ReadExactlyAsync(header);
@@ -45,20 +45,32 @@ internal sealed class ScriptedMembers : IAsyncDisposable
         await context.Request.Body.ReadExactlyAsync(request);
 
         // A reply before the end of a unary request would reset its stream.
-        string method = context.Request.Path.Value!.Split('/')[^1];
-        await (method == "Watch" ? Task.CompletedTask : context.Request.Body.CopyToAsync(Stream.Null));
+        await (MethodOf(context) == "Watch" ? Task.CompletedTask : context.Request.Body.CopyToAsync(Stream.Null));
+        return request;
+    }
+
+    public static async Task WriteReplyAsync(HttpContext context, byte[] message)
+    {
+        byte[] frame = [.. new byte[HeaderBytes], .. message];
+        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), message.Length);
+        await context.Response.Body.WriteAsync(frame);
+    }
+
+    private static string MethodOf(HttpContext context) => context.Request.Path.Value!.Split('/')[^1];
+
+    private async Task ServeAsync(HttpContext context, Func<int, string, byte[], object> answer)
+    {
+        byte[] request = await ReadRequestAsync(context);
         object reply;
         lock (_gate)
         {
-            reply = answer(Array.FindIndex(Endpoints, url => new Uri(url).Port == context.Connection.LocalPort), method, request);
+            reply = answer(Array.FindIndex(Endpoints, url => new Uri(url).Port == context.Connection.LocalPort), MethodOf(context), request);
         }
 
         context.Response.ContentType = "application/grpc";
         if (reply is IMessage message)
         {
-            BinaryPrimitives.WriteInt32BigEndian(header.AsSpan(1), message.CalculateSize());
-            byte[] frame = [.. header, .. message.ToByteArray()];
-            await context.Response.Body.WriteAsync(frame);
+            await WriteReplyAsync(context, message.ToByteArray());
             context.Response.AppendTrailer("grpc-status", "0");
         }
         else

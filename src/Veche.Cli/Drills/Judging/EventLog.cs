@@ -7,6 +7,8 @@ namespace Veche.Cli.Drills.Judging;
 internal sealed class EventLog
 {
     private readonly Dictionary<string, Change[]> _byKey;
+    private readonly ILookup<long, Change> _byRevision;
+    private readonly SortedSet<string> _keys;
 
     /// <param name="watches">One for each member.</param>
     /// <param name="stored">Keys that every member has at the end. Their puts happened, also if no watch has shown them.</param>
@@ -20,6 +22,8 @@ internal sealed class EventLog
         Changes = [.. agreed.Concat(stored.Where(item => item.Modified <= Through).Select(static item => new Change(item.Modified, item.Key, item)))
             .DistinctBy(PlaceOf).OrderBy(static change => change.Revision)];
         _byKey = Changes.GroupBy(static change => change.Key).ToDictionary(static changes => changes.Key, static changes => changes.ToArray());
+        _byRevision = Changes.ToLookup(static change => change.Revision);
+        _keys = new SortedSet<string>(_byKey.Keys, StringComparer.Ordinal);
     }
 
     /// <summary>It is complete up to this revision.</summary>
@@ -32,6 +36,12 @@ internal sealed class EventLog
 
     /// <summary>Null when the key did not exist at that revision.</summary>
     public Item? At(string key, long revision) => LastChange(key, revision)?.Item;
+
+    /// <summary>In the order of the keys. It visits every key that the range ever had.</summary>
+    public Item[] Range(KeyRange keys, long revision) =>
+        [.. _keys.GetViewBetween(keys.Key, keys.End.Length == 0 ? keys.Key : keys.End).Where(keys.Contains).Select(key => At(key, revision)).OfType<Item>()];
+
+    public IEnumerable<Change> ChangesAt(long revision) => _byRevision[revision];
 
     /// <summary>Null when that revision did not change the key.</summary>
     public Change? ChangeAt(string key, long revision) => LastChange(key, revision) is { } change && change.Revision == revision ? change : null;

@@ -11,7 +11,7 @@ internal sealed class Evidence
     public Evidence(Recording recording, DrillSettings settings)
     {
         (Recording, Settings, Calls, Watches) = (recording, settings, [.. recording.Calls], [.. recording.Watches.OrderBy(static watch => watch.Member)]);
-        Copies = [.. Calls.Where(static call => call is { Function: "copy", IsAnswered: true }).OrderBy(static call => call.Member)];
+        Copies = [.. Calls.Where(static call => call is { Function: Function.Copy, IsAnswered: true }).OrderBy(static call => call.Member)];
         Log = new EventLog(Watches, Copies.SelectMany(static copy => copy.Found.Distinct()).Where(item => IsInLedger(item.Key))
             .CountBy(static item => item).Where(votes => votes.Value == Copies.Length).Select(static votes => votes.Key));
         ForeignDeletions = [.. FindForeignDeletions()];
@@ -37,14 +37,19 @@ internal sealed class Evidence
 
     public string NameOf(int member) => Recording.Members[member];
 
+    private static bool MayDelete(Call call, string key) =>
+        Requests.Leaves(call.ToRequest()).Any(leaf => leaf.RequestDeleteRange is { } deletion && KeyRange.Of(deletion.Key, deletion.RangeEnd).Contains(key));
+
+    /// <summary>Each call with an unknown outcome explains one deletion of a key.</summary>
     private IEnumerable<Change> FindForeignDeletions()
     {
-        Call[] deletes = [.. Calls.Where(static call => call.Function == "delete")];
-        HashSet<(long, string)> acknowledged = [.. deletes.Where(static call => call.IsAcknowledgedWrite).Select(static call => (call.Revision, call.Key))];
-        ILookup<string, Call> open = deletes.Where(static call => call.Outcome == Outcome.Info).ToLookup(static call => call.Key);
+        Call[] calls = [.. Calls.Where(static call => call.Function is Function.Delete or Function.Probe)];
+        ILookup<long, Call> acknowledged = calls.Where(static call => call.IsAcknowledgedWrite).ToLookup(static call => call.Revision);
+        Call[] open = [.. calls.Where(static call => call.Outcome == Outcome.Info)];
         return Log.Changes
-            .Where(change => change.Item is null && Log.At(change.Key, change.Revision - 1) is { Lease: 0 } && !acknowledged.Contains(EventLog.PlaceOf(change)))
+            .Where(change => change.Item is null && Log.At(change.Key, change.Revision - 1) is { Lease: 0 })
+            .Where(change => !acknowledged[change.Revision].Any(call => MayDelete(call, change.Key)))
             .GroupBy(static change => change.Key)
-            .SelectMany(changes => changes.Skip(open[changes.Key].Count()));
+            .SelectMany(changes => changes.Skip(IsInLedger(changes.Key) ? 0 : open.Count(call => MayDelete(call, changes.Key))));
     }
 }

@@ -18,10 +18,10 @@ internal static class LeaseCheck
         Call[] commits = [.. seen.Calls.Where(static call => call is { IsAcknowledgedWrite: true, Revision: > 0 }).OrderBy(static call => call.EndNs)];
         Dictionary<ulong, (long FromNs, long ToNs)> terms = commits.GroupBy(static call => call.Term)
             .ToDictionary(static term => term.Key, static term => (term.First().EndNs, term.Max(static call => call.StartNs)));
-        foreach (IGrouping<long, Call> calls in seen.Calls.Where(static call => call.Lease != 0 || call is { Function: "grant", IsAnswered: true })
+        foreach (IGrouping<long, Call> calls in seen.Calls.Where(static call => call.Lease != 0 || call is { Function: Function.Grant, IsAnswered: true })
             .GroupBy(static call => call.Lease))
         {
-            if (calls.Where(static call => call.Function == "grant").ToArray() is not [var grant] || calls.Key == 0)
+            if (calls.Where(static call => call.Function == Function.Grant).ToArray() is not [var grant] || calls.Key == 0)
             {
                 yield return new Violation("wrong lease", $"the id {calls.Key:x} was granted twice, or is none", calls.First().EndNs);
                 continue;
@@ -56,12 +56,12 @@ internal static class LeaseCheck
     /// <summary>One client has held its lock, and has renewed its lease in time, from before a fault until after it.</summary>
     public static bool WasHeldThrough(Evidence seen, Step step) => seen.Recording.Holds.Any(hold =>
         hold.Key == seen.Settings.HeldLock && hold.StartNs < step.StartNs && hold.EndNs > step.EndNs
-        && seen.Calls.Any(call => call is { Function: "renew", GrantedSeconds: > 0 } && call.Lease == hold.Lease && call.StartNs > step.EndNs));
+        && seen.Calls.Any(call => call is { Function: Function.Renew, GrantedSeconds: > 0 } && call.Lease == hold.Lease && call.StartNs > step.EndNs));
 
     public static int Expiries(Evidence seen)
     {
-        HashSet<long> revoked = [.. seen.Calls.Where(static call => call.Function == "revoke").Select(static call => call.Lease)];
-        return seen.Calls.Count(call => call.Function == "attach" && !revoked.Contains(call.Lease) && seen.Log.Of(call.Key) is [_, { Item: null }]);
+        HashSet<long> revoked = [.. seen.Calls.Where(static call => call.Function == Function.Revoke).Select(static call => call.Lease)];
+        return seen.Calls.Count(call => call.Function == Function.Attach && !revoked.Contains(call.Lease) && seen.Log.Of(call.Key) is [_, { Item: null }]);
     }
 
     /// <summary>One lease: its calls in order, since one client makes them all, and the keys that the log shows with it.</summary>
@@ -84,55 +84,56 @@ internal static class LeaseCheck
 
                 // The leader of etcd 3.4 answers from its own state, which may lack what a follower has just acknowledged.
                 bool isSettled = call.StartNs - changedNs > Second;
-                bool isGone = call.Function == "renew" ? call.GrantedSeconds == 0 : call.RemainingSeconds < 0;
+                bool isGone = call.Function == Function.Renew ? call.GrantedSeconds == 0 : call.RemainingSeconds < 0;
                 string? fault = call switch
                 {
-                    { Function: "revoke" } when isGone && leftNs > 0 && !isRevoked => "that it has ended",
+                    { Function: Function.Revoke } when isGone && leftNs > 0 && !isRevoked => "that it has ended",
                     { IsAnswered: false } => null,
-                    { Function: "renew" or "ttl" } when isGone => leftNs > 0 && isSettled ? $"that it has ended, {leftNs / Second} s early" : null,
-                    { Function: "grant" or "renew" or "ttl" } when call.GrantedSeconds < grant.AskedSeconds || call.GrantedSeconds > MaxSeconds =>
+                    { Function: Function.Renew or Function.Ttl } when isGone =>
+                        leftNs > 0 && isSettled ? $"that it has ended, {leftNs / Second} s early" : null,
+                    { Function: Function.Grant or Function.Renew or Function.Ttl }
+                        when call.GrantedSeconds < grant.AskedSeconds || call.GrantedSeconds > MaxSeconds =>
                         $"a time to live of {call.GrantedSeconds} s, for {grant.AskedSeconds} s that were asked",
-                    { Function: "ttl" } when call.RemainingSeconds < leftNs / Second
+                    { Function: Function.Ttl } when call.RemainingSeconds < leftNs / Second
                         || (call.RemainingSeconds > call.GrantedSeconds && oneLeader.FromNs < grant.StartNs && call.EndNs < oneLeader.ToNs) =>
                         $"that {call.RemainingSeconds} s remain",
-                    { Function: "ttl" } when isSettled && leftNs > 0 && seen.ForeignDeletions.Length == 0 && !HasOnlyTheKeyOfItsLock(call) =>
+                    { Function: Function.Ttl } when isSettled && leftNs > 0 && seen.ForeignDeletions.Length == 0 && !HasOnlyTheKeyOfItsLock(call) =>
                         $"that its keys are [{string.Join(", ", call.Found.Select(static item => item.Key))}]",
-                    { Function: "revoke" } when call.Revision <= seen.Log.Through && keys.Any(key => seen.Log.At(key.Key, call.Revision) is not null) =>
+                    { Function: Function.Revoke } when call.Revision <= seen.Log.Through && keys.Any(key => seen.Log.At(key.Key, call.Revision) is not null) =>
                         $"that it is revoked at revision {call.Revision}, but its key stayed",
-                    { Function: "lock" } when call.Revision <= seen.Log.Through && seen.Log.At(call.Puts[0].Key, call.Revision) is null
+                    { Function: Function.Lock } when call.Revision <= seen.Log.Through && seen.Log.At(call.Puts[0].Key, call.Revision) is null
                         && leftNs > 0 && seen.ForeignDeletions.Length == 0 => $"that it holds {call.Key} at revision {call.Revision}, where it has no key",
                     _ => null,
                 };
                 if (fault is not null)
                 {
                     yield return new Violation(
-                        "wrong lease", $"{seen.NameOf(call.Member)} answered a {call.Function} of lease {grant.Lease:x}: {fault}", call.EndNs);
+                        "wrong lease", $"{seen.NameOf(call.Member)} answered a {call.Name} of lease {grant.Lease:x}: {fault}", call.EndNs);
                 }
 
-                renewal = call is { Function: "renew", GrantedSeconds: > 0 } ? call : renewal;
-                changedNs = call.Function == "lock" ? call.EndNs : changedNs;
-                isRevoked |= call.Function == "revoke";
+                renewal = call is { Function: Function.Renew, GrantedSeconds: > 0 } ? call : renewal;
+                changedNs = call.Function == Function.Lock ? call.EndNs : changedNs;
+                isRevoked |= call.Function == Function.Revoke;
             }
         }
 
         public IEnumerable<Violation> WrongEnds(Dictionary<(long, string), long> arrivals, Call[] commits)
         {
             // A member removes the key of a request for a lock that fails.
-            long releasedNs =
-                calls.FirstOrDefault(static call => call is { Function: "revoke" or "unlock" } or { Function: "lock", IsAnswered: false })?.StartNs
-                ?? long.MaxValue;
+            static bool Releases(Call call) => call is { Function: Function.Revoke or Function.Unlock } or { Function: Function.Lock, IsAnswered: false };
+            long releasedNs = calls.FirstOrDefault(Releases)?.StartNs ?? long.MaxValue;
             foreach (Item key in keys)
             {
                 Change? deletion = seen.Log.Of(key.Key).FirstOrDefault(change => change.Item is null && change.Revision > key.Modified);
                 long endNs = deletion is null ? seen.Recording.EndNs : arrivals[EventLog.PlaceOf(deletion)];
-                Call renewal = calls.LastOrDefault(call => call is { Function: "renew", GrantedSeconds: > 0 } && call.StartNs < endNs) ?? grant;
+                Call renewal = calls.LastOrDefault(call => call is { Function: Function.Renew, GrantedSeconds: > 0 } && call.StartNs < endNs) ?? grant;
                 if (deletion is not null && endNs < Math.Min(releasedNs, ValidUntilNs(grant, renewal)) && seen.ForeignDeletions.Length == 0)
                 {
                     yield return new Violation("lease ended early", $"{key.Key} was deleted at revision {deletion.Revision} while its lease was valid", endNs);
                 }
 
                 double allowedNs = (grant.GrantedSeconds * (double)Second) + seen.Settings.MaxPause.TotalNanoseconds;
-                if (calls is [_, { Function: "attach" }] && endNs - grant.EndNs > allowedNs
+                if (calls is [_, { Function: Function.Attach }] && endNs - grant.EndNs > allowedNs
                     && WorkingNs(commits, key.Modified, deletion?.Revision ?? seen.Log.Through) > allowedNs)
                 {
                     yield return new Violation(
@@ -148,6 +149,6 @@ internal static class LeaseCheck
 
         private bool HasOnlyTheKeyOfItsLock(Call ttl) =>
             ttl.Found.Select(static item => item.Key)
-                .SequenceEqual(calls.Where(static call => call.Function == "lock").Select(static call => call.Puts[0].Key));
+                .SequenceEqual(calls.Where(static call => call.Function == Function.Lock).Select(static call => call.Puts[0].Key));
     }
 }

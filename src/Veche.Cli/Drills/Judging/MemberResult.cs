@@ -28,7 +28,7 @@ internal sealed class MemberResult
             _unknowns.Add($"{Name} was unhealthy before the drill: {target.Problem}");
         }
 
-        if (calm.GroupBy(static call => call.Function, static call => call).Select(static kind => (Name: $"requests to {kind.Key}", Calls: kind.ToArray()))
+        if (calm.GroupBy(static call => call.Name).Select(static kind => (Name: $"requests to {kind.Key}", Calls: kind.ToArray()))
             .Prepend((Name: "requests", Calls: calm))
                 .FirstOrDefault(static kind => AreTooMany(kind.Calls.Count(IsError), kind.Calls.Length)) is ({ } name, { } some))
         {
@@ -38,7 +38,7 @@ internal sealed class MemberResult
         }
 
         if (!seen.Recording.Removed.Contains(target.Number)
-            && calls.FirstOrDefault(call => call is { IsAnswered: true, IsEarly: false } && AnswerCheck.IsAboutKeys(call)
+            && calls.FirstOrDefault(call => call is { IsAnswered: true, IsEarly: false, IsAboutKeys: true }
             && call.From != (seen.Recording.ClusterId, target.Id ?? call.From.Member)) is { } foreign)
         {
             _unknowns.Add(

@@ -23,22 +23,27 @@ internal static class StoreCheck
     {
         ILookup<(string, string), Call> senders = seen.Calls.SelectMany(static call => call.Puts.Select(put => (put, call)))
             .ToLookup(static sent => sent.put, static sent => sent.call);
-        IEnumerable<(Item Item, string Where)> shown =
+        IEnumerable<(Item Item, Call? Copy)> shown =
         [
-            .. seen.Log.Changes.Select(static change => change.Item).OfType<Item>().Select(static item => (item, "the watches show")),
-            .. seen.Copies.SelectMany(copy => $"{seen.NameOf(copy.Member)} has" is var where ? copy.Found.Select(item => (item, where)) : []),
+            .. seen.Log.Changes.Select(static change => change.Item).OfType<Item>().Select(static item => (item, default(Call))),
+            .. seen.Copies.SelectMany(static copy => copy.Found.Select(item => (item, (Call?)copy))),
         ];
         Dictionary<(string, string), long> revisions = [];
-        foreach ((Item item, string where) in shown.DistinctBy(static one => one.Item))
+        foreach ((Item item, Call? copy) in shown.DistinctBy(static one => one.Item))
         {
             Call? sender = senders[(item.Key, item.Value)].FirstOrDefault();
-            string? fault = sender is null || sender.Lease != item.Lease ? "which no client of the drill wrote"
-                : sender.Outcome == Outcome.Fail ? $"which {seen.NameOf(sender.Member)} had refused"
-                : !revisions.TryAdd((item.Key, item.Value), item.Modified) && revisions[(item.Key, item.Value)] is var first && first != item.Modified
-                    ? $"which was written once, and stored at revision {first} already"
-                : null;
+            revisions.TryAdd((item.Key, item.Value), item.Modified);
+            long first = revisions[(item.Key, item.Value)];
+            string? fault = sender switch
+            {
+                _ when sender?.Lease != item.Lease => "which no client of the drill wrote",
+                { Outcome: Outcome.Fail } => $"which {seen.NameOf(sender.Member)} had refused",
+                _ when first != item.Modified => $"which was written once, and stored at revision {first} already",
+                _ => null,
+            };
             if (fault is not null)
             {
+                string where = copy is null ? "the watches show" : $"{seen.NameOf(copy.Member)} has";
                 yield return new Violation("phantom write", $"{where} {item}, {fault}", sender?.EndNs ?? seen.Recording.EndNs);
             }
         }
@@ -81,7 +86,7 @@ internal static class StoreCheck
         foreach (Target target in seen.Recording.Targets.Where(target =>
             target.Kind != TargetKind.Witness && !seen.Recording.Removed.Contains(target.Number) && seen.Copies.All(copy => copy.Member != target.Number)))
         {
-            string? why = seen.Calls.LastOrDefault(call => call.Function == "copy" && call.Member == target.Number)?.Error ?? target.Problem;
+            string? why = seen.Calls.LastOrDefault(call => call.Function == Function.Copy && call.Member == target.Number)?.Error ?? target.Problem;
             yield return $"the keys could not be read back from {target.Name}, so its lost writes were not checked{(why is null ? null : $": {why}")}";
         }
 

@@ -8,7 +8,7 @@ internal static class WatchCheck
     public static IEnumerable<Violation> WrongEvents(Evidence seen)
     {
         var truth = new TrueLog(seen.Log.Changes.Select(static change => new TrueEvent(change.Revision, change.Key, change.Item?.Value)));
-        foreach (Watched watch in seen.Watches)
+        foreach (Watched watch in seen.Watches.Concat(seen.Recording.SurveyWatches.Where(watch => watch.Through <= seen.Log.Through)))
         {
             WatchRecord record = watch.ToRecord(seen.NameOf(watch.Member), seen.Settings.Prefix);
             if (WatchChecker.Check(record, truth).Violations is [var first, ..])
@@ -18,7 +18,7 @@ internal static class WatchCheck
 
             foreach (Delivery delivery in watch.Deliveries)
             {
-                if (delivery.Changes.Select(change => Fault(seen, delivery, change)).OfType<string>().FirstOrDefault() is { } fault)
+                if (delivery.Changes.Select(change => Fault(seen, watch, delivery, change)).OfType<string>().FirstOrDefault() is { } fault)
                 {
                     yield return new Violation("wrong watch", $"watch {record.Name}: {fault}", delivery.TimeNs);
                 }
@@ -42,21 +42,26 @@ internal static class WatchCheck
         select $"the watch at {seen.NameOf(watch.Member)}{(watch.IsCompacted ? ", which a compaction ended," : null)} "
             + $"got only to revision {watch.Through} of {seen.Recording.LastRevision}";
 
-    private static string? Fault(Evidence seen, Delivery delivery, Change change)
+    private static string? Fault(Evidence seen, Watched watch, Delivery delivery, Change change)
     {
         Item? before = seen.Log.At(change.Key, change.Revision - 1);
         Item? expected = seen.Log.ChangeAt(change.Key, change.Revision)?.Item is { } agreed
             ? agreed with { Created = before?.Created ?? change.Revision, Version = (before?.Version ?? 0) + 1 }
             : null;
 
-        // etcd leaves out a previous value that is compacted.
-        return change.Item != expected ? $"{Show(change.Item)} is delivered in place of {Show(expected)} for {change.Key} at revision {change.Revision}"
-            : change.Item is null && before is null ? $"{change.Key} is deleted at revision {change.Revision}, and did not exist"
-            : change.Previous != before && !(change.Previous is null && seen.Recording.WasCompacted)
-                ? $"the event of revision {change.Revision} has the previous value {Show(change.Previous)} in place of {Show(before)}"
-            : delivery.Revision < change.Revision ? $"the event of revision {change.Revision} comes with the revision {delivery.Revision}"
-            : null;
-    }
+        Item? previous = watch.Shape is { WantsPrevious: false } ? null : before;
 
-    private static string Show(Item? item) => item?.ToString() ?? "nothing";
+        // etcd leaves out a previous value that is compacted.
+        bool isPreviousRight = change.Previous == previous || (change.Previous is null && seen.Recording.WasCompacted);
+        return change switch
+        {
+            _ when change.Item != expected =>
+                $"{Item.Show(change.Item)} is delivered in place of {Item.Show(expected)} for {change.Key} at revision {change.Revision}",
+            { Item: null } when before is null => $"{change.Key} is deleted at revision {change.Revision}, and did not exist",
+            _ when !isPreviousRight =>
+                $"the event of revision {change.Revision} has the previous value {Item.Show(change.Previous)} in place of {Item.Show(previous)}",
+            _ when delivery.Revision < change.Revision => $"the event of revision {change.Revision} comes with the revision {delivery.Revision}",
+            _ => null,
+        };
+    }
 }

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from harness import say
 from harness.api import Json
-from harness.figures import date_and_machine, version_of
+from harness.figures import date_and_machine, version_of, write_section
 
 from .deployed_cluster import DeployedCluster, network
 from .deployed_rows import CATCH_UP, DISTANT, Row
@@ -50,7 +50,7 @@ def table(results: Results, rows: Sequence[Row], columns: Mapping[str, tuple[str
         if not all(medians) or (row.workload == "idle" and figure != "CpuUs"):
             return ""
         shown = " / ".join(f"{median:,.{0 if median >= 100 else 2}f}" for median in medians)
-        return f"{shown} = **{medians[0] / medians[1]:.2f}**" if len(kinds) == 2 else shown
+        return f"{shown} = {medians[0] / medians[1]:.2f}" if len(kinds) == 2 else shown
 
     def total(row: Row, figure: str) -> str:
         return " / ".join(str(sum(one[figure] for one in results[kind, row.name])) for kind in kinds)
@@ -74,20 +74,15 @@ def tables(results: Results, rows: Sequence[Row]) -> str:
 
 
 def write_page(page: Path, results: Results, rows: Sequence[Row], etcd: Sequence[str] | None, rounds: int, seconds: int) -> None:
-    """The sections that explain the tables are written by hand, and stay."""
-    sections = "".join(page.read_text().partition("\n## ")[1:]) if page.exists() else ""
     loads = [one["Load"] for many in results.values() for one in many]
     requests = "".join(f"- `{row.name}`: {row.request}\n" for row in rows)
-    page.write_text(f"""# Veche beside etcd
-
-Three members each, in turn, with default settings and a quota of 8 GiB. Clients and peers use mutual TLS with RSA keys of 2,048 bits. The client is \
-etcd's own for Go, and shares the machine's cores with the members. CPU is what the three members together take for a request.
+    write_section(page, "As deployed", f"""Default settings and a quota of 8 GiB. Clients and peers use mutual TLS with RSA keys of 2,048 bits.
 
 - {date_and_machine()}, {version_of(*etcd) if etcd else "no etcd"}
 - `eng/bench-vs-etcd {" ".join(sys.argv[1:])}`
-- Each cell has Veche / etcd and their ratio, {"from one round" if rounds == 1 else f"as medians of {rounds} rounds"} of {seconds} s. \
+- {"One round" if rounds == 1 else f"Medians of {rounds} rounds"} of {seconds} s. \
 The load average was {min(loads):.1f} to {max(loads):.1f}.
 
 {tables(results, rows)}
 One request is:
-{requests}{sections}""")
+{requests}""")

@@ -36,5 +36,12 @@ def date_and_machine() -> str:
     return f"{datetime.date.today()}, {processor()}, {os.cpu_count()} cores, {platform.release()}"
 
 
+def write_section(page: Path, heading: str, text: str) -> None:
+    """Replaces a section of the second level, or adds it at the end. The rest of the page stays."""
+    sections = re.split(r"(?m)^(?=## )", page.read_text()) if page.exists() else []
+    by_heading = {section.partition("\n")[0]: section for section in sections if section} | {f"## {heading}": f"## {heading}\n\n{text}"}
+    page.write_text("\n\n".join(section.strip() for section in by_heading.values()) + "\n")
+
+
 def version_of(*program: str) -> str:
     return subprocess.check_output([*program, "--version"], text=True).splitlines()[0]

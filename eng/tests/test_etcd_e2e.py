@@ -40,7 +40,7 @@ class VerdictTests(unittest.TestCase):
 
     def test_known_failures_pass_and_the_page_counts_them(self):
         self.assertEqual(self.status(), 0)
-        self.assertIn("## Unexpected results\n\nNone.\n\n## Known failures: 1\n\n**TestOld**: the v2 API.", self.page)
+        self.assertIn("### Unexpected results\n\nNone.\n\n### Known failures: 1\n\n**TestOld**: the v2 API.", self.page)
 
     def test_a_failure_by_chance_may_pass_but_not_fail_in_another_way(self):
         listed = [Known("TestOld", "chance.", ["no v2"], may_pass=True)]

@@ -20,6 +20,15 @@ def scripts_with(pattern):
     return [name for name in files if re.search(pattern, (ROOT / "eng" / name).read_text(errors="replace"))]
 
 
+class PageTests(unittest.TestCase):
+    def test_a_run_replaces_only_its_own_section(self):
+        page = Path(self.enterContext(tempfile.TemporaryDirectory())) / "page.md"
+        page.write_text("# Page\n\n## A\n\nold\n\n### Below\n\nold\n\n## A again\n\nkept\n")
+        figures.write_section(page, "A", "new")
+        figures.write_section(page, "B", "added\n")
+        self.assertEqual("# Page\n\n## A\n\nnew\n\n## A again\n\nkept\n\n## B\n\nadded\n", page.read_text())
+
+
 class LayoutTests(unittest.TestCase):
     def test_no_script_changes_the_import_path(self):
         self.assertEqual([], scripts_with(r"sys\.path\b|from sys import .*\bpath\b|PYTHONPATH|addsitedir"))

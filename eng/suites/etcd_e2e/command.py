@@ -9,7 +9,7 @@ Either is built once. Each test runs in a network of its own, so that several ca
 
 --peer runs etcd of the same version instead, to test the suite and the machine; --binary another veche than the one that needs dotnet, such as
 what eng/publish-native makes. A test with an unexpected result is then run against etcd too; with --beside, every test is. --part 2/5 runs
-the second fifth of the tests. A whole run is written to docs/results/etcd-e2e.md or etcd-e2e-3.5.md.
+the second fifth of the tests. A whole run is written to its section of docs/results/etcd-e2e.md.
 
 Exits with status 0 when each test that eng/suites/etcd_e2e/reasons.py lists fails or is skipped as recorded there, and every other test passes. With --peer, the
 listed tests may end in any way. --expect also requires that at least N tests passed.
@@ -24,7 +24,7 @@ from .verdict import deviations, known_for
 
 # These allow 150 to 200 ms, so they run alone. Beside a cluster that starts, or with syncs of 80 ms, etcd fails such tests too.
 TIMED = re.compile(r"TestWatchDelay|TestCtlV3(Elect|Lock)$")
-RESULTS = {"3.4": f"{ROOT}/docs/results/etcd-e2e.md", "3.5": f"{ROOT}/docs/results/etcd-e2e-3.5.md"}
+RESULTS = f"{ROOT}/docs/results/etcd-e2e.md"
 
 
 def part(text):
@@ -36,7 +36,7 @@ def part(text):
 
 def options():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--version", choices=list(RESULTS), default="3.4")
+    parser.add_argument("--version", choices=["3.4", "3.5"], default="3.4")
     parser.add_argument("--only", metavar="REGEX")
     parser.add_argument("--part", metavar="K/N", type=part)
     parser.add_argument("--jobs", type=int, default=max(1, (os.cpu_count() or 1)))
@@ -108,7 +108,7 @@ def main():
     if too_few:
         print(f"FAILED  {count['passed']} tests passed, but --expect asks for {chosen.expect}")
     print(f"{len(results)} run, {count['passed']} passed, {count['failed']} failed, {count['skipped']} skipped in {seconds:.0f} s; {len(unexpected)} unexpected")
-    out = chosen.out or (None if chosen.only or chosen.part or chosen.peer else RESULTS[chosen.version])
+    out = chosen.out or (None if chosen.only or chosen.part or chosen.peer else RESULTS)
     if out:
         asked = " --peer" if chosen.peer else " --beside" if chosen.beside else ""
         command = f"eng/conformance/etcd-e2e --version {chosen.version} --jobs {chosen.jobs}{asked}"

@@ -2,7 +2,9 @@
 import datetime, os, platform, re
 from collections.abc import Callable
 from itertools import groupby
+from pathlib import Path
 
+from harness.figures import write_section
 from .reasons import KNOWN
 from .suite import Result
 from .verdict import known_for
@@ -29,8 +31,6 @@ def grouped(results: list[Result], reason_of: Callable[[Result], str]) -> list[s
 def write(path, suite, subject, results, unexpected, beside, command, seconds):
     """The report; unexpected has what fails the run, by test, and beside what etcd made of some of the tests, or of all."""
     lines = [
-        f"# etcd {suite.name}'s own end-to-end suite",
-        "",
         f"{suite.package}, {suite.chosen}, against {subject}."
         f" `eng/conformance/etcd-e2e --version {suite.name} --peer` runs the same against {suite.peer_name}.",
         "",
@@ -46,15 +46,12 @@ def write(path, suite, subject, results, unexpected, beside, command, seconds):
     reason_of = lambda result: known_for(result.name, KNOWN[suite.name]).reason
     wrong = [result for result in results if result.name in unexpected]
     excused = [result for result in results if result.outcome == "failed" and result.name not in unexpected]
-    lines += [f"{len(excused)} of the failures are excused, each by name and with its expected error (`eng/suites/etcd_e2e/reasons.py`)."
-              " They count as failed above. A run fails when any other test does not pass, or when an excused test passes or fails in another way.", ""]
-    lines += ["## Unexpected results", "", *(table(wrong, lambda result: unexpected[result.name]) if wrong else ["None.", ""])]
+    lines += ["### Unexpected results", "", *(table(wrong, lambda result: unexpected[result.name]) if wrong else ["None.", ""])]
     if turned := [it for it in results if it.outcome == "passed" and failed_on_etcd(it.name)]:
-        lines += [f"## Passes here, fails on {suite.peer_name}", "", *table(turned, lambda result: beside[result.name].said)]
+        lines += [f"### Passes here, fails on {suite.peer_name}", "", *table(turned, lambda result: beside[result.name].said)]
     if excused:
-        lines += [f"## Known failures: {len(excused)}", ""]
+        lines += [f"### Known failures: {len(excused)}", ""]
         lines += grouped(excused, reason_of)
     if skipped := [result for result in results if result.outcome == "skipped"]:
-        lines += ["## Skipped by the suite itself", "", *grouped(skipped, lambda result: result.said[:300])]
-    with open(path, "w") as file:
-        file.write("\n".join(lines))
+        lines += ["### Skipped by the suite itself", "", *grouped(skipped, lambda result: result.said[:300])]
+    write_section(Path(path), f"etcd {suite.name}", "\n".join(lines))

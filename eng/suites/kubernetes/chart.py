@@ -126,7 +126,7 @@ def check_scaling(part: Part, cluster: Playground) -> None:
     part.check("`replicas=5` makes five voters", cluster.voters() == FIVE and cluster.has_greeting("veche-4"))
     cluster.veche("veche-0", "autopilot pause").require()
     part.refuses("while autopilot is paused, lowering `replicas` does not complete", cluster.upgrade("replicas=3 --timeout=10s"), "pre-upgrade")
-    part.check("and no member loses its pod", set(FIVE) <= set(cluster.pods()) and cluster.voters() == FIVE)
+    part.check("no member loses its pod while autopilot is paused", set(FIVE) <= set(cluster.pods()) and cluster.voters() == FIVE)
     until("the hook's pod to run", lambda: cluster.client.get(f"{CORE}/pods/veche-shrink")[1]["status"]["phase"] == "Running")
     deleted = cluster.client.delete(f"{CORE}/pods/veche-shrink", {"dryRun": ["All"]})[1]
     part.check("the hook's pod is deleted at once, so a retry cannot mistake it for its own", deleted["metadata"]["deletionGracePeriodSeconds"] == 0)
@@ -135,7 +135,7 @@ def check_scaling(part: Part, cluster: Playground) -> None:
     part.check("`replicas=3` removes two members before their pods, and restarts no other", cluster.voters() == MEMBERS and cluster.runs(MEMBERS) == before)
     until("their pods to be gone", lambda: sorted(cluster.pods()) == MEMBERS)
     grow(cluster)
-    part.check("they join again on their old volumes", cluster.voters() == FIVE and cluster.has_greeting("veche-3"))
+    part.check("removed members join again on their old volumes", cluster.voters() == FIVE and cluster.has_greeting("veche-3"))
     cluster.follow(documented("Scale", 1))
     until("their pods to be gone", lambda: sorted(cluster.pods()) == MEMBERS)
 
@@ -146,7 +146,7 @@ def check_users(part: Part, cluster: Playground) -> None:
     cluster.shell("kubectl create secret generic root --from-literal=user=root:secret").require()
     cluster.upgrade("test.userSecret=root").require()
     part.succeeds("with users, `helm test` passes as the user of `test.userSecret`", cluster.shell("helm test veche"))
-    part.succeeds("and the hooks' `veche autopilot wait` needs none", cluster.veche("veche-0", "autopilot wait --size=3"))
+    part.succeeds("the hooks' `veche autopilot wait` needs no user", cluster.veche("veche-0", "autopilot wait --size=3"))
     cluster.veche("veche-0", "auth disable --user=root:secret").require()
 
 
@@ -164,8 +164,8 @@ def check_degraded(part: Part, cluster: Playground) -> None:
     cluster.await_ready(["veche-0", "veche-2"])
     until("the disruption budget to miss a pod", lambda: healthy() < 3)
     part.check("the disruption budget allows an eviction, but not while another member is down", not may_evict())
-    part.refuses("an upgrade that restarts pods is refused then", cluster.upgrade("settings.log-level=debug"), "costs the majority")
-    part.refuses("so is lowering `replicas`", cluster.upgrade("replicas=2"), "veche-1 would stay a member")
+    part.refuses("an upgrade that restarts pods is refused while a member is down", cluster.upgrade("settings.log-level=debug"), "costs the majority")
+    part.refuses("lowering `replicas` is refused while a member is down", cluster.upgrade("replicas=2"), "veche-1 would stay a member")
     uid = cluster.pods()["veche-2"]["metadata"]["uid"]
     cluster.upgrade("settings.log-level=debug,allowUpgradeWithoutSpareMember=true").require()
     replaced = until("the rolling update", lambda: (pod := cluster.pods().get("veche-2")) and pod["metadata"]["uid"] != uid)
@@ -192,7 +192,8 @@ def check_all_lost(part: Part, cluster: Playground) -> None:
     cluster.kubelet.held.clear()
     until("each member to say why it waits", lambda: all("the settings say that one exists" in part.log_of(name) for name in MEMBERS))
     cluster.await_ready([])
-    part.check("when all volumes are lost, no empty cluster is founded, and the log names the runbook", "runbooks" in part.log_of("veche-0").splitlines()[-1])
+    part.check("when all volumes are lost, no empty cluster is bootstrapped, and the log names the runbook",
+               "runbooks" in part.log_of("veche-0").splitlines()[-1])
     part.check("those spares pass their startup and liveness probes", all(cluster.is_alive_and_not_ready(name) for name in MEMBERS))
     cluster.shell("helm uninstall veche").require()
 
@@ -208,7 +209,7 @@ def check_released(part: Part, cluster: Playground) -> None:
     cluster.await_ready(pods)
     cluster.shell(f"helm upgrade old {CHART} --reuse-values --set replicas=1").require()
     until("two pods to be gone", lambda: sorted(cluster.pods()) == pods[:1])
-    part.check("and then shrinks to one member, with its data", cluster.has_greeting(pods[0]) and cluster.veche(pods[0], "put a b").ok)
+    part.check("the upgraded installation shrinks to one member, with its data", cluster.has_greeting(pods[0]) and cluster.veche(pods[0], "put a b").ok)
 
 
 def check_released_with_autopilot(part: Part, cluster: Playground) -> None:
@@ -233,8 +234,8 @@ def check_manual(part: Part, cluster: Playground) -> None:
     cluster.await_ready(["old-veche-0", "solo-veche-0"])
     part.check("a second release, without autopilot, is a cluster of its own",
                cluster.veche("solo-veche-0", "put a b").ok and not cluster.has_greeting("solo-veche-0"))
-    part.refuses("it refuses to add two members at once", scale(3), "one at a time")
-    part.refuses("and one, until it is recorded as formed", scale(2), "would not join")
+    part.refuses("without autopilot, the chart refuses to add two members at once", scale(3), "one at a time")
+    part.refuses("without autopilot, the chart adds no member until the cluster is recorded as formed", scale(2), "would not join")
     cluster.shell("kubectl create configmap solo-veche-formed --from-literal=initial-cluster-state=existing").require()
     cluster.veche("solo-veche-0", f"member add solo-veche-1 --learner --peer-urls https://solo-veche-1.solo-veche-peers.{NAMESPACE}.svc:2380").require()
     scale(2).require()

@@ -74,9 +74,9 @@ def run(part):
         with running(part, kind, 3) as store:
             measured[kind], memory[kind] = measure(part, kind, store)
         part.check(f"no request fails on {kind}", measured[kind])
-    part.report += ["Three members without TLS, one run on each store, with ConfigMaps of 300 bytes. Each cell: etcd, then Veche. The API server takes most of "
+    part.report += ["Three members without TLS, one run on each store, with ConfigMaps of 300 bytes. Cells are Veche / etcd. The API server takes most of "
                     "the time, and serves the list from its cache. [Beside etcd](bench-vs-etcd.md) compares the stores alone.", "",
                     "| through the API server (requests) | requests/s | p50, ms | p99, ms | CPU time of the store per request, ms |", "|---|---:|---:|---:|---:|"]
     for name, figures in measured["etcd"].items():
-        part.report.append(f"| {name} | " + " | ".join(f"{a:.{digits}f}, {b:.{digits}f}" for a, b, digits in zip(figures, measured["Veche"][name], (0, 1, 1, 2))) + " |")
-    part.report += ["", f"Resident memory of the three members in the end: {memory['etcd']:.0f} MiB, {memory['Veche']:.0f} MiB."]
+        part.report.append(f"| {name} | " + " | ".join(f"{b:.{digits}f} / {a:.{digits}f}" for a, b, digits in zip(figures, measured["Veche"][name], (0, 1, 1, 2))) + " |")
+    part.report += ["", f"Resident memory of the three members in the end: {memory['Veche']:.0f} / {memory['etcd']:.0f} MiB."]

@@ -64,7 +64,7 @@ def check_smaller_rollback(part: Part, cluster: Playground) -> None:
     part.check("once removed, that member passes its liveness probe", cluster.is_alive_and_not_ready(second) and cluster.runs([second]) == starts)
     cluster.shell("helm rollback veche 1").require()
     until("two pods to be gone", lambda: sorted(cluster.pods()) == MEMBERS[:1])
-    part.check("and the rollback leaves one voter that accepts writes", cluster.voters() == MEMBERS[:1] and cluster.veche("veche-0", "put a b").ok)
+    part.check("the rollback leaves one voter that accepts writes", cluster.voters() == MEMBERS[:1] and cluster.veche("veche-0", "put a b").ok)
     cluster.shell(f"kubectl uncordon {' '.join(free[1:])}").require()
 
 
@@ -82,12 +82,12 @@ def check_restarting_rollbacks(part: Part, cluster: Playground) -> None:
     cluster.kubelet.held.add("veche-1")
     cluster.kubelet.crash("veche-1", loses_data=False)
     cluster.veche("veche-2", "get greeting").require()
-    part.check("one that would restart a pod while another is down waits", is_held_back(part, cluster, f"veche {good}", "veche", "costs the majority"))
+    part.check("a rollback waits if it would restart a pod while another is down", is_held_back(part, cluster, f"veche {good}", "veche", "costs the majority"))
     cluster.kubelet.held.clear()
     cluster.shell(f"helm rollback veche {good - 1} && kubectl rollout status statefulset/veche").require()
     until("two pods to be gone", lambda: sorted(cluster.pods()) == MEMBERS[:1])
     cluster.await_ready(MEMBERS[:1])
-    part.check("one that changes both the size and the pods keeps the data", cluster.voters() == MEMBERS[:1] and cluster.has_greeting("veche-0"))
+    part.check("a rollback of both the size and the pods keeps the data", cluster.voters() == MEMBERS[:1] and cluster.has_greeting("veche-0"))
 
 
 def run(part: Part) -> None:

@@ -158,9 +158,9 @@ def check_version_setting(part: Part, nodes: Nodes) -> None:
 
     errors = preflight()
     part.check("kubeadm's preflight accepts the default version as an external etcd", not errors, errors)
-    part.check("it refuses a member with `--veche-etcd-version=3.4.0`", "Current version: 3.4.0" in preflight("--veche-etcd-version=3.4.0"))
+    part.check("the preflight refuses a member with `--veche-etcd-version=3.4.0`", "Current version: 3.4.0" in preflight("--veche-etcd-version=3.4.0"))
     errors = preflight("--veche-etcd-version=3.7.1", "--feature-gates=InitialCorruptCheck=true,FastLeaseKeepAlive=true,PriorityRequest=true")
-    part.check("it accepts one with `--veche-etcd-version=3.7.1` and etcd 3.7's feature gates", not errors, errors)
+    part.check("the preflight accepts a member with `--veche-etcd-version=3.7.1` and etcd 3.7's feature gates", not errors, errors)
     printed = part.run([nodes.program, "--version"], {**os.environ, "VECHE_VECHE_ETCD_VERSION": "3.7.1"}).stdout
     part.check("`etcd --version` follows the setting", printed.startswith("etcd Version: 3.7.1\n"))
 

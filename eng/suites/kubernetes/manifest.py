@@ -40,5 +40,5 @@ def run(part: Part) -> None:
     def has_data() -> bool:
         return any(os.listdir(volume) for volume in volumes)
     until("each member to give up", lambda: has_data() or all(pod.starts >= before + 2 for pod, before in zip(pods, starts)))
-    part.check("when all volumes are lost, the members exit and found no empty cluster", not has_data())
+    part.check("when all volumes are lost, the members exit and bootstrap no empty cluster", not has_data())
     part.report_checks()

@@ -140,5 +140,5 @@ def run(part: Part) -> None:
     vault.await_more()
     part.check("the other takes over when the active one is killed and its lease expires", vault.active() == first)
     lost = vault.lost()
-    part.check("it reads every secret that was acknowledged", vault.written and not lost, f"{len(lost)} of {len(vault.written)} lost")
+    part.check("the active Vault reads every secret that was acknowledged", vault.written and not lost, f"{len(lost)} of {len(vault.written)} lost")
     part.report_checks()

@@ -101,7 +101,7 @@ def check_snapshot(part: Part, cluster: Playground, seen: int) -> None:
     stop(cluster, 2)
     recover(cluster, SNAPSHOT).require()
     finish(cluster)
-    part.check("it restores an older snapshot, above every revision that clients have seen",
+    part.check("the runbook restores an older snapshot, above every revision that clients have seen",
                has_exactly(cluster, "first") and put(cluster, "veche-0", "later") > seen)
     part.refuses("`veche recover` is refused: when it is repeated", recover(cluster, SNAPSHOT), "raise the generation above 2")
     cluster.shell(f"helm upgrade veche {CHART} --set {RELEASE},settings.auto-compaction-retention=1h && kubectl rollout status statefulset/veche").require()
@@ -141,7 +141,7 @@ def check_lost_majority(part: Part, cluster: Playground) -> None:
     cluster.upgrade("generation=3").require()
     cluster.shell("kubectl delete pod veche-1 veche-2").require()
     finish(cluster)
-    part.check("it joins the survivor", has_exactly(cluster, "first", "later", "alone"))
+    part.check("the majority that returns joins the survivor", has_exactly(cluster, "first", "later", "alone"))
 
     [copy] = set(volume(cluster, "veche-1", "data").glob("member/removed-*")) - earlier
     for line in documented("After a recovery", 0, "runbooks.md"):
@@ -168,7 +168,7 @@ def check_lost_volumes(part: Part, cluster: Playground) -> None:
     waits = all(cluster.is_alive_and_not_ready(name) for name in MEMBERS)
     recover(cluster, SNAPSHOT).require()
     finish(cluster)
-    part.check("a new release with `generation=1` founds no empty cluster, and takes a snapshot", waits and has_exactly(cluster, "first"))
+    part.check("a new release with `generation=1` bootstraps no empty cluster, and takes a snapshot", waits and has_exactly(cluster, "first"))
 
 
 def run(part: Part) -> None:

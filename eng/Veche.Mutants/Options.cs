@@ -25,6 +25,10 @@ internal sealed record Options
 
     public bool List { get; init; }
 
+    public bool SetAside { get; init; }
+
+    public string Checkout { get; init; } = ".";
+
     public string Work { get; init; } = "artifacts/mutants";
 
     public static Options Parse(ReadOnlySpan<string> words) => words switch
@@ -32,6 +36,8 @@ internal sealed record Options
         [] => new(),
         ["--again", .. var rest] => Parse(rest) with { Again = true },
         ["--list", .. var rest] => Parse(rest) with { List = true },
+        ["--set-aside", .. var rest] => Parse(rest) with { SetAside = true },
+        ["--checkout", var value, .. var rest] => Parse(rest) with { Checkout = value },
         ["--seed", var value, .. var rest] => Parse(rest) with { Seed = Number(value, int.MaxValue) },
         ["--count", var value, .. var rest] => Parse(rest) with { Count = Number(value, Switch.MaxNumber) },
         ["--minutes", var value, .. var rest] => Parse(rest) with { Minutes = Number(value, int.MaxValue) },

@@ -37,6 +37,8 @@ internal sealed class Results
     public void Add(Mutant mutant, string verdict, string detail)
     {
         _verdicts[mutant.Id] = verdict;
-        File.AppendAllLines(_file, [$"{mutant.Number}\t{mutant.Id}\t{mutant.File}:{mutant.Line}\t{mutant.Change.Replace('\t', ' ')}\t{verdict}\t{detail}"]);
+        string place = $"{mutant.File}:{mutant.Line}\t{mutant.Change.Replace('\t', ' ')}";
+        File.AppendAllLines(
+            _file, [Scope.IsSetAside(mutant) ? $"\t{mutant.Id}\t\t\t{verdict}\t" : $"{mutant.Number}\t{mutant.Id}\t{place}\t{verdict}\t{detail}"]);
     }
 }

@@ -3,8 +3,8 @@ namespace Veche.Mutants;
 /// <summary>What is mutated, and which tests look for the mutants.</summary>
 internal static class Scope
 {
-    /// <summary>The code that decides about data, membership, access or a verdict. Each is the start of a path.</summary>
-    public static readonly string[] Sources =
+    /// <summary>Tests here were written for the survivors among all mutants but the wrong names. Each is the start of a path.</summary>
+    private static readonly string[] Searched =
     [
         "src/Veche.Raft/",
         "src/Veche.Log/",
@@ -27,14 +27,29 @@ internal static class Scope
         "src/Veche.Hosting/State/RecordExchange",
     ];
 
+    /// <summary>The code that stores, deletes, admits or judges.</summary>
+    private static readonly string[] Paths =
+    [
+        .. Searched,
+        "src/Veche.Hosting/", "src/Veche.Embedding/", "src/Veche.Embedding.Sqlite/",
+        "src/Shared/Network/", "src/Veche.Server.Transport/Tls/", "src/Veche.Server/Tls/",
+        "src/Veche.Server/Start/", "src/Veche.Server/Recovery/", "src/Veche.Server/Snapshots/", "src/Veche.Server/Archiving/", "src/Veche.Server/Standby/",
+        "src/Veche.Server/Integrity/", "src/Veche.Server/Audit/", "src/Veche.Server/Upkeep/", "src/Veche.Server/Leases/", "src/Veche.Server/Writes/",
+        "src/Veche.Server/ExactlyOnce/", "src/Veche.Server/Admission/", "src/Veche.Server/Membership/",
+    ];
+
     /// <summary>Those of the README's test projects that are about this code, the longest first.</summary>
     public static readonly string[] TestProjects =
     [
         "Veche.Server.Tests", "Veche.Cli.Tests", "Veche.Simulation.Tests", "Veche.Store.Tests", "Veche.Embedding.Tests", "Veche.Hosting.Tests",
         "Veche.Embedding.Testing.Tests", "Veche.Exploration.Tests", "Veche.Replica.Tests", "Veche.Raft.Tests", "Veche.Log.Tests", "Veche.Archive.Tests",
-        "Veche.Checking.Tests",
+        "Veche.Checking.Tests", "Veche.Client.Tests", "Veche.Proxy.Tests",
     ];
 
-    public static bool Contains(string path) =>
-        path.EndsWith(".cs", StringComparison.Ordinal) && Sources.Any(start => path.StartsWith(start, StringComparison.Ordinal));
+    public static bool Contains(string path) => path.EndsWith(".cs", StringComparison.Ordinal) && IsIn(Paths, path);
+
+    /// <summary>No test is written against these, since no run shows them. So their share says what the tests catch of other bugs.</summary>
+    public static bool IsSetAside(Mutant mutant) => mutant.IsInFifth && (mutant.IsWrongName || !IsIn(Searched, mutant.File));
+
+    private static bool IsIn(string[] starts, string path) => starts.Any(start => path.StartsWith(start, StringComparison.Ordinal));
 }

@@ -7,6 +7,17 @@ internal static class Stage
 {
     public static int Run(Options options)
     {
+        if (options.SetAside && (options.List || options.Again || options.Only is not null))
+        {
+            throw new StageException("--set-aside shows no single mutant, so it does not go with --list, --only or --again");
+        }
+
+        if (!File.Exists(Path.Combine(options.Checkout, "Veche.slnx")))
+        {
+            throw new StageException($"{Path.GetFullPath(options.Checkout)} is no checkout of Veche");
+        }
+
+        Directory.SetCurrentDirectory(options.Checkout);
         Mutant[] sample = Draw(options);
         Mutant[] chosen = [.. sample.Where(mutant => options.Only?.Contains(mutant.Number) ?? true)];
         if (options.List || chosen.Length == 0)
@@ -17,7 +28,7 @@ internal static class Stage
 
         string work = Path.GetFullPath(options.Work);
         using FileStream claim = Claim(work);
-        var results = new Results(Path.Combine(work, $"results-{options.Seed}.tsv"));
+        var results = new Results(Path.Combine(work, $"{(options.SetAside ? "set-aside" : "results")}-{options.Seed}.tsv"));
         Mutant[] open = [.. chosen.Where(mutant => results.VerdictOf(mutant) is not { } verdict || (options.Again && verdict != Verdicts.Caught))];
         if (open.Length > 0)
         {
@@ -25,7 +36,7 @@ internal static class Stage
         }
 
         int Count(string? verdict) => chosen.Count(mutant => results.VerdictOf(mutant) == verdict);
-        foreach (Mutant mutant in chosen.Where(mutant => results.VerdictOf(mutant) is Verdicts.Survived or Verdicts.Undecided))
+        foreach (Mutant mutant in chosen.Where(mutant => !options.SetAside && results.VerdictOf(mutant) is Verdicts.Survived or Verdicts.Undecided))
         {
             Console.WriteLine($"{results.VerdictOf(mutant),-9} {Describe(mutant)}");
         }
@@ -46,7 +57,7 @@ internal static class Stage
             files = files.Intersect([.. Workspace.Git("diff", "-z", "--name-only", "--merge-base", commit, "--"), .. added]);
         }
 
-        Mutant[] all = [.. files.SelectMany(static file => Generator.MutantsOf(file, File.ReadAllText(file)))];
+        Mutant[] all = [.. Sources.ModelsOf(files).SelectMany(Generator.MutantsOf).Where(mutant => Scope.IsSetAside(mutant) == options.SetAside)];
         Console.WriteLine($"seed {options.Seed}: {Math.Min(options.Count, all.Length)} of {all.Length} mutants in {files.Count()} files");
         return [.. all.OrderBy(mutant => Digest.Of($"{options.Seed} {mutant.Id}"), StringComparer.Ordinal)
             .Take(options.Count)
@@ -86,7 +97,8 @@ internal static class Stage
             {
                 (string verdict, string detail) = built.Contains(mutant.Number) ? search.For(mutant) : (Verdicts.Rejected, "its member does not compile");
                 results.Add(mutant, verdict, detail);
-                Console.WriteLine($"[{i + 1}/{open.Length}, {clock.Elapsed.TotalSeconds:F0} s] {verdict,-9} {Describe(mutant)} ({detail})");
+                string outcome = options.SetAside ? "tried" : $"{verdict,-9} {Describe(mutant)} ({detail})";
+                Console.WriteLine($"[{i + 1}/{open.Length}, {clock.Elapsed.TotalSeconds:F0} s] {outcome}");
             }
         }
         finally

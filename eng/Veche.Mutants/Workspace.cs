@@ -110,6 +110,6 @@ internal sealed partial class Workspace(string directory, string[] testProjects)
         File.WriteAllText(Path.Combine(Root, "Mutants.slnx"), $"<Solution>{string.Concat(projects)}</Solution>");
     }
 
-    [GeneratedRegex(@"(?<file>src/Veche[^(\n]*\.cs)\((?<line>\d+),\d+\): error [^[\n]*")]
+    [GeneratedRegex(@"(?<file>src/(Veche|Shared)[^(\n]*\.cs)\((?<line>\d+),\d+\): error [^[\n]*")]
     private static partial Regex CompilerError();
 }

@@ -5,17 +5,20 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace Veche.Mutants;
 
 /// <summary>
-/// Finds every mutant of a file from its syntax. Where possible, a mutant asks the switch only when the answer makes a difference,
+/// Finds every mutant of a file. Where possible, a mutant asks the switch only when the answer makes a difference,
 /// such as when the operands of a comparison are equal. So few tests have to run for it.
 /// </summary>
 internal static class Generator
 {
     private const string On = Switch.Call;
 
-    public static IEnumerable<Mutant> MutantsOf(string file, string text) => CSharpSyntaxTree.ParseText(text).GetRoot()
+    public static IEnumerable<Mutant> MutantsOf(SemanticModel model) =>
+        [.. MutantsOf(model.SyntaxTree.FilePath, model.SyntaxTree.GetRoot(), new WrongNames(model))];
+
+    private static IEnumerable<Mutant> MutantsOf(string file, SyntaxNode root, WrongNames names) => root
         .DescendantNodes(static node => !IsLeftAlone(node))
         .Where(static node => !IsLeftAlone(node))
-        .SelectMany(static node => ChangesOf(node).Select(change => (Node: node, change.Text, change.Wraps)))
+        .SelectMany(node => ChangesOf(node, names).Select(change => (Node: node, change.Text, change.Wraps)))
         .Select(found => new Mutant(
             file,
             found.Node.GetLocation().GetLineSpan().StartLinePosition.Line + 1,
@@ -40,8 +43,13 @@ internal static class Generator
         _ => false,
     };
 
-    private static IEnumerable<(string Text, Wrap[] Wraps)> ChangesOf(SyntaxNode node)
+    private static IEnumerable<(string Text, Wrap[] Wraps)> ChangesOf(SyntaxNode node, WrongNames names)
     {
+        if (names.For(node) is { } wrong)
+        {
+            yield return ($"{Mutant.WrongName}: {wrong} for {Code(node)}", [new(node.Span, $"({On} ? {wrong} : ", ")")]);
+        }
+
         if (node is ExpressionStatementSyntax statement && !MayLeaveUnassigned(statement))
         {
             yield return ($"drop the statement: {Code(node)}", [new(node.Span, $"{{ if (!{On}) ", " }")]);

@@ -12,11 +12,18 @@ namespace Veche.Mutants;
 /// <param name="Wraps">They call <see cref="Switch.Call"/>, and add no lines.</param>
 internal sealed record Mutant(string File, int Line, string Change, LinePositionSpan Member, Wrap[] Wraps)
 {
+    public const string WrongName = "wrong name";
+
     /// <summary>Tells equal changes in one file apart.</summary>
     public int Occurrence { get; init; }
 
     /// <summary>Stays the same when lines move.</summary>
     public string Id => Digest.Of($"{File}\n{Change}\n{Occurrence}")[..10];
+
+    public bool IsWrongName => Change.StartsWith(WrongName, StringComparison.Ordinal);
+
+    /// <summary>True for a fifth, whatever the seed.</summary>
+    public bool IsInFifth => Convert.ToInt64(Id, 16) % 5 == 0;
 
     /// <summary>Its place in the seed's order, from 1.</summary>
     public int Number { get; init; }

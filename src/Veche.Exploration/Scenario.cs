@@ -122,7 +122,7 @@ public sealed record Scenario
 public sealed record Sometimes(string Description, Func<IReadOnlyList<MemberView>, bool> Holds);
 
 /// <summary>What can be seen of a member.</summary>
-/// <param name="Id">Who.</param>
+/// <param name="Id">The member's id.</param>
 /// <param name="Role">What it is doing.</param>
 /// <param name="Term">Its term.</param>
 /// <param name="Commit">Last index it knows committed.</param>

@@ -86,7 +86,7 @@ public sealed record MemberStatus
 }
 
 /// <summary>A follower as its leader sees it.</summary>
-/// <param name="Id">Who.</param>
+/// <param name="Id">The follower's id.</param>
 /// <param name="Match">Last index known to be durable there.</param>
 /// <param name="LagBytes">Bytes of log entries it lacks (0 when unknown because they are in a snapshot).</param>
 /// <param name="State">"probe", "replicate" or "snapshot".</param>

@@ -14,7 +14,7 @@ public enum ReplicationState
 }
 
 /// <summary>What a leader knows of another member.</summary>
-/// <param name="Member">Who.</param>
+/// <param name="Member">That member's id.</param>
 /// <param name="Match">Last index known to be equal there, and durable.</param>
 /// <param name="Next">Index of the next entry to send.</param>
 /// <param name="State">How it is sent to.</param>

@@ -112,7 +112,7 @@ public sealed class ReplicaOutput
 public sealed record LogRead(long FirstIndex, long LastIndex, long MaxBytes, MemberId For);
 
 /// <summary>A follower that needs a snapshot.</summary>
-/// <param name="To">Who.</param>
+/// <param name="To">The follower's id.</param>
 /// <param name="Term">The term in which this member leads; travels with the snapshot.</param>
 /// <param name="ForWitness">It is a witness, and gets <see cref="IStateMachine.CaptureForWitness"/>.</param>
 public readonly record struct SnapshotSend(MemberId To, long Term, bool ForWitness);

@@ -11,7 +11,7 @@ public sealed class PeerMetrics(MemberId peer)
     private long _lateHeartbeats;
     private (long Term, long AtNs) _lastHeartbeat;
 
-    /// <summary>Who.</summary>
+    /// <summary>The member that these metrics are about.</summary>
     public MemberId Peer => peer;
 
     /// <summary>Bytes sent to it.</summary>

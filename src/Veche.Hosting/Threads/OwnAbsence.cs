@@ -6,7 +6,7 @@ namespace Veche.Hosting.Threads;
 /// </summary>
 internal sealed class OwnAbsence(long electionTimeoutNs)
 {
-    /// <summary>After so long it is looked again whether everything is read.</summary>
+    /// <summary>How long the member waits before it checks again for unread messages.</summary>
     public const long ReadingNs = 10_000_000;
 
     private long? _sinceNs;

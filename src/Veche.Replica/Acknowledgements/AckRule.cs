@@ -54,10 +54,10 @@ public sealed class AckRule : IEquatable<AckRule>
         _groups = groups;
     }
 
-    /// <summary>How far.</summary>
+    /// <summary>The stage that an entry has to reach before it is acknowledged.</summary>
     public AckStage Stage { get; }
 
-    /// <summary>Who.</summary>
+    /// <summary>Which members have to reach <see cref="Stage"/>.</summary>
     public AckBy By { get; }
 
     /// <summary>How many of the members or groups; 0 where that is not asked.</summary>

@@ -5,7 +5,7 @@ using Veche.Replica;
 namespace Veche.Server.Writes;
 
 /// <summary>A member as a concern may name it.</summary>
-/// <param name="Id">Who.</param>
+/// <param name="Id">Its id.</param>
 /// <param name="Name">Its name; empty while it is not known.</param>
 /// <param name="Zone">Where it is; empty when nobody has said.</param>
 internal readonly record struct Place(MemberId Id, string Name, string Zone);

@@ -6,7 +6,7 @@ namespace Veche.Store.Auth;
 public interface IAuthObserver
 {
     /// <summary>A user has got a token.</summary>
-    /// <param name="user">Who.</param>
+    /// <param name="user">The user who has logged in.</param>
     /// <param name="token">The token.</param>
     /// <param name="index">Index of the entry that issued it, which is also the token's end.</param>
     void TokenIssued(string user, string token, long index);

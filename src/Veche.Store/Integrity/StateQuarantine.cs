@@ -27,7 +27,7 @@ public sealed record QuarantineProposal(StateHash Command, long Episode);
 
 /// <summary>
 /// The engine's comparison and repair, for a program that hosts the store itself: says what is to be proposed, and when. Time, and what becomes of its
-/// proposals, come from outside. Not thread-safe.
+/// proposals, come from outside. Veche's own server does not use it. Not thread-safe.
 /// </summary>
 /// <param name="self">The member.</param>
 /// <param name="state">See <see cref="StateVote.Renew"/>.</param>

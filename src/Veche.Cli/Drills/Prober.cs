@@ -44,7 +44,7 @@ internal sealed class Prober(RecordingClient client, string prefix, Random rando
         < 3 when from < to => Requests.Put(Key(random.Next(from, to)), Value(), wantsPrevious: OneIn(2)),
         3 when from < to => Requests.Delete(SomeKeys(from, to), wantsPrevious: OneIn(2)),
         4 when depth < MaxDepth => Transaction(from, to, depth + 1),
-        _ => Range(),
+        _ => Range(mayBePast: depth == 0),
     };
 
     /// <summary>No branch is empty: etcd answers a transaction without operations from the member's own state, which may be stale.</summary>
@@ -61,13 +61,16 @@ internal sealed class Prober(RecordingClient client, string prefix, Random rando
         return Requests.Comparison(keys, Any<CompareTarget>(), Any<CompareResult>(), LastSeen(keys.Key), random.Next(-1, 2));
     }
 
-    private RequestOp Range()
+    /// <summary>
+    /// A transaction must not read the past. In etcd only the member that answers runs its ranges, so after a compaction it alone would refuse the writes.
+    /// </summary>
+    private RequestOp Range(bool mayBePast = false)
     {
         Item near = LastSeen(Key(random.Next(Keys)));
         SortOrder order = Any<SortOrder>();
         return Requests.Range(OneIn(2) ? All : SomeKeys(0, Keys), new RangeRequest
         {
-            Revision = OneIn(6) ? near.Modified : 0,
+            Revision = mayBePast && OneIn(3) ? near.Modified : 0,
             Limit = OneIn(2) ? random.Next(Keys) : 0,
             SortOrder = order,
 

@@ -54,6 +54,11 @@ public sealed class SurveyTests
         Assert.Empty(seen.Recording.Unknowns.Concat(seen.Recording.NotTested));
         Assert.Empty(seen.ForeignDeletions);
         Assert.All(seen.Calls, static call => Assert.True(call.IsAnswered, call.Error));
+
+        // With a compaction, that could make etcd's members differ.
+        Assert.DoesNotContain(
+            seen.Calls.Where(static call => call.Probe?.RequestTxn is not null).SelectMany(static call => Requests.Leaves(call.Probe!)),
+            static leaf => leaf.RequestRange?.Revision > 0);
     }
 
     [Theory]

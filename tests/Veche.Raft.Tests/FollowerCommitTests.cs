@@ -21,6 +21,28 @@ public sealed class FollowerCommitTests
         Assert.Equal(2, node.Core.CommitIndex);
     }
 
+    /// <summary>Raft §5.4.2: a later leader may still replace an older term's entry that a quorum holds.</summary>
+    [Fact]
+    public void Entries_of_an_older_term_are_committed_only_with_one_of_this_term_that_both_have_synced()
+    {
+        const int Entries = 4;
+        var cases = from older in Enumerable.Range(0, Entries + 1)
+                    from synced in Enumerable.Range(1, Entries)
+                    from announced in Enumerable.Range(1, Entries + 1)
+                    select (older, synced, announced);
+        Assert.All(cases, static one =>
+        {
+            long[] terms = [.. Enumerable.Range(0, Entries).Select(i => i < one.older ? 1L : 2L)];
+            var node = new CoreHarness();
+            node.AppendFrom(M(2), 2, LogPosition.Zero, 0, terms[..one.synced]);
+            node.Persist();
+            node.AppendFrom(M(2), 2, LogPosition.Zero, 0, terms);
+            node.Receive(new DurableNotice(M(2), Self, 2, one.announced));
+            int atBoth = Math.Min(one.synced, one.announced);
+            Assert.Equal(atBoth > one.older ? atBoth : 0, node.Core.CommitIndex);
+        });
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

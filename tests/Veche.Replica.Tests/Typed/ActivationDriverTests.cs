@@ -60,6 +60,28 @@ public sealed class ActivationDriverTests
         Assert.Equal((active, isObstacle), (code.Active?.Version, step.Obstacle?.Member == Other));
     }
 
+    /// <summary>A learner applies the log too, and would stop at an entry that its code lacks.</summary>
+    [Fact]
+    public void The_lowest_version_among_voters_and_learners_is_activated_once_all_have_answered()
+    {
+        MemberId[] others = [Other, new(3)];
+        int?[] versions = [null, 1, 2, 3];
+        var cases = from voters in Enumerable.Range(0, others.Length + 1)
+                    from second in versions
+                    from third in versions
+                    select (Voters: voters, Versions: new[] { second, third });
+        Assert.All(cases, one =>
+        {
+            Till code = new Till(3).Activated(1);
+            StepContext context = At(0) with { Members = Configuration.Of([Self, .. others[..one.Voters]], learners: others[one.Voters..]) };
+            Dictionary<MemberId, Capabilities?> answers = context.Others.ToDictionary(
+                static member => member, member => one.Versions[Array.IndexOf(others, member)] is { } version ? new Till(version).Own : null);
+            ActivationStep step = new ActivationDriver(code, 0).Answered(context, answers, static _ => true, isNeeded: false, isOrdered: false);
+            code.Feed(step.Command is { } command ? [command] : []);
+            Assert.Equal(one.Versions.Min(static version => version ?? 1), code.ActiveVersion);
+        });
+    }
+
     [Theory]
     [InlineData(2, "a", "version 2")]
     [InlineData(1, "a b c d e f", "b, c, d, e, f")]

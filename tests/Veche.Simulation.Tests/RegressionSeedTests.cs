@@ -21,6 +21,13 @@ public sealed class RegressionSeedTests
     [Fact]
     public void An_old_check_is_not_decided_by_the_voters_of_today() => AssertReaches("states distrusted", Simulation.Run(SimulationPlan.Draw(14369003753)));
 
+    [Fact]
+    public void Each_side_of_a_fork_may_have_the_same_write_once() => AssertReaches("lost commands proposed again", Drawn.Result(986, "server-mistakes"));
+
+    [Fact]
+    public void A_restored_cluster_does_not_continue_a_base_with_its_own_index_and_term() =>
+        AssertReaches("archives that end with an earlier owner", Drawn.Result(10108, "server-mistakes"));
+
     /// <summary>The stage <c>regression-seeds</c> reads these rows.</summary>
     [Theory]
     [InlineData(1150, null, "configurations that only a damaged member has at the healing")]

@@ -73,6 +73,8 @@ public abstract partial class SqliteStateMachine
     {
     }
 
+    internal sealed override bool IsRepairedAfterGap => true;
+
     /// <summary>A read within a read would wait for itself.</summary>
     internal sealed override void BeforeRead()
     {

@@ -166,12 +166,15 @@ internal sealed class OpenedMember : IDisposable
     /// <summary>Checked here to give a clear message. The protocol would only stop the member later.</summary>
     private static void RequireKind(MemberSettings options, RaftStart start)
     {
-        Configuration configuration = start.Entries.LastOrDefault(static entry => entry.Configuration is not null).Configuration ?? start.Base.Configuration;
+        Configuration configuration = LastConfigurationOf(start);
         if (configuration.Contains(options.Id) && configuration.IsWitness(options.Id) != options.IsWitness)
         {
             throw new StartRefusedException(Configuration.WrongKind("this member", options.IsWitness));
         }
     }
+
+    private static Configuration LastConfigurationOf(RaftStart start) =>
+        start.Entries.LastOrDefault(static entry => entry.Configuration is not null).Configuration ?? start.Base.Configuration;
 
     private void OpenState()
     {
@@ -181,9 +184,13 @@ internal sealed class OpenedMember : IDisposable
             Replay = new ReplayGuard(typed, this, Settings);
         }
 
+        if (!Settings.StateIsLost && !TryFit(_stateMachine))
+        {
+            Settings = Settings with { StateIsLost = true };
+        }
+
         if (!Settings.StateIsLost)
         {
-            Fit(_stateMachine);
             Start = Start with { CommittedIndex = CommitHint.Read(Disk, Incarnation.Value, Log) };
             SavedIndex = _stateMachine.Applied.Index;
         }
@@ -206,8 +213,8 @@ internal sealed class OpenedMember : IDisposable
         }
     }
 
-    /// <summary>Brings the state machine to where the log can carry it on.</summary>
-    private void Fit(IStateMachine stateMachine)
+    /// <summary>Brings the state machine to where the log can carry it on. False when it needs another member's state.</summary>
+    private bool TryFit(IStateMachine stateMachine)
     {
         if (stateMachine.Unwrapped is TypedStateMachine typed)
         {
@@ -223,6 +230,10 @@ internal sealed class OpenedMember : IDisposable
             case StateAtStart.LogTooShort:
                 throw new StartRefusedException($"the state is at index {stateMachine.Applied.Index}, but the log ends at {Log.Last.Index}: the log has lost entries that were applied. Restore the whole data directory from one backup, or remove the member and add it anew with an empty directory.");
 
+            case StateAtStart.Gap when stateMachine.Unwrapped is DurableStateMachine { IsRepairedAfterGap: true } durable && !IsAlone():
+                durable.Damage = $"its state is missing or an older copy: it ends at entry {stateMachine.Applied.Index}, and the log begins after {Log.Base.Index}";
+                return false;
+
             case StateAtStart.Gap:
                 throw new StartRefusedException($"the log begins after index {Log.Base.Index}, the state is at {stateMachine.Applied.Index}, and no snapshot fills the gap. Remove the member and add it anew with an empty directory.");
         }
@@ -230,5 +241,8 @@ internal sealed class OpenedMember : IDisposable
         // A crash may have come between the arrival of a snapshot and the decision on it.
         ReceivedSnapshots.Discard(stateMachine, Snapshots, position => position != Log.Base);
         (stateMachine as IStagingStateMachine)?.FitsLog();
+        return true;
+
+        bool IsAlone() => LastConfigurationOf(Start).AllMembers.Count < 2;
     }
 }

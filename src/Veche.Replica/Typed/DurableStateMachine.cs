@@ -120,6 +120,9 @@ public abstract class DurableStateMachine : TypedStateMachine
         set => _damage = value;
     }
 
+    /// <summary>A state that ends before the log counts as damaged. Otherwise the member does not start: its state may be on a volume that is not mounted.</summary>
+    internal virtual bool IsRepairedAfterGap => false;
+
     /// <summary>What the last <c>Load</c> has found wrong with its image; null for nothing.</summary>
     private protected string? DamageOfLoaded { get; set; }
 

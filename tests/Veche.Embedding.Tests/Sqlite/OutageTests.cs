@@ -23,6 +23,30 @@ public sealed class OutageTests : IAsyncDisposable
         }
     }
 
+    [Fact]
+    public async Task A_deleted_database_that_the_log_cannot_rebuild_comes_from_another_member()
+    {
+        var usual = _shops.Cluster.Options;
+        _shops.Cluster.Options = options => usual(options) with { TrailingEntries = 0, LogSegmentBytes = 64 << 10 };
+        await _shops.StartAsync();
+        await _shops.OrderAsync(1, "a");
+        for (int filler = 0; filler < 10; filler++)
+        {
+            await _shops.ProposeAsync(1, new Sql("SELECT length($1)", new string('x', 30_000)));
+        }
+
+        string first = Directory.GetFiles(_shops.Cluster.DirectoryOf(1), "wal-*.log").Order(StringComparer.Ordinal).First();
+        await UntilAsync(async () =>
+        {
+            await _shops.ProposeAsync(1, new Sql("SELECT 1"));
+            await _shops.Cluster[1].SnapshotAsync();
+            return !File.Exists(first);
+        });
+        await _shops.RestartAsync(1, () => Task.Run(() => Directory.Delete(Path.Combine(_shops.Cluster.DirectoryOf(1), "state"), recursive: true)));
+        await UntilAsync(() => _shops.Host(1).Metrics.Peers.Any(static peer => peer.SnapshotsReceived.Succeeded > 0));
+        await _shops.AssertHealthyWithAsync("a");
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -100,7 +100,7 @@ public sealed class ForkTests
     }
 
     [Fact]
-    public void A_lineage_file_with_any_byte_changed_proves_nothing()
+    public void A_lineage_file_survives_any_changed_byte_and_proves_nothing_when_both_copies_are_damaged()
     {
         Lineage lineage = LineageOf("2a 2a 3b");
         var disk = new MemoryDisk();
@@ -113,6 +113,8 @@ public sealed class ForkTests
             byte[] one = new byte[1];
             file.Read(offset, one);
             file.Write(offset, [(byte)~one[0]]);
+            Assert.True(LineageFile.Read(disk).IsSameAs(lineage));
+            file.Write(offset + 8 + lineage.Write().Length, [(byte)~one[0]]);
             Assert.Same(Lineage.Empty, LineageFile.Read(disk));
         }
     }

@@ -24,7 +24,7 @@ internal sealed class Lineage
 
     public const int MaxLength = MaxTerms * TermLength;
 
-    private const int TermLength = 24;
+    public const int TermLength = 24;
 
     /// <summary>Invariant: indexes and terms rise. Each term lasts until the next, and the last one to the end of the log.</summary>
     private readonly TermStart[] _terms;

@@ -7,7 +7,8 @@ namespace Veche.Replica.Forks;
 /// A log's <see cref="Lineage"/>, beside it. It is saved before the first entry of a term, and in place, which a full disk allows. A file that is missing or
 /// torn only means that less can be proved until the next append from a leader.
 /// </summary>
-/// <remarks>Little-endian: the lineage's length (4 bytes), its CRC-32C (4), the lineage. What follows it is left over.</remarks>
+/// <remarks>Little-endian: the lineage's length (4 bytes), its CRC-32C (4), the lineage; then all that once more, which earlier releases
+/// neither write nor read. What follows is left over.</remarks>
 internal static class LineageFile
 {
     public const string Name = LogFiles.Lineage;
@@ -22,17 +23,23 @@ internal static class LineageFile
         }
 
         using IDiskFile file = disk.Open(Name);
-        byte[] bytes = new byte[Math.Clamp(file.Length, HeadLength, HeadLength + Lineage.MaxLength)];
-        int read = file.Read(0, bytes);
-        uint length = BinaryPrimitives.ReadUInt32LittleEndian(bytes);
-        if (length > read - HeadLength)
+        byte[] buffer = new byte[Math.Min(file.Length, 2 * (HeadLength + Lineage.MaxLength))];
+        ReadOnlySpan<byte> bytes = buffer.AsSpan(0, file.Read(0, buffer));
+        if (ReadCopy(bytes) is { } first)
         {
-            return Lineage.Empty;
+            return first;
         }
 
-        ReadOnlySpan<byte> content = bytes.AsSpan(HeadLength, (int)length);
-        bool isIntact = BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(4)) == Checksum.Crc32C(content);
-        return isIntact && Lineage.TryRead(content) is { } lineage ? lineage : Lineage.Empty;
+        // The first copy's length may be what is damaged.
+        for (int length = Lineage.TermLength; HeadLength + length < bytes.Length; length += Lineage.TermLength)
+        {
+            if (ReadCopy(bytes[(HeadLength + length)..]) is { } second && second.Write().Length == length)
+            {
+                return second;
+            }
+        }
+
+        return Lineage.Empty;
     }
 
     /// <exception cref="IOException">The disk does not take it.</exception>
@@ -43,11 +50,22 @@ internal static class LineageFile
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(4), Checksum.Crc32C(bytes.AsSpan(HeadLength)));
         bool isNew = !disk.Exists(Name);
         using IDiskFile file = disk.Open(Name);
-        file.Write(0, bytes);
+        file.Write(0, [.. bytes, .. bytes]);
         file.Sync();
         if (isNew)
         {
             disk.SyncDirectory();
         }
+    }
+
+    private static Lineage? ReadCopy(ReadOnlySpan<byte> bytes)
+    {
+        if (!BinaryPrimitives.TryReadUInt32LittleEndian(bytes, out uint length) || length > bytes.Length - HeadLength)
+        {
+            return null;
+        }
+
+        ReadOnlySpan<byte> content = bytes.Slice(HeadLength, (int)length);
+        return BinaryPrimitives.ReadUInt32LittleEndian(bytes[4..]) == Checksum.Crc32C(content) ? Lineage.TryRead(content) : null;
     }
 }

@@ -13,8 +13,7 @@ public sealed partial class ReplicaHost
 {
     private const string RemovedMessage = "the member has been permanently removed from the cluster";
 
-    /// <summary>Peers whose refusal has been logged. Also the lock of <see cref="_refusals"/>.</summary>
-    private readonly HashSet<MemberId> _ignoredRefusals = [];
+    private readonly Lock _refusalsLock = new();
     private Refusals? _refusals;
 
     internal IPeerRoster Roster => _opened.Roster;
@@ -98,12 +97,12 @@ public sealed partial class ReplicaHost
     private void OnRefused(PeerRefusal refusal)
     {
         MemberView own = View(Expulsion.None);
-        lock (_ignoredRefusals)
+        lock (_refusalsLock)
         {
             _refusals ??= new Refusals(_options.ElectionTimeoutMs * 1_000_000L, member => _links.Find(member)?.ConnectedSinceNs);
             if (!_refusals.Stops(own, refusal.Member, refusal.Committed, !refusal.IsLeaderless, Clock.NowNs))
             {
-                if (_ignoredRefusals.Add(refusal.Member))
+                if (RefusedForks.Add(refusal.Member, refusal.Summary, Clock.NowNs) is not null)
                 {
                     _log.RefusalIgnored(refusal.Peer);
                 }

@@ -55,7 +55,8 @@ public sealed class GenerationsTests
         ];
         for (int pod = 0; pod < 2; pod++)
         {
-            Assert.Contains("Both have the first 2.", Second.WhyNotRecover(sides[pod], new Survey(sides), usesOwnData: true, []), StringComparison.Ordinal);
+            string? refusal = Second.WhyNotRecover(sides[pod], new Survey(sides), usesOwnData: true, [], static index => 10 * index);
+            Assert.Matches("Both have the first 2. .* --fork-revision 30$", refusal);
             Assert.Null(Second.WhyNotRecover(sides[pod], new Survey(sides), usesOwnData: true, [$"pod-{1 - pod}"]));
         }
     }

@@ -129,7 +129,7 @@ internal static class Checkup
         select new Finding(
             "histories",
             Verdict.Look,
-            $"in the last day {member.Status.Name} has refused {other}. That is another history, and may have writes that the cluster lacks",
+            $"in the last day {member.Status.Name} has met {other}. That may be another history, with writes that the cluster lacks",
             "keep that member's data, and see docs/runbooks.md#two-histories");
 
     private static IEnumerable<Finding> Addresses(Patient patient) => MovedMembers.Of([.. patient.Members.Select(static member => member.Status)])

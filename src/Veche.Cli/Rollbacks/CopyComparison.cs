@@ -43,6 +43,21 @@ internal sealed class CopyComparison(KeyHistory copy, KeyHistory cluster, long? 
         }
     }
 
+    /// <summary>The first revision up to the stated fork at which the cluster has a key that the copy never had so. The real fork lies before it.</summary>
+    public async Task<long?> FindContradictionAsync()
+    {
+        long? first = null;
+        await foreach (KeyValue live in ListAsync(cluster).ConfigureAwait(false))
+        {
+            if (live.ModRevision <= (first ?? forkRevision) && await HadAsync(copy, live).ConfigureAwait(false) == false)
+            {
+                first = live.ModRevision;
+            }
+        }
+
+        return first;
+    }
+
     private static async ValueTask<KeyValue?> NextAsync(IAsyncEnumerator<KeyValue> keys) =>
         await keys.MoveNextAsync().ConfigureAwait(false) ? keys.Current : null;
 

@@ -81,8 +81,16 @@ internal static class ExtractCommand
                 ExitCode.Usage, $"--fork-revision must be one that both sides have: the copy is at {copy.Revision}, and the cluster at {cluster.Revision}");
         }
 
+        long? stated = found is null ? context.Parsed.GetValue(Fork) : null;
+        var comparison = new CopyComparison(copy, cluster, found ?? stated);
+        if (stated is not null && await comparison.FindContradictionAsync().ConfigureAwait(false) is { } differing)
+        {
+            throw new CommandFailedException(
+                ExitCode.Usage, $"the copy and the cluster already differ at revision {differing}, so --fork-revision must be {differing - 1} or less");
+        }
+
         long keys = 0, lost = 0, unknown = 0;
-        await new CopyComparison(copy, cluster, found ?? context.Parsed.GetValue(Fork)).RunAsync(write =>
+        await comparison.RunAsync(write =>
         {
             if (write is not null)
             {

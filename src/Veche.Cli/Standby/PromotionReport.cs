@@ -84,7 +84,8 @@ internal static class PromotionReport
         "promoted",
         reply.IsSourceWritable ? "both" : "this",
         $"{Primary(reply.Status)} The old primary {(reply.IsSourceWritable ? "was still writable just now" : "may still accept writes if it runs")}: "
-        + "a Veche cluster is fenced once it can call this one, with its --veche-source-* settings; stop an etcd cluster yourself. "
+        + "a Veche cluster is fenced once it can call this one at the addresses that it has registered, with its --veche-source-* settings; "
+        + "stop an etcd cluster yourself. "
         + "`veche standby status` here says so while it is not.")
     {
         SkippedRevisions = reply.Bump,

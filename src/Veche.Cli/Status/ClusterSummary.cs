@@ -41,6 +41,11 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
         string quorums = elect == commit ? $"quorum {commit}" : $"quorum {commit}, {elect} to elect a leader";
         bool isOutOfService = EndpointStatus.StandbyOf(members).WhyUnhealthy() is not null;
         string count = $"{members.Count(static status => status.IsHealthy)} of {members.Length}";
+        if (healthy < voters.Length && members.SelectMany(static status => status.More?.RefusedForks ?? []).Any())
+        {
+            verdict += ". A member may have another history: see `veche doctor`";
+        }
+
         return new ClusterSummary(hasQuorum, $"{count} {(isOutOfService ? "members work" : "healthy")}, {quorums}: {verdict}");
     }
 
@@ -115,6 +120,9 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
 
         IEnumerable<string> sides = statuses.Where(static status => status.More is { History.Length: > 0 })
             .Select(static status => $"  {status.Endpoint} has {Server.SafeText.Escape(status.More!.History)}");
+        DescribeReply[] members = [.. statuses.Select(static status => status.More).OfType<DescribeReply>()];
+        long? fork = members.SelectMany(_ => members, Server.Membership.MemberHistory.ForkRevision).Min();
+        sides = fork is null ? sides : sides.Append($"  They fork after revision {fork}.");
         return string.Join('\n', sides.Prepend("these members have two histories, and each may have writes that the other lacks:")
             .Append("To keep either, stop each member of the other and keep its directory, or with autopilot run `veche autopilot leave --data-dir DIR` there. "
                 + "See docs/runbooks.md#two-histories"));

@@ -19,7 +19,7 @@ internal sealed record PeerRefusal(PeerVerdict Verdict, MemberId Member, string 
 
     public bool IsLeaderless { get; private init; }
 
-    private string Summary { get; init; } = "a state that it does not describe";
+    public string Summary { get; private init; } = "a state that it does not describe";
 
     public static byte[] Write(MemberView own)
     {

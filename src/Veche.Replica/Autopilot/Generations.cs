@@ -48,7 +48,8 @@ internal sealed class Generations(string token, int wanted)
     /// <param name="survey">Of the seeds.</param>
     /// <param name="usesOwnData">The cluster continues from this process's data, and not from a backup.</param>
     /// <param name="without">Hosts that the operator has given up.</param>
-    public string? WhyNotRecover(AutopilotReport own, Survey survey, bool usesOwnData, IReadOnlyList<string> without)
+    /// <param name="revisionBefore">This process's revision before an entry that begins one of its terms.</param>
+    public string? WhyNotRecover(AutopilotReport own, Survey survey, bool usesOwnData, IReadOnlyList<string> without, Func<long?, long?>? revisionBefore = null)
     {
         bool Counts(string address) => address != own.Address && !without.Any(host => Names(host, address));
         if (wanted == 0 || (own.Recovery!.HasData && own.Recovery.Generation == wanted))
@@ -85,10 +86,14 @@ internal sealed class Generations(string token, int wanted)
 
         if (usesOwnData && others.Find(other => Counts(other.Address) && IsFork(other, own)) is { } fork)
         {
-            return $"this process and {fork.Address} each have entries that the other lacks. Both have the first {HistoryOf(own).SharedIndex(HistoryOf(fork))}. "
+            long shared = HistoryOf(own).SharedIndex(HistoryOf(fork));
+            long? revision = shared > 0 ? revisionBefore?.Invoke(HistoryOf(own).ForkIndex(HistoryOf(fork))) : null;
+            return $"this process and {fork.Address} each have log entries that the other lacks. Both have the first {shared}. "
                 + $"This one has {Describe(own)}, and the other has {Describe(fork)}. Unless a volume was reverted or a member forced, the later term has "
                 + "every committed write. Run the command on the side that you keep, and give up the other with --without. Its data stays as a copy: "
-                + "extract that without --fork-revision";
+                + (revision is null
+                    ? "extract that with the --fork-revision that this command shows at the other side, or else without one"
+                    : $"extract that with --fork-revision {revision}");
         }
 
         return usesOwnData && others.Find(other => Counts(other.Address) && MayHaveMore(other, own)) is { } better

@@ -23,7 +23,7 @@ internal static class RestoreMessages
                 $"The last point before it is revision {point.Revision} ({ArchiveReader.Text(point.TimeMs)}). "
                 + $"To restore that one, without the changes after it, use --to-revision {point.Revision}{timeline}")
             : "No point before it can be restored";
-        return string.Join(". ", [why, before, "`veche backup verify` lists all that can be restored", .. archive.NotShared]);
+        return string.Join(". ", [why, before, "`veche backup verify` lists all that can be restored by revision", .. archive.NotShared]);
     }
 
     /// <summary>Reasons why a point that was restored may not be the one that the operator wants, or why the archive needs attention.</summary>

@@ -41,6 +41,11 @@ internal static class MemberHistory
 
     public static bool AreForked(DescribeReply one, DescribeReply other) => Of(one).IsForkOf(Of(other));
 
+    /// <summary>The last revision that two members of a fork share; null when that is not known.</summary>
+    public static long? ForkRevision(DescribeReply one, DescribeReply other) => Of(one).SharedIndex(Of(other)) > 0
+        ? new TermRevisions().Read(one.TermRevisions.Span).Read(other.TermRevisions.Span).Before(Of(one).ForkIndex(Of(other)))
+        : null;
+
     /// <summary>The last revision that a copy shares with a running member; null when that is not known.</summary>
     /// <param name="copy">As <see cref="Snapshots.SnapshotSalvage.OpenStopped"/> has opened it.</param>
     /// <param name="directory">Of the copy.</param>

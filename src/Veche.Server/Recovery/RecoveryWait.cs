@@ -131,7 +131,8 @@ internal sealed class RecoveryWait
 
         RecoveryRequest request = await BlockAsync(() => RecoverySocket.Receive(stream, RecoveryJson.Default.RecoveryRequest)).ConfigureAwait(false);
         Survey survey = await AskAsync(cancellationToken).ConfigureAwait(false);
-        if (_generations.WhyNotRecover(_report, survey, request.Source == RecoverySource.Survivor, request.Without) is { } refusal)
+        Store.TermRevisions revisions = new Store.TermRevisions().Read(Start.DataDirectory.Of(_options));
+        if (_generations.WhyNotRecover(_report, survey, request.Source == RecoverySource.Survivor, request.Without, revisions.Before) is { } refusal)
         {
             throw new IOException(refusal);
         }

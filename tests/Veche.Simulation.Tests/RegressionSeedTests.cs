@@ -21,8 +21,13 @@ public sealed class RegressionSeedTests
     [Fact]
     public void An_old_check_is_not_decided_by_the_voters_of_today() => AssertReaches("states distrusted", Simulation.Run(SimulationPlan.Draw(14369003753)));
 
+    [Theory]
+    [InlineData(986)]
+    [InlineData(720905)]
+    public void Each_side_of_a_fork_may_have_the_same_write_once(ulong seed) => AssertReaches("lost commands proposed again", Drawn.Result(seed, "server-mistakes"));
+
     [Fact]
-    public void Each_side_of_a_fork_may_have_the_same_write_once() => AssertReaches("lost commands proposed again", Drawn.Result(986, "server-mistakes"));
+    public void A_founder_that_has_lost_its_id_and_moves_may_need_an_operator() => AssertReaches("runbooks followed", Drawn.Result(721678, "server-mistakes"));
 
     [Fact]
     public void A_restored_cluster_does_not_continue_a_base_with_its_own_index_and_term() =>

@@ -217,7 +217,8 @@ internal sealed partial class CarelessOperator
     private void Move(Machine machine)
     {
         // A founder that moves before it has a log takes a new id. The others cannot tell that from a machine that is down with data.
-        NeedsRunbook |= machine is { State.Phase: not AutopilotPhase.Spare, Identity: null };
+        bool Awaits(Machine other) => HasLog(other) && !other.RemembersCluster && other.State.Members.Any(founder => founder.Address == machine.Address);
+        NeedsRunbook |= !HasLog(machine) && (machine.State.Phase != AutopilotPhase.Spare || Machines.Exists(Awaits));
         Restart(machine, Second);
         machine.Address = $"m{machine.Host.Number + 1}.{++_moves}";
         Configure(Size);

@@ -12,7 +12,7 @@ namespace Veche.Simulation.Mistakes;
 internal sealed class LastCopyJudge(Fleet fleet)
 {
     private readonly StoredWrites _disks = new();
-    private readonly Dictionary<(long Write, LogPosition At), ulong> _stateAfter = [];
+    private readonly Dictionary<(long Write, LogPosition At), List<(ulong State, bool AtLeader)>> _stateAfter = [];
     private readonly Dictionary<long, (ulong Cluster, ulong State)> _firstAt = [];
     private readonly SortedSet<long> _acknowledged = [];
     private readonly HashSet<long> _rolledBack = [];
@@ -43,12 +43,21 @@ internal sealed class LastCopyJudge(Fleet fleet)
 
         _firstAt.TryAdd(entry.Position.Index, (member.ClusterId, state));
         HasForked |= _firstAt[entry.Position.Index] != (member.ClusterId, state);
+        if (write == 0)
+        {
+            return;
+        }
 
-        // Both sides of a fork may have a write once: a member proposes again what its own side has lost.
-        if (write != 0 && !_stateAfter.TryAdd((write, entry.Position), state) && _stateAfter[(write, entry.Position)] != state)
+        // Both sides of a fork may have a write once: a member proposes again what its own side has lost. Two leaders of one term may even give it one position.
+        bool isLeader = member.Leads && member.Core.Term == entry.Position.Term;
+        _stateAfter.TryAdd((write, entry.Position), []);
+        List<(ulong State, bool AtLeader)> known = _stateAfter[(write, entry.Position)];
+        if (known.Count > 0 && !known.Exists(one => one.State == state || (one.AtLeader && isLeader)))
         {
             throw new ViolationException("two histories are merged", $"{member.Id} applies {entry.Position} to another state than its leader had");
         }
+
+        known.Add((state, isLeader));
     }
 
     /// <summary>The one exception. A member that has not learned of a commit cannot tell that entry from one that Raft has to overwrite.</summary>

@@ -33,6 +33,10 @@ public sealed class RegressionSeedTests
     public void A_restored_cluster_does_not_continue_a_base_with_its_own_index_and_term() =>
         AssertReaches("archives that end with an earlier owner", Drawn.Result(10108, "server-mistakes"));
 
+    [Fact]
+    public void A_standby_does_not_continue_a_salvage_of_another_history_with_its_own_revision() =>
+        AssertReaches("archives hashed by a standby", Drawn.Result(726909, "server-mistakes"));
+
     /// <summary>The stage <c>regression-seeds</c> reads these rows.</summary>
     [Theory]
     [InlineData(1150, null, "configurations that only a damaged member has at the healing")]

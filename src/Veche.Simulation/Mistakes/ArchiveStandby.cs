@@ -73,6 +73,10 @@ internal sealed class ArchiveStandby
                 fetch.Report = CatchUp(fetch.Request.After).Report(fetch.Request);
                 fetch.Report.ClusterId = _source.ClusterId;
                 break;
+            case StandbyStep.Hash hash:
+                _world.Count("archives hashed by a standby");
+                hash.Result = (CatchUp(0).HashHistory(hash.Revision, out _, out long compacted), compacted);
+                break;
             case StandbyStep.Download download:
                 download.Snapshot = BackupFile.Open(new MemoryStream(ServerApplication.SnapshotOf(CatchUp(0))), checkHash: false);
                 break;

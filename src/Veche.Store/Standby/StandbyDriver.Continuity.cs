@@ -48,6 +48,12 @@ public sealed partial class StandbyDriver
         bool isEnough = _needs == Proof.Fingerprint && own.Fingerprint != 0 && report.Fingerprint != 0 && store.UsedBytes > MaxBytesAlwaysHashed;
         _needs = _needs == Proof.None || isEnough || isArchive || revision == KeyValueStore.FirstRevision ? Proof.None : Proof.Hash;
 
+        // An archive shows neither an interruption nor a lineage. Where it is compacted at this very revision, as after a salvage, it has no fingerprint either.
+        if (isArchive && report.Fingerprint == 0 && report.CompactRevision == revision && report.Revision > revision)
+        {
+            _needs = Proof.Hash;
+        }
+
         // A hash needs a revision that the source can still read. etcd hashes the compacted one only while that is its newest.
         bool isLeftBehind = state.Source.Kind == Kind.Etcd && report.CompactRevision == revision && report.Revision > revision;
         if (_needs == Proof.None || report.CompactRevision > revision || isLeftBehind)

@@ -37,6 +37,13 @@ public sealed class RegressionSeedTests
     public void A_standby_does_not_continue_a_salvage_of_another_history_with_its_own_revision() =>
         AssertReaches("archives hashed by a standby", Drawn.Result(726909, "server-mistakes"));
 
+    [Fact]
+    public void A_salvage_warns_of_a_store_whose_lineage_is_missing() => AssertReaches("salvages", Drawn.Result(740032, "server-mistakes"));
+
+    [Fact]
+    public void Old_copies_of_two_members_do_not_stop_a_majority_that_serves() =>
+        AssertReaches("members stopped by themselves", Drawn.Result(740537, "server-mistakes"));
+
     /// <summary>The stage <c>regression-seeds</c> reads these rows.</summary>
     [Theory]
     [InlineData(1150, null, "configurations that only a damaged member has at the healing")]

@@ -26,8 +26,11 @@ internal sealed class Refusals(long electionTimeoutNs, Func<MemberId, long?> con
         bool Refuses(MemberId member) => _refusedAtNs.TryGetValue(member, out long atNs) && IsRecent(atNs) && !(connectedSinceNs(member) > atNs);
 
         _refusedAtNs[peer] = nowNs;
-        _ledAtNs = own.Leader.IsNone || Refuses(own.Leader) ? _ledAtNs : nowNs;
-        bool isOutvoted = own.Configuration.IsLost(Refuses);
+        bool isLed = !own.Leader.IsNone && !Refuses(own.Leader);
+        _ledAtNs = isLed ? nowNs : _ledAtNs;
+
+        // A refusal may come from an old copy of a member that accepts this one. A leader that has really lost its quorum steps down.
+        bool isOutvoted = !isLed && own.Configuration.IsLost(Refuses);
         bool isNewcomer = hasLeader && !IsRecent(_ledAtNs);
         return committed.Contains(new History(own.Lineage, own.LastIndex)) || isOutvoted || isNewcomer;
     }

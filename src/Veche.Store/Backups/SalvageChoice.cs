@@ -39,9 +39,10 @@ internal sealed class SalvageChoice(string? chosen)
 
     /// <summary>A store that has outlived its lineage may be of any history. Data of an earlier release, which has none anywhere, is not doubted.</summary>
     private static IEnumerable<string> Doubts(List<Piece> longestFirst) => longestFirst
-        .Where(piece => piece.History.Lineage.KnowsWriterOf(piece.History.Index) && longestFirst
+        .Where(piece => piece != longestFirst[0] && longestFirst
             .TakeWhile(longest => longest.History.Index == longestFirst[0].History.Index)
-            .All(longest => longest.History.Lineage.TermAt(piece.History.Index) == 0 && longest.History.LastTerm != piece.History.LastTerm))
+            .Where(longest => longest != piece)
+            .All(longest => longest.History.Lineage.KnowsWriterOf(piece.History.Index) != piece.History.Lineage.KnowsWriterOf(piece.History.Index)))
         .Select(piece => $"writes of {piece.Directory} may be missing: nothing shows that the longer history in {longestFirst[0].Directory} continues its own")
         .Distinct();
 

@@ -35,10 +35,11 @@ public sealed class RefusalsTests
     [Theory]
     [InlineData(9, true)]
     [InlineData(10, false)]
-    public void Recent_refusals_that_leave_no_quorum_stop_it(int second, bool stops)
+    public void Recent_refusals_that_leave_no_quorum_stop_it_once_it_has_no_leader(int second, bool stops)
     {
         Assert.False(Stops(peer: 3, ownLeader: 1));
-        Assert.Equal(stops, Stops(peer: 2, ownLeader: 1, second: second));
+        Assert.False(Stops(peer: 2, ownLeader: 1, second: second));
+        Assert.Equal(stops, Stops(peer: 2, ownLeader: 0, second: second));
     }
 
     [Theory]

@@ -133,7 +133,7 @@ internal sealed class Generations(string token, int wanted)
     }
 
     /// <summary>By the whole address, the host, or the host's first labels, which in Kubernetes are the pod's name.</summary>
-    private static bool Names(string host, string address) =>
+    public static bool Names(string host, string address) =>
         address == host || address.StartsWith(host + ":", StringComparison.Ordinal)
         || (host.Any(char.IsAsciiLetter) && address.StartsWith(host + ".", StringComparison.Ordinal));
 

@@ -145,7 +145,7 @@ internal sealed partial class Machine
         // Those whose data is still what they have reported, and which the operator has not given up.
         List<Machine> heard = fleet.Machines.FindAll(other => other == this
             || (other.Host.HasProcess && other.Host.StartedNs < askedNs && other._waiting?.Recovery!.Generation >= _waiting!.Recovery!.Generation
-                && survey.Seeded.Except(without).Contains(other.Address)));
+                && survey.Seeded.Contains(other.Address) && !without.Any(name => Generations.Names(name, other.Address))));
         if (Server!.Tools.TryRecover(GenerationFiles, _start.Generations, heard))
         {
             GenerationFiles.Complete();

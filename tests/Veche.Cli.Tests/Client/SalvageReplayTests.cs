@@ -67,7 +67,12 @@ public sealed class SalvageReplayTests : IAsyncLifetime
 
         string elsewhere = Path.Combine(_cluster.Directory, "wal");
         Directory.Move(Path.Combine(Directories[1], "log"), elsewhere);
-        await ExpectEverythingAsync();
+
+        // Without its log, nothing shows that this member's store is of the same history.
+        Ended doubtful = await SalvageAsync();
+        Assert.Equal(1, doubtful.Code);
+        Assert.Contains($"writes of {Directories[1]} may be missing", doubtful.Output, StringComparison.Ordinal);
+        await ExpectEverythingInAsync(doubtful);
 
         using (FileStream segment = File.OpenWrite(Directory.GetFiles(Path.Combine(Directories[0], "log"), "wal-0*").Min()!))
         {
@@ -131,6 +136,11 @@ public sealed class SalvageReplayTests : IAsyncLifetime
     {
         Ended saved = await SalvageAsync(flags);
         Assert.True(saved.Code == 0, saved.ToString());
+        await ExpectEverythingInAsync(saved);
+    }
+
+    private async Task ExpectEverythingInAsync(Ended saved)
+    {
         Assert.DoesNotContain("; 0 log entries", saved.Output, StringComparison.Ordinal);
         string data = Path.Combine(_cluster.Directory, Path.GetRandomFileName());
         Assert.Equal(0, (await Run.CommandAsync("snapshot", "restore", Snapshot, "--data-dir", data)).Code);

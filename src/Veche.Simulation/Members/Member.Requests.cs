@@ -274,7 +274,7 @@ internal sealed partial class Member
     /// <summary>From the state as it is here.</summary>
     private void Serve(Operation operation)
     {
-        operation.JudgedAt = _world.Judge.Canon.Offset + Store.AppliedIndex;
+        operation.JudgedAt = _world.Judge.Canon.NumberOf(Store.AppliedIndex);
         try
         {
             switch (operation.Request)

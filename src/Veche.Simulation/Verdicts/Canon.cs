@@ -72,6 +72,9 @@ internal sealed class Canon
         _configurations.Add((first.Index, founders));
     }
 
+    /// <summary>The number of an entry in the whole history. A member that has applied nothing has none of the restored state either.</summary>
+    public long NumberOf(long index) => index == 0 ? 0 : Offset + index;
+
     public long CommittedTerm(long index) => index == 0 ? 0 : _committed[(int)index - 1].Term;
 
     /// <summary>The term of the member that first knew an entry to be committed: it was committed in this term or before.</summary>

@@ -26,7 +26,7 @@ internal sealed partial class ReferenceModel
     {
         TakeThrough(index);
         int last = _authStates.Count - 1;
-        while (_authStates[last].Number > canon.Offset + index)
+        while (_authStates[last].Number > canon.NumberOf(index))
         {
             last--;
         }

@@ -6,16 +6,22 @@ namespace Veche.Proxy.Tests;
 public sealed class QueueMemoryTests
 {
     [Fact]
-    public void Slow_clients_share_one_bound_and_a_prompt_one_is_served_beside_them()
+    public async Task Slow_clients_share_one_bound_and_a_prompt_one_is_served_beside_them()
     {
         var memory = new QueueMemory(1_000_000);
         ClientStream first = new(memory), second = new(memory), prompt = new(memory);
         static int Fill(ClientStream stream) => Enumerable.Range(0, 50).Count(_ => stream.TryPost(new WatchResponse(), 100_000));
-        Assert.Equal((10, 1), (Fill(first), Fill(second)));
+        Assert.Equal((10, 0), (Fill(first), Fill(second)));
         Assert.True(prompt.TryPost(new WatchResponse(), 100) && prompt.TryPost(new WatchResponse(), 100));
 
+        // A response that is being sent still counts.
+        Assert.True(first.TryTake(out _, out _));
+        Assert.Equal((0, true, false), (Fill(second), first.CrowdsOutOthers, prompt.CrowdsOutOthers));
+        Task resumed = second.WaitToResumeAsync(CancellationToken.None);
+        Assert.Equal((false, true), (resumed.IsCompleted, prompt.WaitToResumeAsync(CancellationToken.None).IsCompleted));
+
         first.ReleaseShared();
-        Assert.True(second.TryTake(out _, out _));
+        await resumed;
         Assert.Equal(10, Fill(second));
     }
 }

@@ -34,6 +34,26 @@ public sealed class WatchHubTests : IAsyncLifetime
     }
 
     [Fact]
+    public void Watches_beyond_the_limit_of_all_streams_are_refused_except_the_first_of_a_stream()
+    {
+        _hub = new WatchHub(_pool, new KeySpace(new GrpcProxyOptions().Namespace), new StoppedClock()) { MaxWatchers = 3 };
+        ClientStream first = new(), second = new();
+        int Fill(ClientStream stream)
+        {
+            for (int i = 0; i < 5; i++)
+            {
+                _hub.Create(stream, Ann, new WatchCreateRequest { Key = B("k") });
+            }
+
+            return stream.Watchers.Count;
+        }
+
+        Assert.Equal((3, 1), (Fill(first), Fill(second)));
+        _hub.Close(first);
+        Assert.Equal(3, Fill(second));
+    }
+
+    [Fact]
     public void A_watch_is_not_answered_by_a_creation_that_was_sent_before_it()
     {
         (Watcher first, Watcher second) = (Watch(Ann), Watch(Ann));

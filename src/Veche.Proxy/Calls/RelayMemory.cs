@@ -6,12 +6,14 @@ namespace Veche.Proxy.Calls;
 internal sealed class RelayMemory(long maxBytes, TimeProvider time)
 {
     /// <summary>A call that holds no more is neither counted nor refused.</summary>
-    public const int SmallBytes = 16 << 10;
+    public const int SmallBytes = 8 << 10;
 
     /// <summary>While calls are refused, one that has waited for its client through a whole period of this length is reset.</summary>
     public static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(5);
 
-    private static readonly long HeapBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+    public static readonly Status TooManyRequests = new(StatusCode.ResourceExhausted, "etcdserver: too many requests");
+
+    public static readonly long HeapBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
     private long _bytes;
     private long _refusals;
@@ -60,7 +62,7 @@ internal sealed class RelayMemory(long maxBytes, TimeProvider time)
 
             if (!memory.TryAdd(bytes - _bytes, MayRefuse))
             {
-                throw new RpcException(new Status(StatusCode.ResourceExhausted, "etcdserver: too many requests"));
+                throw new RpcException(TooManyRequests);
             }
 
             _bytes = bytes;

@@ -16,6 +16,9 @@ internal static class Reply
     private const string MessageHeader = "grpc-message";
     private const int PieceBytes = 64 << 10;
 
+    /// <summary>Every open call has one, also while it waits for its member.</summary>
+    private const int FirstPieceBytes = 2 << 10;
+
     /// <summary>The request for a member.</summary>
     public static HttpRequestMessage RequestOf(HttpRequest request, Uri member, byte[] message, bool isReadHere)
     {
@@ -118,17 +121,23 @@ internal static class Reply
     /// <summary>Each piece goes out before the next is read, so no answer is in memory as a whole.</summary>
     private static async Task CopyAsync(Stream body, HttpContext context, RelayMemory.Claim claim)
     {
-        byte[] piece = ArrayPool<byte>.Shared.Rent(PieceBytes);
+        byte[] piece = ArrayPool<byte>.Shared.Rent(FirstPieceBytes);
         try
         {
             int read = await body.ReadAtLeastAsync(piece, Frames.HeaderBytes, throwOnEndOfStream: false, context.RequestAborted).ConfigureAwait(false);
             long length = Forwarder.IsCall(context.Request) && read >= Frames.HeaderBytes ? BinaryPrimitives.ReadUInt32BigEndian(piece.AsSpan(1)) : read;
 
             // The member's window, this piece, and one that waits for the client.
-            claim.Hold(length > RelayMemory.SmallBytes ? Math.Min(length, RelayMemory.WindowBytes) + (2 * PieceBytes) : 0);
+            claim.Hold(length > RelayMemory.SmallBytes ? Math.Min(length, RelayMemory.WindowBytes) + (2 * Math.Min(length, PieceBytes)) : 0);
             for (; read > 0; read = await body.ReadAsync(piece, context.RequestAborted).ConfigureAwait(false))
             {
                 await claim.AwaitClientAsync(context.Response.BodyWriter.WriteAsync(piece.AsMemory(0, read), context.RequestAborted)).ConfigureAwait(false);
+                if (read == piece.Length && read < PieceBytes)
+                {
+                    byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Min(4 * read, PieceBytes));
+                    ArrayPool<byte>.Shared.Return(piece);
+                    piece = larger;
+                }
             }
         }
         finally

@@ -69,7 +69,7 @@ public sealed class CutoverGateway : IAsyncDisposable
         });
         builder.Services.Configure<Microsoft.Extensions.Hosting.HostOptions>(static host => host.ShutdownTimeout = DrainTime);
         _web = builder.Build();
-        _web.Run(ServeAsync);
+        _web.Run(Calls.OpenCalls.Limit(ServeAsync));
     }
 
     /// <summary>Where it listens, as a URL, with the real port when 0 was asked for.</summary>

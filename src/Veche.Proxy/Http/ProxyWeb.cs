@@ -73,6 +73,7 @@ internal static class ProxyWeb
             web.UseOffers(ProxyEndpoints.IsServed);
         }
 
+        web.Use(OpenCalls.Limit);
         web.Use(
             next => context => Forwarder.IsCall(context.Request) && !IsServedHere(context.Request.Path, options)
                 ? forwarder.InvokeAsync(context)

@@ -26,6 +26,10 @@ internal sealed class ClientStream(QueueMemory? shared = null)
     private readonly Channel<byte> _signal = Channel.CreateBounded<byte>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private QueueMemory? _shared = shared;
     private long _bytes;
+
+    /// <summary>Of the response that was taken last. It counts until the next is asked for.</summary>
+    private long _sendingBytes;
+    private bool _wasCrowdedOut;
     private TaskCompletionSource? _room;
 
     /// <summary>By the numbers that the client knows them by. Guarded by the hub, as the next three are.</summary>
@@ -42,6 +46,9 @@ internal sealed class ClientStream(QueueMemory? shared = null)
 
     public long NextId { get; set; }
 
+    /// <summary>How many of its watches the hub has counted.</summary>
+    public int Counted { get; set; }
+
     /// <summary>Why the proxy ends the stream; null while it does not.</summary>
     public Status? Ended { get; private set; }
 
@@ -50,7 +57,14 @@ internal sealed class ClientStream(QueueMemory? shared = null)
 
     public ChannelReader<byte> Signal => _signal.Reader;
 
-    private long HeldBytes => _bytes + ((long)_waiting.Count * ResponseOverheadBytes);
+    private long HeldBytes => _bytes + _sendingBytes + ((long)_waiting.Count * ResponseOverheadBytes);
+
+    /// <summary>It holds memory that other streams lack.</summary>
+    public bool CrowdsOutOthers => _shared is { IsUsedUp: true } && HeldBytes > MinBytes;
+
+    /// <summary>Returns when the watches that have missed events may fetch them again.</summary>
+    public Task WaitToResumeAsync(CancellationToken cancellationToken) =>
+        Interlocked.Exchange(ref _wasCrowdedOut, false) && _shared is { } memory ? memory.WaitForTurnAsync(cancellationToken) : Task.CompletedTask;
 
     /// <summary>What has to be told in any case, and is small.</summary>
     public void Post(WatchResponse response) => Post(response, response.CalculateSize(), always: true);
@@ -64,7 +78,8 @@ internal sealed class ClientStream(QueueMemory? shared = null)
         {
             bool taken = _waiting.TryDequeue(out (WatchResponse Response, long Bytes) next);
             _bytes -= next.Bytes;
-            _shared?.Add(taken ? -next.Bytes - ResponseOverheadBytes : 0);
+            _shared?.Add(-_sendingBytes);
+            _sendingBytes = taken ? next.Bytes + ResponseOverheadBytes : 0;
             response = next.Response;
             isLast = _waiting.Count == 0;
             if (isLast)
@@ -112,8 +127,11 @@ internal sealed class ClientStream(QueueMemory? shared = null)
         lock (_lock)
         {
             bool isCrowdedOut = _shared is { IsUsedUp: true } && HeldBytes + bytes > MinBytes;
-            if (!always && _waiting.Count > 0 && (isCrowdedOut || _bytes + bytes > MostBytes || _waiting.Count >= MostResponses))
+            bool isFull = _waiting.Count > 0 && (_bytes + bytes > MostBytes || _waiting.Count >= MostResponses);
+            if (!always && (isCrowdedOut || isFull))
             {
+                _wasCrowdedOut |= isCrowdedOut;
+                Wake();
                 return false;
             }
 

@@ -18,6 +18,10 @@ internal sealed partial class WatchHub(MemberPool members, KeySpace keys, TimePr
     private readonly Dictionary<FeedKey, List<Feed>> _feeds = [];
     private readonly Dictionary<Caller, List<Line>> _lines = [];
     private ResponseHeader _header = new();
+    private long _watchers;
+
+    /// <summary>Watches of all streams together: a third of the heap, at about 1 KiB each. A stream always gets its first.</summary>
+    public long MaxWatchers { get; init; } = RelayMemory.HeapBytes / 3 / 1024;
 
     /// <summary>Events that clients were given without the cluster having to send them again.</summary>
     public long EventsShared { get; private set; }
@@ -40,6 +44,7 @@ internal sealed partial class WatchHub(MemberPool members, KeySpace keys, TimePr
         {
             string? refusal = request.WatchId != 0 && stream.Watchers.ContainsKey(request.WatchId) ? "mvcc: duplicate watch ID provided on the WatchStream"
                 : stream.Watchers.Count >= MostWatchers ? "etcdserver: too many watches on one stream"
+                : Count(stream) >= MaxWatchers && stream.Counted > 0 ? RelayMemory.TooManyRequests.Detail
                 : null;
             if (refusal is not null)
             {
@@ -69,6 +74,7 @@ internal sealed partial class WatchHub(MemberPool members, KeySpace keys, TimePr
             if (stream.Watchers.Remove(id, out Watcher? watcher))
             {
                 Leave(watcher);
+                Count(stream);
                 stream.Post(new WatchResponse { Header = _header, WatchId = id, Canceled = true });
             }
         }
@@ -127,7 +133,16 @@ internal sealed partial class WatchHub(MemberPool members, KeySpace keys, TimePr
             }
 
             stream.Watchers.Clear();
+            Count(stream);
         }
+    }
+
+    /// <summary>Counts a stream's watches anew, and returns those of all streams.</summary>
+    private long Count(ClientStream stream)
+    {
+        _watchers += stream.Watchers.Count - stream.Counted;
+        stream.Counted = stream.Watchers.Count;
+        return _watchers;
     }
 
     /// <summary>Ends everything, for the proxy stops.</summary>

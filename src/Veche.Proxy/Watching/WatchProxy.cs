@@ -12,14 +12,14 @@ internal sealed class WatchProxy(WatchHub hub, ProxyLife life) : Watch.WatchBase
 
     private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
 
-    private readonly QueueMemory _memory = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4);
+    private readonly QueueMemory _memory = new(RelayMemory.HeapBytes / 6);
 
     public override async Task Watch(
         IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
     {
         var stream = new ClientStream(_memory);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, life.Stopping);
-        Task sending = SendAsync(stream, responseStream, over.Token);
+        Task sending = SendAsync(stream, responseStream, context, over.Token);
         Task receiving = ReceiveAsync(stream, requestStream, Caller.Of(context), over.Token);
         await Task.WhenAny(sending, receiving).ConfigureAwait(false);
         await over.CancelAsync().ConfigureAwait(false);
@@ -55,23 +55,44 @@ internal sealed class WatchProxy(WatchHub hub, ProxyLife life) : Watch.WatchBase
         await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task SendAsync(ClientStream stream, IServerStreamWriter<WatchResponse> responses, CancellationToken cancellationToken)
+    private async Task SendAsync(ClientStream stream, IServerStreamWriter<WatchResponse> responses, ServerCallContext context, CancellationToken cancellationToken)
     {
         while (stream.Ended is null && await stream.Signal.WaitToReadAsync(cancellationToken).ConfigureAwait(false))
         {
             stream.Signal.TryRead(out _);
+            long unflushedBytes = 0;
             while (stream.TryTake(out WatchResponse? response, out bool isLast))
             {
                 foreach (WatchResponse piece in hub.WantsFragments(stream, response) ? Split(response) : [response])
                 {
-                    // What goes out together is flushed together, with the last of it.
-                    responses.WriteOptions = isLast && !piece.Fragment ? null : Buffered;
-                    await responses.WriteAsync(piece, cancellationToken).ConfigureAwait(false);
+                    // Small responses are flushed together. Kestrel would buffer any amount, and nothing counts that.
+                    unflushedBytes += isLast ? 0 : piece.CalculateSize();
+                    bool flushes = isLast || unflushedBytes > RelayMemory.SmallBytes;
+                    unflushedBytes = flushes ? 0 : unflushedBytes;
+                    responses.WriteOptions = flushes ? null : Buffered;
+                    await AwaitClientAsync(responses.WriteAsync(piece, cancellationToken), stream, context).ConfigureAwait(false);
                 }
             }
 
+            await stream.WaitToResumeAsync(cancellationToken).ConfigureAwait(false);
             hub.Resume(stream);
         }
+    }
+
+    /// <summary>Resets a stream that is not read while others need its memory. Clients then resume their watches.</summary>
+    private static async Task AwaitClientAsync(Task write, ClientStream stream, ServerCallContext context)
+    {
+        while (!write.IsCompleted)
+        {
+            await write.WaitAsync(2 * RelayMemory.MaxStall, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!write.IsCompleted && stream.CrowdsOutOthers)
+            {
+                context.GetHttpContext().Abort();
+                break;
+            }
+        }
+
+        await write.ConfigureAwait(false);
     }
 
     private static IEnumerable<WatchResponse> Split(WatchResponse response)

@@ -120,6 +120,9 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
     /// <summary>Bytes of memory that what was applied since the last flush takes, roughly; 0 for a store without a directory.</summary>
     public long UnflushedBytes => Volatile.Read(ref _state).Engine.UnflushedBytes;
 
+    /// <inheritdoc cref="IKeyValueEngine.WriteMemoryBytes"/>
+    internal long WriteMemoryBytes => Volatile.Read(ref _state).Engine.WriteMemoryBytes;
+
     internal IKeyValueEngine Engine => Volatile.Read(ref _state).Engine;
 
     internal ReadCaches Caches => _caches;

@@ -21,6 +21,9 @@ internal interface IKeyValueEngine : IDisposable
     /// <summary>Bytes of memory that what was committed since the last flush takes, roughly; 0 where a flush gives none back.</summary>
     long UnflushedBytes => 0;
 
+    /// <summary>The memory of writes that are not flushed, or that views still read.</summary>
+    long WriteMemoryBytes => 0;
+
     /// <summary>A batch to fill. Reused: only one at a time.</summary>
     EngineBatch Batch { get; }
 

@@ -12,6 +12,38 @@ public sealed class RocksViewTests : IDisposable
     public void Dispose() => _scratch.Dispose();
 
     [Fact]
+    public void Views_of_many_flushes_keep_their_states_in_bounded_memory()
+    {
+        var limits = new SpillLimits(MaxMemoryBytes: 4 << 20, static _ => { });
+        using var engine = new RocksEngine(Directory.CreateDirectory(Path.Combine(_scratch.Location, "engine")).FullName);
+        engine.Batch.SpillLimits = limits;
+        List<(IEngineView View, IEngineIterator Walk, byte[] Value)> readers = [];
+        for (int round = 0; round < 8; round++)
+        {
+            byte[] value = StoreFiles.Noise(round, 600_000);
+            engine.Batch.Put([1, (byte)(round + 1)], []);
+            engine.Batch.Delete([1, (byte)round]);
+            engine.Batch.Put("k"u8, value);
+            engine.Commit();
+            IEngineView view = engine.OpenView();
+            readers.Add((view, view.OpenIterator(), value));
+            readers[^1].Walk.Seek([]);
+            engine.Flush();
+            Assert.InRange(engine.WriteMemoryBytes, value.Length, limits.MaxWriteBytes);
+        }
+
+        foreach ((IEngineView view, IEngineIterator walk, byte[] value) in readers)
+        {
+            walk.Next();
+            Assert.True(walk.Value.SequenceEqual(value) && view.Get("k"u8).AsSpan().SequenceEqual(value));
+            walk.Dispose();
+            view.Dispose();
+        }
+
+        Assert.Equal(0, engine.WriteMemoryBytes);
+    }
+
+    [Fact]
     public void Every_read_shows_recent_writes_over_the_files_of_its_moment_within_any_bounds()
     {
         _scratch.Flush("a b d e g h j", valueBytes: 1);

@@ -164,6 +164,12 @@ internal sealed class GatheredWrites
 
     private Span<byte> Room(int length)
     {
+        if (Bytes == 0 && length > Math.Max(_bytes.Length, SpareRooms.RoomBytes))
+        {
+            // Such a value is a run by itself, so doubling would waste up to half.
+            _bytes = GC.AllocateUninitializedArray<byte>(length);
+        }
+
         Reserve(ref _bytes, Bytes, length);
         Span<byte> room = _bytes.AsSpan(Bytes, length);
         Bytes += length;

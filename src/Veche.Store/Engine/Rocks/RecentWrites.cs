@@ -17,6 +17,8 @@ internal sealed class RecentWrites(SpareRooms rooms)
 
     public long Bytes => _sortedBytes + _last.Bytes;
 
+    public long MemoryBytes => _runs.Sum(static run => run.MemoryBytes) + _last.Bytes;
+
     /// <summary>Takes all writes, which come behind those that are there.</summary>
     public void Add(GatheredWrites batch)
     {

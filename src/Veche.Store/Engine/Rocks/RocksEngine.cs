@@ -19,6 +19,7 @@ internal sealed class RocksEngine : IKeyValueEngine
 
     /// <summary>Under the lock of the view.</summary>
     private readonly RecentWrites _recent;
+    private readonly FlushedRuns _flushed;
     private readonly RocksHealth _health = new();
     private readonly TableFiles _files;
     private readonly Lock _viewLock = new();
@@ -45,6 +46,7 @@ internal sealed class RocksEngine : IKeyValueEngine
         var rooms = new SpareRooms();
         _batch = new RocksBatch(rooms, directory);
         _recent = new RecentWrites(rooms);
+        _flushed = new FlushedRuns(directory);
         Location = directory;
         IsDurable = !isOnlyRead;
         _shared = new RocksDatabase(directory, isOnlyRead);
@@ -90,6 +92,17 @@ internal sealed class RocksEngine : IKeyValueEngine
         }
     }
 
+    public long WriteMemoryBytes
+    {
+        get
+        {
+            lock (_viewLock)
+            {
+                return _recent.MemoryBytes + _flushed.MemoryBytes;
+            }
+        }
+    }
+
     /// <summary>What the block cache holds now.</summary>
     public long CachedBytes => _shared.Property("rocksdb.block-cache-usage");
 
@@ -105,6 +118,10 @@ internal sealed class RocksEngine : IKeyValueEngine
 
     public Action? FlushIsDue { get; set; }
 
+    private long MaxWriteBytes => _batch.SpillLimits?.MaxWriteBytes ?? long.MaxValue;
+
+    private long MaxUnflushedBytes => Math.Clamp(MaxWriteBytes, RocksSizes.DueBytes * 3 / 2, RocksSizes.MostUnflushedBytes);
+
     public void SetCacheBytes(long bytes) => _shared.Options.SetCacheBytes(bytes);
 
     public void Commit()
@@ -117,7 +134,7 @@ internal sealed class RocksEngine : IKeyValueEngine
             DropView();
         }
 
-        _mayBeFull = bytes >= RocksSizes.MostUnflushedBytes;
+        _mayBeFull = bytes >= MaxUnflushedBytes;
         if (bytes >= RocksSizes.DueBytes)
         {
             FlushIsDue?.Invoke();
@@ -248,13 +265,13 @@ internal sealed class RocksEngine : IKeyValueEngine
             return;
         }
 
-        if (UnflushedBytes >= RocksSizes.MostUnflushedBytes)
+        if (UnflushedBytes >= MaxUnflushedBytes)
         {
             waitsFor?.Invoke(_shared.FlushWaitsFor);
             lock (_flushLock)
             {
                 // The flush that held the lock may have freed enough.
-                if (UnflushedBytes >= RocksSizes.MostUnflushedBytes)
+                if (UnflushedBytes >= MaxUnflushedBytes)
                 {
                     Flush();
                 }
@@ -299,6 +316,8 @@ internal sealed class RocksEngine : IKeyValueEngine
                     DropView();
                 }
             }
+
+            _flushed.Add(leaving, MaxWriteBytes);
         }
     }
 

@@ -1,12 +1,13 @@
 using System.IO.Hashing;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace Veche.Store.Engine.Rocks;
 
 /// <summary>Writes that do not change any more, in the order of their keys, one to each key. Counted: the room they take is used again when the last user is gone.</summary>
 internal sealed class SortedWrites(byte[] bytes, Write[] writes, int count, int length, SpareRooms rooms)
 {
-    private readonly SpillFile? _file;
+    private volatile Content _content = new(bytes, writes, File: null);
     private int _users = 1;
 
     /// <summary>Bits for the keys, one each: most that are not here are told by that alone. Made when somebody asks.</summary>
@@ -14,45 +15,64 @@ internal sealed class SortedWrites(byte[] bytes, Write[] writes, int count, int 
 
     /// <summary>Writes that are in a file, which is closed when the last user is gone.</summary>
     public SortedWrites(SpillFile file, SpareRooms rooms)
-        : this([], [], file.Writes.Length, file.Bytes.Length, rooms) => _file = file;
+        : this([], [], file.Writes.Length, file.Bytes.Length, rooms) => MoveTo(file);
 
     public int Count => count;
 
     /// <summary>Bytes that they take.</summary>
     public int Bytes => length;
 
-    private ReadOnlySpan<byte> Data => _file is null ? bytes : _file.Bytes;
-
-    private ReadOnlySpan<Write> Writes => _file is null ? writes : _file.Writes;
+    /// <summary>What they take of the heap: nothing in a file, or after the last user.</summary>
+    public long MemoryBytes => _content.Array.Length + ((long)_content.Places.Length * Unsafe.SizeOf<Write>());
 
     /// <inheritdoc cref="SpillFile.Verify"/>
-    public void Verify() => _file?.Verify();
+    public void Verify() => _content.File?.Verify();
 
     public void Share() => Interlocked.Increment(ref _users);
+
+    /// <summary>False when the last user is gone.</summary>
+    public bool TryShare()
+    {
+        for (int seen = Volatile.Read(ref _users); seen > 0; seen = Volatile.Read(ref _users))
+        {
+            if (Interlocked.CompareExchange(ref _users, seen + 1, seen) == seen)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Reads from a file with the same writes from now on. Other users may still hold spans of the memory, so it is never used again.</summary>
+    public void MoveTo(SpillFile file) => _content = new([], [], file);
 
     /// <summary>Whoever says so must not read it any more.</summary>
     public void Release()
     {
         if (Interlocked.Decrement(ref _users) == 0)
         {
-            rooms.Give(bytes, writes);
-            _file?.Dispose();
+            rooms.Give(_content.Array, _content.Places);
+            _content.File?.Dispose();
+            _content = Content.None;
         }
     }
 
     public ReadOnlySpan<byte> Key(int place)
     {
-        Write write = Writes[place];
-        return Data.Slice(write.Start, write.KeyLength);
+        Content content = _content;
+        Write write = content.Writes[place];
+        return content.Data.Slice(write.Start, write.KeyLength);
     }
 
     public ReadOnlySpan<byte> Value(int place)
     {
-        Write write = Writes[place];
-        return write.ValueLength == Write.Deleted ? default : Data.Slice(write.ValueStart, write.ValueLength);
+        Content content = _content;
+        Write write = content.Writes[place];
+        return write.ValueLength == Write.Deleted ? default : content.Data.Slice(write.ValueStart, write.ValueLength);
     }
 
-    public bool IsDeleted(int place) => Writes[place].ValueLength == Write.Deleted;
+    public bool IsDeleted(int place) => _content.Writes[place].ValueLength == Write.Deleted;
 
     /// <summary>Place of the first key that is not before this one.</summary>
     public int Find(ReadOnlySpan<byte> key)
@@ -77,7 +97,7 @@ internal sealed class SortedWrites(byte[] bytes, Write[] writes, int count, int 
     /// <summary>Place of a key, or -1.</summary>
     public int IndexOf(ReadOnlySpan<byte> key)
     {
-        if (_file is null && !MayHave(key))
+        if (_content.File is null && !MayHave(key))
         {
             return -1;
         }
@@ -117,5 +137,14 @@ internal sealed class SortedWrites(byte[] bytes, Write[] writes, int count, int 
         }
 
         return words;
+    }
+
+    private sealed record Content(byte[] Array, Write[] Places, SpillFile? File)
+    {
+        public static readonly Content None = new([], [], File: null);
+
+        public ReadOnlySpan<byte> Data => File is null ? Array : File.Bytes;
+
+        public ReadOnlySpan<Write> Writes => File is null ? Places : File.Writes;
     }
 }

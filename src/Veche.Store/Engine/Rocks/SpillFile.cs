@@ -9,7 +9,7 @@ using Veche.Log;
 namespace Veche.Store.Engine.Rocks;
 
 /// <summary>
-/// Sorted writes of a batch that is too large for memory, such as the deletion of millions of keys. The file is mapped, so the system can take its pages back.
+/// Sorted writes for which there is no memory, such as the deletion of millions of keys. The file is mapped, so the system can take its pages back.
 /// It does not outlive the process: after a crash the log has the command.
 /// </summary>
 internal sealed unsafe class SpillFile : IDisposable

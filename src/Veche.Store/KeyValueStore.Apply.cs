@@ -293,6 +293,7 @@ public sealed partial class KeyValueStore : IReportsWaits
             Publish(revision, events, keys);
         }
 
+        writer.Published();
         Counters.CountChanges(writer.Events.Puts, writer.Events.Deletions);
         TellOfLeases(writer, standbyBefore, applied.Term);
         if (writer.ChangedMembers)
@@ -317,11 +318,11 @@ public sealed partial class KeyValueStore : IReportsWaits
         }
         else if (EventSink is WatchHub hub)
         {
-            hub.Publish(revision, events, _engine);
+            hub.Publish(revision, events, _engine, _caches.Values);
         }
         else if (EventSink is { } sink)
         {
-            StoredEvent.ReadPrevious(events, _engine);
+            StoredEvent.ReadPrevious(events, _engine, _caches.Values);
             events.ForEach(static stored => stored.CopyBorrowedValues());
             sink.Publish(revision, events);
         }

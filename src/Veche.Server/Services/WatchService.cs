@@ -241,7 +241,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
                     }
                     else if (large is not null)
                     {
-                        call!.SetResponseBytes(2L * large.MaxPieceBytes);
+                        await call!.ReserveResponseAsync(2L * large.MaxPieceBytes, cancellationToken).ConfigureAwait(false);
                         member.Meters.EventsSent.Inc(large.Events);
                         await LargeAnswer.SendInStreamAsync(member, large, context, writeCancellation).ConfigureAwait(false);
                     }

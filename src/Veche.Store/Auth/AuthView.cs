@@ -16,6 +16,9 @@ public sealed class AuthView
     /// <summary>The revision of a store without users, as etcd counts.</summary>
     public const ulong FirstRevision = 1;
 
+    /// <summary>About what the objects of a user, a role or a permission take.</summary>
+    private const int ObjectBytes = 200;
+
     private readonly ConcurrentDictionary<string, (KeyPermissions Read, KeyPermissions Write)> _merged = new(StringComparer.Ordinal);
 
     internal static readonly AuthView Empty = new(
@@ -43,6 +46,12 @@ public sealed class AuthView
 
     /// <summary>Roles by name.</summary>
     public ImmutableSortedDictionary<string, Role> Roles { get; }
+
+    /// <summary>About how much memory the users and roles take. It is counted when it is first asked for.</summary>
+    internal long MemoryBytes => field > 0 || Users.Count + Roles.Count == 0 ? field : field = CountBytes();
+
+    private long CountBytes() => Users.Values.Sum(static user => ObjectBytes + (2L * user.CalculateSize()))
+        + Roles.Values.Sum(static role => (ObjectBytes * (1L + role.KeyPermission.Count)) + (2L * role.CalculateSize()));
 
     /// <summary>Whether the caller may do what only administrators may; null when so.</summary>
     public StoreError? CheckAdministrator(Caller? caller) =>

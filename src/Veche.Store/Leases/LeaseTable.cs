@@ -5,6 +5,7 @@ internal sealed class LeaseTable
 {
     private readonly Lock _lock = new();
     private readonly SortedDictionary<long, LeaseRecord> _leases = [];
+    private int _count;
 
     public LeaseRecord? Find(long id)
     {
@@ -19,6 +20,7 @@ internal sealed class LeaseTable
         lock (_lock)
         {
             _leases[lease.Id] = lease;
+            _count = _leases.Count;
         }
     }
 
@@ -27,6 +29,7 @@ internal sealed class LeaseTable
         lock (_lock)
         {
             _leases.Remove(id);
+            _count = _leases.Count;
         }
     }
 
@@ -35,19 +38,12 @@ internal sealed class LeaseTable
         lock (_lock)
         {
             _leases.Clear();
+            _count = 0;
         }
     }
 
-    public int Count
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _leases.Count;
-            }
-        }
-    }
+    /// <summary>Without the lock, because every call of a client asks.</summary>
+    public int Count => Volatile.Read(ref _count);
 
     public List<LeaseRecord> ToList()
     {

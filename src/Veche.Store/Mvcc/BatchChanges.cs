@@ -67,8 +67,8 @@ internal sealed class BatchChanges
     public long AddedKeys(KeyRange range) =>
         _keys.Where(changed => range.Contains(changed.Key.Span)).Sum(static changed => (changed.Value.Now is null ? 0 : 1) - (changed.Value.Existed ? 1 : 0));
 
-    /// <summary>Brings the caches of key-values up to date with a committed batch that has remembered every key and value.</summary>
-    public void CopyTo(RecentKeyValues recent, RecentValues values)
+    /// <summary>Brings the cache of key-values up to date with a committed batch that has remembered every key and value.</summary>
+    public void CopyTo(RecentKeyValues recent)
     {
         foreach ((ByteString key, Change change) in _keys)
         {
@@ -79,6 +79,17 @@ internal sealed class BatchChanges
             else
             {
                 recent.SetReference(key.Span, change.Reference);
+            }
+        }
+    }
+
+    /// <summary>The same for the cache of large values.</summary>
+    public void CopyTo(RecentValues values)
+    {
+        foreach (Change change in _keys.Values)
+        {
+            if (change.Reference is not null)
+            {
                 values.Set(change.Now!);
             }
         }

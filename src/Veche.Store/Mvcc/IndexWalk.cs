@@ -9,6 +9,9 @@ internal static class IndexWalk
     /// <summary>Versions of one key that are stepped over before the engine is asked to jump: a jump costs about as much as so many steps.</summary>
     public const int MaxSteps = 8;
 
+    /// <summary>Neighbours of a key with many later versions mostly have many too. So many of them are jumped over without trying steps.</summary>
+    private const int MaxJumpsAtOnce = 4;
+
     /// <summary>Gets a key, whose bytes are only valid during the call, its version, and whether that is its last. Answers whether it wants the next.</summary>
     public delegate bool Visitor(ReadOnlySpan<byte> key, Revision version, bool isCurrent);
 
@@ -20,6 +23,7 @@ internal static class IndexWalk
         byte[] group = new byte[KeyLayout.MaxIndexLength(range.Key.Length)];
         byte[] key = new byte[group.Length];
         int prefix = KeyLayout.WriteIndexPrefix(group, range.Key.Span);
+        int jumpsAtOnce = 0;
 
         // Without the end mark, so that the first key at or after this one is found.
         iterator.Seek(group.AsSpan(0, prefix - 2));
@@ -40,7 +44,7 @@ internal static class IndexWalk
                 break;
             }
 
-            Revision? found = NewestOfGroup(iterator, group.AsSpan(0, first.Length), prefix, revision, out bool hasLater);
+            Revision? found = NewestOfGroup(iterator, group.AsSpan(0, first.Length), prefix, revision, ref jumpsAtOnce, out bool hasLater);
             if (found is { } newest && !visit(userKey, newest, isCurrent: !hasLater))
             {
                 return false;
@@ -73,7 +77,7 @@ internal static class IndexWalk
     }
 
     /// <summary>The newest version of the key that the walk has reached, unless it is none or a tombstone. Leaves the walk at the next key.</summary>
-    private static Revision? NewestOfGroup(IEngineIterator iterator, Span<byte> group, int prefix, long revision, out bool hasLater)
+    private static Revision? NewestOfGroup(IEngineIterator iterator, Span<byte> group, int prefix, long revision, ref int jumpsAtOnce, out bool hasLater)
     {
         Revision? newest = null;
         hasLater = false;
@@ -91,6 +95,7 @@ internal static class IndexWalk
 
                 if (hasLater)
                 {
+                    jumpsAtOnce = MaxJumpsAtOnce;
                     iterator.Seek(KeyLayout.WithRevision(group, new Revision(-1, -1)));
                 }
 
@@ -101,6 +106,12 @@ internal static class IndexWalk
             if (!hasLater)
             {
                 newest = Live(iterator);
+            }
+            else if (jumpsAtOnce > 0)
+            {
+                jumpsAtOnce--;
+                iterator.Seek(KeyLayout.WithRevision(group, new Revision(-1, -1)));
+                break;
             }
 
             iterator.Next();

@@ -96,8 +96,7 @@ internal static class MvccReader
     /// <returns>False when the visitor has ended the walk.</returns>
     public static bool ForEachRecordAt(IEngineView view, KeyRange range, long revision, RecordVisitor visit)
     {
-        byte[] history = new byte[KeyLayout.MaxHistoryLength];
-        byte[] buffer = [];
+        using var history = new VersionReader(view);
         using IEngineIterator current = OpenCurrent(view, range);
         bool hasSought = false;
         return IndexWalk.ForEachAt(view, range, revision, (key, at, isCurrent) =>
@@ -114,7 +113,7 @@ internal static class MvccReader
                 return visit(current.Value);
             }
 
-            ReadOnlySpan<byte> value = view.Get(KeyLayout.WriteHistory(history, at, tombstone: false), ref buffer);
+            ReadOnlySpan<byte> value = history.Read(at);
             return value.IsEmpty || visit(value);
         });
     }

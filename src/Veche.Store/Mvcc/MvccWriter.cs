@@ -85,7 +85,16 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
         }
         else
         {
-            _changed.CopyTo(recent, caches.Values);
+            _changed.CopyTo(recent);
+        }
+    }
+
+    /// <summary>The events are published. Only now do the batch's values replace the previous ones, which watchers may have needed.</summary>
+    public void Published()
+    {
+        if (!IsLarge)
+        {
+            _changed.CopyTo(caches.Values);
         }
     }
 

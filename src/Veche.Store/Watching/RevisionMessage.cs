@@ -1,6 +1,7 @@
 using System.Buffers;
 using Google.Protobuf;
 using Veche.Api;
+using Veche.Store.Engine;
 using Veche.Store.Mvcc;
 
 namespace Veche.Store.Watching;
@@ -11,7 +12,7 @@ namespace Veche.Store.Watching;
 /// </summary>
 internal sealed class RevisionMessage : IAnswerMessage
 {
-    private const int PageBytes = 512 << 10;
+    private const int PieceBytes = 60 << 10;
 
     /// <summary>What gRPC can send, less the header.</summary>
     private const long MaxEventBytes = int.MaxValue - 1024;
@@ -47,12 +48,9 @@ internal sealed class RevisionMessage : IAnswerMessage
         bool Fits() => message._eventBytes <= MaxEventBytes && message.WholeBytes <= maxWholeBytes;
         for (Revision next = message._next; next.Main == revision && Fits();)
         {
-            WatchResponse page = message.ReadPage(ref next);
-            int bytes = page.CalculateSize();
-            message._eventBytes += bytes;
-            message.MaxPieceBytes = Math.Max(message.MaxPieceBytes, bytes);
-            message.Events += page.Events.Count;
-            message.WholeBytes += bytes + page.Events.Sum(static one => (one.PrevKv is null ? 1 : 2) * AnswerBudget.OverheadBytes);
+            long before = message._eventBytes;
+            next = message.ReadPiece(next, message.Count);
+            message.MaxPieceBytes = Math.Max(message.MaxPieceBytes, (int)(message._eventBytes - before));
         }
 
         return Fits() ? message : null;
@@ -61,9 +59,12 @@ internal sealed class RevisionMessage : IAnswerMessage
     /// <summary>For a caller that cannot send pieces. In place of <see cref="WriteNext"/>.</summary>
     public WatchResponse ReadWhole()
     {
+        var piece = new ArrayBufferWriter<byte>();
         while (_next.Main == Header.Revision)
         {
-            _head.Events.AddRange(ReadPage(ref _next).Events);
+            piece.ResetWrittenCount();
+            _next = ReadPiece(_next, found => found.WriteTo(piece));
+            _head.MergeFrom(piece.WrittenSpan);
         }
 
         return _head;
@@ -78,16 +79,51 @@ internal sealed class RevisionMessage : IAnswerMessage
             _head.WriteTo(into);
         }
 
-        ReadPage(ref _next).WriteTo(into);
+        _next = ReadPiece(_next, found => found.WriteTo(into));
         return _next.Main == Header.Revision;
     }
 
     public void Dispose() => _state.Dispose();
 
-    private WatchResponse ReadPage(ref Revision next)
+    private void Count(EncodedEvent found)
     {
-        var page = new EventPage(_watcher, int.MaxValue, PageBytes);
-        next = page.Fill(_state, next, next.Main);
-        return new WatchResponse { Events = { page.Events } };
+        Events++;
+        _eventBytes += found.Length;
+        WholeBytes += found.Length + (found.KeyValues * AnswerBudget.OverheadBytes);
+    }
+
+    /// <summary>Returns where the next piece begins.</summary>
+    private Revision ReadPiece(Revision next, Action<EncodedEvent> visit)
+    {
+        long revision = next.Main;
+        var range = new KeyRange(_watcher.Key, _watcher.RangeEnd);
+        using IEngineIterator? index = _watcher.WantsPrevious && revision > _state.CompactRevision ? IndexWalk.Open(_state.View, range) : null;
+        using var history = new VersionReader(_state.View);
+        int bytes = 0;
+        bool Take(Revision at, bool isDeletion, ReadOnlySpan<byte> keyValue)
+        {
+            if (bytes >= PieceBytes)
+            {
+                return false;
+            }
+
+            if (_watcher.Wants(isDeletion ? Event.Types.EventType.Delete : Event.Types.EventType.Put))
+            {
+                var fields = new KeyValueFields(keyValue);
+                Revision? before = index is null || fields.CreateRevision == revision ? null : MvccReader.VersionAt(index, fields.Key, revision - 1);
+                var found = new EncodedEvent(keyValue, isDeletion ? revision : 0, before is { } version ? history.Read(version) : default);
+                bytes += found.Length;
+                visit(found);
+            }
+
+            return true;
+        }
+
+        while (bytes < PieceBytes && next.Main == revision)
+        {
+            next = ChangeScan.Run(_state, range, next, new Revision(revision + 1, 0), Take);
+        }
+
+        return next;
     }
 }

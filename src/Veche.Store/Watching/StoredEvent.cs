@@ -46,13 +46,13 @@ public sealed class StoredEvent(Event.Types.EventType type, KeyValue kv, KeyValu
     public static long BytesOf(Event told) => BytesOf(told.Kv) + BytesOf(told.PrevKv);
 
     /// <summary>Reads the previous values that are not in memory. On the thread that applies, before it publishes the events.</summary>
-    internal static void ReadPrevious(IReadOnlyList<StoredEvent> events, IKeyValueEngine engine)
+    internal static void ReadPrevious(IReadOnlyList<StoredEvent> events, IKeyValueEngine engine, RecentValues? values)
     {
         for (int i = 0; i < events.Count; i++)
         {
             if (events[i].Before is { Reference: not null } before)
             {
-                events[i].Before = new CurrentRecord(before.Resolve(engine));
+                events[i].Before = new CurrentRecord(values?.Find(before.Reference) ?? before.Resolve(engine));
             }
         }
     }

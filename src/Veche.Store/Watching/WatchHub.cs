@@ -137,7 +137,7 @@ public sealed class WatchHub(IEventHistory history) : IEventSink
     }
 
     /// <summary>Publishes events whose previous values may be in the engine alone, and reads those that a watcher wants.</summary>
-    internal void Publish(long revision, IReadOnlyList<StoredEvent> events, IKeyValueEngine engine)
+    internal void Publish(long revision, IReadOnlyList<StoredEvent> events, IKeyValueEngine engine, RecentValues? values = null)
     {
         lock (_lock)
         {
@@ -152,7 +152,7 @@ public sealed class WatchHub(IEventHistory history) : IEventSink
         // Outside the lock, so that no stream waits for the disk.
         try
         {
-            StoredEvent.ReadPrevious(_needingPrevious, engine);
+            StoredEvent.ReadPrevious(_needingPrevious, engine, values);
         }
         finally
         {

@@ -9,6 +9,9 @@ public sealed partial class WatchStream
     /// <summary>A revision whose events take more memory is sent as it is read, where the watcher or the caller allows it.</summary>
     internal const long MaxPartBytes = 2 << 20;
 
+    /// <summary>Takes the place of <see cref="MaxPartBytes"/> while memory is short.</summary>
+    private const long MinPartBytes = 128 << 10;
+
     /// <summary>
     /// A revision of which fragments have been sent, and where it goes on. Clients join fragments without looking at their watch, so nothing else is sent until
     /// the last one, not even that watch's cancellation. Only for the thread that pumps.
@@ -27,7 +30,8 @@ public sealed partial class WatchStream
     private RevisionMessage? ReadUp(Watcher watcher, Revision from, long through, List<WatchResponse> into, bool takesMessage)
     {
         long maxBytes = _hub.History.MaxRevisionBytes;
-        var page = new EventPage(watcher, HistoryEventsPerPump, watcher.WantsFragments || takesMessage ? Math.Min(MaxPartBytes, maxBytes) : maxBytes)
+        long partBytes = Math.Clamp(MaxPumpBytes, MinPartBytes, MaxPartBytes);
+        var page = new EventPage(watcher, HistoryEventsPerPump, watcher.WantsFragments || takesMessage ? Math.Min(partBytes, maxBytes) : maxBytes)
         {
             MaxBytes = MaxPumpBytes,
         };

@@ -1,12 +1,26 @@
 using Veche.Api;
+using Veche.Store.Watching;
 using static Veche.Store.Tests.PlainRequests;
 
 namespace Veche.Store.Tests.Cost;
 
-/// <summary>Transactions that read single keys.</summary>
+/// <summary>Reads of single keys that memory can serve.</summary>
 public sealed class BatchReadTests
 {
     private readonly TracedHome _home = new();
+
+    [Fact]
+    public void A_watcher_gets_previous_values_from_memory()
+    {
+        using StoreHarness store = Open();
+        var hub = new WatchHub(store.Store);
+        store.Store.EventSink = hub;
+        store.Txn(Then(PutOp("a", 3000)));
+        using WatchStream stream = hub.OpenStream(static () => { }, int.MaxValue);
+        stream.Create(new WatchCreateRequest { Key = B("a"), PrevKv = true });
+        Assert.Equal(0, _home.Engine.ReadsOf(() => Array.ForEach([3001, 3002], bytes => store.Txn(Then(PutOp("a", bytes))))));
+        Assert.Equal([3000, 3001], Watching.WatchedStore.Drain(stream).SelectMany(static sent => sent.Events).Select(static one => one.PrevKv.Value.Length));
+    }
 
     [Fact]
     public void Keys_that_were_written_last_are_read_from_memory()

@@ -37,6 +37,27 @@ public sealed class MvccReaderTests
     }
 
     [Fact]
+    public void A_list_of_the_past_is_the_list_of_that_moment_whatever_the_order_and_number_of_versions()
+    {
+        var random = new Random(1);
+        var store = new WriterHarness();
+        Dictionary<long, List<Api.KeyValue>> lists = [];
+        for (int round = 0; round < 200; round++)
+        {
+            int first = random.Next(10, 30);
+            IEnumerable<int> keys = Enumerable.Range(first, random.Next(1, 12));
+            foreach (int[] together in keys.Chunk(random.Next(1, 6)))
+            {
+                store.Writer.Transact(Txn([.. together.Select(key => random.Next(15) == 0 ? DeleteOp($"k{key}") : PutOp($"k{key}", $"{round}"))]));
+            }
+
+            lists[store.Commit().Meta.Revision] = Walk(store.Stored(), KeyRange.All, store.Meta.Revision);
+        }
+
+        Assert.All(lists, past => Assert.Equal(past.Value, Walk(store.Stored(), KeyRange.All, past.Key)));
+    }
+
+    [Fact]
     public void A_list_of_the_past_gives_no_other_record_in_place_of_a_missing_one()
     {
         WriterHarness store = With("a b c");

@@ -84,6 +84,7 @@ internal sealed class WriterHarness
         };
         Engine.Commit();
         Writer.Committed();
+        Writer.Published();
         Writer.End();
         Writer.Begin(Meta);
         Engine.Calls.Clear();

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Veche.Api;
 using Veche.Store.Mvcc;
 using Veche.Store.Watching;
@@ -52,6 +53,29 @@ public sealed class LargeWatchResponseTests
         store.Put("z0");
         store.Create("a", "\0", start: 1, fragments: fragments);
         Assert.Equal("0@4 created, " + expected, store.Pump());
+    }
+
+    [Fact]
+    public void A_message_from_the_history_has_the_bytes_that_a_prompt_watcher_got()
+    {
+        var random = new Random(1);
+        var store = new WatchedStore();
+        for (int round = 0; round < 150; round++)
+        {
+            var watch = new WatchCreateRequest { Key = B("k1"), RangeEnd = B("k8"), PrevKv = random.Next(3) > 0 };
+            watch.Filters.AddRange(random.GetItems(Enum.GetValues<WatchCreateRequest.Types.FilterType>(), random.Next(2)));
+            using WatchStream prompt = store.Hub.OpenStream(static () => { }, int.MaxValue);
+            prompt.Create(watch);
+            RequestOp Change(int key) => random.Next(8) == 0 ? DeleteOp($"k{key}") : PutOp($"k{key}", random.Next(1 << random.Next(17)));
+            store.Data.Txn(Then([PutOp("a"), .. Enumerable.Range(0, 10).Where(_ => random.Next(8) > 0).Select(Change)]));
+            long revision = store.Data.Store.CurrentRevision;
+            var expected = new WatchResponse { Header = new() { Revision = revision }, Events = { WatchedStore.Drain(prompt).SelectMany(static sent => sent.Events) } };
+
+            var watcher = new Watcher(store.Stream, 0, watch.Key, watch.RangeEnd, watch, revision);
+            using RevisionMessage message = ((IEventHistory)store.Data.Store).OpenRevision(watcher, revision, long.MaxValue)!;
+            Assert.Equal(expected.CalculateSize(), message.Measure());
+            Assert.True(expected.ToByteArray().AsSpan().SequenceEqual(AnswerMessageTests.Write(message, 1000)), $"round {round}");
+        }
     }
 
     [Fact]

@@ -13,11 +13,14 @@ internal static class UsualMessages
     /// <summary>A shorter value is copied: that costs no more than finding it in the message.</summary>
     private const int MinBorrowedBytes = 512;
 
-    public static PutRequest ParsePut(ReadOnlySpan<byte> message) => Put(message, ByteString.Empty, default) ?? PutRequest.Parser.ParseFrom(message);
+    /// <summary>Large values of the result are slices of <paramref name="owner"/>, if the message is in it.</summary>
+    public static PutRequest ParsePut(ReadOnlySpan<byte> message, ReadOnlyMemory<byte> owner) =>
+        Put(message, ByteString.Empty, owner) ?? PutRequest.Parser.ParseFrom(message);
 
     public static RangeRequest ParseRange(ReadOnlySpan<byte> message) => Range(message, ByteString.Empty) ?? RangeRequest.Parser.ParseFrom(message);
 
-    public static TxnRequest ParseTxn(ReadOnlySpan<byte> message) => Txn(message, default) ?? TxnRequest.Parser.ParseFrom(message);
+    /// <inheritdoc cref="ParsePut"/>
+    public static TxnRequest ParseTxn(ReadOnlySpan<byte> message, ReadOnlyMemory<byte> owner = default) => Txn(message, owner) ?? TxnRequest.Parser.ParseFrom(message);
 
     /// <summary>Large values of the result are slices of the message, which must not change while they are used.</summary>
     public static Command ParseCommand(ReadOnlyMemory<byte> message)
@@ -91,7 +94,7 @@ internal static class UsualMessages
         ByteString key = ByteString.Empty;
         while (fields.TryBytes(TxnRequest.CompareFieldNumber, out ReadOnlySpan<byte> body))
         {
-            if (ModRevisionEquals(body) is not { } compare)
+            if (ModRevisionCompare(body) is not { } compare)
             {
                 return null;
             }
@@ -107,13 +110,14 @@ internal static class UsualMessages
             : null;
     }
 
-    private static Compare? ModRevisionEquals(ReadOnlySpan<byte> message)
+    private static Compare? ModRevisionCompare(ReadOnlySpan<byte> message)
     {
         var fields = new FieldReader(message);
+        var result = (Compare.Types.CompareResult)fields.Number(Compare.ResultFieldNumber);
         long target = fields.Number(Compare.TargetFieldNumber);
         ReadOnlySpan<byte> key = fields.Bytes(Compare.KeyFieldNumber);
         return target == (long)Compare.Types.CompareTarget.Mod && fields.TryNumber(Compare.ModRevisionFieldNumber, out long revision) && fields.IsAtEnd
-            ? new Compare { Target = Compare.Types.CompareTarget.Mod, Key = ByteString.CopyFrom(key), ModRevision = revision }
+            ? new Compare { Result = result, Target = Compare.Types.CompareTarget.Mod, Key = ByteString.CopyFrom(key), ModRevision = revision }
             : null;
     }
 

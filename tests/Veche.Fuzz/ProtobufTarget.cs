@@ -28,9 +28,9 @@ internal sealed class ProtobufTarget : IFuzzTarget
 
     public void Run(byte[] input)
     {
-        AssertAgree(input, UsualMessages.ParsePut, PutRequest.Parser);
+        AssertAgree(input, static bytes => UsualMessages.ParsePut(bytes, default), PutRequest.Parser);
         AssertAgree(input, UsualMessages.ParseRange, RangeRequest.Parser);
-        AssertAgree(input, UsualMessages.ParseTxn, TxnRequest.Parser);
+        AssertAgree(input, static bytes => UsualMessages.ParseTxn(bytes), TxnRequest.Parser);
         AssertAgree(input, static message => UsualMessages.ParseCommand(message.ToArray()), Command.Parser);
         AssertAgree(input, UsualMessages.ParseKeyValue, KeyValue.Parser);
     }

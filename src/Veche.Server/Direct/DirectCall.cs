@@ -20,9 +20,6 @@ internal sealed class DirectCall : ServerCallContext
     /// <summary>Before each message: whether it is compressed, and its length.</summary>
     public const int PrefixBytes = 5;
 
-    /// <summary>A longer request falls back to Kestrel. It is less than the stream's window, so a direct call needs no WINDOW_UPDATE.</summary>
-    private const int MaxMessageBytes = ConnectionLimits.StreamWindow / 2;
-
     private static readonly RpcException Exceeded = new(new Status(StatusCode.DeadlineExceeded, "Deadline Exceeded"));
 
     private readonly ConnectionContext _connection;
@@ -30,6 +27,7 @@ internal sealed class DirectCall : ServerCallContext
     private readonly ClientStream _stream;
     private readonly RunningCalls _running;
     private readonly Timer? _timer;
+    private readonly int _maxMessageBytes;
     private byte[]? _body;
     private int _bodyBytes;
     private Metadata? _trailers;
@@ -45,6 +43,7 @@ internal sealed class DirectCall : ServerCallContext
         _streams = streams;
         _stream = stream;
         _running = running;
+        _maxMessageBytes = calls.MaxMessageBytes;
         Head = head;
         Client = connection.Features.Get<ClientShare>();
         IsRefused = calls.RefusesAtOnce(head.Method!, Client);
@@ -129,7 +128,7 @@ internal sealed class DirectCall : ServerCallContext
         }
 
         ReadOnlySpan<byte> all = _body is null && isLast ? data : Keep(data);
-        if (isLast ? IsWhole(all) && Head.Method!.TryAnswer(all[PrefixBytes..], this) : all.Length < PrefixBytes || IsPlain(all))
+        if (isLast ? IsWhole(all) && Head.Method!.TryAnswer(all[PrefixBytes..], _body, this) : all.Length < PrefixBytes || IsPlain(all))
         {
             return true;
         }
@@ -204,9 +203,9 @@ internal sealed class DirectCall : ServerCallContext
     private static uint LengthOf(ReadOnlySpan<byte> body) => BinaryPrimitives.ReadUInt32BigEndian(body[1..]);
 
     /// <summary>Not compressed, within the limit, and with nothing behind it.</summary>
-    private static bool IsPlain(ReadOnlySpan<byte> body) => body[0] == 0 && LengthOf(body) <= MaxMessageBytes && body.Length <= PrefixBytes + LengthOf(body);
+    private bool IsPlain(ReadOnlySpan<byte> body) => body[0] == 0 && LengthOf(body) <= _maxMessageBytes && body.Length <= PrefixBytes + LengthOf(body);
 
-    /// <summary>Memory follows what has come: five bytes can announce half a mebibyte.</summary>
+    /// <summary>Memory follows what has come: five bytes can announce more than a mebibyte.</summary>
     private int CapacityWith(ReadOnlySpan<byte> data)
     {
         int needed = Body.Length + data.Length;

@@ -18,12 +18,18 @@ internal sealed class DirectCalls(
     private readonly DirectMethod _deleteRange = new DirectMethod<DeleteRangeRequest, DeleteRangeResponse>(
         EarlyRefusal.DeleteRange,
         guards.Before<DeleteRangeRequest, DeleteRangeResponse>(keys.DeleteRange),
-        DeleteRangeRequest.Parser.ParseFrom,
+        static (message, _) => DeleteRangeRequest.Parser.ParseFrom(message),
         static _ => true);
     private readonly DirectMethod _range = new DirectMethod<RangeRequest, RangeResponse>(
-        "/etcdserverpb.KV/Range", guards.Before<RangeRequest, RangeResponse>(keys.Range), UsualMessages.ParseRange, static range => range.RangeEnd.IsEmpty);
+        "/etcdserverpb.KV/Range",
+        guards.Before<RangeRequest, RangeResponse>(keys.Range),
+        static (message, _) => UsualMessages.ParseRange(message),
+        static range => range.RangeEnd.IsEmpty);
     private readonly DirectMethod _txn = new DirectMethod<TxnRequest, TxnResponse>(
         "/etcdserverpb.KV/Txn", guards.Before<TxnRequest, TxnResponse>(keys.Txn), UsualMessages.ParseTxn, static txn => !RequestValidator.IsReadOnly(txn));
+
+    /// <summary>A longer request falls back to Kestrel. It is less than the stream's window, so a direct call needs no WINDOW_UPDATE.</summary>
+    public int MaxMessageBytes { get; } = Math.Min(member.Options.MaxRequestBytes, Http2.ConnectionLimits.StreamWindow / 4 * 3);
 
     /// <summary>Somebody follows calls through the program (OpenTelemetry does): gRPC says there what became of each.</summary>
     public bool AreFollowed => activities.HasListeners() || listener.IsEnabled();

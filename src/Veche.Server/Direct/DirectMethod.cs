@@ -9,7 +9,10 @@ internal abstract class DirectMethod(string path)
     public string Path => path;
 
     /// <summary>Has a call answered. False when the message cannot be read; then nothing has happened.</summary>
-    public abstract bool TryAnswer(ReadOnlySpan<byte> message, DirectCall call);
+    /// <param name="message">The request.</param>
+    /// <param name="owner">The call's own buffer, if the message is in it: large values are then not copied. Otherwise empty.</param>
+    /// <param name="call">The call.</param>
+    public abstract bool TryAnswer(ReadOnlySpan<byte> message, ReadOnlyMemory<byte> owner, DirectCall call);
 }
 
 /// <param name="path">Its name.</param>
@@ -17,19 +20,20 @@ internal abstract class DirectMethod(string path)
 /// <param name="parse">Reads a request.</param>
 /// <param name="isShort">Whether a request is so soon looked after that others on its connection may wait for it.</param>
 internal sealed class DirectMethod<TRequest, TResponse>(
-    string path, UnaryServerMethod<TRequest, TResponse> method, Func<ReadOnlySpan<byte>, TRequest> parse, Func<TRequest, bool> isShort) : DirectMethod(path)
+    string path, UnaryServerMethod<TRequest, TResponse> method, Func<ReadOnlySpan<byte>, ReadOnlyMemory<byte>, TRequest> parse, Func<TRequest, bool> isShort)
+    : DirectMethod(path)
     where TRequest : class, IMessage<TRequest>
     where TResponse : class, IMessage<TResponse>
 {
     /// <summary>What a client hears of an exception that is no refusal.</summary>
     private static readonly RpcException Failed = new(new Status(StatusCode.Unknown, "Exception was thrown by handler."));
 
-    public override bool TryAnswer(ReadOnlySpan<byte> message, DirectCall call)
+    public override bool TryAnswer(ReadOnlySpan<byte> message, ReadOnlyMemory<byte> owner, DirectCall call)
     {
         TRequest request;
         try
         {
-            request = parse(message);
+            request = parse(message, owner);
         }
         catch (InvalidProtocolBufferException)
         {

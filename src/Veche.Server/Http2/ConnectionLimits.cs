@@ -10,7 +10,7 @@ internal sealed record ConnectionLimits(int MaxStreams, TimeSpan PingAfter, Time
     public const int ConnectionWindow = 4 << 20;
 
     /// <summary>The flow-control window for requests on a stream.</summary>
-    public const int StreamWindow = 1 << 20;
+    public const int StreamWindow = 2 << 20;
 
     /// <summary>Calls that are open, or reset and still running. The margin is for handlers that end a moment after their response.</summary>
     public long MaxCalls => (long)MaxStreams + Math.Max(MaxStreams, 16);

@@ -10,13 +10,13 @@ public sealed class UsualMessagesTests
     private readonly Random _random = new(1);
 
     [Fact]
-    public void Puts_are_read_as_protobuf_reads_them() => Check(Put, UsualMessages.ParsePut, PutRequest.Parser);
+    public void Puts_are_read_as_protobuf_reads_them() => Check(Put, static bytes => UsualMessages.ParsePut(bytes, default), PutRequest.Parser);
 
     [Fact]
     public void Ranges_are_read_as_protobuf_reads_them() => Check(Range, UsualMessages.ParseRange, RangeRequest.Parser);
 
     [Fact]
-    public void Transactions_are_read_as_protobuf_reads_them() => Check(Txn, UsualMessages.ParseTxn, TxnRequest.Parser);
+    public void Transactions_are_read_as_protobuf_reads_them() => Check(Txn, static bytes => UsualMessages.ParseTxn(bytes), TxnRequest.Parser);
 
     [Fact]
     public void Commands_are_read_as_protobuf_reads_them() => Check(

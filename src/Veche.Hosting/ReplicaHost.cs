@@ -116,6 +116,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         };
         _addresses = new AddressBook<DnsEndPoint>(Roster.AddressesOf);
         _links = new PeerLinks(options, Roster, _addresses, dialer, _loop, _metrics, HasEntries, member => _listener!.IsConnectedFrom(member));
+        _metrics.ReadMemory = () => (_replica.MemoryBytes, _links.BufferBytes);
         _probes = new MemberProbes(this, options, Roster, dialer);
         _removal = new RemovalWatch(this, options, _probes, _life, OnRefused);
         var peerCalls = new PeerCalls(calls);

@@ -88,6 +88,9 @@ public sealed class ReplicaMetrics
 
     internal void InstallEnds() => Interlocked.Decrement(ref _installing);
 
+    /// <summary>Bytes of commands and entries, and of the buffers that send to peers.</summary>
+    internal Func<(long Log, long Peers)> ReadMemory { get; set; } = static () => default;
+
     /// <summary>Of the large commands that were proposed here and are still waited for.</summary>
     internal long ProposedBytes => Interlocked.Read(ref _proposedBytes);
 

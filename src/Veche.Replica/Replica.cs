@@ -76,6 +76,9 @@ public sealed partial class Replica
     /// <summary>Bytes of commands that wait at this member for a leader or for the log.</summary>
     public long WaitingBytes => _waiting.Bytes;
 
+    /// <summary>Those, and the entries that are in memory. Another thread may read it, for a metric.</summary>
+    internal long MemoryBytes => _waiting.Bytes + _cache.SizeBytes;
+
     private MemberId Id => _core.Id;
 
     private bool Leads => _core.Role == Role.Leader;

@@ -63,6 +63,8 @@ internal sealed class PeerLink : IAsyncDisposable
     /// <summary>Unsent bytes after which a connection counts as stuck and is dropped.</summary>
     public long MaxUnsentBytes { get; init; } = Replica.Start.QueueLimits.Largest.UnsentBytes;
 
+    public long BufferBytes => _buffer.Capacity + _spare.Capacity;
+
     public bool IsConnected => Volatile.Read(ref _connection) is not null;
 
     /// <summary>The link for heartbeats, reads and calls. Once this one has carried bulk it is a second connection, so that they do not queue behind entries.</summary>

@@ -23,6 +23,8 @@ internal sealed class PeerLinks(
     private readonly Lock _making = new();
     private bool _isClosed;
 
+    public long BufferBytes => _links.Values.Sum(static link => link.BufferBytes);
+
     /// <summary>Where a member is to be reached; null when that is not known.</summary>
     public DnsEndPoint? AddressOf(MemberId member) => Find(member)?.Address ?? addresses.CandidatesOf(member).FirstOrDefault();
 

@@ -18,9 +18,6 @@ internal sealed class WriteAdmission(int delayBoundMs)
     /// <summary>A client may have so many under way, however many the others have, until half as many again as there is room for are there.</summary>
     public const int LeastShare = 16;
 
-    /// <summary>Most bytes of requests under way.</summary>
-    public const long MostBytes = 256L << 20;
-
     private const long MostRoom = 1 << 20;
     private const long RenewedEveryMs = 100;
 
@@ -30,7 +27,6 @@ internal sealed class WriteAdmission(int delayBoundMs)
     private readonly Backlog _backlog = new(delayBoundMs);
     private readonly CompletionRate _rate = new();
     private long _underWay;
-    private long _bytes;
     private long _clients;
     private long _room = LeastRoom;
     private long _renewedAtMs;
@@ -60,13 +56,11 @@ internal sealed class WriteAdmission(int delayBoundMs)
 
     /// <summary>Lets a write in, or does not. One that was let in must <see cref="Leave"/>.</summary>
     /// <param name="client">Whose it is.</param>
-    /// <param name="bytes">How large it is.</param>
     /// <param name="nowMs">By a clock that does not jump, in milliseconds.</param>
-    public bool TryEnter(ClientShare client, long bytes, long nowMs)
+    public bool TryEnter(ClientShare client, long nowMs)
     {
         Renew(nowMs);
         long underWay = Interlocked.Increment(ref _underWay);
-        long allBytes = Interlocked.Add(ref _bytes, bytes);
         int own = client.Begin();
         if (own == 1)
         {
@@ -79,11 +73,11 @@ internal sealed class WriteAdmission(int delayBoundMs)
         }
 
         long room = Room;
-        if (IsFull(underWay, own, room) || (allBytes > MostBytes && underWay > 1))
+        if (IsFull(underWay, own, room))
         {
             Interlocked.Increment(ref _refusedForRoom);
         }
-        else if ((underWay > room / 2 || allBytes > MostBytes / 2) && own > ShareOf(room))
+        else if (underWay > room / 2 && own > ShareOf(room))
         {
             Interlocked.Increment(ref _refusedForShare);
         }
@@ -92,7 +86,7 @@ internal sealed class WriteAdmission(int delayBoundMs)
             return true;
         }
 
-        End(client, bytes);
+        End(client);
         return false;
     }
 
@@ -127,11 +121,10 @@ internal sealed class WriteAdmission(int delayBoundMs)
 
     /// <summary>A write that was let in has ended.</summary>
     /// <param name="client">Whose it was.</param>
-    /// <param name="bytes">How large it was.</param>
     /// <param name="isCompleted">It was answered; otherwise it says nothing about how fast the cluster is.</param>
     /// <param name="beganMs">When it was let in.</param>
     /// <param name="nowMs">By a clock that does not jump, in milliseconds.</param>
-    public void Leave(ClientShare client, long bytes, bool isCompleted, long beganMs, long nowMs)
+    public void Leave(ClientShare client, bool isCompleted, long beganMs, long nowMs)
     {
         if (isCompleted)
         {
@@ -139,7 +132,7 @@ internal sealed class WriteAdmission(int delayBoundMs)
             _backlog.Completed(nowMs - beganMs, nowMs);
         }
 
-        End(client, bytes);
+        End(client);
     }
 
     /// <summary>Who has few under way finds room beyond the room: those who were there before have shared it among themselves.</summary>
@@ -147,10 +140,9 @@ internal sealed class WriteAdmission(int delayBoundMs)
 
     private long ShareOf(long room) => Math.Max(LeastShare, room / Math.Max(1, Clients));
 
-    private void End(ClientShare client, long bytes)
+    private void End(ClientShare client)
     {
         Interlocked.Decrement(ref _underWay);
-        Interlocked.Add(ref _bytes, -bytes);
         if (client.End() == 0)
         {
             Interlocked.Decrement(ref _clients);

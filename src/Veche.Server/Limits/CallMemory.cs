@@ -52,7 +52,7 @@ internal sealed class CallMemory(ConnectionMemory connection, int fixedBytes) : 
             return true;
         }
 
-        bool isHeld = connection.TryHold(bytes - _requestBytes, IsStreaming ? 0 : bytes);
+        bool isHeld = connection.TryHold(bytes - _requestBytes, IsStreaming ? 0 : connection.Member.Current.HeadroomOfRequest(bytes));
         if (isHeld)
         {
             _requestBytes = bytes;

@@ -25,6 +25,7 @@ internal sealed record ClientLimits(long MemberBytes, long ConnectionBytes)
     /// <summary>Requests and responses above this size leave memory for those below it.</summary>
     public const int LargeMessageBytes = 256 << 10;
 
+    private const long SmallConnectionBytes = 64 << 10;
     private const long MaxConnectionBytes = 256 << 20;
     private const long MaxUnreadBytes = 32 << 20;
     private const long MinParallelResponseBytes = 256 << 10;
@@ -48,6 +49,17 @@ internal sealed record ClientLimits(long MemberBytes, long ConnectionBytes)
     public long MaxParallelResponseBytes => Math.Max(MinParallelResponseBytes, MaxWholeResponseBytes / (2 * ScanThreads.MaxThreads));
 
     public long MaxConnections => MemberBytes / IdleConnectionBytes;
+
+    /// <summary>What a request of this size must leave free for smaller ones.</summary>
+    public long HeadroomOfRequest(long bytes) => bytes switch
+    {
+        <= SmallRequestBytes => 0,
+        <= LargeMessageBytes => MemberBytes / 8,
+        _ => MemberBytes / 4,
+    };
+
+    /// <summary>What a new call must leave free: as much as its connection holds. So busy clients are refused before anyone must be disconnected.</summary>
+    public long HeadroomOfCall(long connectionBytes) => connectionBytes <= SmallConnectionBytes ? 0 : Math.Min(connectionBytes, MemberBytes / 8);
 
     /// <param name="options">The member's settings.</param>
     /// <param name="availableBytes">The memory that the process may use.</param>

@@ -18,7 +18,10 @@ internal static class ClientLimitsMiddleware
     /// <summary>The accounts of a member, with their metrics.</summary>
     public static ClientMemory CreateMemory(MemberContext member, ServerLog log)
     {
-        var memory = new ClientMemory(member.Budget.Clients, new LimitReport(member.Meters.Registry, log), member.Clock.Time);
+        var memory = new ClientMemory(member.Budget.Clients, new LimitReport(member.Meters.Registry, log), member.Clock.Time)
+        {
+            IsStateLarge = () => member.StateMemory.IsLarge,
+        };
         MemoryMetrics.Add(member, memory);
         return memory;
     }

@@ -18,6 +18,7 @@ internal sealed class ClientMemory
     private readonly HashSet<ConnectionMemory> _connections = [];
     private readonly TimeProvider _time;
     private readonly ITimer _stallCheck;
+    private readonly ClientLimits _halved;
     private bool _isCheckDue;
     private long _heldBytes;
 
@@ -28,6 +29,7 @@ internal sealed class ClientMemory
     public ClientMemory(ClientLimits limits, LimitReport report, TimeProvider time)
     {
         Limits = limits;
+        _halved = limits with { MemberBytes = Math.Max(limits.MemberBytes / 2, 2 * limits.ConnectionBytes) };
         Report = report;
         LargeResponses = new LargeResponses(time);
         Reservations = new MemoryQueue((_, bytes) => HasRoomForResponse(bytes));
@@ -36,6 +38,12 @@ internal sealed class ClientMemory
     }
 
     public ClientLimits Limits { get; }
+
+    /// <summary>Whether leases, watches and users take so much that connections must do with less. Default: never.</summary>
+    public Func<bool> IsStateLarge { get; init; } = static () => false;
+
+    /// <summary>The limits at which large requests and busy clients are refused now, and at which responses wait.</summary>
+    public ClientLimits Current => IsStateLarge() ? _halved : Limits;
 
     public LimitReport Report { get; }
 
@@ -50,7 +58,7 @@ internal sealed class ClientMemory
     public long ResponseBytes => Volatile.Read(ref _unreadBytes) + Reservations.Bytes;
 
     /// <summary>Calls wait, or more than half is in use. Connections then get their large responses one at a time.</summary>
-    public bool IsScarce => Reservations.Waiters > 0 || Bytes > Limits.MemberBytes / 2;
+    public bool IsScarce => Reservations.Waiters > 0 || Bytes > Current.MemberBytes / 2;
 
     private long HeldBytes => Volatile.Read(ref _heldBytes);
 
@@ -118,16 +126,13 @@ internal sealed class ClientMemory
     /// </summary>
     /// <param name="bytes">What is needed.</param>
     /// <param name="spareBytes">A connection that holds no more stays open.</param>
-    /// <param name="requestBytes">The size of the request that needs them. One that is not small leaves room for smaller ones, and displaces no busy client.</param>
-    public bool TryFree(long bytes, long spareBytes, long requestBytes = 0)
+    /// <param name="headroom">What must stay free for smaller demands. A demand with headroom displaces no busy client.</param>
+    public bool TryFree(long bytes, long spareBytes, long headroom = 0)
     {
-        long headroom = requestBytes switch
-        {
-            <= ClientLimits.SmallRequestBytes => 0,
-            <= ClientLimits.LargeMessageBytes => Limits.MemberBytes / 8,
-            _ => Limits.MemberBytes / 4,
-        };
-        long maxHeldBytes = Limits.MemberBytes - headroom - bytes;
+        // Responses get their minimum even when calls have taken the rest. That must not cost a client its connection.
+        long unreadBytes = Volatile.Read(ref _unreadBytes);
+        long excusedBytes = unreadBytes <= Limits.ResponseBytes / 2 ? unreadBytes : 0;
+        long maxHeldBytes = (headroom == 0 ? Limits.MemberBytes + excusedBytes : Current.MemberBytes - headroom) - bytes;
         return HeldBytes <= maxHeldBytes || TryCloseDownTo(maxHeldBytes, spareBytes, onlyIdle: headroom > 0);
     }
 
@@ -136,9 +141,12 @@ internal sealed class ClientMemory
         lock (_lock)
         {
             IEnumerable<ConnectionMemory> holders = _connections.Where(one => one.Bytes > spareBytes && (!onlyIdle || one.Releasing.Look(_time) >= MaxHoldTime));
-            while (HeldBytes > maxHeldBytes && holders.MaxBy(static one => one.Bytes) is { } largest)
+
+            // A few quiet watchers are not why others are refused.
+            long keptBytes = onlyIdle ? Current.MemberBytes / 4 : 0;
+            while (HeldBytes > maxHeldBytes && holders.Sum(static one => one.Bytes) > keptBytes)
             {
-                largest.Evict();
+                holders.MaxBy(static one => one.Bytes)?.Evict();
             }
 
             return HeldBytes <= maxHeldBytes;
@@ -148,9 +156,10 @@ internal sealed class ClientMemory
     /// <summary>Responses always get a quarter of their share, so that open calls cannot keep them waiting for ever.</summary>
     private bool HasRoomForResponse(long bytes)
     {
-        long quarter = Limits.ResponseBytes / 4;
+        ClientLimits limits = Current;
+        long quarter = limits.ResponseBytes / 4;
         long withHeadroom = bytes + (bytes > ClientLimits.LargeMessageBytes ? quarter / 2 : 0);
-        return ResponseBytes < quarter || (ResponseBytes + withHeadroom <= Limits.ResponseBytes && Bytes + withHeadroom <= Limits.MemberBytes - quarter);
+        return ResponseBytes < quarter || (ResponseBytes + withHeadroom <= limits.ResponseBytes && Bytes + withHeadroom <= limits.MemberBytes - quarter);
     }
 
     private void ScheduleStallCheck()
@@ -168,7 +177,7 @@ internal sealed class ClientMemory
         {
             List<ConnectionMemory> stalled = [.. _connections.Where(one => one.HasUnread && one.Reading.Look(_time) >= MaxStall)];
             long bytes = stalled.Sum(static one => one.ResponseBytes);
-            long keptBytes = Math.Max(Limits.ResponseBytes / 8, bytes - (Limits.ResponseBytes / 2));
+            long keptBytes = Math.Max(Current.ResponseBytes / 8, bytes - (Current.ResponseBytes / 2));
             foreach (ConnectionMemory largest in stalled.OrderByDescending(static one => one.ResponseBytes))
             {
                 if (bytes <= keptBytes || Reservations.Waiters == 0)

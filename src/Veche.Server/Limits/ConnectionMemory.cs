@@ -67,7 +67,7 @@ internal sealed class ConnectionMemory(ClientMemory member, EndPoint? client, Ac
     /// <summary>Admits a call; null when the connection or the member has no memory for it.</summary>
     public CallMemory? TryBeginCall(int bytes)
     {
-        if (!TryHold(bytes))
+        if (!TryHold(bytes, member.Current.HeadroomOfCall(Bytes)))
         {
             return null;
         }
@@ -84,8 +84,8 @@ internal sealed class ConnectionMemory(ClientMemory member, EndPoint? client, Ac
 
     /// <summary>Charges bytes that can be refused. False when they are.</summary>
     /// <param name="bytes">What to charge.</param>
-    /// <param name="requestBytes">See <see cref="ClientMemory.TryFree"/>.</param>
-    public bool TryHold(long bytes, long requestBytes = 0)
+    /// <param name="headroom">See <see cref="ClientMemory.TryFree"/>.</param>
+    public bool TryHold(long bytes, long headroom = 0)
     {
         long total = Bytes + bytes;
         if (total > member.Limits.ConnectionBytes)
@@ -95,7 +95,7 @@ internal sealed class ConnectionMemory(ClientMemory member, EndPoint? client, Ac
         }
 
         // Connections of about the same size do not displace each other.
-        if (!member.TryFree(bytes, spareBytes: 2 * total, requestBytes))
+        if (!member.TryFree(bytes, spareBytes: 2 * total, headroom))
         {
             Report(Limit.MemberMemory);
             return false;

@@ -16,8 +16,8 @@ internal sealed record MemoryBudget(long HeapBytes, ClientLimits Clients)
     /// <summary>For commands between proposal and answer. Each is copied for the log, each peer and the store, and a leader gets those of all members.</summary>
     public long WriteBytes => Math.Min(Clients.MemberBytes / 12, MaxWriteBytes);
 
-    /// <summary>For leases and watches together.</summary>
-    public long StateBytes => HeapBytes / 5 * 2;
+    /// <summary>For leases, watches and users together.</summary>
+    public long StateBytes => HeapBytes / 3;
 
     /// <summary>The part of <see cref="StateBytes"/> that watches may take.</summary>
     public long WatchBytes => Math.Min(Clients.MemberBytes / 5 * 4, StateBytes);

@@ -12,12 +12,18 @@ internal static class MemoryMetrics
         Gauge used = metrics.CreateGauge("veche_memory_bytes", "Bytes that clients make the member hold, by use.", "use");
         Gauge limit = metrics.CreateGauge("veche_memory_limit_bytes", "The share of each use in the member's memory budget.", "use");
         Gauge waiting = metrics.CreateGauge("veche_memory_waiting", "Calls that wait for the member's memory, by use.", "use");
-        Use("requests", budget.Clients.MemberBytes, () => clients.Bytes - clients.ResponseBytes);
-        Use("responses", budget.Clients.ResponseBytes, () => clients.ResponseBytes);
-        Use("writes", budget.WriteBytes * 3 / 2, () => member.WriteMemory.Bytes + member.WideWriteMemory.Bytes);
-        Use("events", budget.EventBytes, () => member.Watches.Memory.Bytes);
-        Use("watches", budget.WatchBytes, () => member.StateMemory.WatchBytes);
-        Use("leases", budget.StateBytes, () => member.StateMemory.LeaseBytes);
+        Use("requests", () => clients.Current.MemberBytes, () => clients.Bytes - clients.ResponseBytes);
+        Use("responses", () => clients.Current.ResponseBytes, () => clients.ResponseBytes);
+        Use("writes", () => budget.WriteBytes * 3 / 2, () => member.WriteMemory.Bytes + member.WideWriteMemory.Bytes);
+        Use("events", () => budget.EventBytes, () => member.Watches.Memory.Bytes);
+        Use("watches", () => budget.WatchBytes, () => member.StateMemory.WatchBytes);
+        Use("leases", () => budget.StateBytes, () => member.StateMemory.LeaseBytes);
+        Use("users", () => member.StateMemory.MaxUserBytes, () => member.StateMemory.UserBytes);
+
+        // These follow from the writes of all members, and refuse no client themselves.
+        Follow(used.WithLabels("log"), () => member.Metrics.ReadMemory().Log);
+        Follow(used.WithLabels("peers"), () => member.Metrics.ReadMemory().Peers);
+        Follow(used.WithLabels("store"), () => member.Store.WriteMemoryBytes);
         Follow(waiting.WithLabels("responses"), () => clients.Reservations.Waiters);
         Follow(waiting.WithLabels("writes"), () => member.WriteMemory.Waiters + member.WideWriteMemory.Waiters);
         Follow(
@@ -30,9 +36,9 @@ internal static class MemoryMetrics
             metrics.CreateGauge("veche_large_responses_waiting", "Calls that wait for their turn to make a large whole response."),
             () => clients.LargeResponses.Waiters);
 
-        void Use(string name, long limitBytes, Func<long> read)
+        void Use(string name, Func<long> readLimit, Func<long> read)
         {
-            limit.WithLabels(name).Set(limitBytes);
+            Follow(limit.WithLabels(name), readLimit);
             Follow(used.WithLabels(name), read);
         }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Grpc.Core;
 
 namespace Veche.Server.Limits;
@@ -14,6 +15,9 @@ internal sealed class ScanQueue
     public static readonly int MaxRunning = Math.Max(2, Environment.ProcessorCount);
 
     private readonly SemaphoreSlim _turns = new(MaxRunning);
+
+    /// <summary>How long the last scan took. A connection that has not scanned yet comes after those that are known to be quick.</summary>
+    private long _lastTicks = Stopwatch.Frequency / 200;
 
     /// <summary>Runs a scan in the queue of a call's connection; at once for a call from within the member.</summary>
     /// <exception cref="OperationCanceledException">The call was cancelled before its turn.</exception>
@@ -32,12 +36,20 @@ internal sealed class ScanQueue
                 await Task.Yield();
             }
 
-            cancellationToken.ThrowIfCancellationRequested();
-            return await ScanThreads.RunAsync(scan).ConfigureAwait(false);
+            return await ScanThreads.RunAsync(() => Run(scan, cancellationToken), Volatile.Read(ref _lastTicks)).ConfigureAwait(false);
         }
         finally
         {
             _turns.Release();
         }
+    }
+
+    private T Run<T>(Func<T> scan, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        long started = Stopwatch.GetTimestamp();
+        T result = scan();
+        Volatile.Write(ref _lastTicks, Stopwatch.GetTimestamp() - started);
+        return result;
     }
 }

@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using System.Diagnostics;
 using Veche.Hosting.Threads;
 
 namespace Veche.Server.Limits;
@@ -13,13 +13,16 @@ internal static class ScanThreads
     public static readonly int MaxThreads = 4 * ScanQueue.MaxRunning;
 
     private static readonly TimeSpan MaxIdleTime = TimeSpan.FromSeconds(20);
-    private static readonly BlockingCollection<Task> Waiting = [];
+    private static readonly PriorityQueue<Task, long> Waiting = new();
+    private static readonly SemaphoreSlim Arrivals = new(0);
     private static readonly Lock CountsLock = new();
     private static int _inline;
     private static int _threads;
     private static int _unfinished;
 
-    public static ValueTask<T> RunAsync<T>(Func<T> scan)
+    /// <param name="scan">What to run.</param>
+    /// <param name="expectedTicks">About how long it takes. Scans run in the order in which they would end if they shared a thread, so a short one overtakes.</param>
+    public static ValueTask<T> RunAsync<T>(Func<T> scan, long expectedTicks)
     {
         try
         {
@@ -34,15 +37,16 @@ internal static class ScanThreads
         }
 
         var task = new Task<T>(scan, TaskCreationOptions.RunContinuationsAsynchronously);
-        Add(task);
+        Add(task, expectedTicks);
         return new(task);
     }
 
-    private static void Add(Task scan)
+    private static void Add(Task scan, long expectedTicks)
     {
         lock (CountsLock)
         {
-            Waiting.Add(scan);
+            Waiting.Enqueue(scan, Stopwatch.GetTimestamp() + (expectedTicks * Waiting.Count));
+            Arrivals.Release();
             if (_threads < Math.Min(++_unfinished, MaxThreads))
             {
                 _threads++;
@@ -73,9 +77,15 @@ internal static class ScanThreads
 
     private static bool TryRunNext()
     {
-        if (!Waiting.TryTake(out Task? scan, MaxIdleTime))
+        if (!Arrivals.Wait(MaxIdleTime))
         {
             return false;
+        }
+
+        Task scan;
+        lock (CountsLock)
+        {
+            scan = Waiting.Dequeue();
         }
 
         scan.RunSynchronously(TaskScheduler.Default);

@@ -64,13 +64,10 @@ internal sealed class Proposals
                 throw Errors.TooManyRequests();
             }
 
-            if (command.LeaseGrant is not null)
-            {
-                _member.StateMemory.AdmitLease();
-            }
-
-            await memory.TakeAsync(ticket.Bytes, cancellationToken).ConfigureAwait(false);
-            heldBytes = ticket.Bytes;
+            _member.StateMemory.Admit(command);
+            long bytes = call is null or DetachedCallContext ? 0 : command.CalculateSize();
+            await memory.TakeAsync(bytes, cancellationToken).ConfigureAwait(false);
+            heldBytes = bytes;
             await _quota.CheckAsync(command, cancellationToken).ConfigureAwait(false);
 
             // From here on a client that leaves ends nothing: its write still loads the member, and a lock's cleanup must know the outcome.
@@ -160,9 +157,8 @@ internal sealed class Proposals
         }
 
         ClientShare client = _shares.Of(command.Caller, context);
-        long bytes = command.CalculateSize();
         long nowMs = Environment.TickCount64;
-        return _admission.TryEnter(client, bytes, nowMs) ? new AdmissionTicket(_admission, client, bytes, nowMs) : throw Errors.TooManyRequests();
+        return _admission.TryEnter(client, nowMs) ? new AdmissionTicket(_admission, client, nowMs) : throw Errors.TooManyRequests();
     }
 
     private async ValueTask<TResponse> ProposeInSessionAsync<TResponse>(Command command, Write? write, AdmissionTicket ticket, ServerCallContext context)

@@ -14,7 +14,7 @@ public sealed class WriteAdmissionTests
     {
         Enter(_client, WriteAdmission.LeastRoom);
 
-        Assert.False(_admission.TryEnter(_client, 1, 0));
+        Assert.False(_admission.TryEnter(_client, 0));
         Assert.Equal(1, _admission.RefusedForRoom);
         Assert.Equal(WriteAdmission.LeastRoom, _admission.UnderWay);
     }
@@ -23,10 +23,10 @@ public sealed class WriteAdmissionTests
     public void One_that_ends_makes_room_for_one()
     {
         Enter(_client, WriteAdmission.LeastRoom);
-        _admission.Leave(_client, 1, isCompleted: false, 0, 0);
+        _admission.Leave(_client, isCompleted: false, 0, 0);
 
-        Assert.True(_admission.TryEnter(_client, 1, 0));
-        Assert.False(_admission.TryEnter(_client, 1, 0));
+        Assert.True(_admission.TryEnter(_client, 0));
+        Assert.False(_admission.TryEnter(_client, 0));
     }
 
     [Theory]
@@ -39,7 +39,7 @@ public sealed class WriteAdmissionTests
         Enter(_client, letIn, nowMs: 1100);
 
         Assert.Equal(letIn, _admission.Room);
-        Assert.False(_admission.TryEnter(_client, 1, 1100));
+        Assert.False(_admission.TryEnter(_client, 1100));
     }
 
     [Fact]
@@ -47,13 +47,13 @@ public sealed class WriteAdmissionTests
     {
         for (int i = 0; i < 10_000; i++)
         {
-            Assert.True(_admission.TryEnter(_client, 1, 500));
-            _admission.Leave(_client, 1, isCompleted: false, 500, 500);
+            Assert.True(_admission.TryEnter(_client, 500));
+            _admission.Leave(_client, isCompleted: false, 500, 500);
         }
 
         Enter(_client, WriteAdmission.LeastRoom, nowMs: 1100);
 
-        Assert.False(_admission.TryEnter(_client, 1, 1100));
+        Assert.False(_admission.TryEnter(_client, 1100));
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class WriteAdmissionTests
         Enter(_client, 10_000, nowMs: 9_900);
         Assert.Equal(10_000, _admission.Room);
 
-        Assert.False(_admission.TryEnter(_client, 1, 11_100));
+        Assert.False(_admission.TryEnter(_client, 11_100));
         Assert.Equal(WriteAdmission.LeastRoom, _admission.Room);
     }
 
@@ -76,7 +76,7 @@ public sealed class WriteAdmissionTests
 
         Enter(_client, 100, nowMs: 7_100);
         Assert.Equal(100, _admission.Room);
-        Assert.False(_admission.TryEnter(_client, 1, 7_100));
+        Assert.False(_admission.TryEnter(_client, 7_100));
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class WriteAdmissionTests
         Complete(1, atMs: 6_500, tookMs: 4_000);
 
         Enter(_client, WriteAdmission.LeastRoomBehind, nowMs: 7_100);
-        Assert.False(_admission.TryEnter(_client, 1, 7_100));
+        Assert.False(_admission.TryEnter(_client, 7_100));
     }
 
     [Fact]
@@ -118,13 +118,13 @@ public sealed class WriteAdmissionTests
     {
         var greedy = new ClientShare();
         Enter(greedy, WriteAdmission.LeastRoom / 2);
-        Assert.True(_admission.TryEnter(_client, 1, 0));
+        Assert.True(_admission.TryEnter(_client, 0));
 
         // Two clients: half of the room for each.
-        Assert.False(_admission.TryEnter(greedy, 1, 0));
+        Assert.False(_admission.TryEnter(greedy, 0));
         Assert.Equal(1, _admission.RefusedForShare);
         Enter(_client, (WriteAdmission.LeastRoom / 2) - 1);
-        Assert.False(_admission.TryEnter(_client, 1, 0));
+        Assert.False(_admission.TryEnter(_client, 0));
     }
 
     [Fact]
@@ -135,16 +135,16 @@ public sealed class WriteAdmissionTests
         Assert.False(_admission.RefusesAtOnce(late, 0));
         Enter(late, WriteAdmission.LeastShare);
         Assert.True(_admission.RefusesAtOnce(late, 0));
-        Assert.False(_admission.TryEnter(late, 1, 0));
+        Assert.False(_admission.TryEnter(late, 0));
 
         // Half as many again are the most, by however many they come.
         for (int i = WriteAdmission.LeastShare; i < WriteAdmission.LeastRoom / 2; i++)
         {
-            Assert.True(_admission.TryEnter(new ClientShare(), 1, 0));
+            Assert.True(_admission.TryEnter(new ClientShare(), 0));
         }
 
         Assert.True(_admission.RefusesAtOnce(new ClientShare(), 0));
-        Assert.False(_admission.TryEnter(new ClientShare(), 1, 0));
+        Assert.False(_admission.TryEnter(new ClientShare(), 0));
     }
 
     [Fact]
@@ -154,11 +154,11 @@ public sealed class WriteAdmissionTests
         Enter(_client, (WriteAdmission.LeastRoom / 2) + 1);
         foreach (ClientShare one in crowd)
         {
-            Assert.True(_admission.TryEnter(one, 1, 0));
+            Assert.True(_admission.TryEnter(one, 0));
         }
 
         Enter(crowd[0], WriteAdmission.LeastShare - 1);
-        Assert.False(_admission.TryEnter(crowd[0], 1, 0));
+        Assert.False(_admission.TryEnter(crowd[0], 0));
         Assert.Equal(1001, _admission.Clients);
     }
 
@@ -166,10 +166,10 @@ public sealed class WriteAdmissionTests
     public void A_client_counts_while_it_has_something_under_way()
     {
         Enter(_client, 2);
-        _admission.Leave(_client, 1, isCompleted: true, 0, 0);
+        _admission.Leave(_client, isCompleted: true, 0, 0);
         Assert.Equal(1, _admission.Clients);
 
-        _admission.Leave(_client, 1, isCompleted: true, 0, 0);
+        _admission.Leave(_client, isCompleted: true, 0, 0);
         Assert.Equal(0, _admission.Clients);
         Assert.Equal(0, _admission.UnderWay);
     }
@@ -178,7 +178,7 @@ public sealed class WriteAdmissionTests
     public void What_would_be_refused_is_refused_at_once()
     {
         Enter(_client, WriteAdmission.LeastRoom / 2);
-        Assert.True(_admission.TryEnter(new ClientShare(), 1, 0));
+        Assert.True(_admission.TryEnter(new ClientShare(), 0));
         Assert.True(_admission.RefusesAtOnce(_client, 0));
         Assert.Equal(1, _admission.RefusedForShare);
         Assert.False(_admission.RefusesAtOnce(new ClientShare(), 0));
@@ -191,22 +191,12 @@ public sealed class WriteAdmissionTests
     }
 
     [Fact]
-    public void Large_requests_take_room_by_their_bytes()
-    {
-        Assert.True(_admission.TryEnter(_client, WriteAdmission.MostBytes, 0));
-        Assert.False(_admission.TryEnter(new ClientShare(), 1, 0));
-
-        _admission.Leave(_client, WriteAdmission.MostBytes, isCompleted: true, 0, 0);
-        Assert.True(_admission.TryEnter(_client, WriteAdmission.MostBytes * 2, 0));
-    }
-
-    [Fact]
     public void Without_a_bound_nothing_is_refused()
     {
         var admission = new WriteAdmission(0);
         for (int i = 0; i < 100_000; i++)
         {
-            Assert.True(admission.TryEnter(_client, 1 << 20, 0));
+            Assert.True(admission.TryEnter(_client, 0));
         }
     }
 
@@ -214,7 +204,7 @@ public sealed class WriteAdmissionTests
     {
         for (int i = 0; i < count; i++)
         {
-            Assert.True(_admission.TryEnter(client, 1, nowMs), $"number {i + 1} of {count}");
+            Assert.True(_admission.TryEnter(client, nowMs), $"number {i + 1} of {count}");
         }
     }
 
@@ -222,8 +212,8 @@ public sealed class WriteAdmissionTests
     {
         for (int i = 0; i < count; i++)
         {
-            Assert.True(_admission.TryEnter(_client, 1, atMs));
-            _admission.Leave(_client, 1, isCompleted: true, atMs - tookMs, atMs);
+            Assert.True(_admission.TryEnter(_client, atMs));
+            _admission.Leave(_client, isCompleted: true, atMs - tookMs, atMs);
         }
     }
 }

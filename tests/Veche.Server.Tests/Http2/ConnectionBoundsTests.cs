@@ -167,7 +167,7 @@ public sealed class ConnectionBoundsTests : IDisposable
         _connection.Features.Set(share);
         for (int i = 0; i < WriteAdmission.LeastRoom; i++)
         {
-            _member.Admission.TryEnter(share, 1, Environment.TickCount64);
+            _member.Admission.TryEnter(share, Environment.TickCount64);
         }
 
         Begin();

@@ -21,6 +21,48 @@ public sealed class ClientMemoryTests
         Assert.Equal(new ClientLimits(member, connection), ClientLimits.Of(new ServerOptions { ClientMemoryBytes = setting }, available));
 
     [Fact]
+    public void Beside_many_leases_large_requests_and_responses_get_half_and_small_ones_all()
+    {
+        bool isStateLarge = false;
+        var member = new ClientMemory(_member.Limits, _member.Report, TimeProvider.System) { IsStateLarge = () => isStateLarge };
+        CallMemory Begin() => member.Open(client: null, static () => { }).TryBeginCall(1000)!;
+        Assert.True(Begin().TryHoldRequest(3 * MiB) && Begin().TryHoldRequest(3 * MiB) && Begin().TryReserveResponse(2 * MiB));
+        (bool, bool, bool) Ask() => (Begin().TryHoldRequest(MiB), Begin().TryReserveResponse(MiB), Begin().TryHoldRequest(4000));
+        Assert.Equal((true, true, true), Ask());
+        isStateLarge = true;
+        Assert.Equal((false, false, true), Ask());
+    }
+
+    [Fact]
+    public void Busy_clients_are_refused_before_a_response_or_a_modest_client_would_close_one()
+    {
+        ConnectionMemory[] busy = [.. Enumerable.Range(0, 12).Select(_ => Open())];
+        for (int call = 0; call < 2000; call++)
+        {
+            busy[call % busy.Length].TryBeginCall(ClientLimits.KestrelCallBytes);
+        }
+
+        Assert.InRange(_member.Bytes, 14 * MiB, 15 * MiB);
+        Open().AddResponseBytes(3 * MiB);
+        Assert.NotNull(Open().TryBeginCall(ClientLimits.KestrelCallBytes));
+        Assert.Equal(0, _member.Report.Count(Limit.Eviction));
+    }
+
+    [Fact]
+    public void A_quiet_watcher_is_not_closed_for_the_memory_that_busy_clients_hold()
+    {
+        var time = new FakeTimeProvider();
+        ClientMemory member = Create(16 * MiB, 16 * MiB, time);
+        ConnectionMemory Connect() => member.Open(client: null, static () => { });
+        ConnectionMemory quiet = Connect(), busy = Connect();
+        Assert.True(quiet.TryHold(3 * MiB) && busy.TryHold(9 * MiB));
+        Assert.False(Connect().TryBeginCall(1)!.TryHoldRequest(MiB));
+        time.Advance(ClientMemory.MaxHoldTime);
+        busy.Release(1);
+        Assert.Equal((false, 3 * MiB), (Connect().TryBeginCall(1)!.TryHoldRequest(MiB), quiet.Bytes));
+    }
+
+    [Fact]
     public void A_call_stays_charged_until_its_stream_and_its_handler_have_ended()
     {
         CallMemory call = Open().TryBeginCall(1000)!;

@@ -71,6 +71,33 @@ public sealed class CrowdTests
     }
 
     [Fact]
+    public async Task Users_roles_and_permissions_are_refused_at_their_limit_until_some_are_deleted()
+    {
+        await using VecheServer server = await QuickServer.StartAsync(Smallest with { HeapBytes = 1 << 20 });
+        using var channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
+        var auth = new Api.Auth.AuthClient(channel);
+        string large = new('n', 40_000);
+        await auth.RoleAddAsync(new() { Name = "small" });
+        await auth.UserAddAsync(new() { Name = "small", Options = new() { NoPassword = true } });
+        await auth.RoleAddAsync(new() { Name = large });
+        Func<Task>[] changes =
+        [
+            () => auth.RoleAddAsync(new() { Name = large + "2" }).ResponseAsync,
+            () => auth.UserAddAsync(new() { Name = large, Options = new() { NoPassword = true } }).ResponseAsync,
+            () => auth.UserGrantRoleAsync(new() { User = "small", Role = large }).ResponseAsync,
+            () => auth.RoleGrantPermissionAsync(new() { Name = "small", Perm = new() { Key = B(large) } }).ResponseAsync,
+        ];
+        foreach (Func<Task> change in changes)
+        {
+            Assert.StartsWith("veche: too many users", (await Assert.ThrowsAsync<RpcException>(change)).Status.Detail, StringComparison.Ordinal);
+        }
+
+        await auth.RoleDeleteAsync(new() { Role = large });
+        await changes[^1]();
+        Assert.InRange(await MemberMetrics.SumAsync(server, "veche_memory_bytes", "users"), 80_000, 90_000);
+    }
+
+    [Fact]
     public async Task Large_writes_wait_before_they_are_proposed_and_a_small_one_does_not()
     {
         var held = new TaskCompletionSource();
@@ -151,7 +178,7 @@ public sealed class CrowdTests
         await using TestCluster cluster = await Clusters.StartAsync(new TestClusterOptions
         {
             Members = 3,
-            Configure = static member => member with { HeapBytes = member.Name == "m2" ? 5 * StateMemory.BytesPerLease : null },
+            Configure = static member => member with { HeapBytes = member.Name == "m2" ? 6 * StateMemory.BytesPerLease : null },
         });
         using var http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
         foreach (TestMember member in cluster.Members)

@@ -31,6 +31,7 @@ class Crowd:
     only_at_leader: bool = False
     seconds: int = 8
     through_proxy: bool = False
+    has_all_leases: bool = False
 
 
 NAMED = {
@@ -40,11 +41,15 @@ NAMED = {
     "paused-watchers": Crowd([Group("watch-own", 40, 200_000, STOPPED)], only_at_leader=True, seconds=20),
     "resumed-watches": Crowd([Group("resume", 500, 100)], only_at_leader=True),
     "create-or-get": Crowd([Group("create-or-get", 200, 500_000)], only_at_leader=True),
-    "leases": Crowd([Group("grant", 12, depth=100)], seconds=40),
+    "leases": Crowd([Group("put", 120, 1_400_000), Group("get", 60, 1_400_000, 300_000), Group("watch-own", 60, 200_000, STOPPED)], seconds=15,
+                    has_all_leases=True),
+    "kept-states": Crowd([Group("staggered-list", 40, 20_000, STOPPED), Group("put", 8, 400_000)], only_at_leader=True, seconds=20),
     "weak-puts": Crowd([Group("weak-put", 90, 1_000_000)]),
     "every-share": Crowd([Group("grant", 12, depth=100), Group("many-watches", 10, depth=20), Group("put", 40, 1_000_000), Group("get", 40, 1_400_000, 300_000),
-                          Group("watch-own", 40, 200_000, STOPPED)], only_at_leader=True, seconds=90),
+                          Group("watch-own", 40, 200_000, STOPPED)], only_at_leader=True, seconds=30),
     "proxy": Crowd([Group("put", 200, 1_000_000), Group("list", 300, 100_000, STOPPED)], only_at_leader=True, through_proxy=True),
+    "proxy-watches": Crowd([Group("watch-shared", 200, 1_000_000, STOPPED), Group("watch-own", 50, 100_000)], only_at_leader=True, through_proxy=True, seconds=20),
+    "proxy-calls": Crowd([Group("get", 100, 10_000, STOPPED, depth=200)], only_at_leader=True, through_proxy=True),
 }
 
 

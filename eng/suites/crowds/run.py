@@ -2,7 +2,8 @@
 import json
 import subprocess
 import urllib.request
-from contextlib import ExitStack
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
 from dataclasses import asdict
 from pathlib import Path
 
@@ -20,7 +21,7 @@ MAX_MODEST_SECONDS = 15
 FLAGS = ["--election-timeout=5000", "--heartbeat-interval=100", "--quota-backend-bytes=8000000000"]
 CONNECTION_BYTES = 100 << 10
 USED = "veche_memory_bytes{"
-LASTING = USED + 'use="leases"}'
+OF_CLIENTS = [f'{USED}use="{use}"}}' for use in ("requests", "responses", "writes", "events", "watches")]
 
 
 def program() -> Path:
@@ -37,25 +38,57 @@ def margin_bytes(crowd: Crowd) -> int:
     return crowd.mib * MIB * 3 // 8 + connections * CONNECTION_BYTES
 
 
-def run(checks: Checks, name: str, crowd: Crowd, binary: str, home: str, logs: str) -> None:
+def run(checks: Checks, name: str, crowd: Crowd, binary: str, etcd: str | None, home: str, logs: str) -> None:
     print(f"{name}: {crowd.mib} MiB, at {'the leader' if crowd.only_at_leader else 'all members'}: {'; '.join(map(str, crowd.groups))}", flush=True)
+    with memory_limit(crowd.mib * MIB) as proxy_limit, _cluster(name, crowd, [binary, "serve"], home, logs) as (store, commands, asked):
+        if crowd.through_proxy:
+            asked = [_start_proxy(store, [*proxy_limit, binary], asked[0])]
+        if (refused := _load(checks, name, crowd, store, asked)) is None:
+            return
+        leader = store.ready()[0]
+        restarted = store.names if crowd.has_all_leases else [member for member in store.names if member != leader][:1]
+        for member in restarted:
+            store.kill(member)
+            store.start(member, command=commands[member])
+        checks.that(f"{name}: members restart in the same memory", wait_until(lambda: all(map(store.healthy, restarted)), PATIENCE_SECONDS)[0])
+    if etcd and refused and not crowd.through_proxy and not crowd.has_all_leases:
+        with _cluster(f"{name}-etcd", crowd, [etcd], home, logs) as (store, _, asked):
+            failure = _failure(crowd, store, asked)
+        checks.that(f"{name}: {refused} calls were refused, and etcd does not serve this crowd either", failure, failure)
+
+
+@contextmanager
+def _cluster(name: str, crowd: Crowd, command: list[str], home: str, logs: str) -> Iterator[tuple[Store, dict[str, list[str]], list[str]]]:
+    """Yields the members, their commands, and those that the crowd asks."""
     store = Store(home, logs, names=[f"{name}-m{number}" for number in (1, 2, 3)], own_sessions=False)
     with ExitStack() as stack:
-        commands = {member: [*stack.enter_context(memory_limit(crowd.mib * MIB)), binary, "serve", *FLAGS] for member in store.names}
-        proxy_limit = stack.enter_context(memory_limit(crowd.mib * MIB))
+        commands = {member: [*stack.enter_context(memory_limit(crowd.mib * MIB)), *command, *FLAGS] for member in store.names}
         stack.callback(store.stop_all, 0)
-        for member, command in commands.items():
-            store.start(member, command=command)
+        for member in store.names:
+            store.start(member, command=commands[member])
         store.require_healthy()
-        leader = store.ready()[0] or store.names[0]
-        asked = [leader] if crowd.only_at_leader else store.names
-        if crowd.through_proxy:
-            asked = [_start_proxy(store, [*proxy_limit, binary], leader)]
-        if _load(checks, name, crowd, store, asked):
-            follower = next(member for member in store.names if member != leader)
-            store.kill(follower)
-            store.start(follower, command=commands[follower])
-            checks.that(f"{name}: a member restarts in the same memory", wait_until(lambda: store.healthy(follower), PATIENCE_SECONDS)[0])
+        yield store, commands, [store.ready()[0] or store.names[0]] if crowd.only_at_leader else store.names
+
+
+def _start_clients(store: Store, asked: list[str], groups: list[Group], seconds: int) -> subprocess.Popen[bytes]:
+    plan = {"endpoints": [store.client[member].removeprefix("http://") for member in asked], "seconds": seconds, "groups": list(map(asdict, groups))}
+    return subprocess.Popen([program(), json.dumps(plan)], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+
+
+def _exited(store: Store) -> dict[str, int]:
+    return {member: process.returncode for member, process in store.processes.items() if process.poll() is not None}
+
+
+def _failure(crowd: Crowd, store: Store, asked: list[str]) -> str:
+    """How the members fail a crowd's prompt clients; empty when they serve every call."""
+    with _start_clients(store, asked, crowd.groups, crowd.seconds) as clients:
+        wait_until(lambda: clients.poll() is not None or _exited(store), PATIENCE_SECONDS)
+        clients.kill()
+        output = clients.communicate()[0]
+    if _exited(store) or clients.returncode:
+        return f"exited: {_exited(store)}" if _exited(store) else "the clients did not finish"
+    unserved = sum(seen["Failed"] + seen["Refused"] for seen in json.loads(output) if seen["Speed"] == PROMPT)
+    return f"{unserved} calls were not served" if unserved else ""
 
 
 def _start_proxy(store: Store, command: list[str], member: str) -> str:
@@ -68,43 +101,41 @@ def _start_proxy(store: Store, command: list[str], member: str) -> str:
     return name
 
 
-def _load(checks: Checks, name: str, crowd: Crowd, store: Store, asked: list[str]) -> bool:
-    """Returns whether all members still run."""
+def _load(checks: Checks, name: str, crowd: Crowd, store: Store, asked: list[str]) -> int | None:
+    """Returns how many calls of prompt clients were refused; None when a member has exited."""
+    refused = 0
     groups = [Group("modest", len(asked), 100), *crowd.groups]
-    endpoints = [store.client[member].removeprefix("http://") for member in asked]
     counted, live = dict.fromkeys(store.names, 0.0), dict.fromkeys(store.names, 0.0)
 
-    def exited() -> dict[str, int]:
-        return {member: process.returncode for member, process in store.processes.items() if process.poll() is not None}
-
-    def start(some: list[Group]) -> subprocess.Popen[bytes]:
-        plan = {"endpoints": endpoints, "seconds": crowd.seconds, "groups": list(map(asdict, some))}
-        return subprocess.Popen([program(), json.dumps(plan)], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    if crowd.has_all_leases:
+        granted = json.loads(_start_clients(store, asked, [Group("fill-leases", 6, depth=100)], 0).communicate()[0])[0]
+        checks.that(f"{name}: leases are granted up to the limit", granted["Served"] > crowd.mib * 850 and not granted["Failed"], granted["Served"])
 
     # In the crowd's process, the modest client would wait for the crowd's threads.
-    with start(groups[:1]) as modest, start(crowd.groups) as clients:
-        while not wait_until(lambda: clients.poll() is not None or exited(), 0.5)[0]:
+    with _start_clients(store, asked, groups[:1], crowd.seconds) as modest, _start_clients(store, asked, crowd.groups, crowd.seconds) as clients:
+        while not wait_until(lambda: clients.poll() is not None or _exited(store), 0.5)[0]:
             for member in store.names:
                 metrics = _metrics(store, member)
                 counted[member] = max(counted[member], _counted(metrics))
                 live[member] = max(live[member], metrics.get("veche_heap_live_bytes", 0))
-        if exited():
+        if _exited(store):
             modest.kill()
             clients.kill()
         outputs = [process.communicate()[0] for process in (modest, clients)]
-    if not checks.that(f"{name}: no member exits", not exited(), exited()):
-        return False
+    if not checks.that(f"{name}: no member exits", not _exited(store), _exited(store)):
+        return None
     if checks.that(f"{name}: the clients finish", modest.returncode == clients.returncode == 0):
         for group, seen in zip(groups, (one for output in outputs for one in json.loads(output))):
             detail = f"{seen['Served']} served, the slowest in {seen['Slowest']:.1f} s; {seen['Refused']} refused; {seen['Failed']} failed {seen['Error']}"
             is_put_off = group.call == "modest" and (seen["Refused"] or seen["Slowest"] > MAX_MODEST_SECONDS)
             if group.speed == PROMPT:
+                refused += seen["Refused"]
                 checks.that(f"{name}: {group}", seen["Served"] and not seen["Failed"] and not is_put_off, detail)
     worst = max(store.names, key=lambda member: live[member] - counted[member])
     checks.that(f"{name}: the live heap stays within {margin_bytes(crowd) // MIB} MiB of the count", counted[worst] > 0
                 and live[worst] <= counted[worst] + margin_bytes(crowd), f"peaks of {live[worst] / MIB:.0f} and {counted[worst] / MIB:.0f} MiB")
-    checks.that(f"{name}: all but leases is freed", wait_until(lambda: all(_is_idle(_metrics(store, member)) for member in store.names), 30)[0])
-    return True
+    checks.that(f"{name}: what the clients held is freed", wait_until(lambda: all(_is_idle(_metrics(store, member)) for member in store.names), 30)[0])
+    return refused
 
 
 def _counted(metrics: dict[str, float]) -> float:
@@ -113,7 +144,7 @@ def _counted(metrics: dict[str, float]) -> float:
 
 def _is_idle(metrics: dict[str, float]) -> bool:
     """The call that asks is counted too."""
-    return LASTING in metrics and _counted(metrics) - metrics[LASTING] < 32 << 10
+    return bool(metrics) and sum(metrics[series] for series in OF_CLIENTS) < 32 << 10
 
 
 def _metrics(store: Store, member: str) -> dict[str, float]:

@@ -40,6 +40,11 @@ var calls = map[string]func(*client){
 	"list": func(c *client) {
 		c.read(&pb.RangeRequest{Key: c.key(0), RangeEnd: c.end()})
 	},
+	// Each begins at another moment, and so keeps another state of the store alive.
+	"staggered-list": func(c *client) {
+		time.Sleep(time.Until(c.until) * time.Duration(c.number) / time.Duration(c.Clients))
+		c.read(&pb.RangeRequest{Key: c.key(0), RangeEnd: c.end()})
+	},
 	"sorted-list": func(c *client) {
 		c.read(&pb.RangeRequest{Key: c.key(0), RangeEnd: c.end(), SortOrder: pb.RangeRequest_DESCEND})
 	},
@@ -52,6 +57,13 @@ var calls = map[string]func(*client){
 	},
 	"grant": func(c *client) {
 		c.repeat(0, func() error { return failure(c.leases().LeaseGrant(c, &pb.LeaseGrantRequest{TTL: leaseSeconds})) })
+	},
+	"fill-leases": func(c *client) {
+		for err := error(nil); err == nil; {
+			began := time.Now()
+			_, err = c.leases().LeaseGrant(c, &pb.LeaseGrantRequest{TTL: leaseSeconds})
+			c.record(began, err)
+		}
 	},
 	"resume": func(c *client) {
 		c.repeat(0, func() error {
@@ -88,7 +100,7 @@ func (c *client) end() []byte            { return []byte(c.prefix + "end") }
 // The keys that the group finds in the store.
 func (c *client) keys() int {
 	switch c.Call {
-	case "list", "sorted-list":
+	case "list", "staggered-list", "sorted-list":
 		return min(2000, listedBytes/c.Size)
 	case "resume":
 		return min(historyKeys, listedBytes/c.Size)
@@ -193,9 +205,14 @@ func causeEvents(c *client) {
 	}
 }
 
-// Puts a key, hears of it on a watch, reads it and renews a lease, until the input ends.
+// Puts a key, hears of it on a watch, lists it and renews a lease, until the input ends.
 func modest(c *client) {
-	lease := must(c.leases().LeaseGrant(c, &pb.LeaseGrantRequest{TTL: leaseSeconds})).ID
+	granted, err := c.leases().LeaseGrant(c, &pb.LeaseGrantRequest{TTL: leaseSeconds})
+	lease := granted.GetID()
+	if err != nil {
+		// The crowd has taken all leases.
+		lease = must(c.leases().LeaseLeases(c, &pb.LeaseLeasesRequest{})).Leases[0].ID
+	}
 	renewals := must(c.leases().LeaseKeepAlive(c))
 	events := must(c.open(c, &pb.WatchCreateRequest{Key: c.key(c.number)}))
 	var isOver atomic.Bool
@@ -207,7 +224,7 @@ func modest(c *client) {
 		began := time.Now()
 		err := c.put(c.number)
 		if err == nil {
-			err = errors.Join(failure(receive(events)), failure(c.kv().Range(c, &pb.RangeRequest{Key: c.key(c.number)})),
+			err = errors.Join(failure(receive(events)), failure(c.kv().Range(c, &pb.RangeRequest{Key: c.key(c.number), RangeEnd: c.end()})),
 				renewals.Send(&pb.LeaseKeepAliveRequest{ID: lease}), failure(renewals.Recv()))
 		}
 		c.record(began, err)

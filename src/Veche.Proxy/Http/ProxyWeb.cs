@@ -12,6 +12,7 @@ using Veche.Proxy.Leases;
 using Veche.Proxy.Registration;
 using Veche.Proxy.Watching;
 using Veche.Server;
+using Veche.Server.Admission;
 using Veche.Server.Http;
 using Veche.Server.Options;
 using Veche.Server.Tls;
@@ -157,5 +158,8 @@ internal static class ProxyWeb
         }
 
         listen.UseHttpTwoSniffer();
+
+        // Kestrel makes a stream for each request that it reads, before any limit sees it.
+        listen.UsePacedInput();
     }
 }

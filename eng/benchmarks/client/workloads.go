@@ -29,6 +29,7 @@ type request func(ctx context.Context, client *clientv3.Client, caller int) erro
 var workloads = map[string]func(clients []*clientv3.Client) request{
 	"idle":       always(func(context.Context, *clientv3.Client, int) error { return nil }),
 	"put":        always(put(smallBytes)),
+	"put-500k":   always(put(500_000)),
 	"put-1m":     always(put(1_000_000)),
 	"get":        always(get),
 	"connect":    always(connectAndGet),
@@ -37,6 +38,8 @@ var workloads = map[string]func(clients []*clientv3.Client) request{
 	"first-page": list(clientv3.WithLimit(pageSize)),
 	"namespace":  withObjects(listNamespace),
 	"all-pages":  withObjects(listInPages),
+	"batch-get":  withObjects(getInBatch),
+	"past-list":  listBeforeUpdates,
 	"kube":       updateUnderWatches,
 	"lock":       takeTurns,
 	"rewatch":    resumeWatches,
@@ -136,6 +139,32 @@ func listInPages(ctx context.Context, client *clientv3.Client, _ int) error {
 		if revision == 0 {
 			revision = page.Header.Revision
 		}
+	}
+}
+
+func getInBatch(ctx context.Context, client *clientv3.Client, _ int) error {
+	gets := make([]clientv3.Op, 100)
+	for i := range gets {
+		gets[i] = clientv3.OpGet(keyOf(pods, rand.Intn(objects / *shrink)))
+	}
+	return failure(client.Txn(ctx).Then(gets...).Commit())
+}
+
+func listBeforeUpdates(clients []*clientv3.Client) request {
+	const prefix = "/registry/leases/"
+	update := func() int64 {
+		var puts []clientv3.Op
+		for _, number := range rand.Perm(100) {
+			puts = append(puts, clientv3.OpPut(keyOf(prefix, number), randomValue(400)))
+		}
+		return must(clients[0].Txn(background).Then(puts...).Commit()).Header.Revision
+	}
+	past := update()
+	for version := 0; version < 200; version++ {
+		update()
+	}
+	return func(ctx context.Context, client *clientv3.Client, _ int) error {
+		return failure(client.Get(ctx, prefix, clientv3.WithPrefix(), clientv3.WithRev(past)))
 	}
 }
 

@@ -33,9 +33,9 @@ def compile_program() -> None:
 
 
 def margin_bytes(crowd: Crowd) -> int:
-    """What the live heap may have beyond the budget's count: caches, pools and the copies of writes, and the connections."""
+    """What the live heap may have beyond the budget's count: caches, pools, and the connections."""
     connections = sum(group.clients for group in crowd.groups) // (1 if crowd.only_at_leader else 3)
-    return crowd.mib * MIB * 3 // 8 + connections * CONNECTION_BYTES
+    return crowd.mib * MIB // 4 + connections * CONNECTION_BYTES
 
 
 def run(checks: Checks, name: str, crowd: Crowd, binary: str, etcd: str | None, home: str, logs: str) -> None:

@@ -31,7 +31,7 @@ internal sealed record ClientLimits(long MemberBytes, long ConnectionBytes)
     private const long MinParallelResponseBytes = 256 << 10;
 
     /// <summary>About what an idle connection takes. It is not charged: it sets the number of connections.</summary>
-    private const int IdleConnectionBytes = 32 << 10;
+    private const int IdleConnectionBytes = 24 << 10;
 
     /// <summary>With this many bytes of unread responses on a connection, its reads and watches wait.</summary>
     public long UnreadBytes { get; } = Math.Min(ConnectionBytes / 2, MaxUnreadBytes);
@@ -40,7 +40,7 @@ internal sealed record ClientLimits(long MemberBytes, long ConnectionBytes)
     public long ResponseBytes => MemberBytes / 2;
 
     /// <summary>What is read from a socket ahead of the parser. No connection is charged for it.</summary>
-    public long ReadAheadBytes => Math.Clamp(MemberBytes / 4096, 32 << 10, 128 << 10);
+    public long ReadAheadBytes => Math.Clamp(MemberBytes / 4096, 12 << 10, 128 << 10);
 
     /// <summary>A range that cannot be sent as it is read is in memory twice, and once of those perhaps as Base64.</summary>
     public long MaxWholeResponseBytes => MemberBytes / 3;

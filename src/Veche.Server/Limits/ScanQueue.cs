@@ -14,18 +14,22 @@ internal sealed class ScanQueue
     /// <summary>Reads that run or are in the thread pool's queue.</summary>
     public static readonly int MaxRunning = Math.Max(2, Environment.ProcessorCount);
 
+    private static readonly TimeSpan SlowScan = TimeSpan.FromMilliseconds(20);
+
     private readonly SemaphoreSlim _turns = new(MaxRunning);
 
-    /// <summary>How long the last scan took. A connection that has not scanned yet comes after those that are known to be quick.</summary>
-    private long _lastTicks = Stopwatch.Frequency / 200;
+    /// <summary>Slow scans in a row. One alone may be a pause of the process.</summary>
+    private volatile int _slowScans;
 
-    /// <summary>Runs a scan in the queue of a call's connection; at once for a call from within the member.</summary>
+    /// <summary>Runs a step of a watch or a streamed response in the queue of its connection; at once for a call from within the member.</summary>
     /// <exception cref="OperationCanceledException">The call was cancelled before its turn.</exception>
     public static ValueTask<T> RunAsync<T>(ServerCallContext context, Func<T> scan, CancellationToken cancellationToken) =>
-        CallMemory.Of(context)?.Connection.Scans.RunAsync(scan, cancellationToken) ?? new(scan());
+        CallMemory.Of(context)?.Connection.Scans.RunAsync(scan, isLong: true, cancellationToken) ?? new(scan());
 
     /// <exception cref="OperationCanceledException">The call was cancelled before its turn.</exception>
-    public async ValueTask<T> RunAsync<T>(Func<T> scan, CancellationToken cancellationToken)
+    public ValueTask<T> RunAsync<T>(Func<T> scan, CancellationToken cancellationToken) => RunAsync(scan, isLong: _slowScans >= 3, cancellationToken);
+
+    private async ValueTask<T> RunAsync<T>(Func<T> scan, bool isLong, CancellationToken cancellationToken)
     {
         await _turns.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
@@ -36,7 +40,7 @@ internal sealed class ScanQueue
                 await Task.Yield();
             }
 
-            return await ScanThreads.RunAsync(() => Run(scan, cancellationToken), Volatile.Read(ref _lastTicks)).ConfigureAwait(false);
+            return await ScanThreads.RunAsync(() => Run(scan, cancellationToken), isLong).ConfigureAwait(false);
         }
         finally
         {
@@ -49,7 +53,7 @@ internal sealed class ScanQueue
         cancellationToken.ThrowIfCancellationRequested();
         long started = Stopwatch.GetTimestamp();
         T result = scan();
-        Volatile.Write(ref _lastTicks, Stopwatch.GetTimestamp() - started);
+        _slowScans = Stopwatch.GetElapsedTime(started) > SlowScan ? _slowScans + 1 : 0;
         return result;
     }
 }

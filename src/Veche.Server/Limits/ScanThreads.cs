@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Veche.Hosting.Threads;
 
 namespace Veche.Server.Limits;
@@ -13,16 +12,18 @@ internal static class ScanThreads
     public static readonly int MaxThreads = 4 * ScanQueue.MaxRunning;
 
     private static readonly TimeSpan MaxIdleTime = TimeSpan.FromSeconds(20);
-    private static readonly PriorityQueue<Task, long> Waiting = new();
+    private static readonly Queue<Task> LongScans = new();
+    private static readonly Queue<Task> ShortScans = new();
     private static readonly SemaphoreSlim Arrivals = new(0);
     private static readonly Lock CountsLock = new();
     private static int _inline;
     private static int _threads;
     private static int _unfinished;
+    private static bool _wasLong;
 
     /// <param name="scan">What to run.</param>
-    /// <param name="expectedTicks">About how long it takes. Scans run in the order in which they would end if they shared a thread, so a short one overtakes.</param>
-    public static ValueTask<T> RunAsync<T>(Func<T> scan, long expectedTicks)
+    /// <param name="isLong">Long and short scans take turns, so a crowd of long ones holds up no short one.</param>
+    public static ValueTask<T> RunAsync<T>(Func<T> scan, bool isLong)
     {
         try
         {
@@ -37,15 +38,15 @@ internal static class ScanThreads
         }
 
         var task = new Task<T>(scan, TaskCreationOptions.RunContinuationsAsynchronously);
-        Add(task, expectedTicks);
+        Add(task, isLong ? LongScans : ShortScans);
         return new(task);
     }
 
-    private static void Add(Task scan, long expectedTicks)
+    private static void Add(Task scan, Queue<Task> waiting)
     {
         lock (CountsLock)
         {
-            Waiting.Enqueue(scan, Stopwatch.GetTimestamp() + (expectedTicks * Waiting.Count));
+            waiting.Enqueue(scan);
             Arrivals.Release();
             if (_threads < Math.Min(++_unfinished, MaxThreads))
             {
@@ -66,7 +67,7 @@ internal static class ScanThreads
                 {
                     _unfinished--;
                 }
-                else if (Waiting.Count == 0)
+                else if (LongScans.Count + ShortScans.Count == 0)
                 {
                     _threads--;
                     return;
@@ -85,7 +86,8 @@ internal static class ScanThreads
         Task scan;
         lock (CountsLock)
         {
-            scan = Waiting.Dequeue();
+            _wasLong = ShortScans.Count == 0 || (!_wasLong && LongScans.Count > 0);
+            scan = (_wasLong ? LongScans : ShortScans).Dequeue();
         }
 
         scan.RunSynchronously(TaskScheduler.Default);

@@ -136,7 +136,13 @@ internal sealed class WriteAdmission(int delayBoundMs)
     }
 
     /// <summary>Who has few under way finds room beyond the room: those who were there before have shared it among themselves.</summary>
-    private static bool IsFull(long underWay, int own, long room) => underWay > (own > LeastShare ? room : room + (room / 2));
+    private static bool IsFull(long underWay, int own, long room) => underWay > own switch
+    {
+        // Clients that wait for each answer slow down by themselves, so a backlog does not lower their limit.
+        1 => Math.Max(room, LeastRoom) * 3 / 2,
+        <= LeastShare => room * 3 / 2,
+        _ => room,
+    };
 
     private long ShareOf(long room) => Math.Max(LeastShare, room / Math.Max(1, Clients));
 

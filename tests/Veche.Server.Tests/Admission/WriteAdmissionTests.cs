@@ -87,6 +87,11 @@ public sealed class WriteAdmissionTests
 
         Enter(_client, WriteAdmission.LeastRoomBehind, nowMs: 7_100);
         Assert.False(_admission.TryEnter(_client, 7_100));
+
+        // Each of a crowd still gets one write, but no second.
+        ClientShare[] crowd = [.. Enumerable.Range(0, 2000).Select(static _ => new ClientShare())];
+        Assert.All(crowd, one => Assert.True(!_admission.RefusesAtOnce(one, 7_100) && _admission.TryEnter(one, 7_100)));
+        Assert.False(_admission.TryEnter(crowd[0], 7_100));
     }
 
     [Fact]

@@ -292,6 +292,9 @@ stage_gray() { check_sum "gray failures" eng/check-gray --binary "$native" --log
 stage memory root "native-build etcd-tools" "a member and its standby in 256 MiB each: large reads, a deletion of everything, and a kill"
 stage_memory() { check_sum "bounded memory" eng/check-memory --binary "$native" --logs "$results/memory"; }
 
+stage few-crowds root "native-build" "four crowds of clients against members with little memory"
+stage_few_crowds() { check_sum "crowds" eng/check-crowds --binary "$native" --logs "$results/crowds" large-puts 8 12 42; }
+
 stage crowds root "native-build" "generated crowds of clients against members with little memory"
 stage_crowds() { check_sum "crowds" eng/check-crowds --binary "$native" --logs "$results/crowds"; }
 
@@ -355,7 +358,7 @@ stage_release() {
 }
 
 group quick lint scripts build core-tests smoke
-group gate lint scripts build tests slow-tests smoke seeds conformance native counts chaos tutorials
+group gate lint scripts build tests slow-tests smoke seeds conformance native counts few-crowds chaos tutorials
 # Every stage but core-tests, which is a part of tests.
 read -ra every_stage <<<"${stages[*]/#core-tests/}"
 group all "${every_stage[@]}"

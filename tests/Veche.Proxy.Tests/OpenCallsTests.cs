@@ -6,9 +6,9 @@ namespace Veche.Proxy.Tests;
 public sealed class OpenCallsTests
 {
     [Fact]
-    public async Task A_connection_gets_half_of_the_calls_that_the_others_leave()
+    public async Task A_connection_gets_half_of_the_calls_that_the_others_leave_and_always_a_few()
     {
-        var calls = new OpenCalls(maxCalls: 16);
+        var calls = new OpenCalls(maxCalls: 24);
         var answered = new TaskCompletionSource();
         List<Task> running = [];
         int Admitted(string connection) => Enumerable.Range(0, 20).Count(_ =>
@@ -18,10 +18,10 @@ public sealed class OpenCallsTests
             return context.Response.Headers.GrpcStatus != "8";
         });
 
-        Assert.Equal((8, 4, 2), (Admitted("a"), Admitted("b"), Admitted("c")));
+        Assert.Equal((12, 6, 4, 4), (Admitted("a"), Admitted("b"), Admitted("c"), Admitted("d")));
         answered.SetResult();
         await Task.WhenAll(running);
         answered = new TaskCompletionSource();
-        Assert.Equal(8, Admitted("c"));
+        Assert.Equal(12, Admitted("c"));
     }
 }

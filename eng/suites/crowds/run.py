@@ -19,7 +19,7 @@ PATIENCE_SECONDS = 120
 MAX_MODEST_SECONDS = 15
 # The crowd shares the processors with the members, and must not cause an election by that.
 FLAGS = ["--election-timeout=5000", "--heartbeat-interval=100", "--quota-backend-bytes=8000000000"]
-CONNECTION_BYTES = 100 << 10
+CONNECTION_BYTES = 40 << 10
 USED = "veche_memory_bytes{"
 OF_CLIENTS = [f'{USED}use="{use}"}}' for use in ("requests", "responses", "writes", "events", "watches")]
 

@@ -8,6 +8,9 @@ internal sealed class OpenCalls(long maxCalls)
     /// <summary>About what a small call takes on both sides.</summary>
     private const int CallBytes = 24 << 10;
 
+    /// <summary>A connection always gets so many: enough for a watch, keep-alives and a request.</summary>
+    private const int MinCalls = 4;
+
     private readonly Lock _lock = new();
     private readonly Dictionary<string, int> _byConnection = [];
     private int _calls;
@@ -56,7 +59,7 @@ internal sealed class OpenCalls(long maxCalls)
                 _byConnection.Add(connection, own);
             }
 
-            return _calls + own <= maxCalls;
+            return own <= MinCalls || _calls + own <= maxCalls;
         }
     }
 }

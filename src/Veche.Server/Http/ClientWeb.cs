@@ -128,7 +128,8 @@ internal static class ClientWeb
         kestrel.AllowResponseHeaderCompression = false;
         kestrel.AllowHostHeaderOverride = true;
         kestrel.RequestHeaderEncodingSelector = HostText.Select;
-        kestrel.Limits.MaxConcurrentConnections = Math.Min(ProcessMetrics.MostConnections() ?? long.MaxValue, memory.Limits.MaxConnections);
+        kestrel.Limits.MaxConcurrentConnections =
+            Math.Min(ProcessMetrics.MostConnections() ?? long.MaxValue, memory.Limits.MaxConnections(hasTls: source is not null));
         kestrel.Limits.MaxRequestBodySize = null;
         kestrel.Limits.MinRequestBodyDataRate = null;
         kestrel.Limits.MinResponseDataRate = null;

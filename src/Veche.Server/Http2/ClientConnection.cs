@@ -38,7 +38,6 @@ internal sealed class ClientConnection
     private readonly RequestRouter _requests;
     private readonly FrameHandler _frames;
     private readonly KeepAlivePings _pings;
-    private byte[] _scratch = [];
     private bool _hasPreface;
     private Violation? _error;
     private volatile bool _isDraining;
@@ -110,7 +109,11 @@ internal sealed class ClientConnection
         {
             ReadResult read = await input.ReadAsync().ConfigureAwait(false);
             ReadOnlySequence<byte> buffer = read.Buffer;
-            bool isPaused = ReadFrames(ref buffer);
+
+            // Pooled, because thousands of connections would each keep one.
+            byte[] scratch = ArrayPool<byte>.Shared.Rent(Frame.MaxPayloadBytes);
+            bool isPaused = ReadFrames(ref buffer, scratch);
+            ArrayPool<byte>.Shared.Return(scratch);
             _streams.Flush();
             input.AdvanceTo(buffer.Start, isPaused ? buffer.Start : buffer.End);
             if ((read.IsCompleted && !isPaused) || _error is not null || (_isDraining && _streams.Count == 0))
@@ -126,7 +129,7 @@ internal sealed class ClientConnection
     }
 
     /// <summary>Handles the complete frames in a buffer. True when it stops early, for backpressure.</summary>
-    private bool ReadFrames(ref ReadOnlySequence<byte> buffer)
+    private bool ReadFrames(ref ReadOnlySequence<byte> buffer, byte[] scratch)
     {
         long nowMs = NowMs;
         _pings.Received(nowMs);
@@ -145,7 +148,7 @@ internal sealed class ClientConnection
                 return true;
             }
 
-            if (!Frame.TryRead(ref buffer, ref _scratch, out Frame frame, out ReadOnlySpan<byte> payload))
+            if (!Frame.TryRead(ref buffer, ref scratch, out Frame frame, out ReadOnlySpan<byte> payload))
             {
                 break;
             }

@@ -32,6 +32,7 @@ internal sealed record ClientLimits(long MemberBytes, long ConnectionBytes)
 
     /// <summary>About what an idle connection takes. It is not charged: it sets the number of connections.</summary>
     private const int IdleConnectionBytes = 24 << 10;
+    private const int IdleTlsConnectionBytes = 32 << 10;
 
     /// <summary>With this many bytes of unread responses on a connection, its reads and watches wait.</summary>
     public long UnreadBytes { get; } = Math.Min(ConnectionBytes / 2, MaxUnreadBytes);
@@ -48,7 +49,7 @@ internal sealed record ClientLimits(long MemberBytes, long ConnectionBytes)
     /// <summary>Every scan thread may make a response of this size at the same time. Larger ones take turns: see <see cref="LargeResponses"/>.</summary>
     public long MaxParallelResponseBytes => Math.Max(MinParallelResponseBytes, MaxWholeResponseBytes / (2 * ScanThreads.MaxThreads));
 
-    public long MaxConnections => MemberBytes / IdleConnectionBytes;
+    public long MaxConnections(bool hasTls) => MemberBytes / (hasTls ? IdleTlsConnectionBytes : IdleConnectionBytes);
 
     /// <summary>What a request of this size must leave free for smaller ones.</summary>
     public long HeadroomOfRequest(long bytes) => bytes switch

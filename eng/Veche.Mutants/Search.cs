@@ -24,7 +24,7 @@ internal sealed class Search(List<KnownTest> known, Dictionary<string, TestProce
         return (Verdicts.Survived, tests.Length == 0 ? "no test reaches it" : $"{tests.Length} tests pass");
     }
 
-    /// <summary>A failure counts only if the test then passes without the mutant, within the same limit.</summary>
+    /// <summary>A test may fail by chance. So a failure counts only if the test also passes without the mutant, and fails with it a second time.</summary>
     private Outcome? Catches(KnownTest test, Mutant mutant)
     {
         TestProcess process = processes[test.Project];
@@ -36,15 +36,18 @@ internal sealed class Search(List<KnownTest> known, Dictionary<string, TestProce
             return null;
         }
 
-        if (process.Run(test.Name, mutant: 0, limitSeconds).Outcome == Outcome.Passed)
+        bool Passes(int number) => process.Run(test.Name, number, limitSeconds).Outcome == Outcome.Passed;
+        if (Passes(0))
         {
-            return run.Outcome;
+            return Passes(mutant.Number) ? null : run.Outcome;
         }
 
         // This mutant or an earlier one may have left damage in static state. So each of the two runs gets a process of its own.
         process.Stop();
-        run = process.Run(test.Name, mutant.Number, limitSeconds);
+        bool passesWithout = Passes(0);
         process.Stop();
-        return run.Outcome != Outcome.Passed && process.Run(test.Name, mutant: 0, limitSeconds).Outcome == Outcome.Passed ? run.Outcome : null;
+        bool isCaught = passesWithout && !Passes(mutant.Number);
+        process.Stop();
+        return isCaught ? run.Outcome : null;
     }
 }

@@ -31,7 +31,7 @@ internal sealed class LimitReport
         [Limit.HeaderSize] = ("header_size", "refused a call: its headers are larger than 32 KiB"),
         [Limit.ControlFrames] = ("control_frames", "slowed down a connection that floods resets or control frames"),
         [Limit.ConnectionMemory] = ("connection_memory", "refused a call: its connection holds its share of --veche-client-memory-bytes"),
-        [Limit.MemberMemory] = ("member_memory", "refused a call: clients hold all of --veche-client-memory-bytes"),
+        [Limit.MemberMemory] = ("member_memory", "refused a call: clients hold too much of --veche-client-memory-bytes"),
         [Limit.UnreadResponses] = ("unread_responses", null),
         [Limit.StalledResponse] = ("stalled_response", "ended a call whose client does not read the response"),
         [Limit.Eviction] = ("eviction", "closed the connection that held the most: other clients need its part of --veche-client-memory-bytes"),

@@ -121,7 +121,8 @@ internal static class Reply
     /// <summary>Each piece goes out before the next is read, so no answer is in memory as a whole.</summary>
     private static async Task CopyAsync(Stream body, HttpContext context, RelayMemory.Claim claim)
     {
-        byte[] piece = ArrayPool<byte>.Shared.Rent(FirstPieceBytes);
+        // Only gRPC announces a length. Any other response is judged by how much of it comes at once.
+        byte[] piece = ArrayPool<byte>.Shared.Rent(Forwarder.IsCall(context.Request) ? FirstPieceBytes : PieceBytes);
         try
         {
             int read = await body.ReadAtLeastAsync(piece, Frames.HeaderBytes, throwOnEndOfStream: false, context.RequestAborted).ConfigureAwait(false);

@@ -17,11 +17,12 @@ public sealed class QueueMemoryTests
         // A response that is being sent still counts.
         Assert.True(first.TryTake(out _, out _));
         Assert.Equal((0, true, false), (Fill(second), first.CrowdsOutOthers, prompt.CrowdsOutOthers));
-        Task resumed = second.WaitToResumeAsync(CancellationToken.None);
-        Assert.Equal((false, true), (resumed.IsCompleted, prompt.WaitToResumeAsync(CancellationToken.None).IsCompleted));
+        Assert.True(second.Signal.TryRead(out _));
+        Assert.Equal((false, true), (second.MayResume(CancellationToken.None), prompt.MayResume(CancellationToken.None)));
 
         first.ReleaseShared();
-        await resumed;
+        await second.Signal.ReadAsync(CancellationToken.None);
+        Assert.True(second.MayResume(CancellationToken.None));
         Assert.Equal(10, Fill(second));
     }
 }

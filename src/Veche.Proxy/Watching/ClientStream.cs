@@ -30,6 +30,7 @@ internal sealed class ClientStream(QueueMemory? shared = null)
     /// <summary>Of the response that was taken last. It counts until the next is asked for.</summary>
     private long _sendingBytes;
     private bool _wasCrowdedOut;
+    private volatile bool _awaitsTurn;
     private TaskCompletionSource? _room;
 
     /// <summary>By the numbers that the client knows them by. Guarded by the hub, as the next three are.</summary>
@@ -62,9 +63,19 @@ internal sealed class ClientStream(QueueMemory? shared = null)
     /// <summary>It holds memory that other streams lack.</summary>
     public bool CrowdsOutOthers => _shared is { IsUsedUp: true } && HeldBytes > MinBytes;
 
-    /// <summary>Returns when the watches that have missed events may fetch them again.</summary>
-    public Task WaitToResumeAsync(CancellationToken cancellationToken) =>
-        Interlocked.Exchange(ref _wasCrowdedOut, false) && _shared is { } memory ? memory.WaitForTurnAsync(cancellationToken) : Task.CompletedTask;
+    /// <summary>
+    /// Whether the watches that have missed events may fetch them now. If not, <see cref="Signal"/> tells when. The sender must go on meanwhile: its own queue
+    /// may hold the memory that it waits for.
+    /// </summary>
+    public bool MayResume(CancellationToken cancellationToken)
+    {
+        if (Interlocked.Exchange(ref _wasCrowdedOut, false) && !_awaitsTurn && _shared is { } memory)
+        {
+            _ = AwaitTurnAsync(memory, cancellationToken);
+        }
+
+        return !_awaitsTurn;
+    }
 
     /// <summary>What has to be told in any case, and is small.</summary>
     public void Post(WatchResponse response) => Post(response, response.CalculateSize(), always: true);
@@ -121,6 +132,14 @@ internal sealed class ClientStream(QueueMemory? shared = null)
     }
 
     public void Wake() => _signal.Writer.TryWrite(0);
+
+    private async Task AwaitTurnAsync(QueueMemory memory, CancellationToken cancellationToken)
+    {
+        _awaitsTurn = true;
+        await memory.WaitForTurnAsync(cancellationToken).ConfigureAwait(false);
+        _awaitsTurn = false;
+        Wake();
+    }
 
     private bool Post(WatchResponse response, long bytes, bool always)
     {

@@ -74,8 +74,10 @@ internal sealed class WatchProxy(WatchHub hub, ProxyLife life) : Watch.WatchBase
                 }
             }
 
-            await stream.WaitToResumeAsync(cancellationToken).ConfigureAwait(false);
-            hub.Resume(stream);
+            if (stream.MayResume(cancellationToken))
+            {
+                hub.Resume(stream);
+            }
         }
     }
 

@@ -214,8 +214,9 @@ internal sealed class AuditTrail : IDisposable
             {
                 Damage = string.Create(CultureInfo.InvariantCulture, $"line {line} of {name}: {exception.Message}");
             }
-            catch (InvalidDataException) when (at + length + 1 >= read || text.AsSpan(at, length).Trim((byte)0).IsEmpty)
+            catch (InvalidDataException) when (at + length + 1 >= read)
             {
+                // The header is synced before the next line is written, so a crash can have torn it only when nothing follows.
                 break;
             }
         }

@@ -55,20 +55,18 @@ public sealed class AuditVerification
                 cursors.Add(new Cursor(directory));
             }
 
-            string? cluster = null;
-            foreach (Cursor cursor in cursors)
+            // A trail whose first header is damaged names no cluster.
+            cursors.ForEach(static cursor => cursor.Advance());
+            List<Cursor> named = cursors.FindAll(static cursor => cursor.Owner.Cluster.Length > 0);
+            string cluster = named.FirstOrDefault()?.Owner.Cluster ?? string.Empty;
+            if (named.Find(cursor => cursor.Owner.Cluster != cluster) is { } other)
             {
-                cursor.Advance();
-                cluster ??= cursor.Owner.Cluster;
-                if (cursor.Damage is null && cursor.Owner.Cluster != cluster)
-                {
-                    throw new ArgumentException(
-                        $"{cursor.Directory} is from cluster {cursor.Owner.Cluster}, {cursors[0].Directory} from {cluster}: verify them separately",
-                        nameof(directories));
-                }
+                throw new ArgumentException(
+                    $"{other.Directory} is from cluster {other.Owner.Cluster}, {named[0].Directory} from {cluster}: verify them separately",
+                    nameof(directories));
             }
 
-            var verification = new AuditVerification(cluster ?? string.Empty);
+            var verification = new AuditVerification(cluster);
             verification.Merge(cursors, progress);
             return verification;
         }

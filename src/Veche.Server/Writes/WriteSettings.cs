@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Server.Options;
+using Veche.Store.Mvcc;
 
 namespace Veche.Server.Writes;
 
@@ -19,6 +20,7 @@ internal sealed class WriteSettings
     };
 
     private readonly List<(byte[] Prefix, WriteConcern Concern)> _byPrefix = [];
+    private readonly List<ByteString> _boundaries = [];
     private readonly WriteConcern? _otherwise;
 
     /// <param name="profiles"><c>--veche-profile</c>: name=concern, more of them with a semicolon between.</param>
@@ -41,6 +43,7 @@ internal sealed class WriteSettings
         foreach ((string prefix, string profile) in Pairs("veche-prefix-profile", prefixes))
         {
             _byPrefix.Add((System.Text.Encoding.UTF8.GetBytes(prefix), Concern("veche-prefix-profile", profile, named)));
+            _boundaries.AddRange(ByteString.CopyFromUtf8(prefix), Locks.Queue.EndOf(ByteString.CopyFromUtf8(prefix)));
         }
 
         // The longest first, so that the first that fits is the one that counts.
@@ -62,31 +65,26 @@ internal sealed class WriteSettings
         return command.BodyCase switch
         {
             Command.BodyOneofCase.Put => ForKey(command.Put.Key),
-            Command.BodyOneofCase.DeleteRange => ForKey(command.DeleteRange.Key),
+            Command.BodyOneofCase.DeleteRange => ForRange(command.DeleteRange),
             Command.BodyOneofCase.Txn => ForTransaction(command.Txn),
             _ => null,
         };
     }
 
-    private WriteConcern? ForTransaction(TxnRequest request)
-    {
-        WriteConcern? strongest = null;
-        foreach (RequestOp operation in request.Success.Concat(request.Failure))
+    private WriteConcern? ForTransaction(TxnRequest request) =>
+        Strongest(request.Success.Concat(request.Failure).Select(operation => operation.RequestCase switch
         {
-            WriteConcern? concern = operation.RequestCase switch
-            {
-                RequestOp.RequestOneofCase.RequestPut => ForKey(operation.RequestPut.Key),
-                RequestOp.RequestOneofCase.RequestDeleteRange => ForKey(operation.RequestDeleteRange.Key),
-                RequestOp.RequestOneofCase.RequestTxn => ForTransaction(operation.RequestTxn),
-                _ => null,
-            };
-            if (concern is not null && (strongest is null || Strength(concern).CompareTo(Strength(strongest)) > 0))
-            {
-                strongest = concern;
-            }
-        }
+            RequestOp.RequestOneofCase.RequestPut => ForKey(operation.RequestPut.Key),
+            RequestOp.RequestOneofCase.RequestDeleteRange => ForRange(operation.RequestDeleteRange),
+            RequestOp.RequestOneofCase.RequestTxn => ForTransaction(operation.RequestTxn),
+            _ => null,
+        }));
 
-        return strongest;
+    /// <summary>The concern changes only where a prefix begins or ends, so those keys stand for the whole range.</summary>
+    private WriteConcern? ForRange(DeleteRangeRequest request)
+    {
+        var range = new KeyRange(request.Key, request.RangeEnd);
+        return Strongest(_boundaries.Where(key => range.Contains(key.Span)).Prepend(request.Key).Select(ForKey));
     }
 
     private WriteConcern? ForKey(ByteString key)
@@ -102,7 +100,9 @@ internal sealed class WriteSettings
         return _otherwise;
     }
 
-    private static (WriteLevel Level, bool Applied, int Count) Strength(WriteConcern concern) => (concern.Level, concern.Applied, concern.Count);
+    /// <summary>Deletions and transactions wait for their commit anyway, so a plain majority must not displace a number above a majority.</summary>
+    private static WriteConcern? Strongest(IEnumerable<WriteConcern?> concerns) => concerns.OfType<WriteConcern>()
+        .MaxBy(static concern => (concern is not { Level: WriteLevel.Majority, Applied: false }, concern.Level, concern.Applied, concern.Count));
 
     /// <summary>
     /// Semicolons, because <c>any:2(a,b)</c> has commas in it; a list in YAML is joined with commas, so these part too where they stand outside of brackets.

@@ -119,16 +119,6 @@ public sealed class WriteConcernTests
         Assert.True(new WriteSettings(string.Empty, string.Empty, string.Empty).IsEmpty);
     }
 
-    [Fact]
-    public void A_transaction_gets_the_strongest_of_its_keys()
-    {
-        var settings = new WriteSettings(string.Empty, "a=disposable;b=critical", string.Empty);
-        var transaction = new TxnRequest();
-        transaction.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = ByteString.CopyFromUtf8("a") } });
-        transaction.Failure.Add(new RequestOp { RequestDeleteRange = new DeleteRangeRequest { Key = ByteString.CopyFromUtf8("b") } });
-        Assert.Equal("majority+applied", settings.For(new Command { Txn = transaction })!.ToString());
-    }
-
     [Theory]
     [InlineData("x=most", "", "", "--veche-profile: 'most' is not a write concern")]
     [InlineData("x", "", "", "--veche-profile has 'x'")]

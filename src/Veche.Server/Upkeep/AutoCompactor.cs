@@ -18,7 +18,7 @@ internal sealed class AutoCompactor(MemberContext member, ServerLog log, Proposa
     public void Start()
     {
         long started = member.Clock.Time.GetTimestamp();
-        if (CompactionSchedule.Of(member.Options.AutoCompaction, TimeSpan.Zero) is { } schedule)
+        if (CompactionSchedule.Of(member.Options.AutoCompaction) is { } schedule)
         {
             bool keepsNotes = !member.Options.Memory && schedule.Interval > SoonAfterRestart;
             List<(TimeSpan At, long Revision)>? notes = keepsNotes ? CompactionNotes.Read(member.Options.DataDirectory) : null;

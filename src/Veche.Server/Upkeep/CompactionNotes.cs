@@ -19,7 +19,7 @@ internal static class CompactionNotes
         {
             return !File.Exists(path) ? null : [.. File.ReadLines(path)
                 .Select(static line => Array.ConvertAll(line.Split(' '), static word => long.Parse(word, NumberStyles.None, CultureInfo.InvariantCulture)))
-                .Select(static numbers => (TimeSpan.FromMilliseconds(numbers[0]), numbers[^1]))];
+                .Select(static numbers => numbers is [long ms, long revision] ? (TimeSpan.FromMilliseconds(ms), revision) : throw new FormatException())];
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or FormatException or OverflowException or ArgumentException)
         {

@@ -9,8 +9,8 @@ internal abstract class CompactionSchedule
     public abstract TimeSpan Interval { get; }
 
     /// <summary>The schedule of a setting; null when it asks for none.</summary>
-    public static CompactionSchedule? Of(AutoCompaction setting, TimeSpan now) =>
-        setting.Period > TimeSpan.Zero ? new Periodic(setting.Period, now)
+    public static CompactionSchedule? Of(AutoCompaction setting) =>
+        setting.Period > TimeSpan.Zero ? new Periodic(setting.Period)
         : setting.Revisions > 0 ? new ByRevisions(setting.Revisions)
         : null;
 
@@ -24,13 +24,13 @@ internal abstract class CompactionSchedule
     public Queue<(TimeSpan At, long Revision)> Notes { get; } = [];
 
     /// <summary>Keeps a period: ten times in it (or in an hour, when it is longer) the revision is noted, and the oldest note is where to compact.</summary>
-    private sealed class Periodic(TimeSpan period, TimeSpan start) : CompactionSchedule
+    private sealed class Periodic(TimeSpan period) : CompactionSchedule
     {
         private const int LooksPerInterval = 10;
         private static readonly TimeSpan LongestInterval = TimeSpan.FromHours(1);
 
         private readonly TimeSpan _between = period < LongestInterval ? period : LongestInterval;
-        private TimeSpan _next = start + period;
+        private TimeSpan _next;
 
         public override TimeSpan Interval => _between / LooksPerInterval;
 
@@ -38,13 +38,15 @@ internal abstract class CompactionSchedule
         {
             Notes.Enqueue((now, revision));
 
+            bool IsPeriodOld(TimeSpan at) => now - at > period - (Interval / 2);
+
             // The newest note that is a period old stays, however long ago the last look was.
-            while (Notes.Count > 1 && now - Notes.ElementAt(1).At > period - (Interval / 2))
+            while (Notes.Count > 1 && IsPeriodOld(Notes.ElementAt(1).At))
             {
                 Notes.Dequeue();
             }
 
-            return leads && now >= _next ? Math.Min(Notes.Peek().Revision, revision) : null;
+            return leads && now >= _next && IsPeriodOld(Notes.Peek().At) ? Math.Min(Notes.Peek().Revision, revision) : null;
         }
 
         public override void Done(TimeSpan now, long revision) => _next = now + _between;

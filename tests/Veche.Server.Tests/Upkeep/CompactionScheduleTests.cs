@@ -26,7 +26,7 @@ public sealed class CompactionScheduleTests
     [Fact]
     public void A_period_is_kept_whole_and_then_compacted_once_a_period()
     {
-        CompactionSchedule schedule = CompactionSchedule.Of(new AutoCompaction(TimeSpan.FromMinutes(10), 0), TimeSpan.Zero)!;
+        CompactionSchedule schedule = CompactionSchedule.Of(new AutoCompaction(TimeSpan.FromMinutes(10), 0))!;
         Assert.Equal(TimeSpan.FromMinutes(1), schedule.Interval);
         List<(int Minute, long Revision)> compactions = [];
         for (int minute = 1; minute <= 31; minute++)
@@ -39,16 +39,15 @@ public sealed class CompactionScheduleTests
             }
         }
 
-        // What is compacted is at least ten minutes old, but for the first notes.
-        Assert.Equal([(10, 101L), (20, 110L), (30, 120L)], compactions);
+        Assert.Equal([(11, 101L), (21, 111L), (31, 121L)], compactions);
     }
 
     [Fact]
     public void A_long_period_is_compacted_every_hour()
     {
-        CompactionSchedule schedule = CompactionSchedule.Of(new AutoCompaction(TimeSpan.FromHours(3), 0), TimeSpan.Zero)!;
+        CompactionSchedule schedule = CompactionSchedule.Of(new AutoCompaction(TimeSpan.FromHours(3), 0))!;
         List<double> hours = [];
-        for (TimeSpan now = schedule.Interval; now <= TimeSpan.FromHours(6); now += schedule.Interval)
+        for (TimeSpan now = TimeSpan.Zero; now <= TimeSpan.FromHours(6); now += schedule.Interval)
         {
             if (schedule.Look(now, (long)now.TotalSeconds, leads: true) is { } revision)
             {
@@ -63,7 +62,7 @@ public sealed class CompactionScheduleTests
     [Fact]
     public void Who_does_not_lead_notes_but_does_not_act_and_a_failure_is_tried_again()
     {
-        CompactionSchedule schedule = CompactionSchedule.Of(new AutoCompaction(TimeSpan.FromMinutes(10), 0), TimeSpan.Zero)!;
+        CompactionSchedule schedule = CompactionSchedule.Of(new AutoCompaction(TimeSpan.FromMinutes(10), 0))!;
         for (int minute = 1; minute < 30; minute++)
         {
             Assert.Null(schedule.Look(TimeSpan.FromMinutes(minute), minute, leads: false));
@@ -76,7 +75,7 @@ public sealed class CompactionScheduleTests
     [Fact]
     public void A_pause_of_the_process_does_not_shorten_the_period()
     {
-        CompactionSchedule schedule = CompactionSchedule.Of(new AutoCompaction(TimeSpan.FromMinutes(10), 0), TimeSpan.Zero)!;
+        CompactionSchedule schedule = CompactionSchedule.Of(new AutoCompaction(TimeSpan.FromMinutes(10), 0))!;
         schedule.Look(TimeSpan.FromMinutes(1), 5, leads: true);
         Assert.Equal(5, schedule.Look(TimeSpan.FromHours(1), 900, leads: true));
     }
@@ -99,7 +98,7 @@ public sealed class CompactionScheduleTests
             await member.Server.Published;
         }
 
-        await member.AdvanceAsync(TimeSpan.FromMinutes(1));
+        await member.AdvanceAsync(TimeSpan.FromMinutes(2));
         var kv = new Api.KV.KVClient(member.Connect());
         await UntilAsync(async () => await Record.ExceptionAsync(() => kv.RangeAsync(new Api.RangeRequest { Key = B("k"), Revision = 1 }).ResponseAsync)
             is Grpc.Core.RpcException { StatusCode: Grpc.Core.StatusCode.OutOfRange });
@@ -107,9 +106,43 @@ public sealed class CompactionScheduleTests
     }
 
     [Fact]
+    public void However_looks_are_delayed_a_compaction_takes_the_newest_revision_that_is_a_period_old()
+    {
+        for (int seed = 0; seed < 100; seed++)
+        {
+            var random = new Random(seed);
+            CompactionSchedule schedule = CompactionSchedule.Of(new AutoCompaction(TimeSpan.FromMinutes(10), 0))!;
+
+            // The revision is the minute.
+            List<long?> looks = [];
+            for (int minute = random.Next(30); minute < 100; minute += random.Next(5) == 0 ? random.Next(1, 30) : 1)
+            {
+                Assert.Equal(looks.FindLast(look => look <= minute - 10), schedule.Look(TimeSpan.FromMinutes(minute), minute, leads: true));
+                looks.Add(minute);
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData("60000 5\n120000 9\n", 2)]
+    [InlineData("60000 5\n120000", 0)]
+    [InlineData("60000 5 7\n", 0)]
+    [InlineData("60000 -5\n", 0)]
+    [InlineData("\0\0\0", 0)]
+    public void Damaged_notes_name_no_revision(string text, int notes)
+    {
+        string directory = Directory.CreateTempSubdirectory("veche-notes-").FullName;
+        File.WriteAllText(Path.Combine(directory, "auto-compaction"), text);
+        int found = CompactionNotes.Read(directory)!.Count;
+        Directory.Delete(directory, recursive: true);
+
+        Assert.Equal(notes, found);
+    }
+
+    [Fact]
     public void Revisions_are_kept_by_number()
     {
-        CompactionSchedule schedule = CompactionSchedule.Of(new AutoCompaction(TimeSpan.Zero, 100), TimeSpan.Zero)!;
+        CompactionSchedule schedule = CompactionSchedule.Of(new AutoCompaction(TimeSpan.Zero, 100))!;
         Assert.Null(schedule.Look(TimeSpan.FromMinutes(5), 100, leads: true));
         Assert.Equal(50, schedule.Look(TimeSpan.FromMinutes(10), 150, leads: true));
         schedule.Done(TimeSpan.FromMinutes(10), 50);

@@ -25,6 +25,7 @@ internal sealed record Reapplication(RollbackRecord Record, long? ExpectedModRev
             {
                 "put" when record.Lease is not null => "left alone: its lease may be gone; put it by hand",
                 "put" => null,
+                "partial_put" => "left alone: it had ignore_value or ignore_lease; put it by hand",
                 "delete_range" when record is { Cause: "fork", Lost: "unknown" } =>
                     "left alone, also with --force: the copy may never have had the key; extract again with --fork-revision, or delete it by hand",
                 "delete_range" when record.RangeEndBytes.Length == 0 => null,

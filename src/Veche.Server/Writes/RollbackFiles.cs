@@ -81,6 +81,9 @@ internal sealed class RollbackFiles(string? directory, KeyValueStore store, Writ
         };
         return command.BodyCase switch
         {
+            // As a plain put, it would be reapplied with an empty value, or without the key's lease.
+            Command.BodyOneofCase.Put when command.Put.IgnoreValue || command.Put.IgnoreLease =>
+                With(record, command.Put.Key) with { Kind = "partial_put", CommandBase64 = data.ToArray() },
             Command.BodyOneofCase.Put => With(record, command.Put.Key) with
             {
                 Value = RollbackRecord.TextOf(command.Put.Value.Span),

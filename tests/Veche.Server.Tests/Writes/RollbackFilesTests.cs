@@ -73,6 +73,26 @@ public sealed class RollbackFilesTests : IDisposable
         Assert.Contains("veche_acknowledged_writes_lost_total{concern=\"leader\"} 0\n", Metrics(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_put_that_keeps_the_value_or_the_lease_is_not_recorded_as_one_that_replaces_both(bool keepsValue, bool keepsLease)
+    {
+        var command = new Command { Put = new PutRequest { Key = B("a"), IgnoreValue = keepsValue, IgnoreLease = keepsLease } };
+        Files().Keep(Conflict(acknowledged: []), [Write(10, string.Empty, command)]);
+
+        RollbackRecord record = Assert.Single(RollbackRecord.ReadFile(Assert.Single(Directory.EnumerateFiles(_directory, "*.jsonl"))));
+        Assert.Equal(("partial_put", "a", command), (record.Kind, record.Key, Command.Parser.ParseFrom(record.CommandBase64)));
+    }
+
+    [Fact]
+    public void A_file_that_fails_halfway_leaves_nothing()
+    {
+        Assert.Throws<IOException>(() => RollbackDirectory.Write(_directory, default, "-term1-index1", static _ => throw new IOException("no space")));
+
+        Assert.Empty(Directory.GetFiles(_directory, "*term1*"));
+    }
+
     [Fact]
     public void A_line_that_is_none_is_told()
     {

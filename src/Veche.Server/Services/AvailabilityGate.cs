@@ -3,6 +3,7 @@ using Grpc.Core.Interceptors;
 using Veche.Api;
 using Veche.Hosting;
 using Veche.Replica.Health;
+using Veche.Server.Semantics;
 using Veche.Store;
 
 namespace Veche.Server.Services;
@@ -42,14 +43,17 @@ internal sealed class AvailabilityGate(MemberContext member) : Interceptor
 
     private bool NeedsCluster(object request, ServerCallContext context) => request switch
     {
-        RangeRequest range => IsLinearizable(range.Serializable, context),
-        TxnRequest transaction => !RequestValidator.IsReadOnly(transaction) || IsLinearizable(RequestValidator.IsSerializable(transaction), context),
+        RangeRequest range => IsLinearizable(range.Serializable, member.Options.ReadRules.For(range.Key, range.RangeEnd), context),
+        TxnRequest transaction => !RequestValidator.IsReadOnly(transaction)
+            || IsLinearizable(RequestValidator.IsSerializable(transaction), member.Options.ReadRules.For(transaction), context),
         AuthenticateRequest => !Auth.LocalTokens.IsAskedFor(context),
         PutRequest or DeleteRangeRequest or CompactionRequest or Api.V1.OpenSessionRequest => true,
         _ => context.Method.StartsWith("/etcdserverpb.Lease/", StringComparison.Ordinal) || context.Method.StartsWith("/v3", StringComparison.Ordinal),
     };
 
     /// <summary>Any other read is refused only when it turns out to need the leader.</summary>
-    private bool IsLinearizable(bool isSerializable, ServerCallContext context) =>
-        context.Asked(MetadataNames.ReadConcern) is { } concern ? concern is "linearizable" or "lease" : !isSerializable && member.Options.ReadRules.IsPlain;
+    private static bool IsLinearizable(bool isSerializable, ReadConcern byRule, ServerCallContext context) =>
+        context.Asked(MetadataNames.ReadConcern) is { } concern
+            ? concern is "linearizable" or "lease"
+            : !isSerializable && byRule.Level is ReadLevel.Linearizable or ReadLevel.Lease;
 }

@@ -113,15 +113,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
     public override async Task RangeStream(RangeRequest request, IServerStreamWriter<RangeStreamResponse> responseStream, ServerCallContext context)
     {
         Refuse(RequestValidator.CheckScan(request));
-        reads.ThrowIfKeysAreHidden();
-        if (!request.Serializable)
-        {
-            await confirmation.ConfirmAsync(context.CancellationToken).ConfigureAwait(false);
-
-            // A quorum of a standby confirms only the standby's own state.
-            Refuse(member.Standby.IsPrimary ? null : StandbyErrors.NotPrimary);
-        }
-
+        ReadGate.Pass pass = await reads.AdmitAsync(request, context).ConfigureAwait(false);
         bool hasCaughtUp = await reads.AwaitRevisionAsync(request.Revision, context).ConfigureAwait(false);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
         CallMemory? call = CallMemory.Of(context);
@@ -140,6 +132,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
                 if (piece.Header is { } header)
                 {
                     member.Complete(header);
+                    reads.Say(pass, header, context);
                 }
 
                 Task write = responseStream.WriteAsync(new RangeStreamResponse { RangeResponse = piece }, ended.Token);

@@ -8,6 +8,7 @@ using Veche.Api.Commands;
 using Veche.Hosting;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Health;
 using Veche.Server.Admission;
 using Veche.Server.Auth;
 using Veche.Server.Integrity;
@@ -108,6 +109,8 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
     /// <summary>Answers its calls to other members. Default none.</summary>
     public Func<MemberId, CancellationToken, Task<ReadOnlyMemory<byte>>>? Others { get; set; }
 
+    public Availability Availability { get; set; }
+
     /// <summary>Barriers that were asked for.</summary>
     public int Barriers { get; private set; }
 
@@ -137,6 +140,7 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
         CommitIndex = _index + Unapplied,
         AppliedIndex = _index,
         FirstIndex = 1,
+        Availability = Availability,
         Configuration = Configuration.Of([Id]),
     };
 

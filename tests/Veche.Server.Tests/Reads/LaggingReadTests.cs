@@ -42,6 +42,17 @@ public sealed class LaggingReadTests : IDisposable
         Assert.Equal(StatusCode.Unavailable, (await RefusedAsync(() => ReadAsync(call, 2))).Code);
     }
 
+    [Theory]
+    [MemberData(nameof(Calls))]
+    public async Task A_serializable_read_has_the_write_if_its_metadata_asks_for_that(string call)
+    {
+        Assert.Empty((await ReadAsync(call, 0)).Kvs);
+        _context.RequestHeaders.Add(MetadataNames.ReadConcern, "linearizable");
+
+        Assert.Single((await ReadAsync(call, 0)).Kvs);
+        Assert.Single(_context.ResponseTrailers.GetAll(MetadataNames.AgeMs));
+    }
+
     [Fact]
     public async Task A_snapshot_has_the_write()
     {

@@ -128,6 +128,16 @@ public sealed class RepetitionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_write_that_happened_without_its_response_is_neither_called_refused_nor_repeated()
+    {
+        string text = Store.Sessions.SessionErrors.AnswerNotKept(7).Message;
+        _one.Next.Enqueue(FakeMember.Fails(StatusCode.FailedPrecondition, text));
+        await using var client = new VecheClient(Settings);
+        VecheOutcomeUnknownException failure = await Assert.ThrowsAsync<VecheOutcomeUnknownException>(() => client.PutAsync("a", "1"));
+        Assert.Equal((text, 0), (failure.Message, _two.Calls.Count));
+    }
+
+    [Fact]
     public async Task A_refusal_is_told_and_not_repeated()
     {
         _one.Next.Enqueue(FakeMember.Fails(StatusCode.InvalidArgument, "etcdserver: key is not provided"));

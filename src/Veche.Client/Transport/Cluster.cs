@@ -337,7 +337,10 @@ internal sealed class Cluster : IDisposable
                 $"the call did not complete in time ({undertaking.Only?.Address ?? Names()}): {exception.Status.Detail}", exception);
         }
 
-        return new VecheRefusedException(exception.StatusCode, exception.Status.Detail, exception);
+        // Only the response of such a write is missing, and a refusal would promise that nothing was changed.
+        return exception.Status.Detail.StartsWith("veche: the request happened", StringComparison.Ordinal)
+            ? new VecheOutcomeUnknownException(exception.Status.Detail, undertaking.OutcomeToken, exception)
+            : new VecheRefusedException(exception.StatusCode, exception.Status.Detail, exception);
     }
 
     private static VecheOutcomeUnknownException OutcomeUnknown(string last, Undertaking undertaking, Exception exception) =>

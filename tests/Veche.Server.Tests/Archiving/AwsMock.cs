@@ -11,6 +11,7 @@ namespace Veche.Server.Tests.Archiving;
 internal sealed class AwsMock : IAsyncDisposable
 {
     private readonly WebApplication _server;
+    private readonly ConcurrentDictionary<string, byte[]> _objects = [];
 
     private AwsMock()
     {
@@ -27,6 +28,8 @@ internal sealed class AwsMock : IAsyncDisposable
 
     /// <summary>Of the sessions that STS gives out.</summary>
     public TimeSpan SessionLifetime { get; set; } = TimeSpan.FromDays(1);
+
+    public bool IsLocked { get; set; } = true;
 
     public static async Task<AwsMock> StartAsync()
     {
@@ -63,12 +66,37 @@ internal sealed class AwsMock : IAsyncDisposable
             + $"</{action}Result></{action}Response>");
     }
 
+    /// <summary>In pages of two.</summary>
+    private string List(IQueryCollection query)
+    {
+        string prefix = query["prefix"].ToString(), after = (string?)query["continuation-token"] ?? query["start-after"].ToString();
+        bool wantsFolders = query.ContainsKey("delimiter");
+        string[] names = [.. _objects.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal))
+            .Select(key => wantsFolders ? key[..(key.IndexOf('/', prefix.Length) + 1)] : key)
+            .Where(name => string.CompareOrdinal(name, after) > 0).Distinct().Order(StringComparer.Ordinal)];
+        IEnumerable<string> page = names.Take(2)
+            .Select(name => wantsFolders ? $"<CommonPrefixes><Prefix>{name}</Prefix></CommonPrefixes>" : $"<Contents><Key>{name}</Key></Contents>");
+        string more = names.Length > 2 ? $"<IsTruncated>true</IsTruncated><NextContinuationToken>{names[1]}</NextContinuationToken>" : "";
+        return $"<ListBucketResult>{more}{string.Concat(page)}</ListBucketResult>";
+    }
+
     [SuppressMessage("Security", "CA5351", Justification = "The protocol's checksum.")]
     private async Task StoreAsync(HttpContext context)
     {
         using var content = new MemoryStream();
         await context.Request.Body.CopyToAsync(content);
-        if (HttpMethods.IsDelete(context.Request.Method))
+        string key = context.Request.Path.Value!["/bucket".Length..].TrimStart('/');
+        if (HttpMethods.IsGet(context.Request.Method))
+        {
+            await (key.Length == 0 ? context.Response.WriteAsync(List(context.Request.Query))
+                : _objects.TryGetValue(key, out byte[]? found) ? context.Response.Body.WriteAsync(found).AsTask()
+                : RefuseAsync(context, 404, "no such key"));
+        }
+        else if (HttpMethods.IsDelete(context.Request.Method) && !IsLocked)
+        {
+            _objects.TryRemove(key, out _);
+        }
+        else if (HttpMethods.IsDelete(context.Request.Method))
         {
             await RefuseAsync(context, 403, "Access Denied because object protected by object lock.");
         }
@@ -78,6 +106,7 @@ internal sealed class AwsMock : IAsyncDisposable
         }
         else
         {
+            _objects[key] = content.ToArray();
             Requests.Enqueue($"{context.Request.Method} by {SignerOf(context.Request)}");
         }
     }

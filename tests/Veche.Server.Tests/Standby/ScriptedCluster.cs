@@ -76,7 +76,8 @@ internal sealed class ScriptedCluster : CallInvoker, IDisposable
     {
         Calls.Enqueue(method.Name);
         var responses = (IAsyncStreamReader<TResponse>)Answer(method.Name)!;
-        return new(new Ignored<TRequest>(), responses, Task.FromResult(Metadata.Empty), static () => Status.DefaultSuccess, static () => [], static () => { });
+        var requests = new Requests<TRequest>(Answer);
+        return new(requests, responses, Task.FromResult(Metadata.Empty), static () => Status.DefaultSuccess, static () => [], static () => { });
     }
 
     public override AsyncClientStreamingCall<TRequest, TResponse> AsyncClientStreamingCall<TRequest, TResponse>(
@@ -85,13 +86,13 @@ internal sealed class ScriptedCluster : CallInvoker, IDisposable
     public override TResponse BlockingUnaryCall<TRequest, TResponse>(Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) =>
         throw new NotSupportedException();
 
-    private sealed class Ignored<T> : IClientStreamWriter<T>
+    private sealed class Requests<T>(Func<object, object?> receive) : IClientStreamWriter<T>
     {
         public WriteOptions? WriteOptions { get; set; }
 
-        public Task WriteAsync(T message) => Task.CompletedTask;
+        public Task WriteAsync(T message) => Task.FromResult(receive(message!));
 
-        public Task WriteAsync(T message, CancellationToken cancellationToken) => Task.CompletedTask;
+        public Task WriteAsync(T message, CancellationToken cancellationToken) => WriteAsync(message);
 
         public Task CompleteAsync() => Task.CompletedTask;
     }

@@ -181,7 +181,7 @@ public sealed class EtcdRaceTests : IAsyncDisposable
         var header = new ResponseHeader { ClusterId = ScriptedCluster.Id, Revision = _revision };
         return request switch
         {
-            "Watch" => _watch,
+            "Watch" or WatchRequest => _watch,
             RangeRequest range when range.Revision > 0 && range.Revision < _compactRevision =>
                 throw new RpcException(new Status(StatusCode.OutOfRange, "etcdserver: mvcc: required revision has been compacted")),
             RangeRequest => new RangeResponse { Header = header },

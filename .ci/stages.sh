@@ -184,7 +184,7 @@ stage_conformance() {
     check "the conformance tests build" dotnet build -c Release tests/Veche.Conformance -v quiet -nologo
     check_dotnet "conformance tests" "${short_lived[@]}" dotnet test -c Release --no-build --project tests/Veche.Conformance
     check_dotnet "conformance tests through Kestrel alone" \
-        "${short_lived[@]}" VECHE_KESTREL_ONLY=true dotnet test -c Release --no-build --project tests/Veche.Conformance
+        "${short_lived[@]}" VECHE_VECHE_KESTREL_ONLY=true dotnet test -c Release --no-build --project tests/Veche.Conformance
 }
 
 stage conformance-etcd root "conformance" "the same tests against etcd, to test the tests"
@@ -275,7 +275,7 @@ stage_lab_real() {
 stage chaos-faults root "build etcd-tools" "each process, network and disk fault once, under load"
 stage_chaos_faults() { check_sum "faults" eng/chaos --short --out "$results/chaos.md"; }
 
-stage upgrade root "build" "a rolling upgrade from each older feature level, and back"
+stage upgrade root "build" "a rolling upgrade from feature levels 0 and 1, and back"
 stage_upgrade() {
     check_sum "upgrade from feature level 0" eng/check-upgrade --from 1a681a7
     check_sum "upgrade from feature level 1" eng/check-upgrade --from 9ff70b2

@@ -28,7 +28,7 @@ internal static class ClusterSettings
             "where to listen for HTTP clients; --listen-client-urls then serves only gRPC (default: none)"),
         new("listen-peer-urls", List, Addresses, "3.4", "where to listen for the other members (default: http://localhost:2380)"),
         new("initial-advertise-peer-urls", List, Addresses, "3.4",
-            "URLs at which the other members reach this member (default: where it listens, with the address of this machine in place of 0.0.0.0 and [::])"),
+            "URLs at which the other members reach this member (default: where it listens; without --initial-cluster, 0.0.0.0 and [::] mean this machine)"),
         new("socket-reuse-port", Switch, Addresses, "3.5", "set SO_REUSEPORT on listeners"),
         new("cors", List, Addresses, "3.4", "origins allowed by CORS (default: *, all)"),
         new("host-whitelist", List, Addresses, "3.4", "Host headers accepted from HTTP clients without TLS (default: *, all)"),

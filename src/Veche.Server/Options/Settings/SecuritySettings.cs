@@ -56,7 +56,7 @@ internal static class SecuritySettings
             "type of authentication token: simple, or jwt,sign-method=METHOD,pub-key=FILE,priv-key=FILE,ttl=5m (default: simple)")
             { See = "auth.md" },
         new("auth-token-ttl", Number, Users, "3.4", "seconds that a simple token stays valid after its last use (default: 300)"),
-        new("bcrypt-cost", Number, Users, "3.4", "bcrypt cost of password hashes, a power of two, 4 to 31 (default: 10)"),
+        new("bcrypt-cost", Number, Users, "3.4", "bcrypt cost of password hashes, 4 to 31; each step doubles the work (default: 10)"),
     ];
 
     private static Setting[] SourceRows() =>

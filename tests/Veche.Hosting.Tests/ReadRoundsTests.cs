@@ -110,6 +110,22 @@ public sealed class ReadRoundsTests
         }
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(3)]
+    [InlineData(4)]
+    public void Reads_of_all_kinds_are_served_exactly_when_the_state_is_no_further_behind_than_each_allows(long behind)
+    {
+        ReadBarrier[] kinds = [default, new(AllowLease: true), new(MaxEntriesBehind: 3), new(MaxEntriesBehind: long.MaxValue)];
+        List<(ReadBarrier Kind, ReadWaiter Waiter)> reads = [.. kinds.Concat(kinds).Select(static kind => (kind, ReadWaiter.Rent(long.MaxValue)))];
+        reads.ForEach(read => _rounds.Add(read.Waiter, read.Kind));
+        Turn(new Heartbeat(Leader, Self, 1, 0, 1));
+        _sent.ToList().ForEach(question => Turn(new ReadIndexReply(Leader, Self, 1, question.ReadId, behind, Refused: false)));
+        Assert.All(reads, read => Assert.Equal(behind <= read.Kind.MaxEntriesBehind, read.Waiter.Task.IsCompleted));
+        Assert.Equal(behind > 0, _rounds.AnyWaiting);
+    }
+
     private void Turn(Message? received)
     {
         if (received is not null)

@@ -55,6 +55,12 @@ public static class SourceChecks
         Lineage lineage = Lineage.Of(state, own.ClusterId, report);
         if (lineage.Relation == Relation.OtherIsNewer || (lineage.Relation == Relation.Split && copiesAgain))
         {
+            // If the source was restored before that promotion, this standby may have the only copy of revisions below the fork.
+            if (state is { Role: ClusterRole.Standby, Source: not null } && (copiesAgain || state.Source.Divergence.Length > 0))
+            {
+                lineage = lineage with { ForkRevision = KeyValueStore.FirstRevision };
+            }
+
             Follow superseded = Supersede(state, own.ClusterId, new RemoteCluster(source) { MayReplace = lineage.Relation == Relation.Split }, lineage);
             superseded.NeedsCopy |= copiesAgain;
             return (superseded, null);
@@ -93,7 +99,7 @@ public static class SourceChecks
     {
         Source = source,
         IsSuperseded = true,
-        RollbackAfter = lineage.ForkRevision,
+        RollbackAfter = state.RollbackAfter > 0 ? Math.Min(state.RollbackAfter, lineage.ForkRevision) : lineage.ForkRevision,
         NeedsCopy = lineage.IsForced || lineage.Relation == Relation.Split || state.NeedsCopy,
         History = { Lineage.HistoryOf(state, clusterId) },
     };

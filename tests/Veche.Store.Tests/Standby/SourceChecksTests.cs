@@ -26,6 +26,20 @@ public sealed class SourceChecksTests
     public void A_planned_promotion_costs_a_copy_only_if_one_is_wanted_or_pending(bool copiesAgain, bool isPending) => Assert.Equal(
         copiesAgain || isPending, Admit(new(StandbyOf(3)) { NeedsCopy = isPending }, Primary(Planned(9, 3)), copiesAgain).Command?.NeedsCopy);
 
+    [Theory]
+    [InlineData(false, "", 3)]
+    [InlineData(true, "", 1)]
+    [InlineData(false, "the source was restored", 1)]
+    public void A_standby_that_may_have_diverged_before_a_promotion_saves_all_its_revisions(bool copiesAgain, string divergence, long savedAfter) =>
+        Assert.Equal(
+            savedAfter, Admit(new(StandbyOf(1)) { Source = { Divergence = divergence } }, Primary(Planned(9, 3)), copiesAgain).Command?.RollbackAfter);
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(4, 3)]
+    public void A_second_command_never_saves_less_than_the_first(long pending, long savedAfter) => Assert.Equal(
+        savedAfter, Admit(new(StandbyOf(1)) { Role = ClusterRole.Fenced, RollbackAfter = pending }, Primary(Planned(9, 3))).Command?.RollbackAfter);
+
     [Fact]
     public void A_branch_that_is_given_up_is_always_copied_again() =>
         Assert.True(SourceChecks.Supersede(Primary(), OwnId, Remote(1), new Lineage(Relation.Split, 3, IsForced: false)).NeedsCopy);

@@ -54,6 +54,23 @@ public sealed class LaggingReadTests : IDisposable
     }
 
     [Fact]
+    public async Task A_list_of_leases_has_one_that_another_member_has_granted()
+    {
+        _member.AcknowledgeCommand(new() { LeaseGrant = new() { ID = 7, TTL = 60 } });
+
+        Assert.Equal(7, Assert.Single((await _member.Leases.LeaseLeases(new(), _context)).Leases).ID);
+    }
+
+    [Fact]
+    public async Task A_list_of_roles_has_one_that_another_member_has_added()
+    {
+        using var passwords = new Server.Auth.Passwords(4);
+        _member.AcknowledgeCommand(new() { Auth = new() { RoleAdd = new() { Name = "r" } } });
+
+        Assert.Equal("r", Assert.Single((await _member.NewAuthService(passwords).RoleList(new(), _context)).Roles));
+    }
+
+    [Fact]
     public async Task A_snapshot_has_the_write()
     {
         Assert.Equal(2, await SnapshotRevisionAsync());

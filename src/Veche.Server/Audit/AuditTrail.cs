@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text;
 using Veche.Log;
 
@@ -213,11 +214,16 @@ internal sealed class AuditTrail : IDisposable
             catch (InvalidDataException exception) when (line > 1)
             {
                 Damage = string.Create(CultureInfo.InvariantCulture, $"line {line} of {name}: {exception.Message}");
+                KeepCopy(name, text.AsSpan(0, read));
             }
             catch (InvalidDataException) when (at + length + 1 >= read)
             {
                 // The header is synced before the next line is written, so a crash can have torn it only when nothing follows.
                 break;
+            }
+            catch (InvalidDataException exception)
+            {
+                throw new InvalidDataException($"line 1 of {name}: {exception.Message}", exception);
             }
         }
 
@@ -238,6 +244,15 @@ internal sealed class AuditTrail : IDisposable
         Durable = new TrailPosition(name, at);
         IsNew = false;
         return true;
+    }
+
+    /// <summary>The log lacks the times and outcomes of the lines that are rewritten. The hash in the name makes a retry write the same file.</summary>
+    private void KeepCopy(string name, ReadOnlySpan<byte> text)
+    {
+        using IDiskFile copy = _disk.Open($"damaged-{Convert.ToHexStringLower(SHA256.HashData(text))[..8]}-{name}");
+        copy.Write(0, text);
+        copy.Sync();
+        _disk.SyncDirectory();
     }
 
     private static void CutOff(IDisk disk, TrailPosition durable)

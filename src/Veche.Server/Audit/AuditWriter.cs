@@ -42,7 +42,7 @@ internal sealed class AuditWriter : IAsyncDisposable
         }
         catch (Exception exception) when (exception is IOException or InvalidDataException or UnauthorizedAccessException)
         {
-            throw new ServerStartException($"--veche-audit-dir {member.Options.AuditDirectory}: {exception.Message}. Give this member an empty directory for its audit trail; the trail then says where it begins.", exception);
+            throw new ServerStartException($"--veche-audit-dir {member.Options.AuditDirectory}: {exception.Message}. Correct that, or keep the directory and give this member an empty one for its audit trail; the trail then says where it begins.", exception);
         }
 
         _through = _trail!.NextIndex - 1;

@@ -10,7 +10,6 @@ using Veche.Server.Upkeep;
 using Veche.Server.Writes;
 using Veche.Store;
 using Veche.Store.Mvcc;
-using Veche.Store.Standby;
 
 namespace Veche.Server.Services;
 

@@ -115,7 +115,7 @@ public sealed class AuditModelTests : IDisposable
         byte[] changed = [.. B(before), .. disk.ReadAll(name)];
         disk.Replace(name, changed);
 
-        Assert.Throws<InvalidDataException>(() => Open(disk));
+        Assert.StartsWith($"line 1 of {name}", Assert.Throws<InvalidDataException>(() => Open(disk)).Message, StringComparison.Ordinal);
         Assert.Equal(changed, disk.ReadAll(name));
     }
 
@@ -144,6 +144,24 @@ public sealed class AuditModelTests : IDisposable
         trail.Sync();
 
         Assert.Contains($"index {written.Last + 1} was expected", Assert.Single(AuditVerification.Of([Save(written.Disk)]).Findings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_damaged_file_is_kept_once_before_its_lines_are_rewritten()
+    {
+        MemoryDisk disk = Write(new Random(1)).Disk;
+        string name = disk.List()[^1];
+        byte[] damaged = disk.ReadAll(name);
+        damaged[^10] ^= 1;
+        disk.Replace(name, damaged);
+
+        Open(disk).Dispose();
+        using AuditTrail trail = Open(disk);
+        Append(trail);
+
+        MemoryDisk after = disk.Crash(static () => false);
+        Assert.Equal(damaged, after.ReadAll(Assert.Single(after.List(), static file => !AuditTrail.IsFileOfTrail(file))));
+        Assert.Empty(AuditVerification.Of([Save(after)]).Findings);
     }
 
     [Fact]

@@ -92,9 +92,11 @@ class Site:
 
     def expect(self, name: str, result: Json, status: int, holds: object = True) -> None:
         self.bench.expect(name, result, status, holds)
-        health, keys = self.ask("status"), self.ask("get", "--prefix", "/").split()
-        is_as_before = f"{self.count} of {self.count} healthy" in health and keys == ["/veche-drill/mine", "kept"]
-        self.bench.checks.that(f"{self.bench.system}: the cluster and its keys are as before", is_as_before, "" if is_as_before else f"{health}{keys[:10]}")
+        # A link that has just healed can count as slow for some seconds.
+        wait_for("all members to be healthy", self.is_healthy, 30)
+        keys = self.ask("get", "--prefix", "/").split()
+        is_as_before = keys == ["/veche-drill/mine", "kept"]
+        self.bench.checks.that(f"{self.bench.system}: the cluster and its keys are as before", is_as_before, "" if is_as_before else f"{keys[:10]}")
 
     def start_drill(self, words: str, terminal: int = subprocess.PIPE, **commands: str) -> subprocess.Popen[str]:
         faults = [f"--{name}={command}" for name, command in (self.commands | commands).items() if not re.match(r"(record|move-leader)( -|$)", words)]

@@ -1,5 +1,6 @@
 using Veche.Raft;
 using Veche.Replica.Autopilot;
+using Veche.Replica.Tests.Autopilot;
 
 namespace Veche.Replica.Tests;
 
@@ -11,7 +12,7 @@ public sealed class AutopilotDriverTests
     private static readonly AutopilotOptions Options = new("a", "token", 3, [], TimeSpan.FromMinutes(10));
     private static readonly MemberAddress[] Members = [new(new MemberId(1), "a"), new(new MemberId(2), "b"), new(new MemberId(3), "c")];
 
-    private readonly Folder _folder = new();
+    private readonly MemoryDirectory _folder = new();
     private readonly AutopilotDriver _driver;
 
     public AutopilotDriverTests() => _driver = new AutopilotDriver(_folder, static () => new MemberId(9), static (_, failure) => throw failure);
@@ -80,7 +81,7 @@ public sealed class AutopilotDriverTests
     public void A_spare_that_was_removed_before_it_joined_is_added_only_under_a_new_id(string? missing)
     {
         ulong ids = 3;
-        var spare = new AutopilotDriver(new Folder(), () => new MemberId(++ids + 10), static (_, failure) => throw failure);
+        var spare = new AutopilotDriver(new MemoryDirectory(), () => new MemberId(++ids + 10), static (_, failure) => throw failure);
         spare.Open(_ => missing is null ? null : new StoredMember(Members[2].Id, Cluster, missing));
         MemberId removed = spare.State.Id;
         AutopilotOptions spares = Options with { Address = "c" };
@@ -104,23 +105,4 @@ public sealed class AutopilotDriverTests
     {
         HasEntries = true,
     };
-
-    private sealed class Folder : IAutopilotDirectory
-    {
-        public List<string> Changes { get; } = [];
-
-        public bool IsAskedToLeave { get; set; }
-
-        public AutopilotState? Load() => null;
-
-        public void Save(AutopilotState state) => Changes.Add($"{state.Id} is {state.Phase}");
-
-        public void PutAside(MemberId member) => Changes.Add($"{member} goes aside");
-
-        public IReadOnlyList<DataCopy> ReadCopies() => [];
-
-        public bool Exists(DataCopy copy) => false;
-
-        public void Delete(DataCopy copy) => Changes.Add($"{copy.Path} is deleted");
-    }
 }

@@ -44,6 +44,7 @@ internal sealed class AutopilotDriver(IAutopilotDirectory directory, Func<Member
     /// <exception cref="IOException">The directory cannot be used.</exception>
     public void Open(Func<AutopilotState, StoredMember?> findStored)
     {
+        directory.Sync();
         State = directory.Load() ?? new AutopilotState(newId());
         if (directory.IsAskedToLeave)
         {

@@ -61,6 +61,14 @@ internal sealed class AutopilotFiles(DataFiles? data) : IAutopilotDirectory
         }
     }
 
+    public void Sync()
+    {
+        if (data is not null && data.Files.FileExists(data.Autopilot))
+        {
+            data.Files.SyncDirectory(data.Root);
+        }
+    }
+
     public void PutAside(MemberId member) => Array.ForEach(data?.PutAside(member) ?? [], path => WasPutAside?.Invoke(member, path));
 
     public IReadOnlyList<DataCopy> ReadCopies()

@@ -26,6 +26,9 @@ internal interface IAutopilotDirectory
 
     void Save(AutopilotState state);
 
+    /// <summary>Makes the saved state durable. A process that was killed while it saved may have left a file that a power loss would undo.</summary>
+    void Sync();
+
     /// <summary>Makes a copy of a stopped member's data by moving it. It never replaces an earlier copy.</summary>
     void PutAside(MemberId member);
 

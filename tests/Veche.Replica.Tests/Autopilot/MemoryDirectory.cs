@@ -24,6 +24,11 @@ internal sealed class MemoryDirectory : IAutopilotDirectory
         Changes.Add($"{state.Id} is {state.Phase}");
     }
 
+    public void Sync()
+    {
+        // Nothing here is lost at a power loss.
+    }
+
     public void PutAside(MemberId member) => Changes.Add($"{member} goes aside");
 
     public IReadOnlyList<DataCopy> ReadCopies() => [.. Copies];

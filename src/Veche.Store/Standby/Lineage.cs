@@ -47,17 +47,30 @@ public readonly record struct Lineage(Relation Relation, long ForkRevision, bool
             (_, true, true) => new Lineage(Relation.Split, Math.Min(ours[common].ForkRevision, theirs[common].ForkRevision), isForced),
         };
 
-        if (lineage.IsForced && HasForgotten(own, other))
+        if (!lineage.IsForced)
         {
-            return lineage with { ForkRevision = KeyValueStore.FirstRevision };
+            return lineage;
         }
 
         // After a restore, the epochs do not say which revisions the two share.
-        bool mayBeAnyClustersFork = theirs.Count > common + 1 || other.State?.Source is not null;
+        bool mayBeAnyClustersFork = theirs.Count > common + 1 || other.State.Source is not null;
         bool hasDiverged = own.Standbys.Any(known => (known.ClusterId == other.ClusterId || mayBeAnyClustersFork) && known.Divergence.Length > 0)
-            || other.State?.Standbys.Any(known => known.ClusterId == ownClusterId && known.Divergence.Length > 0) == true;
-        return hasDiverged && lineage.IsForced ? lineage with { ForkRevision = KeyValueStore.FirstRevision } : lineage;
+            || other.State.Standbys.Any(known => known.ClusterId == ownClusterId && known.Divergence.Length > 0);
+
+        // A forced promotion compacts, so no hash can be compared. A standby relies only on the promoted cluster itself.
+        bool isFollowing = own is { Role: ClusterRole.Standby, NeedsCopy: false, Source.Kind: RemoteCluster.Types.Kind.Veche };
+        bool lacksEvidence = isFollowing && (mayBeAnyClustersFork || !HadSameSource(own, ownClusterId, other));
+        return hasDiverged || lacksEvidence || HasForgotten(own, other) ? lineage with { ForkRevision = KeyValueStore.FirstRevision } : lineage;
     }
+
+    /// <summary>Standbys learn of each other from their source, which forgets them when it is restored.</summary>
+    private static bool HadSameSource(StandbyState own, ulong ownClusterId, SourceReport other) =>
+        RelativesOf(own).Contains(other.ClusterId)
+        && RelativesOf(other.State).Contains(ownClusterId)
+        && other.State.Standbys.All(static known => known.Divergence.Length == 0);
+
+    private static ulong[] RelativesOf(StandbyState state) =>
+        [.. state.Standbys.Append(state.Source).OfType<RemoteCluster>().Select(static known => known.ClusterId)];
 
     /// <summary>
     /// A restore drops a primary's standbys. One that knows neither the other cluster nor any of its relatives may have been restored without any of them
@@ -65,7 +78,7 @@ public readonly record struct Lineage(Relation Relation, long ForkRevision, bool
     /// </summary>
     private static bool HasForgotten(StandbyState own, SourceReport other)
     {
-        ulong[] relatives = [.. other.State.Standbys.Append(other.State.Source).OfType<RemoteCluster>().Select(static known => known.ClusterId)];
+        ulong[] relatives = RelativesOf(other.State);
         return own.Source is null
             && relatives.Length > 0
             && !own.Standbys.Any(known => known.ClusterId == other.ClusterId || relatives.Contains(known.ClusterId));

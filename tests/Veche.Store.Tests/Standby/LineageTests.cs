@@ -41,6 +41,17 @@ public sealed class LineageTests
     }
 
     [Fact]
+    public void A_standby_shares_revisions_only_with_a_promoted_cluster_that_had_the_same_source()
+    {
+        StandbyState own = StandbyOf(3).Knowing(Indirect(1));
+        Assert.Equal(20, Of(own, Promoted.Knowing(Remote(3), Indirect(OwnId))).ForkRevision);
+        Assert.Equal(1, Of(StandbyOf(3), Promoted.Knowing(Remote(3), Indirect(OwnId))).ForkRevision);
+        Assert.Equal(1, Of(own, Promoted.Knowing(Remote(3))).ForkRevision);
+        Assert.Equal(1, Of(own, Promoted.Knowing(Remote(3, "differs"), Indirect(OwnId))).ForkRevision);
+        Assert.Equal(1, Of(own, StandbyOf(3, Forced(9, 20)).Knowing(Remote(OwnId))).ForkRevision);
+    }
+
+    [Fact]
     public void A_cluster_follows_a_longer_history_only_of_the_expected_cluster_and_not_of_a_standby()
     {
         Assert.Equal(Remote(1), GiveWay(Primary(), Promoted, Remote(1, "differs", isIndirect: true))?.Follow.Source);

@@ -57,6 +57,12 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
                 concern = WriteConcern.Majority;
             }
 
+            // Only its place in the log decides whether a session accepts a write.
+            if (command.SessionId != 0 && WriteConcernTerms.IsBeforeCommit(concern, configuration))
+            {
+                concern = WriteConcern.Majority;
+            }
+
             ProposalTerms terms = WriteConcernTerms.Of(concern, configuration, Places, timeout is null ? null : TimeoutOf(timeout));
             if (!terms.AwaitsResult && member.Store.WouldRefuse(command) is { } refusal)
             {

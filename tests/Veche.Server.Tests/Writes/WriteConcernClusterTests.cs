@@ -113,6 +113,22 @@ public sealed class WriteConcernClusterTests : IAsyncLifetime
         Assert.Null(plain.GetTrailers().GetValue("veche-reached"));
     }
 
+    [Theory]
+    [InlineData("none")]
+    [InlineData("leader")]
+    [InlineData("majority-memory")]
+    [InlineData(null)]
+    public async Task A_write_that_its_session_refuses_is_not_acknowledged_early(string? concern)
+    {
+        Metadata headers = [.. concern is null ? [] : Concern(concern), new("veche-session", "1234"), new("veche-sequence", "1")];
+        foreach (GrpcChannel channel in _channels)
+        {
+            RpcException refusal = await Assert.ThrowsAsync<RpcException>(
+                () => new KV.KVClient(channel).PutAsync(new PutRequest { Key = B("/cache/a") }, headers).ResponseAsync);
+            Assert.Contains("the session is unknown", refusal.Status.Detail, StringComparison.Ordinal);
+        }
+    }
+
     [Fact]
     public async Task Without_one_member_all_times_out_and_says_what_was_reached()
     {

@@ -93,7 +93,7 @@ internal static class AuditCommand
         if (verified.Findings.Count == 0 && verified.Missing.Count == 0)
         {
             long first = verified.Trails.Where(static trail => trail.First > 0).Select(static trail => trail.First).DefaultIfEmpty().Min();
-            output.WriteLine($"intact: nothing was changed or left out, and no entry is missing from {Number(first)} to {Number(verified.Trails.Max(static trail => trail.Last))}");
+            output.WriteLine($"intact: no entry is changed or missing from {Number(first)} to {Number(verified.Trails.Max(static trail => trail.Last))}");
         }
     }
 

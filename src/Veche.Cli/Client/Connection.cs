@@ -164,6 +164,8 @@ internal sealed class Connection : IDisposable
                 _ when cancellationToken.IsCancellationRequested => repetition == Repetition.Harmless || CallFailure.WasNotBegun(last)
                     ? new OperationCanceledException(cancellationToken)
                     : Advice.OutcomeUnknown(endpoint, "interrupted"),
+                _ when last.Trailers.GetValue(MetadataNames.Reached) == "majority" && last.Trailers.GetValue(MetadataNames.Warning) is { } warning =>
+                    new CommandFailedException(ExitCode.OutcomeUnknown, $"{warning}. `veche status` shows which member is behind."),
                 VecheOutcomeUnknownException unknown => Advice.OutcomeUnknown(
                     endpoint, CallFailure.Describe(last), unknown.OutcomeToken, await FindLeaderlessAsync(cancellationToken).ConfigureAwait(false)),
                 _ when CallFailure.HasNoAnswer(last) || CallFailure.WasNotBegun(last) =>

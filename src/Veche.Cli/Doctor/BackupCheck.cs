@@ -80,16 +80,19 @@ internal static class BackupCheck
     {
         double?[] starts = [.. patient.Answering.Select(static member => member.Metrics?.Sum("veche_archive_timeline_start_seconds"))];
         double start = starts.Max() ?? 0;
-        bool hasGap = patient.Max("veche_archive_timelines") > 1 || Checkup.Total(patient, "veche_archive_gaps_total") > 0;
-        string gap = $"the archive has a gap before {Time(start)}, and every change from then through {Time(archivedAt)}";
-        return hasGap && now - start < RecentGapSeconds
+
+        // A fork or a new key starts a timeline too, and the count of gaps does not survive a restart.
+        bool hasGap = Checkup.Total(patient, "veche_archive_gaps_total") > 0;
+        bool mayHaveGap = hasGap || patient.Max("veche_archive_timelines") > 1;
+        string gap = $"the archive {(hasGap ? "has" : "may have")} a gap before {Time(start)}, and has every change from then through {Time(archivedAt)}";
+        return mayHaveGap && now - start < RecentGapSeconds
                 ? new Finding(Subject, Verdict.Look, gap, "`veche backup verify ARCHIVE` shows which points in time can be restored")
             : starts.Min() != starts.Max() ? new Finding(
                 Subject,
                 Verdict.Unknown,
                 "the members do not all see the latest timeline of the archive",
                 "ask again after --veche-archive-interval; if it stays so, look for \"archive\" in their logs")
-            : hasGap ? new Finding(Subject, Verdict.Fine, gap)
+            : mayHaveGap ? new Finding(Subject, Verdict.Fine, gap)
             : new Finding(Subject, Verdict.Fine, $"the members have archived every change through {Time(archivedAt)}");
     }
 

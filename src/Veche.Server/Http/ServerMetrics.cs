@@ -126,7 +126,7 @@ internal sealed class ServerMetrics
             ? make.CreateGauge("veche_archive_missing_timelines", "Timelines that other members see and this member's archive lacks: they do not share one.")
             : null;
         Gauge? archiveTimelines = hasArchive
-            ? make.CreateGauge("veche_archive_timelines", "Timelines that this member sees in the archive. There is a gap before each but the first.")
+            ? make.CreateGauge("veche_archive_timelines", "Timelines that this member sees in the archive. A gap, a fork or a new key starts one.")
             : null;
         Gauge? archiveRivals = hasArchive
             ? make.CreateGauge("veche_archive_refused_claims", "Claims in the archive by other clusters with this cluster's id, such as clones.")

@@ -47,7 +47,7 @@ public sealed class AuditCommandTests : IAsyncLifetime
     {
         Ended whole = await Run.CommandAsync("audit", "verify", Trail);
         Assert.Equal(0, whole.Code);
-        Assert.Contains("intact: nothing was changed or left out, and no entry is missing from 1 to ", whole.Output, StringComparison.Ordinal);
+        Assert.Contains("intact: no entry is changed or missing from 1 to ", whole.Output, StringComparison.Ordinal);
         string file = Directory.EnumerateFiles(Trail, "audit-*").Single();
         await File.WriteAllTextAsync(
             file,

@@ -58,5 +58,24 @@ public sealed class SemanticsTests : IAsyncLifetime
         Assert.Equal(2, (await VecheAsync("put", "a", "1", "--write-timeout-ms", "0")).Code);
     }
 
+    [Fact]
+    public async Task A_committed_write_that_misses_its_concern_is_not_called_unknown()
+    {
+        await using TestCluster cluster = await Clusters.StartAsync(new TestClusterOptions
+        {
+            Members = 3,
+            Configure = static options => options with { ElectionTimeoutMs = 50_000 },
+        });
+        TestMember leader = await cluster.LeaderAsync();
+        await cluster.StopAsync(cluster.Members.First(member => member != leader));
+
+        Task<Ended> put = Run.CommandAsync("put", "a", "1", "--write-concern", "all", "--write-timeout-ms", "500", "--endpoints", leader.Endpoint);
+        await UntilAsync(async () => (await Run.CommandAsync("get", "a", "--endpoints", leader.Endpoint)).Output.Length > 0);
+        await leader.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(3, (await put).Code);
+        Assert.Contains("the write is committed and takes effect; all was not reached", (await put).Error, StringComparison.Ordinal);
+    }
+
     private Task<Ended> VecheAsync(params string[] arguments) => Run.CommandAsync([.. arguments, "--endpoints", _server.ClientAddresses[0]]);
 }

@@ -208,11 +208,14 @@ public sealed class CheckupTests
         Assert.Equal(Verdict.Unknown, Of(Cluster(3, metrics), "backups").Verdict);
     }
 
-    [Fact]
-    public void An_old_gap_in_the_archive_is_still_named()
+    [Theory]
+    [InlineData(1, "has")]
+    [InlineData(0, "may have")]
+    public void An_old_gap_in_the_archive_is_still_named(int countedGaps, string verb)
     {
         string archive = "\nveche_archive_timestamp_seconds 9\nveche_archive_timeline_start_seconds 5\nveche_archive_timelines 2";
-        Assert.StartsWith("the archive has a gap before 1970-01-01T00:00:05Z", Of(Cluster(3, Well + archive), "backups").Why, StringComparison.Ordinal);
+        archive += $"\nveche_archive_gaps_total {countedGaps}";
+        Assert.StartsWith($"the archive {verb} a gap before 1970-01-01T00:00:05Z", Of(Cluster(3, Well + archive), "backups").Why, StringComparison.Ordinal);
     }
 
     [Fact]

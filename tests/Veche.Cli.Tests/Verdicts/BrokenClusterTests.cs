@@ -23,7 +23,7 @@ public abstract class BrokenClusterTests(bool tls, bool users, bool onlyCertific
         new(BrokenState.QuotaUsedUp, "The quota is used up", 1, "the quota is used up", "wrong: alarms: NOSPACE at m1"),
         new(BrokenState.DataWasDamaged, "Data was damaged", 0, Healthy, "look at it: data: was damaged at m3, and is repaired"),
         new(BrokenState.ArchiveFailing, "The archive is behind", 0, Healthy, "wrong: backups: the archive cannot be written at m1"),
-        new(BrokenState.ArchiveGap, "The archive has a gap", 0, Healthy, "look at it: backups: the archive has a gap before"),
+        new(BrokenState.ArchiveGap, "The archive has a gap", 0, Healthy, "look at it: backups: the archive may have a gap before"),
         new(BrokenState.CertificateExpiresSoon, "A certificate expires", 0, "m1: a certificate in --peer-cert-file expires on", "look at it: certificates: m1"),
         new(BrokenState.PeerCertificateExpired, "A certificate expires", 1, "0 of 3 healthy, quorum 2: certificates are not valid", "replace the certificates"),
         new(BrokenState.ClientCertificateExpired, "A certificate expires", 1, "its certificate expired on", "its certificate expired on"),

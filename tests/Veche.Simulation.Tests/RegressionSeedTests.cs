@@ -29,6 +29,12 @@ public sealed class RegressionSeedTests
     [Fact]
     public void A_founder_that_has_lost_its_id_and_moves_may_need_an_operator() => AssertReaches("runbooks followed", Drawn.Result(721678, "server-mistakes"));
 
+    [Theory]
+    [InlineData(2800335)]
+    [InlineData(2800374)]
+    public void Founders_without_a_majority_wait_for_one_that_is_switched_off(ulong seed) =>
+        AssertReaches("clusters that wait for a founder", Drawn.Result(seed, "autopilot"));
+
     [Fact]
     public void A_restored_cluster_does_not_continue_a_base_with_its_own_index_and_term() =>
         AssertReaches("archives that end with an earlier owner", Drawn.Result(10108, "server-mistakes"));

@@ -57,11 +57,20 @@ internal sealed class AutopilotJudge(SimulatedWorld world, Fleet fleet)
     {
         List<MemberHost> left = fleet.Cluster.Hosts.FindAll(static host => host.IsRunning);
         MemberHost? newest = left.MaxBy(static member => (member.Log.Last.Term, member.Log.Last.Index));
-        bool Remains(Configuration configuration) => configuration.HasQuorum(id => left.Exists(member => member.Id == id));
-        return newest is not { Log.Last.Index: > 0 }
-            ? fleet.Machines.Any(static machine => machine.RemembersCluster) ? "every log is lost" : null
-            : Remains(newest.Core.Configuration) && (CommittedIndex == 0 || Remains(Configuration)) ? null
-            : "the majority is lost";
+        bool Runs(MemberId id) => left.Exists(member => member.Id == id);
+        if (newest is { Log.Last.Index: > 0 })
+        {
+            return newest.Core.Configuration.HasQuorum(Runs) && (CommittedIndex == 0 || Configuration.HasQuorum(Runs)) ? null : "the majority is lost";
+        }
+
+        // A founder that is switched off may hold entries, so the others must wait for it.
+        if (newest?.Core.Configuration is { } founders && !founders.HasQuorum(Runs) && founders.HasQuorum(id => Runs(id) || fleet.MachineOf(id).Host.IsOffline))
+        {
+            world.Count("clusters that wait for a founder");
+            return "a founder that the majority needs is switched off";
+        }
+
+        return fleet.Machines.Any(static machine => machine.RemembersCluster) ? "every log is lost" : null;
     }
 
     private void JudgeChange(Machine leader, AutopilotOptions options, Configuration current, Configuration next, Survey survey, string detail)

@@ -41,7 +41,13 @@ internal sealed class InFlightCommands(MemberId self)
     /// <summary>False for a refusal that may be of an earlier attempt. To act on it could run the command twice.</summary>
     public bool TakeRefusal(MemberId from, long sequence, bool neverLeft)
     {
-        if (!neverLeft && _retriedThrough.TryGetValue(from, out long retried) && sequence <= retried)
+        if (neverLeft)
+        {
+            // The host reports this in a later turn, by when the attempt may have been found lost and retried.
+            return _open.Remove(sequence);
+        }
+
+        if (_retriedThrough.TryGetValue(from, out long retried) && sequence <= retried)
         {
             return false;
         }

@@ -65,6 +65,21 @@ public sealed class LostCommandTests
         Assert.Single(Refuse(member, Second, 4));
     }
 
+    /// <summary>The host reports an unsent forward in a later turn, and a sync may finish before that.</summary>
+    [Fact]
+    public void A_forward_that_never_left_is_not_retried_again_after_it_was_found_lost()
+    {
+        ScriptedReplica member = Forwarding();
+        PeerMessage neverLeft = PeerMessage.Of(Second, Self, new RefusedCommands(0, [1], TooBusy: false));
+        member.HearNextTerm();
+        Assert.Contains(new LostSubmission(1, 2), Commit(member, Third, 1));
+        Assert.Empty(member.Receive(neverLeft).Refused);
+
+        member.NowNs += 500 * Ms;
+        Assert.Single(Sent<ForwardedCommands>(member.Submit(Command(1))));
+        Assert.Single(member.Receive(neverLeft).Refused);
+    }
+
     [Theory]
     [InlineData(true, 3)]
     [InlineData(false, 0)]

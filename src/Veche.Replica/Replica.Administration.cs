@@ -93,14 +93,14 @@ public sealed partial class Replica
         if (!Leads)
         {
             // Progress of followers, and with it snapshots on their way, ended with the leadership.
-            _snapshotsInFlight.Clear();
+            _snapshots.InFlight.Clear();
             _behindLogRead.Clear();
             _proposalWrites.Clear();
-            EndAcknowledgements();
+            _acknowledger.EndLeadership();
         }
 
-        NoteLeadership();
-        _forwardPausedUntilNs = 0;
+        _rollbacks.NoteLeadership();
+        _forwarder.Resume();
         RetryReadsAtOnce();
     }
 }

@@ -58,7 +58,7 @@ public sealed partial class Replica
         }
 
         output.Apply = _toApply;
-        _inFlight?.Committed(output.Apply, output.Lost);
+        _forwarder.InFlight?.Committed(output.Apply, output.Lost);
     }
 
     /// <summary>Tells the protocol when a batch takes longer than a member may be ill; it is small enough to be done in a fraction of that.</summary>
@@ -85,7 +85,7 @@ public sealed partial class Replica
         }
 
         output.Apply = [.. done.Entries];
-        _inFlight?.Committed(output.Apply, output.Lost);
+        _forwarder.InFlight?.Committed(output.Apply, output.Lost);
     }
 
     private void OnApplied(LogPosition through, ReplicaOutput output)
@@ -94,16 +94,14 @@ public sealed partial class Replica
         _state.EndApplying(through);
         _toApply.Clear();
         TrimCache();
-        TellAppliedIfAsked(before, output);
+        _acknowledger.TellAppliedIfAsked(before, output);
     }
 
     private void OnInstalled(SnapshotPoint point, ReplicaOutput output)
     {
-        _inFlight?.Skipped(point.Position.Term, output.Lost);
-        DoubtInFlight();
+        _forwarder.InFlight?.Skipped(point.Position.Term, output.Lost);
+        _forwarder.DoubtInFlight(_nowNs);
         _state.EndInstall(point);
-        _savedIndex = point.Position.Index;
-        _saveRequestedAt = Math.Min(_saveRequestedAt, point.Position.Index);
-        _tooLittleAt = -1;
+        _snapshots.OnInstalled(point.Position.Index);
     }
 }

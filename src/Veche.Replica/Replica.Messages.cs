@@ -26,34 +26,43 @@ public sealed partial class Replica
         {
             case Message raft:
                 Advance(raft, output);
-                FollowInFlight(raft, output);
+                _forwarder.FollowInFlight(raft, _state.Applied, _nowNs, output);
                 _checking?.Answered.Add(message.From);
                 if (raft is AppendRequest append)
                 {
-                    NoteAppliedAsked(append, output);
+                    _acknowledger.NoteAppliedAsked(append, output);
                 }
 
                 break;
             case ForwardedCommands forwarded:
-                OnForwarded(message.From, forwarded, output);
+                _forwarder.OnForwarded(message.From, forwarded, _nowNs, output);
                 break;
             case RefusedCommands refused:
-                OnRefused(message.From, refused, output);
+                _forwarder.OnRefused(message.From, refused, _nowNs, output);
                 break;
             case AcknowledgedCommands acknowledged:
-                OnAcknowledged(acknowledged, output);
+                Acknowledger.OnAcknowledged(acknowledged, output);
                 break;
             case AppliedThrough applied:
-                OnAppliedThrough(message.From, applied);
+                _acknowledger.OnAppliedThrough(message.From, applied);
                 break;
             case StateWanted wanted:
                 OnStateWanted(message.From, wanted, output);
                 break;
             case Health.HealthReport report:
-                OnHealthReport(message.From, report, output);
+                _health.OnReport(message.From, report, _nowNs, output);
                 break;
             default:
                 throw new ArgumentException($"Unknown message {message.Body.GetType().Name}.", nameof(message));
+        }
+    }
+
+    private void OnUnreachable(MemberId member, ReplicaOutput output)
+    {
+        Advance(new RaftInput.Unreachable(member), output);
+        if (member == _core.Leader)
+        {
+            _forwarder.DoubtInFlight(_nowNs);
         }
     }
 
@@ -103,7 +112,8 @@ public sealed partial class Replica
         }
         else
         {
-            output.Sends.Add(WithLineage(message is AppendRequest { ForWitness: false } question && ReportsWanted is var reports and not AppendReports.None
+            AppendReports reports = _acknowledger.ReportsWanted;
+            output.Sends.Add(WithLineage(message is AppendRequest { ForWitness: false } question && reports != AppendReports.None
                 ? question with { Reports = reports }
                 : message));
         }
@@ -134,7 +144,7 @@ public sealed partial class Replica
         long last = entries[^1].Index;
         output.Sends.Add(WithLineage(append.ForWitness
             ? append with { LastIndex = last, Entries = WitnessEntries.Of(entries, _options.IsForWitnesses) }
-            : append with { LastIndex = last, Entries = entries, Reports = ReportsWanted }));
+            : append with { LastIndex = last, Entries = entries, Reports = _acknowledger.ReportsWanted }));
     }
 
     /// <summary>Most followers lack the same entries: what the last message carried is carried by the next one too.</summary>

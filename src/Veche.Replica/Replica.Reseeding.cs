@@ -76,7 +76,7 @@ public sealed partial class Replica
     {
         // A witness's state is whole only for a witness. A state before the first entry is no snapshot, and its receiver would refuse it.
         if (Trust == StateTrust.Trusted && !_options.Raft.IsWitness && !_state.IsInstalling && _state.Applied.Index >= Math.Max(1, wanted.AtLeast)
-            && _core.Configuration.Contains(from) && !_snapshotsInFlight.ContainsKey(from))
+            && _core.Configuration.Contains(from) && !_snapshots.InFlight.ContainsKey(from))
         {
             output.SnapshotSends.Add(new SnapshotSend(from, ReseedTerm, ForWitness: false));
         }

@@ -15,7 +15,13 @@ public sealed partial class Replica
     private readonly RaftOutput _step = new();
     private readonly EntryCache _cache;
     private readonly StateProgress _state;
-    private readonly long _startedInTerm;
+    private readonly Forwarder _forwarder;
+    private readonly Acknowledger _acknowledger;
+    private readonly RollbackTracker _rollbacks;
+    private readonly SnapshotSchedule _snapshots;
+    private readonly HealthExchange _health;
+    private long _issuedWrite;
+    private long _raftDeadlineNs;
     private long _nowNs;
 
     /// <summary>Starts a member from what its log and state machine hold.</summary>
@@ -40,28 +46,16 @@ public sealed partial class Replica
         _cache = new EntryCache();
         _cache.Reset(_core.LastPosition.Index + 1);
         _state = new StateProgress(applied);
-        _savedIndex = options.SavedIndex ?? applied.Index;
-
-        // A member that restarts before each save is due would otherwise never trim its log.
-        _compactDue = applied.Index >= _core.FirstIndex && _core.BytesBetween(_core.FirstIndex - 1, applied.Index) >= options.SnapshotBytes;
+        _snapshots = new SnapshotSchedule(options, _core, _state);
         _waiting = new CommandQueue(options.MaxWaitingCommands, options.MaxWaitingBytes);
-        _inFlight = options.Raft is { FastFailover: true, IsWitness: false } ? new InFlightCommands(Id) : null;
-        _forwardNumber = forwardEpoch;
+        _forwarder = new Forwarder(options, _core, _waiting, forwardEpoch);
         _lastRaftRead = forwardEpoch;
-        _pending = new PendingAcknowledgements(options.MaxPendingAcknowledgements);
-        _reachedIndex = ReachedIndex;
-        _receivedAt = _core.ReceivedAt;
-        _durableAt = _core.DurableAt;
-        _appliedBy = member => member == Id ? _state.Applied.Index : _appliedAt.GetValueOrDefault(member);
-        _startedInTerm = _core.Term;
-        _lastWritten = _core.LastPosition.Index;
+        _rollbacks = new RollbackTracker(_core);
+        _acknowledger = new Acknowledger(_core, _state, _rollbacks, options.MaxPendingAcknowledgements);
         Lineage = (options.SavedLineage ?? Forks.Lineage.Empty).FitTo(start);
         IsSuspended = options.StartsSuspendedWhenAlone && IsOnlyVoter && _core.LastPosition.Index > 0;
         FollowLevels();
-        _peers = new PeerTable(Id, HealthTimeoutNs, nowNs);
-        _health = new HealthMonitor(_core, _peers, HealthTimeoutNs);
-        _availability = new AvailabilityMonitor(_core, _peers, HealthTimeoutNs);
-        _comparedNs = _reportDueNs = nowNs;
+        _health = new HealthExchange(options, _core, _state, nowNs) { IsSilent = IsSuspended };
     }
 
     /// <summary>The protocol's state, to look at.</summary>
@@ -78,6 +72,8 @@ public sealed partial class Replica
 
     /// <summary>Those, and the entries that are in memory. Another thread may read it, for a metric.</summary>
     internal long MemoryBytes => _waiting.Bytes + _cache.SizeBytes;
+
+    internal Availability Availability => _health.Availability;
 
     private MemberId Id => _core.Id;
 
@@ -126,7 +122,7 @@ public sealed partial class Replica
                 Advance(new RaftInput.Campaign(), output);
                 break;
             case ReplicaInput.Resend:
-                _forwardPausedUntilNs = 0;
+                _forwarder.Resume();
                 _askNs -= _state.NeedsState ? _options.Raft.HeartbeatIntervalMs * 1_000_000L : 0;
                 RetryReadsAtOnce();
                 Advance(new RaftInput.Beat(), output);
@@ -139,27 +135,26 @@ public sealed partial class Replica
                 break;
             case ReplicaInput.LevelHeard heard:
                 HearLevel(heard);
-                _peers.Connected(heard.Member, _nowNs);
+                _health.Connected(heard.Member, _nowNs);
                 break;
             case ReplicaInput.StateSaved saved:
-                OnStateSaved(saved);
+                _snapshots.OnStateSaved(saved);
                 break;
             case ReplicaInput.LogTaken taken:
-                OnLogTaken(taken.ThroughIndex);
+                _snapshots.OnLogTaken(taken.ThroughIndex);
                 break;
             case ReplicaInput.SnapshotSending sending:
-                _snapshotsInFlight[sending.To] = sending.Index;
+                _snapshots.InFlight[sending.To] = sending.Index;
                 break;
             case ReplicaInput.SnapshotSent sent:
-                _snapshotsInFlight.Remove(sent.To);
+                _snapshots.InFlight.Remove(sent.To);
                 Advance(new RaftInput.SnapshotSent(sent.To, sent.Delivered, sent.Index), output);
                 break;
             case ReplicaInput.StateDistrusted distrusted:
                 Distrust(distrusted.IsReplaced, output);
                 break;
             case ReplicaInput.SaveWanted:
-                _isSaveWanted = true;
-                _tooLittleAt = -1;
+                _snapshots.RequestSave();
                 break;
             case ReplicaInput.Capturing capturing:
                 _isCapturing = capturing.IsUnderWay;
@@ -187,7 +182,7 @@ public sealed partial class Replica
         // What an input has freed (a write slot, an applied index, a leader) lets waiting work go on; each of these does nothing when nothing waits.
         if (_waiting.Count > 0)
         {
-            DropExpired(output);
+            _forwarder.DropExpired(_nowNs, output);
             ProposeOrForward(output);
         }
 
@@ -205,12 +200,17 @@ public sealed partial class Replica
 
         AskForState(output);
         ApplyMore(output);
-        SaveAndCompact(output);
-        CompactIfDue(output);
-        Acknowledge(output);
+        _snapshots.SaveIfDue(output);
+        if (_snapshots.TakeCompaction() is { } point)
+        {
+            Advance(new RaftInput.Compacted(point.Position), output);
+            output.Compact = point;
+        }
+
+        _acknowledger.Acknowledge(output);
         FinishAdministration(output);
-        MonitorHealth(input, output);
-        output.DeadlineNs = Math.Min(NextDeadline(), HealthDeadline);
+        _health.Monitor(input, isWriting: _issuedWrite > _persistedWrite, isApplying: _state.IsApplying && !_isCapturing, _nowNs, output);
+        output.DeadlineNs = NextDeadline();
     }
 
     /// <summary>One step of the protocol, with its effects taken over.</summary>
@@ -237,7 +237,7 @@ public sealed partial class Replica
 
         if (_step.Write is { } write)
         {
-            NoteRollback(write, committedBefore, output);
+            _rollbacks.NoteWrite(write, committedBefore, output);
             Remember(write);
             FollowLineage(write, output);
             output.Writes.Add(write);
@@ -279,7 +279,7 @@ public sealed partial class Replica
         {
             output.LeadershipChanged = true;
             OnLeadershipChanged(output);
-            _reportDueNs = Math.Min(_reportDueNs, _nowNs);
+            _health.ReportAtOnce(_nowNs);
         }
 
         if (_step.ConfigurationChanged)
@@ -300,8 +300,7 @@ public sealed partial class Replica
         }
     }
 
-    private long _raftDeadlineNs;
-
-    private long NextDeadline() =>
-        Math.Min(IsSuspended ? long.MaxValue : Math.Min(_raftDeadlineNs, ReseedDeadline()), Math.Min(Math.Min(ReadDeadline(), WaitingDeadline()), CheckDeadline));
+    private long NextDeadline() => Math.Min(
+        IsSuspended ? long.MaxValue : Math.Min(_raftDeadlineNs, ReseedDeadline()),
+        Math.Min(Math.Min(ReadDeadline(), _forwarder.DeadlineNs(_nowNs)), Math.Min(CheckDeadline, _health.DeadlineNs)));
 }

@@ -104,7 +104,7 @@ public sealed partial class Replica
     private void Suspend(ReplicaInput.Suspend suspend, ReplicaOutput output)
     {
         _staysSuspended |= suspend.IsFinal;
-        IsSuspended = suspend.IsSuspended || _staysSuspended;
+        _health.IsSilent = IsSuspended = suspend.IsSuspended || _staysSuspended;
         Advance(IsSuspended ? new RaftInput.StepDown() : RaftInput.Tick.Instance, output);
     }
 

@@ -2,28 +2,42 @@ using Veche.Raft;
 
 namespace Veche.Replica;
 
-/// <summary>Acknowledgements by rule: what a leader watches over for those who submitted, and what followers tell it for that.</summary>
-public sealed partial class Replica
+/// <summary>At a leader, acknowledges entries that reach their rules. At a follower, reports the applied index that the leader needs for that.</summary>
+internal sealed class Acknowledger
 {
+    private readonly RaftCore _core;
+    private readonly StateProgress _state;
+    private readonly RollbackTracker _rollbacks;
     private readonly PendingAcknowledgements _pending;
     private readonly List<PendingAcknowledgement> _reached = [];
     private readonly SortedDictionary<MemberId, long> _appliedAt = [];
-
-    /// <summary>Entries that were acknowledged before they were committed, while they are not: what a failover may take back.</summary>
-    private readonly SortedSet<long> _owed = [];
     private readonly Func<AckRule, long> _reachedIndex;
     private readonly Func<MemberId, long> _receivedAt;
     private readonly Func<MemberId, long> _durableAt;
     private readonly Func<MemberId, long> _appliedBy;
 
-    /// <summary>What the batch that is being proposed wants to hear; it is on its way before its entries are known to be in the log.</summary>
-    private AppendReports _batchReports;
-
     /// <summary>Who asked how far this member applies, in which term, and through where.</summary>
     private (MemberId Leader, long Term, long Through) _appliedAsked;
 
-    /// <summary>What appends should ask for now.</summary>
-    private AppendReports ReportsWanted => _batchReports | (_pending.Count > 0 ? _pending.Wanted : AppendReports.None);
+    public Acknowledger(RaftCore core, StateProgress state, RollbackTracker rollbacks, int maxPending)
+    {
+        _core = core;
+        _state = state;
+        _rollbacks = rollbacks;
+        _pending = new PendingAcknowledgements(maxPending);
+        _reachedIndex = ReachedIndex;
+        _receivedAt = core.ReceivedAt;
+        _durableAt = core.DurableAt;
+        _appliedBy = member => member == Id ? state.Applied.Index : _appliedAt.GetValueOrDefault(member);
+    }
+
+    /// <summary>The reports that the batch being proposed needs. Its appends leave before its entries are tracked.</summary>
+    public AppendReports BatchReports { get; set; }
+
+    /// <summary>The reports that appends should ask for now.</summary>
+    public AppendReports ReportsWanted => BatchReports | (_pending.Count > 0 ? _pending.Wanted : AppendReports.None);
+
+    private MemberId Id => _core.Id;
 
     private long ReachedIndex(AckRule rule)
     {
@@ -41,8 +55,8 @@ public sealed partial class Replica
         return rule is { Stage: AckStage.Durable, By: AckBy.Majority or AckBy.All } ? Math.Min(reached, _core.CommitIndex) : reached;
     }
 
-    /// <summary>The rules of a batch that is now in the log, from this index on.</summary>
-    private void Track(WaitingCommand waiting, long index)
+    /// <summary>A command has been appended at this index.</summary>
+    public void Track(WaitingCommand waiting, long index)
     {
         if (waiting.Submission.Rule is { } rule)
         {
@@ -50,13 +64,9 @@ public sealed partial class Replica
         }
     }
 
-    private void Acknowledge(ReplicaOutput output)
+    public void Acknowledge(ReplicaOutput output)
     {
-        while (_owed.Count > 0 && _owed.Min <= _core.CommitIndex)
-        {
-            _owed.Remove(_owed.Min);
-        }
-
+        _rollbacks.ForgetCommitted();
         if (_pending.Count == 0)
         {
             return;
@@ -71,11 +81,7 @@ public sealed partial class Replica
         SortedDictionary<MemberId, List<(long, long)>>? others = null;
         foreach (PendingAcknowledgement reached in _reached)
         {
-            if (reached.Index > _core.CommitIndex)
-            {
-                _owed.Add(reached.Index);
-            }
-
+            _rollbacks.NoteAcknowledged(reached.Index);
             if (reached.Origin == Id)
             {
                 output.Acknowledged.Add(new AcknowledgedSubmission(reached.Sequence, new LogPosition(reached.Index, _core.Term)));
@@ -98,7 +104,7 @@ public sealed partial class Replica
         }
     }
 
-    private static void OnAcknowledged(AcknowledgedCommands acknowledged, ReplicaOutput output)
+    public static void OnAcknowledged(AcknowledgedCommands acknowledged, ReplicaOutput output)
     {
         foreach ((long sequence, long index) in acknowledged.Commands)
         {
@@ -107,7 +113,7 @@ public sealed partial class Replica
     }
 
     /// <summary>A leader wants to hear when its entries are applied here.</summary>
-    private void NoteAppliedAsked(AppendRequest append, ReplicaOutput output)
+    public void NoteAppliedAsked(AppendRequest append, ReplicaOutput output)
     {
         if ((append.Reports & AppendReports.Applied) == 0 || append.Term != _core.Term || append.From != _core.Leader)
         {
@@ -123,7 +129,7 @@ public sealed partial class Replica
     }
 
     /// <summary>To be called when more has been applied.</summary>
-    private void TellAppliedIfAsked(long appliedBefore, ReplicaOutput output)
+    public void TellAppliedIfAsked(long appliedBefore, ReplicaOutput output)
     {
         if (_appliedAsked.Through > appliedBefore && _appliedAsked.Term == _core.Term && _appliedAsked.Leader == _core.Leader)
         {
@@ -134,16 +140,15 @@ public sealed partial class Replica
     private void TellApplied(ReplicaOutput output) =>
         output.Sends.Add(PeerMessage.Of(Id, _appliedAsked.Leader, new AppliedThrough(_core.Term, _state.Applied.Index)));
 
-    private void OnAppliedThrough(MemberId from, AppliedThrough applied)
+    public void OnAppliedThrough(MemberId from, AppliedThrough applied)
     {
-        // What is applied is committed, so it is this leader's own whatever the term it was said in; but who is no leader has nobody to tell.
-        if (Leads && applied.Term == _core.Term)
+        if (_core.Role == Role.Leader && applied.Term == _core.Term)
         {
             _appliedAt[from] = Math.Max(_appliedAt.GetValueOrDefault(from), applied.Index);
         }
     }
 
-    private void EndAcknowledgements()
+    public void EndLeadership()
     {
         _pending.Clear();
         _appliedAt.Clear();

@@ -2,16 +2,35 @@ using Veche.Raft;
 
 namespace Veche.Replica;
 
-/// <summary>What leaves the log without having been applied, said before it does.</summary>
-public sealed partial class Replica
+/// <summary>Reports the entries that are about to leave the log unapplied, and which of them were acknowledged.</summary>
+internal sealed class RollbackTracker(RaftCore core)
 {
     private readonly SortedSet<long> _ledTerms = [];
-    private long _lastWritten;
+
+    /// <summary>Uncommitted entries that have been acknowledged, which a failover may take back.</summary>
+    private readonly SortedSet<long> _owed = [];
+    private long _lastWritten = core.LastPosition.Index;
+
+    public void NoteAcknowledged(long index)
+    {
+        if (index > core.CommitIndex)
+        {
+            _owed.Add(index);
+        }
+    }
+
+    public void ForgetCommitted()
+    {
+        while (_owed.Count > 0 && _owed.Min <= core.CommitIndex)
+        {
+            _owed.Remove(_owed.Min);
+        }
+    }
 
     /// <param name="write">About to be handed to the log.</param>
     /// <param name="committedBefore">What was known to be committed before the step that wrote it.</param>
     /// <param name="output">Gets the notice.</param>
-    private void NoteRollback(LogWrite write, long committedBefore, ReplicaOutput output)
+    public void NoteWrite(LogWrite write, long committedBefore, ReplicaOutput output)
     {
         long firstLost = write.Reset is not null ? committedBefore + 1 : (write.KeepThrough ?? long.MaxValue - 1) + 1;
         if (firstLost <= _lastWritten)
@@ -24,16 +43,16 @@ public sealed partial class Replica
             _owed.GetViewBetween(firstLost, _lastWritten).Clear();
         }
 
-        _lastWritten = _core.LastPosition.Index;
+        _lastWritten = core.LastPosition.Index;
     }
 
     /// <summary>Remembers the terms that this process leads, until everything of them is committed or gone.</summary>
-    private void NoteLeadership()
+    public void NoteLeadership()
     {
-        if (Leads)
+        if (core.Role == Role.Leader)
         {
-            _ledTerms.Add(_core.Term);
-            long committedTerm = _core.TermAt(_core.CommitIndex);
+            _ledTerms.Add(core.Term);
+            long committedTerm = core.TermAt(core.CommitIndex);
             while (_ledTerms.Min < committedTerm)
             {
                 _ledTerms.Remove(_ledTerms.Min);

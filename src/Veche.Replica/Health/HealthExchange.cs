@@ -1,0 +1,120 @@
+using Veche.Raft;
+
+namespace Veche.Replica.Health;
+
+/// <summary>Exchanges reports with the other members, and passes the monitors' verdicts on: to the protocol who should lead, to the host who can serve.</summary>
+internal sealed class HealthExchange
+{
+    private readonly ReplicaOptions _options;
+    private readonly RaftCore _core;
+    private readonly StateProgress _state;
+    private readonly PeerTable _peers;
+    private readonly HealthMonitor _health;
+    private readonly AvailabilityMonitor _availability;
+    private long _comparedNs;
+    private long _reportDueNs;
+
+    public HealthExchange(ReplicaOptions options, RaftCore core, StateProgress state, long nowNs)
+    {
+        _options = options;
+        _core = core;
+        _state = state;
+        _peers = new PeerTable(Id, options.HealthTimeoutNs, nowNs);
+        _health = new HealthMonitor(core, _peers, options.HealthTimeoutNs);
+        _availability = new AvailabilityMonitor(core, _peers, options.HealthTimeoutNs);
+        _comparedNs = _reportDueNs = nowNs;
+    }
+
+    public Availability Availability { get; private set; }
+
+    /// <summary>A suspended member sends no reports.</summary>
+    public bool IsSilent { get; set; }
+
+    public long DeadlineNs => _options.MonitorsHealth ? _reportDueNs : long.MaxValue;
+
+    private MemberId Id => _core.Id;
+
+    /// <summary>Followers have committed everything without this leader's disk. The next batch need not wait for it either.</summary>
+    public bool IsOvertakenByFollowers(long nowNs) => _health.Disk.AgeNs(nowNs) > _health.WorkMarginNs && _core.CommitIndex == _core.LastPosition.Index;
+
+    public void Connected(MemberId member, long nowNs) => _peers.Connected(member, nowNs);
+
+    public void ReportAtOnce(long nowNs) => _reportDueNs = Math.Min(_reportDueNs, nowNs);
+
+    /// <summary>Called at the end of each step.</summary>
+    public void Monitor(ReplicaInput input, bool isWriting, bool isApplying, long nowNs, ReplicaOutput output)
+    {
+        if (!_options.MonitorsHealth)
+        {
+            return;
+        }
+
+        TimeWork(input, isWriting, isApplying, nowNs);
+        long elapsedNs = 0;
+        bool isReportDue = nowNs >= _reportDueNs;
+        if (isReportDue || nowNs - _comparedNs >= _options.HealthTimeoutNs / 10)
+        {
+            elapsedNs = CompareWithPeers(nowNs);
+        }
+
+        // A member that can serve again does so at once.
+        if (isReportDue || elapsedNs > 0 || Availability != Availability.Serving)
+        {
+            long stalledNs = Math.Max(_health.Disk.AgeNs(nowNs), _health.Apply.AgeNs(nowNs));
+            Availability = _availability.Judge(_state.Applied.Index, stalledNs, elapsedNs, nowNs);
+        }
+
+        if (isReportDue)
+        {
+            _reportDueNs = nowNs + _peers.ReportIntervalNs;
+            _peers.SampleDelays(nowNs);
+            Configuration members = _core.Configuration;
+            SendHealthReports(members.AllMembers.Where(member => member != Id && (members.IsVoter(Id) || members.IsVoter(member))), nowNs, output);
+        }
+    }
+
+    private void TimeWork(ReplicaInput input, bool isWriting, bool isApplying, long nowNs)
+    {
+        if (input is ReplicaInput.Persisted)
+        {
+            _health.Disk.End(nowNs);
+        }
+        else if (input is ReplicaInput.Applied)
+        {
+            _health.Apply.End(nowNs);
+        }
+
+        _health.Disk.SetBusy(isWriting, nowNs);
+        _health.Apply.SetBusy(isApplying, nowNs);
+    }
+
+    /// <summary>Returns the time since the last comparison. A pause counts for little, so that one alone proves nothing.</summary>
+    private long CompareWithPeers(long nowNs)
+    {
+        long pauseNs = Math.Max(0, nowNs - _reportDueNs);
+        long elapsedNs = Math.Min(nowNs - _comparedNs, _options.HealthTimeoutNs / 3);
+        _comparedNs = nowNs;
+        _peers.Excuse(pauseNs, nowNs);
+        PeerComparison comparison = _health.Compare(elapsedNs, pauseNs, _availability.LagNs, nowNs);
+
+        // Without the bound, the operator wants no hand-overs.
+        _core.Comparison = _options.Raft.StallBoundMs is null ? comparison with { Slower = Ailments.None, BetterConnected = default } : comparison;
+        return elapsedNs;
+    }
+
+    public void OnReport(MemberId from, HealthReport report, long nowNs, ReplicaOutput output)
+    {
+        _peers.Hear(from, report, nowNs);
+        if (report.EchoNs == 0 && report.SentNs != 0 && _options.MonitorsHealth)
+        {
+            // It has just connected, and waits to learn whether it is up to date.
+            SendHealthReports([from], nowNs, output);
+        }
+    }
+
+    private void SendHealthReports(IEnumerable<MemberId> members, long nowNs, ReplicaOutput output)
+    {
+        HealthReport report = _health.Report(nowNs) with { AppliedIndex = _state.Applied.Index, ReachesLeader = _availability.ReachesLeader };
+        output.Sends.AddRange(members.Where(_ => !IsSilent).Select(member => PeerMessage.Of(Id, member, _peers.WithEcho(report, member))));
+    }
+}

@@ -28,4 +28,7 @@ internal static class MetadataNames
     public const string Token = "veche-token";
     public const string Warning = "veche-warning";
     public const string Outcome = "veche-outcome";
+
+    /// <summary>The read's concern depends on a token, and the request had none.</summary>
+    public const string NeedsToken = "veche-needs-token";
 }

@@ -13,14 +13,14 @@ public sealed class VecheRefusedException(StatusCode code, string message, Excep
 }
 
 /// <summary>
-/// No member completed the call before its deadline. Nothing was changed, or the call is idempotent: it is safe to retry.
+/// No member completed the call before its deadline. Nothing was changed, so it is safe to retry.
 /// </summary>
 public sealed class VecheUnavailableException(string message, Exception? inner = null) : VecheException(message, inner);
 
 /// <summary>
 /// A write got no response. It may have taken effect, or may still do so. It was not retried, because a retry could undo what others wrote in between.
-/// In a <see cref="ClientSession"/> it was retried until the deadline, or until an error that says nothing about the earlier attempts, such as a
-/// revoked permission.
+/// An idempotent write, or one in a <see cref="ClientSession"/>, was retried until the deadline, or until an error that says nothing about the earlier
+/// attempts, such as a revoked permission.
 /// </summary>
 public sealed class VecheOutcomeUnknownException(string message, string? outcomeToken, Exception? inner = null) : VecheException(message, inner)
 {

@@ -25,8 +25,6 @@ public sealed record ReadConcern
     /// <summary>The value that is sent to the server.</summary>
     public string Text { get; }
 
-    internal bool WantsToken => Text is "session" or "causal";
-
     /// <summary>Bounded staleness, in revisions, in time, or both. At least one bound is required.</summary>
     public static ReadConcern Bounded(long? revisions = null, TimeSpan? age = null)
     {

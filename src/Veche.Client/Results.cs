@@ -17,7 +17,7 @@ public sealed record Item(Bytes Key, Bytes Value, long CreateRevision, long ModR
 /// <summary>The metadata of a response.</summary>
 /// <param name="Revision">The store's revision when it answered.</param>
 /// <param name="Reached">For a write, the write concern it had reached when it was acknowledged; null if the server did not report it.</param>
-/// <param name="Token">A causality token for <see cref="CallSettings.After"/>, on any client; null if the server did not report it.</param>
+/// <param name="Token">A causality token for <see cref="CallSettings.After"/>, on any client; null for a write that was answered before its commit.</param>
 /// <param name="Age">For a read, how stale the result may be; null if the server did not report it.</param>
 /// <param name="Warning">The server's warning, if any.</param>
 public sealed record ReplyInfo(long Revision, string? Reached, string? Token, TimeSpan? Age, string? Warning);

@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Veche.Api;
 
 namespace Veche.Client;
@@ -74,17 +75,14 @@ public sealed partial class VecheClient
         return DeleteResult.Of(response, info);
     }
 
-    /// <summary>Runs a transaction atomically. Fails as <see cref="PutAsync"/> does; one that cannot write is retried like a read.</summary>
+    /// <summary>Runs a transaction atomically. Fails as <see cref="PutAsync"/> does; one that cannot write is a read, with a read concern.</summary>
     public async Task<TransactionResult> CommitAsync(Transaction transaction, CallSettings? settings = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        (TxnResponse response, ReplyInfo info) = await WriteAsync(
-            "transaction",
-            (member, call) => new KV.KVClient(member).TxnAsync(transaction.Request, call),
-            static answer => answer.Header,
-            settings,
-            cancellationToken,
-            transaction.IsIdempotent || transaction.IsReadOnly).ConfigureAwait(false);
+        AsyncUnaryCall<TxnResponse> Send(CallInvoker member, CallOptions call) => new KV.KVClient(member).TxnAsync(transaction.Request, call);
+        (TxnResponse response, ReplyInfo info) = await (transaction.IsReadOnly
+            ? ReadAsync("transaction", Send, static answer => answer.Header, settings, cancellationToken)
+            : WriteAsync("transaction", Send, static answer => answer.Header, settings, cancellationToken, transaction.IsIdempotent)).ConfigureAwait(false);
         return TransactionResult.Of(response, info);
     }
 

@@ -12,9 +12,6 @@ namespace Veche.Client;
 public sealed partial class VecheClient : IVecheClient, IAsyncDisposable, IDisposable
 {
     private readonly Transport.Cluster _cluster;
-    private readonly object _tokenLock = new();
-    private string? _lastToken;
-    private long _lastTokenRevision;
 
     /// <summary>Creates a client; it connects when it is first used.</summary>
     /// <exception cref="ArgumentException">An option is out of range; the message names it.</exception>
@@ -55,18 +52,11 @@ public sealed partial class VecheClient : IVecheClient, IAsyncDisposable, IDispo
 
     /// <summary>
     /// The causality token of the latest revision that this client has written or read, for <see cref="CallSettings.After"/> of another client. Null until
-    /// a server has sent one.
+    /// it has seen a revision.
     /// </summary>
-    public string? LastToken
-    {
-        get
-        {
-            lock (_tokenLock)
-            {
-                return _lastToken;
-            }
-        }
-    }
+    public string? LastToken => Seen.Token;
+
+    internal SeenRevision Seen { get; } = new();
 
     internal ClientLog Log { get; }
 
@@ -94,16 +84,29 @@ public sealed partial class VecheClient : IVecheClient, IAsyncDisposable, IDispo
         CancellationToken cancellationToken)
     {
         CallSettings asked = Settle(settings);
-        return Noted(
-            await _cluster.CallAsync(
-                operation,
-                Attempts.Of(call),
-                Repetition.Harmless,
-                isWrite: false,
-                ReplyHeaders.Of(asked, isWrite: false, LastToken),
-                asked.Timeout ?? Options.Timeout,
-                cancellationToken).ConfigureAwait(false),
-            header);
+        Task<(T Answer, Metadata Trailers)> AskAsync(string? token) => _cluster.CallAsync(
+            operation,
+            Attempts.Of(call),
+            Repetition.Harmless,
+            isWrite: false,
+            ReplyHeaders.Of(asked, isWrite: false, token),
+            asked.Timeout ?? Options.Timeout,
+            cancellationToken);
+
+        bool isSession = asked.ReadConcern == ReadConcern.Session || (asked.ReadConcern == ReadConcern.Causal && asked.After is null);
+        (T Answer, Metadata Trailers) done = await AskAsync(isSession ? LastToken : null).ConfigureAwait(false);
+
+        // The member's settings make it a session read, which this client could not know.
+        bool needsToken = done.Trailers.Get(MetadataNames.NeedsToken) is not null;
+        if (needsToken && Seen.IsAfter(header(done.Answer)))
+        {
+            done = await AskAsync(LastToken).ConfigureAwait(false);
+        }
+
+        (T answer, ReplyInfo info) = Noted(done, header, isWrite: false);
+        return (isSession || needsToken) && Seen.LacksLastWrite
+            ? (answer, info with { Warning = info.Warning ?? "this client's last write was answered before its commit, so this read may not show it" })
+            : (answer, info);
     }
 
     /// <summary>Makes a write. What changes nothing when it is done twice may be repeated also outside a session.</summary>
@@ -123,7 +126,7 @@ public sealed partial class VecheClient : IVecheClient, IAsyncDisposable, IDispo
                 await _cluster.CallAsync(
                     operation,
                     Attempts.Of(call),
-                    harmlessTwice ? Repetition.Harmless : Repetition.OnlyIfNotBegun,
+                    harmlessTwice ? Repetition.Idempotent : Repetition.OnlyIfNotBegun,
                     isWrite: true,
                     headers,
                     asked.Timeout ?? Options.Timeout,
@@ -148,7 +151,7 @@ public sealed partial class VecheClient : IVecheClient, IAsyncDisposable, IDispo
 
     internal Task<(T Answer, Metadata Trailers)> CallAsync<T>(
         string operation, Attempt<T> attempt, Repetition repetition, bool isWrite, CancellationToken cancellationToken, TimeSpan? timeout = null) =>
-            _cluster.CallAsync(operation, attempt, repetition, isWrite, [], timeout ?? Options.Timeout, cancellationToken);
+            _cluster.CallAsync(operation, attempt, repetition, isWrite, DefaultHeaders(repetition), timeout ?? Options.Timeout, cancellationToken);
 
     /// <summary>A call without settings that changes nothing.</summary>
     internal async Task<T> QueryAsync<T>(string operation, Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call, CancellationToken cancellationToken) =>
@@ -160,20 +163,13 @@ public sealed partial class VecheClient : IVecheClient, IAsyncDisposable, IDispo
 
     private CallSettings Settle(CallSettings? settings) => settings?.Over(Options.Defaults) ?? Options.Defaults;
 
-    private (T Answer, ReplyInfo Info) Noted<T>((T Answer, Metadata Trailers) done, Func<T, ResponseHeader?> header)
-    {
-        ReplyInfo info = ReplyHeaders.Read(done.Trailers, header(done.Answer)?.Revision ?? 0);
-        if (info.Token is { } token)
-        {
-            lock (_tokenLock)
-            {
-                if (info.Revision >= _lastTokenRevision)
-                {
-                    (_lastToken, _lastTokenRevision) = (token, info.Revision);
-                }
-            }
-        }
+    /// <summary>A change without settings of its own has the client's write concern, unless that asks for less than the commit that it needs.</summary>
+    private Metadata DefaultHeaders(Repetition repetition) =>
+        repetition != Repetition.Harmless && Options.Defaults.WriteConcern is { IsEarly: false } ? ReplyHeaders.Of(Options.Defaults, isWrite: true, null) : [];
 
-        return (done.Answer, info);
+    private (T Answer, ReplyInfo Info) Noted<T>((T Answer, Metadata Trailers) done, Func<T, ResponseHeader?> header, bool isWrite = true)
+    {
+        Seen.Note(header(done.Answer), isWrite);
+        return (done.Answer, ReplyHeaders.Read(done.Trailers, header(done.Answer)));
     }
 }

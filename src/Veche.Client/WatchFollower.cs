@@ -161,6 +161,7 @@ internal sealed class WatchFollower : IDisposable
         {
             long last = response.Events[^1].Kv.ModRevision;
             _request.StartRevision = last + 1;
+            _client.Seen.Note(response.Header, isWrite: false);
             return new WatchBatch(last, [.. response.Events.Select(Change.Of)], IsReread: false);
         }
 

@@ -28,7 +28,10 @@ public sealed record WriteConcern
     /// <summary>The value that is sent to the server.</summary>
     public string Text { get; }
 
-    /// <summary>The same, and the member that was called has applied it.</summary>
+    /// <summary>It is answered before the commit, which only a plain put can be.</summary>
+    internal bool IsEarly => Text is "none" or "leader" or "leader+fsync" or "majority-memory" or "1";
+
+    /// <summary>The same, and the members that count have applied it.</summary>
     public WriteConcern Applied => Text.EndsWith("+applied", StringComparison.Ordinal) ? this : new WriteConcern(Text + "+applied");
 
     /// <summary>This many members have it on disk, the leader included. At least 1.</summary>

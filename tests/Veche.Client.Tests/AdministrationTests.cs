@@ -15,7 +15,7 @@ public sealed class AdministrationTests
         [
             c => c.Members.ListAsync(), c => c.Auth.GetStatusAsync(), c => c.Auth.ListUsersAsync(), c => c.Auth.ListRolesAsync(),
             c => c.Auth.GetUserRolesAsync("u"), c => c.Auth.GetPermissionsAsync("r"), c => c.Leases.GetAsync(1), c => c.Leases.ListAsync(),
-            c => c.Leases.RevokeAsync(1), c => c.Maintenance.ListAlarmsAsync(), c => c.Maintenance.ValidateDowngradeAsync("3.4"),
+            c => c.Maintenance.ListAlarmsAsync(), c => c.Maintenance.ValidateDowngradeAsync("3.4"),
             c => c.Maintenance.SaveSnapshotAsync(Stream.Null), c => c.CommitAsync(new Transaction().Then(Operation.Read("k"))),
         ];
         Func<VecheClient, Task>[] changes =
@@ -37,6 +37,8 @@ public sealed class AdministrationTests
         ];
 
         await Assert.AllAsync(queries, async call => Assert.Equal([1, 2], await PortsAskedAsync<VecheUnavailableException>(call)));
+        Assert.Equal([1, 2], await PortsAskedAsync<VecheOutcomeUnknownException>(static c => c.Leases.RevokeAsync(1)));
+        Assert.Equal([1, 2], await PortsAskedAsync<VecheOutcomeUnknownException>(static c => c.GrantLeaseAsync(Never)));
         await Assert.AllAsync(changes, async call => Assert.Equal([1], await PortsAskedAsync<VecheOutcomeUnknownException>(call)));
         await Assert.AllAsync(ofOneMember, async call => Assert.Equal([2], await PortsAskedAsync<VecheUnavailableException>(call)));
         Assert.Equal([1], await PortsAskedAsync<VecheRefusedException>(static c => c.Members.RemoveAsync(1), "etcdserver: unhealthy cluster"));

@@ -72,7 +72,7 @@ public sealed class LockRaceTests(OneCluster one) : IClassFixture<OneCluster>, I
         await enter.ExecuteAsync();
         await enter.FailAsync();
 
-        await Assert.ThrowsAsync<VecheUnavailableException>(() => acquiring);
+        await Assert.ThrowsAsync<VecheOutcomeUnknownException>(() => acquiring);
         Assert.Null(await _other.GetAsync(Key));
     }
 

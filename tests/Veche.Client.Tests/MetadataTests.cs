@@ -3,33 +3,56 @@ namespace Veche.Client.Tests;
 /// <summary>What is said beside requests and replies.</summary>
 public sealed class MetadataTests
 {
-    [Fact]
-    public async Task Concerns_and_tokens_are_sent_and_read()
-    {
-        await using FakeMember member = await FakeMember.StartAsync();
-        member.Next.Enqueue(static context =>
-        {
-            context.ResponseTrailers.Add("veche-reached", "majority");
-            context.ResponseTrailers.Add("veche-token", "t7");
-            context.ResponseTrailers.Add("veche-age-ms", "12");
-            context.ResponseTrailers.Add("veche-warning", "no quorum");
-            return Task.CompletedTask;
-        });
-        await using var client = new VecheClient(Clusters.ClientOptions(member.Address) with
-        {
-            Defaults = new CallSettings { ReadConcern = ReadConcern.Session }
-        });
-        PutResult put = await client.PutAsync(
-            "a", "1", settings: new CallSettings { WriteConcern = WriteConcern.Any(2, "m1", "m2", "m3").Applied, WriteTimeout = TimeSpan.FromSeconds(1) });
-        Assert.Equal(new ReplyInfo(7, "majority", "t7", TimeSpan.FromMilliseconds(12), "no quorum"), put.Info);
-        Assert.Equal(("any:2(m1,m2,m3)+applied", "1000"), (member.Calls[0]["veche-write-concern"], member.Calls[0]["veche-write-timeout-ms"]));
+    private static readonly CallSettings Session = new() { ReadConcern = ReadConcern.Session };
 
-        // A read of the session shows at least what was written.
-        await client.GetAsync("a");
-        Assert.Equal(("session", "t7"), (member.Calls[1]["veche-read-concern"], member.Calls[1]["veche-after"]));
-        await client.GetAsync("a", new CallSettings { ReadConcern = ReadConcern.Bounded(revisions: 5, age: TimeSpan.FromSeconds(2)) });
-        Assert.Equal("bounded:revisions=5,ms=2000", member.Calls[2]["veche-read-concern"]);
-        Assert.False(member.Calls[2].ContainsKey("veche-after"));
+    [Fact]
+    public async Task Every_response_has_the_token_that_the_member_would_send()
+    {
+        await using TestCluster cluster = await Clusters.StartAsync();
+        VecheClient client = cluster.Client;
+        async Task<string?> MembersTokenAsync()
+        {
+            using var other = new VecheClient(client.Options);
+            return (await other.RangeAsync("a", null, Session)).Info.Token;
+        }
+
+        VecheLease lease = await client.GrantLeaseAsync(Never);
+        PutResult put = await client.PutAsync("a", "1", lease);
+        Assert.NotNull(put.Info.Token);
+        Assert.Equal(await MembersTokenAsync(), put.Info.Token);
+        await lease.DisposeAsync();
+        Assert.Equal(await MembersTokenAsync(), client.LastToken);
+
+        using var watcher = new VecheClient(client.Options);
+        await watcher.WatchAsync("a", new WatchOptions { FromRevision = put.Info.Revision + 1 }).FirstAsync();
+        Assert.Equal(client.LastToken, watcher.LastToken);
+    }
+
+    [Fact]
+    public async Task A_session_read_warns_when_the_last_write_has_no_revision()
+    {
+        await using TestCluster cluster = await Clusters.StartAsync();
+        await cluster.Client.PutAsync("a", "1", settings: new CallSettings { WriteConcern = WriteConcern.None });
+        Assert.Contains("before its commit", (await cluster.Client.RangeAsync("a", null, Session)).Info.Warning, StringComparison.Ordinal);
+
+        await cluster.Client.PutAsync("a", "2");
+        ReplyInfo read = (await cluster.Client.RangeAsync("a", null, Session)).Info;
+        Assert.Null(read.Warning);
+    }
+
+    [Fact]
+    public async Task An_idempotent_transaction_that_misses_its_concern_has_an_unknown_outcome()
+    {
+        await using TestCluster cluster = await Clusters.StartAsync(3);
+        TestMember leader = await cluster.LeaderAsync();
+        cluster.Members.First(member => member != leader).CutOff();
+        using var client = new VecheClient(Clusters.ClientOptions(leader.Endpoint));
+        var all = new CallSettings { WriteConcern = WriteConcern.All, WriteTimeout = TimeSpan.FromSeconds(1) };
+
+        Task<TransactionResult> write = client.CommitAsync(new Transaction { IsIdempotent = true }.Then(Operation.Put("a", "1")), all);
+        await UntilAsync(async () => await client.GetAsync("a") is not null);
+        await Assert.ThrowsAsync<VecheOutcomeUnknownException>(() => leader.TimeOutAsync(write));
+        Assert.Equal(1, (await client.GetAsync("a"))!.Version);
     }
 
     [Fact]

@@ -63,15 +63,16 @@ internal sealed class LeaseOperations(VecheClient client) : IVecheLeases
     {
         try
         {
-            await client.CallAsync(
+            (LeaseRevokeResponse revoked, _) = await client.CallAsync(
                 "lease revoke",
                 Attempts.Of((member, call) => new Lease.LeaseClient(member).LeaseRevokeAsync(new LeaseRevokeRequest { ID = id }, call)),
-                Repetition.Harmless,
+                Repetition.Idempotent,
                 isWrite: true,
                 cancellationToken).ConfigureAwait(false);
+            client.Seen.Note(revoked.Header, isWrite: true);
             return true;
         }
-        catch (VecheRefusedException exception) when (exception.Code == StatusCode.NotFound)
+        catch (VecheException exception) when (CallFailure.FoundNoLease(exception))
         {
             return false;
         }

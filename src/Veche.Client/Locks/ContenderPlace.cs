@@ -82,7 +82,7 @@ internal sealed class ContenderPlace
                 throw new TimeoutException($"'{name}' was not acquired within {wait}: others held it or were ahead in its queue.");
             }
 
-            if (exception is VecheRefusedException { Code: Grpc.Core.StatusCode.NotFound })
+            if (CallFailure.FoundNoLease(exception))
             {
                 throw new LeaseLostException(lease.Id);
             }

@@ -5,8 +5,11 @@ namespace Veche.Client.Transport;
 /// <summary>May a call be made twice?</summary>
 internal enum Repetition
 {
-    /// <summary>It changes nothing, or the same twice.</summary>
+    /// <summary>It changes nothing that a client can read.</summary>
     Harmless,
+
+    /// <summary>A write that may be applied twice. After an attempt without an answer, only a success tells its outcome.</summary>
+    Idempotent,
 
     /// <summary>Only while it is certain that it was not begun.</summary>
     OnlyIfNotBegun,

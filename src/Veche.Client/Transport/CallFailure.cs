@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Grpc.Core;
+using Veche.Api;
 
 namespace Veche.Client.Transport;
 
@@ -49,8 +50,17 @@ internal static class CallFailure
 
     /// <summary>An answer is missing, rather than a refusal given. etcd refuses an unsafe membership change with the code Unavailable.</summary>
     public static bool HasNoAnswer(RpcException exception) =>
-        exception.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Cancelled or StatusCode.Internal
-        && exception.Status.Detail != "etcdserver: unhealthy cluster";
+        exception.StatusCode == StatusCode.Unknown
+            ? exception.Status.Detail is "context deadline exceeded" or "context canceled" or "Exception was thrown by handler."
+            : exception.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Cancelled or StatusCode.Internal
+                && exception.Status.Detail != "etcdserver: unhealthy cluster";
+
+    /// <summary>The write took effect, and only its concern was missed.</summary>
+    public static bool IsCommitted(RpcException exception) => exception.Trailers.GetValue(MetadataNames.Reached) is not (null or "none" or "refused");
+
+    /// <summary>The last attempt found that its lease does not exist, whatever earlier attempts did.</summary>
+    public static bool FoundNoLease(Exception exception) =>
+        exception is VecheException { InnerException: RpcException { StatusCode: StatusCode.NotFound } };
 
     /// <summary>
     /// A refusal that speaks for this attempt alone: an earlier one under the same number that was not answered may have been done all the same. Permission is

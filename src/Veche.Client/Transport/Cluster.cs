@@ -312,6 +312,7 @@ internal sealed class Cluster : IDisposable
         bool worthIt = undertaking.Only is null && exception switch
         {
             BrokenCircuitException => true,
+            RpcException failure when undertaking.Repetition == Repetition.Idempotent && CallFailure.IsCommitted(failure) => false,
             RpcException failure =>
                 CallFailure.WasNotBegun(failure) || (undertaking.Repetition != Repetition.OnlyIfNotBegun && CallFailure.HasNoAnswer(failure)),
             _ => false,
@@ -323,6 +324,12 @@ internal sealed class Cluster : IDisposable
 
     private VecheException Explain(RpcException exception, Undertaking undertaking, CancellationToken cancellationToken)
     {
+        if (undertaking is { MayHaveBegun: true, Repetition: Repetition.Idempotent })
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return OutcomeUnknown(exception.Status.Detail, undertaking, exception);
+        }
+
         bool notBegun = CallFailure.WasNotBegun(exception);
         bool noAnswer = CallFailure.HasNoAnswer(exception);
         if (undertaking.MayHaveBegun && (notBegun || noAnswer || CallFailure.SaysNothingOfEarlierAttempts(exception)))

@@ -18,7 +18,8 @@ internal static class ReplyHeaders
         else
         {
             Add(headers, MetadataNames.ReadConcern, settings.ReadConcern?.Text);
-            Add(headers, MetadataNames.After, settings.After ?? (settings.ReadConcern?.WantsToken == true ? lastToken : null));
+            Add(headers, MetadataNames.After, settings.After);
+            Add(headers, MetadataNames.After, lastToken);
         }
 
         return headers;
@@ -33,14 +34,14 @@ internal static class ReplyHeaders
     /// <summary>What to ask with about a write in a session: known before it is made.</summary>
     public static string OutcomeInSession(string session, long sequence) => string.Create(CultureInfo.InvariantCulture, $"s1-{session}-{sequence:x}");
 
-    public static ReplyInfo Read(Metadata trailers, long revision) => new(
-        revision,
+    public static ReplyInfo Read(Metadata trailers, ResponseHeader? header) => new(
+        header?.Revision ?? 0,
         trailers.GetValue(MetadataNames.Reached),
-        trailers.GetValue(MetadataNames.Token),
+        trailers.GetValue(MetadataNames.Token) ?? SeenRevision.TokenOf(header),
         long.TryParse(trailers.GetValue(MetadataNames.AgeMs), NumberStyles.None, CultureInfo.InvariantCulture, out long ms)
             ? TimeSpan.FromMilliseconds(ms)
             : null,
-        trailers.GetValue(MetadataNames.Warning));
+        MetadataCheck.WarningsOf(trailers));
 
     private static void Add(Metadata headers, string name, string? value)
     {

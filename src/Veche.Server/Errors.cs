@@ -14,6 +14,9 @@ internal static class Errors
     public const string TooManyRequestsText = "etcdserver: too many requests";
     public const string NoLeaderText = "etcdserver: no leader";
 
+    /// <summary>Clients take this for an unknown outcome.</summary>
+    public static RpcException TimedOut() => Make(StatusCode.Unavailable, "etcdserver: request timed out");
+
     public static RpcException NoLeader() => Make(StatusCode.Unavailable, NoLeaderText);
 
     /// <summary>Only for a call that had no effect.</summary>
@@ -76,11 +79,11 @@ internal static class Errors
             RefusalReason.NoSpace => Of(StoreErrors.NoSpace),
             RefusalReason.BadTransferee => Make(StatusCode.FailedPrecondition, "etcdserver: bad leader transferee"),
             RefusalReason.Stopping => Stopped(),
-            RefusalReason.TimedOut or RefusalReason.Unreachable => Make(StatusCode.Unavailable, "etcdserver: request timed out"),
+            RefusalReason.TimedOut or RefusalReason.Unreachable => TimedOut(),
             _ => Make(StatusCode.FailedPrecondition, refused.Message),
         },
         OutcomeUnknownException unknown => new RpcException(
-            new Status(StatusCode.Unavailable, "etcdserver: request timed out"),
+            TimedOut().Status,
             unknown.Command is { } command ? new Metadata { { MetadataNames.Outcome, OutcomeToken.Of(command).ToString() } } : Metadata.Empty),
         StoreException store => Of(store.Error),
         _ => Make(StatusCode.Unknown, exception.Message),

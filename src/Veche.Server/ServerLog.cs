@@ -306,4 +306,9 @@ internal sealed partial class ServerLog(ILogger logger)
     public void Stopping() => Stopping(logger);
 
     public void Ignored(string settings) => Ignored(logger, settings);
+
+    [LoggerMessage(EventId = 870, Level = LogLevel.Warning, Message = "members have different settings: {Differences}")]
+    private static partial void SettingsDiffer(ILogger logger, string differences);
+
+    public void SettingsDiffer(string differences) => SettingsDiffer(logger, differences);
 }

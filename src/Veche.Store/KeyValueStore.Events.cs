@@ -49,6 +49,29 @@ public sealed partial class KeyValueStore
         return beforeRevision - 1 < state.CompactRevision ? null : MvccReader.At(state.View, key.Span, beforeRevision - 1, withValue: true);
     }
 
+    /// <summary>Whether the revocation of a lease, answered at a revision, has deleted keys of a range. True when a compaction has hidden that.</summary>
+    internal bool MayHaveRevoked(long lease, long revision, KeyRange range)
+    {
+        using OpenState state = OpenReading();
+        if (revision <= state.CompactRevision)
+        {
+            return true;
+        }
+
+        Event? first = null;
+        for (var next = new Revision(revision, 0); first is null && next.Main <= revision;)
+        {
+            next = ChangeScan.Run(state, range, next, new Revision(revision + 1, 0), (at, isDeletion, keyValue) =>
+            {
+                first = EventPage.ToEvent(at, isDeletion, keyValue);
+                return false;
+            });
+        }
+
+        // A lease without keys makes no revision, so this one may be another write's.
+        return first is { Type: Event.Types.EventType.Delete } && MvccReader.At(state.View, first.Kv.Key.Span, revision - 1, withValue: false)?.Lease == lease;
+    }
+
     Revision IEventHistory.Fill(EventPage page, Watcher watcher, Revision from, long throughRevision)
     {
         using OpenState state = OpenReading();

@@ -60,6 +60,9 @@ internal sealed class Connection : IDisposable
     public Task<T> WriteAsync<T>(Call<T> call, Need need, CancellationToken cancellationToken) =>
         AttemptAsync(call, need, Repetition.OnlyIfNotBegun, cancellationToken);
 
+    public Task<T> WriteInSessionAsync<T>(Call<T> call, Need need, CancellationToken cancellationToken) =>
+        AttemptAsync(call, need, Repetition.Numbered, cancellationToken);
+
     /// <summary>Asks one member and no other.</summary>
     /// <exception cref="RpcException">It did not answer, or refused.</exception>
     public async Task<T> AskAsync<T>(string endpoint, Call<T> call, TimeSpan timeout, CancellationToken cancellationToken)
@@ -161,10 +164,11 @@ internal sealed class Connection : IDisposable
             (string endpoint, RpcException last) = attempts.Last ?? (Endpoint, new RpcException(Grpc.Core.Status.DefaultCancelled));
             throw exception switch
             {
-                _ when cancellationToken.IsCancellationRequested => repetition == Repetition.Harmless || CallFailure.WasNotBegun(last)
+                _ when cancellationToken.IsCancellationRequested =>
+                    repetition == Repetition.Harmless || (repetition == Repetition.OnlyIfNotBegun && CallFailure.WasNotBegun(last))
                     ? new OperationCanceledException(cancellationToken)
                     : Advice.OutcomeUnknown(endpoint, "interrupted"),
-                _ when last.Trailers.GetValue(MetadataNames.Reached) == "majority" && last.Trailers.GetValue(MetadataNames.Warning) is { } warning =>
+                _ when Veche.Client.Transport.CallFailure.IsCommitted(last) && last.Trailers.GetValue(MetadataNames.Warning) is { } warning =>
                     new CommandFailedException(ExitCode.OutcomeUnknown, $"{warning}. `veche status` shows which member is behind."),
                 VecheOutcomeUnknownException unknown => Advice.OutcomeUnknown(
                     endpoint, CallFailure.Describe(last), unknown.OutcomeToken, await FindLeaderlessAsync(cancellationToken).ConfigureAwait(false)),

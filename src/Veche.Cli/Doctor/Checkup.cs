@@ -34,6 +34,7 @@ internal static class Checkup
             OfAll(OpenFiles), OfAll(Overload), SecurityChecks.ClientEncryption(patient), SecurityChecks.PeerEncryption(patient),
             SecurityChecks.Certificates(patient), SecurityChecks.Users(patient), BackupCheck.Of(patient), OfAll(WeakWrites), OfAll(ForceSetting),
             .. StandbyCheck.Of(patient), .. Autopilot(patient), .. KeptCopies(patient), .. RefusedForks(patient), .. Addresses(patient),
+            .. SettingsCheck.Of(patient),
         ];
     }
 

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Security.Cryptography;
 using Veche.Cli.Client;
 using Veche.Server.Semantics;
-using Veche.Server.Writes;
+using Veche.Store.Writing;
 using static Veche.Cli.Drills.DrillCommand;
 
 namespace Veche.Cli.Drills;

@@ -36,9 +36,12 @@ internal sealed class SemanticsOptions
     {
     }
 
-    public static SemanticsOptions OfReads(Command command)
+    public static SemanticsOptions OfReads(Command command) => AddReads(command, new SemanticsOptions());
+
+    public static SemanticsOptions OfTransactions(Command command) => AddReads(command, OfWrites(command));
+
+    private static SemanticsOptions AddReads(Command command, SemanticsOptions options)
     {
-        var options = new SemanticsOptions();
         options._consistency.CompletionSources.Add("linearizable", "lease", "session", "causal", "bounded:", "stale");
         command.Options.Add(options._consistency);
         command.Options.Add(options._after);
@@ -115,14 +118,14 @@ internal sealed class SemanticsOptions
 
     /// <summary>Sends a write with what was asked for; again at another member where a session makes that safe.</summary>
     public Task<TResponse> WriteAsync<TResponse>(ClientContext context, Connection.Call<TResponse> call, Need need, CancellationToken cancellationToken) =>
-        Say(context) ? context.Connection.ReadAsync(call, need, cancellationToken) : context.Connection.WriteAsync(call, need, cancellationToken);
+        Say(context) ? context.Connection.WriteInSessionAsync(call, need, cancellationToken) : context.Connection.WriteAsync(call, need, cancellationToken);
 
     /// <summary>Shows what was said beside the reply, where something was asked for.</summary>
     public static void Tell(ClientContext context)
     {
         foreach (string name in Told)
         {
-            if (context.Connection.Trailers.GetValue(name) is { } value)
+            foreach (string value in context.Connection.Trailers.GetAll(name).Select(static entry => entry.Value))
             {
                 context.Error.WriteLine($"{name[MetadataNames.Prefix.Length..]}: {value}");
             }

@@ -19,7 +19,7 @@ internal static class TxnCommand
         var then = new LinesOption("--then") { Description = "What to do when they hold: get, put or del as on the command line. Can be repeated." };
         var otherwise = new LinesOption("--else") { Description = "What to do when they do not." };
         var command = new Command("txn", "Run operations as one transaction, depending on conditions. Without options, read etcdctl's form from standard input: conditions, an empty line, operations, an empty line, operations otherwise.") { conditions, then, otherwise };
-        SemanticsOptions semantics = SemanticsOptions.OfWrites(command);
+        SemanticsOptions semantics = SemanticsOptions.OfTransactions(command);
         return command.Does(async (context, cancellationToken) =>
         {
             string[] holds = context.Parsed.GetValue(conditions) ?? [];
@@ -107,9 +107,14 @@ internal static class TxnCommand
         List<RequestOp> all = [.. request.Success, .. request.Failure];
         Connection.Call<TxnResponse> call = (member, options) => new KV.KVClient(member).TxnAsync(request, options);
         ByteString key = request.Compare.Select(static compare => compare.Key).Concat(all.Select(KeyOf)).FirstOrDefault(ByteString.Empty);
-        return all.All(static operation => operation.RequestRange is not null)
-            ? context.Connection.ReadAsync(call, Need.Read(key, ByteString.Empty), cancellationToken)
-            : semantics.WriteAsync(context, call, new Need("readwrite", key, ByteString.Empty), cancellationToken);
+        if (all.Exists(static operation => operation.RequestRange is null))
+        {
+            return semantics.WriteAsync(context, call, new Need("readwrite", key, ByteString.Empty), cancellationToken);
+        }
+
+        semantics.Say(context);
+        context.Connection.LogsInLocally = semantics.AllowsStaleRead(context.Parsed);
+        return context.Connection.ReadAsync(call, Need.Read(key, ByteString.Empty), cancellationToken);
     }
 
     private static ByteString KeyOf(RequestOp operation) => operation.RequestPut?.Key ?? operation.RequestRange?.Key ?? operation.RequestDeleteRange!.Key;

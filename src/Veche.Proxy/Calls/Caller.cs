@@ -10,6 +10,8 @@ internal sealed record Caller(string Key, Metadata Headers, bool RequiresLeader)
 {
     public static Caller Of(ServerCallContext context)
     {
+        // The member sees a shared stream, and cannot answer this client.
+        MetadataCheck.Run(context);
         var headers = new Metadata();
         foreach (Metadata.Entry entry in context.RequestHeaders.Where(static entry => Matters(entry.Key)))
         {

@@ -17,10 +17,11 @@ internal sealed class WatchProxy(WatchHub hub, ProxyLife life) : Watch.WatchBase
     public override async Task Watch(
         IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
     {
+        var caller = Caller.Of(context);
         var stream = new ClientStream(_memory);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, life.Stopping);
         Task sending = SendAsync(stream, responseStream, context, over.Token);
-        Task receiving = ReceiveAsync(stream, requestStream, Caller.Of(context), over.Token);
+        Task receiving = ReceiveAsync(stream, requestStream, caller, over.Token);
         await Task.WhenAny(sending, receiving).ConfigureAwait(false);
         await over.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(sending, receiving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

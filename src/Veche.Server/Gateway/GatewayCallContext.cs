@@ -24,7 +24,7 @@ internal sealed class GatewayCallContext(HttpContext http, string method, Cancel
         {
             if (!entry.IsBinary && entry.Key.StartsWith(MetadataNames.Prefix, StringComparison.Ordinal) && !http.Response.HasStarted)
             {
-                http.Response.Headers[entry.Key] = entry.Value;
+                http.Response.Headers[entry.Key] = entry.Key == MetadataNames.Warning ? MetadataCheck.WarningsOf(ResponseTrailersCore) : entry.Value;
             }
         }
     }
@@ -66,9 +66,10 @@ internal sealed class GatewayCallContext(HttpContext http, string method, Cancel
             {
                 metadata.Add(name[MetadataPrefix.Length..].ToLowerInvariant(), value.ToString());
             }
-            else if (name.StartsWith(MetadataNames.Prefix, StringComparison.OrdinalIgnoreCase))
+            else if (MetadataCheck.IsRelevant(name))
             {
-                metadata.Add(name.ToLowerInvariant(), value.ToString());
+                string key = MetadataCheck.Sanitize(name);
+                metadata.Add(key.EndsWith("-bin", StringComparison.Ordinal) ? new Metadata.Entry(key, []) : new Metadata.Entry(key, value.ToString()));
             }
         }
 

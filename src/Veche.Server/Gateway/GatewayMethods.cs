@@ -59,16 +59,18 @@ internal sealed class GatewayMethods(CallGuards guards, GatewayLimits limits) : 
         _calls[method.FullName] = wire => RunAsync(wire, isStream: true, async () =>
         {
             object request = await OnlyRequestAsync(wire, DescriptorOf(method)).ConfigureAwait(false);
-            await guarded(request, new Responses(wire), new GatewayCallContext(wire.Http, method.FullName, wire.Aborted)).ConfigureAwait(false);
+            var context = new GatewayCallContext(wire.Http, method.FullName, wire.Aborted);
+            await guarded(request, new Responses(wire, context), context).ConfigureAwait(false);
         });
     }
 
     protected override void Add(Method<object, object> method, DuplexStreamingServerMethod<object, object> guarded)
     {
-        _calls[method.FullName] = wire => RunAsync(wire, isStream: true, () => guarded(
-            new Requests(wire.Requests, DescriptorOf(method), staysOpen: method.FullName == WatchMethod),
-            new Responses(wire),
-            new GatewayCallContext(wire.Http, method.FullName, wire.Aborted)));
+        _calls[method.FullName] = wire => RunAsync(wire, isStream: true, () =>
+        {
+            var context = new GatewayCallContext(wire.Http, method.FullName, wire.Aborted);
+            return guarded(new Requests(wire.Requests, DescriptorOf(method), staysOpen: method.FullName == WatchMethod), new Responses(wire, context), context);
+        });
     }
 
     private Task PostAsync(HttpContext http, Func<GatewayWire, Task> call)
@@ -146,12 +148,20 @@ internal sealed class GatewayMethods(CallGuards guards, GatewayLimits limits) : 
         }
     }
 
-    private sealed class Responses(GatewayWire wire) : IServerStreamWriter<object>
+    private sealed class Responses(GatewayWire wire, GatewayCallContext context) : IServerStreamWriter<object>
     {
         public WriteOptions? WriteOptions { get; set; }
 
         public Task WriteAsync(object message) => WriteAsync(message, wire.Aborted);
 
-        public Task WriteAsync(object message, CancellationToken cancellationToken) => wire.SendAsync((IMessage)message, cancellationToken);
+        public Task WriteAsync(object message, CancellationToken cancellationToken)
+        {
+            if (!wire.Http.Response.HasStarted)
+            {
+                context.WriteTrailers();
+            }
+
+            return wire.SendAsync((IMessage)message, cancellationToken);
+        }
     }
 }

@@ -56,6 +56,7 @@ internal static class ClientWeb
         builder.Services.AddSingleton<MembersService>();
         builder.Services.AddSingleton<AuthService>();
         builder.Services.AddSingleton<Queue>();
+        builder.Services.AddSingleton<QueueCleanup>();
         builder.Services.AddSingleton<LockService>();
         builder.Services.AddSingleton<ElectionService>();
         builder.Services.AddSingleton<SessionsService>();

@@ -27,6 +27,11 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
     /// <summary>Marks a call whose lease this member has granted. The mark outlives a retry of the call after a change of users.</summary>
     private static readonly object OwnsLease = new();
 
+    /// <summary>Notes the place that a call has created, until it is given up.</summary>
+    private static readonly object CreatedPlace = new();
+
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
+
     /// <summary>The place of a contender.</summary>
     /// <param name="Key">Its key.</param>
     /// <param name="Revision">When it was created.</param>
@@ -57,7 +62,9 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
         CallMemory.Of(context)?.EndResponse();
         if (response.Succeeded)
         {
-            return new Place(key, response.Header.Revision, lease, null);
+            var created = new Place(key, response.Header.Revision, lease, null);
+            context.UserState[CreatedPlace] = created;
+            return created;
         }
 
         KeyValue existing = response.Responses[0].ResponseRange.Kvs[0];
@@ -76,7 +83,7 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
         {
             while (true)
             {
-                RangeResponse before = await keyValues.ReadAsync(
+                RangeResponse before = await ReadAsync(
                     new RangeRequest
                     {
                         Key = PrefixOf(name),
@@ -89,7 +96,7 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
                     context).ConfigureAwait(false);
                 if (before.Kvs.Count == 0)
                 {
-                    RangeResponse own = await keyValues.ReadAsync(new RangeRequest { Key = place.Key }, context).ConfigureAwait(false);
+                    RangeResponse own = await ReadAsync(new RangeRequest { Key = place.Key }, context).ConfigureAwait(false);
                     return own.Kvs.Count > 0 && own.Kvs[0].CreateRevision == place.Revision
                         ? own.Header
                         : throw new RpcException(new Status(StatusCode.Unknown, "mutex: session is expired"));
@@ -100,8 +107,7 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
         }
         catch (OperationCanceledException)
         {
-            using Deadline limit = member.Clock.Limit(TimeSpan.FromSeconds(5));
-            await AbandonAsync(place, new DetachedCallContext(context, limit.Token)).ConfigureAwait(false);
+            await GiveUpAsync(place, context).ConfigureAwait(false);
             member.ThrowIfStopping();
             throw;
         }
@@ -111,6 +117,9 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
             await alive.ConfigureAwait(false);
         }
     }
+
+    /// <summary>Removes the key that a failed call has created.</summary>
+    public Task UndoAsync(ServerCallContext context) => context.Noted(CreatedPlace) is Place place ? GiveUpAsync(place, context) : Task.CompletedTask;
 
     /// <summary>Gives a place up, if it is still the same one.</summary>
     public async Task<ResponseHeader> LeaveAsync(ByteString key, long revision, ServerCallContext context)
@@ -124,7 +133,7 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
     /// <summary>Who is first.</summary>
     public async Task<(ResponseHeader Header, KeyValue? First)> FirstAsync(ByteString name, ServerCallContext context)
     {
-        RangeResponse response = await keyValues.ReadAsync(
+        RangeResponse response = await keyValues.ReadWithConcernAsync(
             new RangeRequest
             {
                 Key = PrefixOf(name),
@@ -185,6 +194,38 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
         return ByteString.CopyFrom(0);
     }
 
+    /// <summary>A waiter keeps its place while this member cannot reach the leader, and so keeps waiting.</summary>
+    private async Task<RangeResponse> ReadAsync(RangeRequest request, ServerCallContext context)
+    {
+        while (true)
+        {
+            try
+            {
+                return await keyValues.ReadAsync(request, context).ConfigureAwait(false);
+            }
+            catch (RpcException exception) when (exception.StatusCode == StatusCode.Unavailable && member.Standby.IsPrimary)
+            {
+                member.Stopping.ThrowIfCancellationRequested();
+                await Pause.ForAsync(RetryPause, context.CancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <exception cref="RpcException">The key may have stayed, so the call's outcome is unknown.</exception>
+    private async Task GiveUpAsync(Place place, ServerCallContext context)
+    {
+        context.UserState.Remove(CreatedPlace);
+        using Deadline limit = member.Clock.Limit(TimeSpan.FromSeconds(5));
+        try
+        {
+            await AbandonAsync(place, new DetachedCallContext(context, limit.Token)).ConfigureAwait(false);
+        }
+        catch (RpcException)
+        {
+            throw Errors.TimedOut();
+        }
+    }
+
     /// <summary>Gives up the place of a caller that is gone. A place that stayed would hold the lock for as long as its lease lives.</summary>
     private async Task AbandonAsync(Place place, DetachedCallContext context)
     {
@@ -192,7 +233,8 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
         {
             await LeaveAsync(place.Key, place.Revision, context).ConfigureAwait(false);
         }
-        catch (RpcException refusal) when (refusal.Status.Detail == AuthErrors.OldRevision.Message || refusal.Status.Detail == AuthErrors.UserEmpty.Message)
+        catch (RpcException refusal) when (refusal.StatusCode == StatusCode.PermissionDenied
+            || refusal.Status.Detail == AuthErrors.OldRevision.Message || refusal.Status.Detail == AuthErrors.UserEmpty.Message)
         {
             // Users changed, or authentication was turned on, during the wait. The caller was allowed to write this key, so the member removes it.
             context.SetCaller(new Caller { IsMember = true });

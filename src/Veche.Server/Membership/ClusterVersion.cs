@@ -11,7 +11,7 @@ namespace Veche.Server.Membership;
 /// The version that the cluster speaks: the lowest of its members', as in etcd. Members tell each other their versions with every sign of life, and a
 /// member that is replaced by another release is heard anew, so there is nothing to keep.
 /// </summary>
-internal sealed class ClusterVersion(MemberContext member, MemberDirectory directory)
+internal sealed class ClusterVersion(MemberContext member, MemberDirectory directory, ServerLog? log = null)
 {
     /// <summary>How long a question after the version waits for members that are connected and were not heard yet.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
@@ -24,6 +24,9 @@ internal sealed class ClusterVersion(MemberContext member, MemberDirectory direc
 
     /// <summary>See <see cref="MemberVersion.MaxLeases"/>.</summary>
     public long? OwnMaxLeases => member.Identity.IsWitness ? null : member.StateMemory.OwnMaxLeases;
+
+    /// <summary>See <see cref="MemberVersion.Settings"/>.</summary>
+    public string OwnSettings { get; } = SharedSettings.Of(member.Options);
 
     /// <summary>The version of etcd that this member reports.</summary>
     public string Own => member.Options.ReportedEtcdVersion;
@@ -39,9 +42,19 @@ internal sealed class ClusterVersion(MemberContext member, MemberDirectory direc
     public async ValueTask AskAsync(MemberId other, CancellationToken cancellationToken)
     {
         ReadOnlyMemory<byte> answer = await member.Host.CallAsync(other, new byte[] { RoundTrips.CallKind }, cancellationToken).ConfigureAwait(false);
-        _heard[other] = MemberVersion.Decode(answer.Span);
+        var version = MemberVersion.Decode(answer.Span);
+        if (version.Settings != SettingsOf(other)
+            && SharedSettings.Differences([(member.Options.Name, OwnSettings), (directory.NameOf(other), version.Settings)]) is { Length: > 0 } differences)
+        {
+            log?.SettingsDiffer(differences);
+        }
+
+        _heard[other] = version;
         ShareLimit();
     }
+
+    /// <summary>A member's <see cref="SharedSettings"/> as last heard; empty when they are not known.</summary>
+    public string SettingsOf(MemberId id) => id == member.Identity.Self ? OwnSettings : _heard.GetValueOrDefault(id)?.Settings ?? string.Empty;
 
     /// <summary>Adopts the lowest limits that the other members have named, so that all refuse the same requests.</summary>
     public void ShareLimit()

@@ -10,7 +10,7 @@ namespace Veche.Server.Membership;
 /// <param name="FeatureLevel">Which <see cref="SharedFeature"/>s it knows. A release that adds one raises the level by one.</param>
 internal sealed record MemberVersion(string Etcd, string? Veche, int FeatureLevel)
 {
-    private const int MaxAnswerBytes = 256;
+    private const int MaxAnswerBytes = 1 << 20;
 
     /// <summary>This build. Level 0 answers a keep-alive with nothing, level 1 with etcd's version alone, and level 2 with all three.</summary>
     public static MemberVersion Own { get; } = new(
@@ -24,11 +24,14 @@ internal sealed record MemberVersion(string Etcd, string? Veche, int FeatureLeve
     /// <summary>The leases that it has the memory for; null for a witness, and for a build that does not say.</summary>
     public long? MaxLeases { get; init; }
 
+    /// <summary>Its <see cref="SharedSettings"/>; empty for a build that does not say.</summary>
+    public string Settings { get; init; } = string.Empty;
+
     /// <summary>
     /// All as words. Level 0 ignores the answer, and level 1 takes what is not one version for its own. Later releases may add words.
     /// </summary>
     public byte[] Encode() =>
-        Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Etcd} {Veche} {FeatureLevel} {MaxResponseBytes} {MaxLeases}").TrimEnd());
+        Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Etcd} {Veche} {FeatureLevel} {MaxResponseBytes} {MaxLeases} {Settings}").TrimEnd());
 
     /// <summary>An answer that cannot be read promises no more than level 1.</summary>
     public static MemberVersion Decode(ReadOnlySpan<byte> answer)
@@ -41,7 +44,12 @@ internal sealed record MemberVersion(string Etcd, string? Veche, int FeatureLeve
         string[] words = Encoding.ASCII.GetString(answer[..Math.Min(answer.Length, MaxAnswerBytes)]).Split(' ');
         string etcd = Version.TryParse(words[0], out Version? version) && version.Build >= 0 ? version.ToString(fieldCount: 3) : EtcdVersion.Server;
         return words.Length >= 3 && int.TryParse(words[2], NumberStyles.None, CultureInfo.InvariantCulture, out int level)
-            ? new MemberVersion(etcd, words[1], level) { MaxResponseBytes = LimitOf(words.ElementAtOrDefault(3)), MaxLeases = LimitOf(words.ElementAtOrDefault(4)) }
+            ? new MemberVersion(etcd, words[1], level)
+            {
+                MaxResponseBytes = LimitOf(words.ElementAtOrDefault(3)),
+                MaxLeases = LimitOf(words.ElementAtOrDefault(4)),
+                Settings = words.Skip(5).FirstOrDefault(static word => word.Contains('=', StringComparison.Ordinal)) ?? string.Empty,
+            }
             : new MemberVersion(etcd, null, 1);
     }
 

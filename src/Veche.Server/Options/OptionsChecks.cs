@@ -1,5 +1,5 @@
 using Veche.Server.Semantics;
-using Veche.Server.Writes;
+using Veche.Store.Writing;
 
 namespace Veche.Server.Options;
 
@@ -39,7 +39,7 @@ internal static class OptionsChecks
         }
 
         // Parsed where they are used; here, so that a mistake is told before anything starts.
-        _ = new WriteSettings(options.Profiles, options.PrefixProfiles, options.WriteConcern);
+        CheckWriteConcerns(options);
         const string Files = "--cert-file and --key-file";
         CheckScheme("--listen-client-urls", options.ListenClientUrls, options.ClientTls, Files);
         CheckScheme("--listen-client-http-urls", options.ListenClientHttpUrls, options.ClientTls, Files);
@@ -186,6 +186,18 @@ internal static class OptionsChecks
         if (tls is null && urls.FirstOrDefault(Urls.IsSecured) is { } url)
         {
             throw new OptionException($"{flag} has {url.Scheme}, which needs {files}");
+        }
+    }
+
+    private static void CheckWriteConcerns(ServerOptions options)
+    {
+        try
+        {
+            _ = new WriteSettings(options.Profiles, options.PrefixProfiles, options.WriteConcern);
+        }
+        catch (FormatException exception)
+        {
+            throw new OptionException(exception.Message);
         }
     }
 }

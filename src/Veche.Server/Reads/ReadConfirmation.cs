@@ -15,6 +15,19 @@ internal sealed class ReadConfirmation(IReplicaHost host, Meters meters, TimePro
     /// <summary>Waits until this member may serve a linearizable read; returns the index that is applied here.</summary>
     public ValueTask<long> ConfirmAsync(CancellationToken cancellationToken) => ConfirmAsync(default, cancellationToken);
 
+    /// <summary>The same after a call has changed something. Its failure must not look like a refusal, which promises that nothing was changed.</summary>
+    public async Task ConfirmChangeAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await ConfirmAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (RpcException)
+        {
+            throw Errors.TimedOut();
+        }
+    }
+
     /// <summary>The same for a caller that goes on with this member's state when the leader does not confirm in time.</summary>
     /// <returns>Whether the leader has confirmed.</returns>
     public async Task<bool> TryConfirmAsync(TimeSpan limit, CancellationToken cancellationToken)

@@ -6,6 +6,7 @@ using Veche.Hosting;
 using Veche.Server.Semantics;
 using Veche.Server.Services;
 using Veche.Server.Standby;
+using Veche.Store.Reading;
 using Veche.Store.Standby;
 
 namespace Veche.Server.Reads;
@@ -13,7 +14,7 @@ namespace Veche.Server.Reads;
 /// <summary>Lets a read through when what it was promised holds, and says beside the reply how fresh it is.</summary>
 internal sealed class ReadGate(MemberContext member, ReadConfirmation confirmation, StateWaiters waiters)
 {
-    private readonly Freshness _freshness = new();
+    private readonly ReadPolicy _policy = new();
     private int _isRefreshing;
 
     /// <summary>A read that was let through.</summary>
@@ -23,12 +24,26 @@ internal sealed class ReadGate(MemberContext member, ReadConfirmation confirmati
     public readonly record struct Pass(bool Speaks, long? AsOfNs, string? Warning);
 
     /// <summary>Lets a range through.</summary>
-    public ValueTask<Pass> AdmitAsync(RangeRequest request, ServerCallContext context) =>
-        AdmitAsync(request.Serializable, request, static (rules, range) => rules.For(range.Key, range.RangeEnd), context);
+    public ValueTask<Pass> AdmitAsync(RangeRequest request, ServerCallContext context) => AdmitAsync(ConcernOf(member, request, context), context);
 
     /// <summary>Lets a transaction through that only reads.</summary>
-    public ValueTask<Pass> AdmitAsync(TxnRequest request, bool serializable, ServerCallContext context) =>
-        AdmitAsync(serializable, request, static (rules, transaction) => rules.For(transaction), context);
+    public ValueTask<Pass> AdmitAsync(TxnRequest request, ServerCallContext context) => AdmitAsync(ConcernOf(member, request, context), context);
+
+    /// <summary>The concern of a range, or of a transaction that only reads.</summary>
+    /// <exception cref="RpcException">The call names an unknown one.</exception>
+    public static ReadConcern ConcernOf(MemberContext member, object request, ServerCallContext context)
+    {
+        string? asked = context.Asked(MetadataNames.ReadConcern);
+        ReadRules rules = member.Options.ReadRules;
+        try
+        {
+            return request is RangeRequest range ? ReadPolicy.ConcernOf(asked, rules, range) : ReadPolicy.ConcernOf(asked, rules, (TxnRequest)request);
+        }
+        catch (FormatException exception)
+        {
+            throw Errors.BadRequest(exception.Message);
+        }
+    }
 
     /// <summary>Says beside a reply what it showed.</summary>
     public void Say(in Pass pass, ResponseHeader header, ServerCallContext context)
@@ -85,24 +100,19 @@ internal sealed class ReadGate(MemberContext member, ReadConfirmation confirmati
         }
     }
 
-    private ValueTask<Pass> AdmitAsync<TRequest>(bool serializable, TRequest request, Func<ReadRules, TRequest, ReadConcern> ruled, ServerCallContext context)
+    private ValueTask<Pass> AdmitAsync(ReadConcern concern, ServerCallContext context)
     {
-        ThrowIfKeysAreHidden();
-        ReadRules rules = member.Options.ReadRules;
         bool speaks = context.SpeaksVeche();
-        if (!speaks && (serializable || rules.IsPlain))
-        {
-            // Nothing that etcd does not have.
-            return AdmitPlainAsync(serializable, context.CancellationToken);
-        }
-
-        ReadConcern concern = Asked(context) ?? (serializable ? new ReadConcern(ReadLevel.Stale) : ruled(rules, request));
-        return AdmitAsync(concern, speaks, context);
+        return !speaks && concern.Level is ReadLevel.Linearizable or ReadLevel.Stale
+            ? AdmitPlainAsync(concern.Level == ReadLevel.Stale, context.CancellationToken)
+            : AdmitAsync(concern, speaks, context);
     }
 
+    /// <summary>Lets a read through as etcd does, whatever the call and the settings say.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<Pass> AdmitPlainAsync(bool serializable, CancellationToken cancellationToken)
+    public async ValueTask<Pass> AdmitPlainAsync(bool serializable, CancellationToken cancellationToken)
     {
+        ThrowIfKeysAreHidden();
         if (!serializable)
         {
             await ConfirmAsync(default, cancellationToken).ConfigureAwait(false);
@@ -113,6 +123,12 @@ internal sealed class ReadGate(MemberContext member, ReadConfirmation confirmati
 
     private async ValueTask<Pass> AdmitAsync(ReadConcern concern, bool speaks, ServerCallContext context)
     {
+        ThrowIfKeysAreHidden();
+        if (concern.NeedsToken && context.Asked(MetadataNames.After) is null)
+        {
+            context.Say(MetadataNames.NeedsToken, "true");
+        }
+
         if (!member.Standby.IsPrimary && concern.Level is ReadLevel.Bounded or ReadLevel.Stale)
         {
             (long? asOfNs, string? warning) = await StandbyReads.AdmitAsync(member, concern, context.CancellationToken).ConfigureAwait(false);
@@ -120,45 +136,33 @@ internal sealed class ReadGate(MemberContext member, ReadConfirmation confirmati
             return new Pass(speaks, asOfNs, warning);
         }
 
-        Pass pass = concern.Level switch
+        Pass pass = _policy.QuestionFor(concern, member.Clock.NowNs, member.Host.Status.AppliedIndex) switch
         {
-            ReadLevel.Linearizable => new Pass(speaks, await ConfirmAsync(default, context.CancellationToken).ConfigureAwait(false), null),
-            ReadLevel.Lease => await ByLeaseAsync(speaks, context.CancellationToken).ConfigureAwait(false),
-            ReadLevel.Bounded => await WithinBoundsAsync(concern, speaks, context.CancellationToken).ConfigureAwait(false),
-            _ => new Pass(speaks, null, null),
+            null => new Pass(speaks, null, null),
+            { AllowLease: true } when member.Options.LeaseClockDriftMs is null => throw Errors.NoLease(),
+            { } question when concern.Level == ReadLevel.Bounded =>
+                await WithinBoundsAsync(concern, question, speaks, context.CancellationToken).ConfigureAwait(false),
+            { } question => new Pass(speaks, await ConfirmAsync(question, context.CancellationToken).ConfigureAwait(false), null),
         };
         await AwaitTokenAsync(context).ConfigureAwait(false);
         if (pass.AsOfNs is null)
         {
-            pass = pass with { AsOfNs = _freshness.AsOfNs(member.Host.Status.AppliedIndex), Warning = pass.Warning ?? NoLeader() };
-            RefreshBehind();
+            pass = pass with { AsOfNs = _policy.AsOfNs(member.Host.Status.AppliedIndex), Warning = pass.Warning ?? NoLeader() };
+            if (concern.Level != ReadLevel.Bounded)
+            {
+                RefreshBehind();
+            }
         }
 
         return pass;
     }
 
-    private static ReadConcern? Asked(ServerCallContext context)
-    {
-        if (context.Asked(MetadataNames.ReadConcern) is not { } text)
-        {
-            return null;
-        }
-
-        try
-        {
-            return ReadConcern.Parse(text);
-        }
-        catch (FormatException exception)
-        {
-            throw Errors.BadRequest(exception.Message);
-        }
-    }
-
     /// <summary>Asks for what was committed by now, waits until it is applied, and returns the moment of the question.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<long> ConfirmAsync(ReadBarrier barrier, CancellationToken cancellationToken)
+    private async ValueTask<long> ConfirmAsync(ReadQuestion question, CancellationToken cancellationToken)
     {
         long askedNs = member.Clock.NowNs;
+        var barrier = new ReadBarrier(AllowLease: question.AllowLease, MaxEntriesBehind: question.MaxEntriesBehind);
         long applied = await confirmation.ConfirmAsync(barrier, cancellationToken).ConfigureAwait(false);
         if (!member.Standby.IsPrimary)
         {
@@ -166,55 +170,29 @@ internal sealed class ReadGate(MemberContext member, ReadConfirmation confirmati
             throw Errors.Of(StandbyErrors.NotPrimary);
         }
 
-        if (!barrier.AllowLease)
-        {
-            // A lease rests on clocks, and an age must not.
-            _freshness.Confirmed(askedNs, applied + barrier.MaxEntriesBehind);
-        }
-
+        _policy.Confirmed(question, askedNs, applied);
         return askedNs;
     }
 
-    private async ValueTask<Pass> ByLeaseAsync(bool speaks, CancellationToken cancellationToken) => member.Options.LeaseClockDriftMs is null
-        ? throw Errors.NoLease()
-        : new Pass(speaks, await ConfirmAsync(new ReadBarrier(AllowLease: true), cancellationToken).ConfigureAwait(false), null);
-
-    private async ValueTask<Pass> WithinBoundsAsync(ReadConcern concern, bool speaks, CancellationToken cancellationToken)
+    private async ValueTask<Pass> WithinBoundsAsync(ReadConcern concern, ReadQuestion question, bool speaks, CancellationToken cancellationToken)
     {
-        long maxEntriesBehind = concern.MaxRevisions ?? 0;
-        if (concern.MaxAgeMs is { } maxAgeMs
-            && _freshness.AsOfNs(member.Host.Status.AppliedIndex, maxEntriesBehind) is { } asOfNs
-            && member.Clock.NowNs - asOfNs <= maxAgeMs * 1_000_000)
-        {
-            return new Pass(speaks, asOfNs, NoLeader());
-        }
-
-        // An entry makes one revision at most, so a bound on entries is one on revisions.
-        Task<long> confirming = ConfirmAsync(new ReadBarrier(MaxEntriesBehind: maxEntriesBehind), cancellationToken).AsTask();
+        Task<long> confirming = ConfirmAsync(question, cancellationToken).AsTask();
+        var patience = TimeSpan.FromMilliseconds(ReadPolicy.PatienceMs(concern, !member.Host.Status.Leader.IsNone, member.Options.ElectionTimeoutMs));
         try
         {
-            return new Pass(speaks, await confirming.WaitAsync(PatienceOf(concern), member.Clock.Time, cancellationToken).ConfigureAwait(false), null);
+            return new Pass(speaks, await confirming.WaitAsync(patience, member.Clock.Time, cancellationToken).ConfigureAwait(false), null);
         }
         catch (Exception exception) when (exception is TimeoutException or RpcException { StatusCode: StatusCode.Unavailable })
         {
             member.ThrowIfStopping();
         }
 
-        long? lastNs = _freshness.AsOfNs(member.Host.Status.AppliedIndex);
+        long? lastNs = _policy.AsOfNs(member.Host.Status.AppliedIndex);
         string how = lastNs is { } knownNs ? $"the state of this member is {AgeMs(knownNs)} ms old" : "the age of this member's state is not known";
         return concern.Degrades
             ? new Pass(speaks, lastNs, $"no quorum confirms a newer state: {how}, which is not within {concern}")
             : throw Errors.BeyondBounds($"{how}, and no quorum confirms a newer one within {concern}");
     }
-
-    /// <summary>
-    /// An election timeout is what it takes to notice that there is no quorum, and another to find one. Who takes an older state
-    /// as well does not wait for that.
-    /// </summary>
-    private TimeSpan PatienceOf(ReadConcern concern) =>
-        !concern.Degrades ? TimeSpan.FromMilliseconds(2 * member.Options.ElectionTimeoutMs)
-        : member.Host.Status.Leader.IsNone ? TimeSpan.Zero
-        : TimeSpan.FromMilliseconds(member.Options.ElectionTimeoutMs);
 
     /// <summary>The barrier ends the wait for a revision that no member has.</summary>
     private async Task<bool> CatchUpAsync(long revision, CancellationToken cancellationToken)

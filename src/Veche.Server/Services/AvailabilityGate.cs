@@ -3,6 +3,7 @@ using Grpc.Core.Interceptors;
 using Veche.Api;
 using Veche.Hosting;
 using Veche.Replica.Health;
+using Veche.Server.Reads;
 using Veche.Server.Semantics;
 using Veche.Store;
 
@@ -43,17 +44,12 @@ internal sealed class AvailabilityGate(MemberContext member) : Interceptor
 
     private bool NeedsCluster(object request, ServerCallContext context) => request switch
     {
-        RangeRequest range => IsLinearizable(range.Serializable, member.Options.ReadRules.For(range.Key, range.RangeEnd), context),
-        TxnRequest transaction => !RequestValidator.IsReadOnly(transaction)
-            || IsLinearizable(RequestValidator.IsSerializable(transaction), member.Options.ReadRules.For(transaction), context),
+        TxnRequest transaction when !RequestValidator.IsReadOnly(transaction) => true,
+
+        // Any other read is refused only when it turns out to need the leader.
+        RangeRequest or TxnRequest => ReadGate.ConcernOf(member, request, context).Level is ReadLevel.Linearizable or ReadLevel.Lease,
         AuthenticateRequest => !Auth.LocalTokens.IsAskedFor(context),
         PutRequest or DeleteRangeRequest or CompactionRequest or Api.V1.OpenSessionRequest => true,
         _ => context.Method.StartsWith("/etcdserverpb.Lease/", StringComparison.Ordinal) || context.Method.StartsWith("/v3", StringComparison.Ordinal),
     };
-
-    /// <summary>Any other read is refused only when it turns out to need the leader.</summary>
-    private static bool IsLinearizable(bool isSerializable, ReadConcern byRule, ServerCallContext context) =>
-        context.Asked(MetadataNames.ReadConcern) is { } concern
-            ? concern is "linearizable" or "lease"
-            : !isSerializable && byRule.Level is ReadLevel.Linearizable or ReadLevel.Lease;
 }

@@ -3,6 +3,7 @@ using Grpc.Core.Interceptors;
 using Veche.Server.Auth;
 using Veche.Server.Http;
 using Veche.Server.Integrity;
+using Veche.Server.Locks;
 using Veche.Server.Standby;
 
 namespace Veche.Server.Services;
@@ -12,9 +13,10 @@ namespace Veche.Server.Services;
 /// make each of them anew for every call.
 /// </summary>
 internal sealed class CallGuards(
-    CallCounter counter, QuarantineGate quarantine, AvailabilityGate availability, AuthGate auth, WitnessLimits witness, LearnerLimits learner, StandbyGate standby)
+    CallCounter counter, QuarantineGate quarantine, AvailabilityGate availability, AuthGate auth, WitnessLimits witness, LearnerLimits learner,
+    StandbyGate standby, QueueCleanup locks)
 {
-    private readonly Interceptor[] _lastToFirst = [standby, learner, witness, auth, availability, quarantine, counter];
+    private readonly Interceptor[] _lastToFirst = [standby, learner, witness, auth, locks, availability, quarantine, new MetadataGate(), counter];
 
     public UnaryServerMethod<TRequest, TResponse> Before<TRequest, TResponse>(UnaryServerMethod<TRequest, TResponse> method)
         where TRequest : class

@@ -76,7 +76,7 @@ internal sealed class ClusterService(MemberContext member, MembershipChanges cha
         if (request.ChangeCase != MembershipRequest.ChangeOneofCase.Remove)
         {
             // Whoever asks this member next finds the change here too. One that was just removed may not be told any more.
-            await confirmation.ConfirmAsync(context.CancellationToken).ConfigureAwait(false);
+            await confirmation.ConfirmChangeAsync(context.CancellationToken).ConfigureAwait(false);
         }
 
         return reply;

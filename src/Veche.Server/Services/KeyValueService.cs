@@ -34,9 +34,14 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
         AnswerAsync(request, context is GatewayCallContext ? long.MaxValue : LargeAnswerBytes, CallMemory.Of(context), context);
 
     /// <summary>The same for a part of this member that wants the answer itself.</summary>
-    public Task<RangeResponse> ReadAsync(RangeRequest request, ServerCallContext context) => AnswerAsync(request, long.MaxValue, call: null, context);
+    public Task<RangeResponse> ReadWithConcernAsync(RangeRequest request, ServerCallContext context) =>
+        AnswerAsync(request, long.MaxValue, call: null, context);
 
-    private async Task<RangeResponse> AnswerAsync(RangeRequest request, long maxBytes, CallMemory? call, ServerCallContext context)
+    /// <summary>A read that decides who holds a lock. No read concern weakens it.</summary>
+    public Task<RangeResponse> ReadAsync(RangeRequest request, ServerCallContext context) =>
+        AnswerAsync(request, long.MaxValue, call: null, context, isPlain: true);
+
+    private async Task<RangeResponse> AnswerAsync(RangeRequest request, long maxBytes, CallMemory? call, ServerCallContext context, bool isPlain = false)
     {
         Refuse(RequestValidator.Check(request));
         ReadGate.Pass pass;
@@ -47,7 +52,8 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
         bool hasCaughtUp = true;
         try
         {
-            pass = await reads.AdmitAsync(request, context).ConfigureAwait(false);
+            pass = await (isPlain ? reads.AdmitPlainAsync(request.Serializable, context.CancellationToken) : reads.AdmitAsync(request, context))
+                .ConfigureAwait(false);
             hasCaughtUp = await reads.AwaitRevisionAsync(request.Revision, context).ConfigureAwait(false);
             started = Stopwatch.GetTimestamp();
             response = await ReadWithinAsync(maxBytes, request, call, context).ConfigureAwait(false);
@@ -203,7 +209,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
 
     private async Task<TxnResponse> ReadAsync(TxnRequest request, ServerCallContext context)
     {
-        ReadGate.Pass pass = await reads.AdmitAsync(request, RequestValidator.IsSerializable(request), context).ConfigureAwait(false);
+        ReadGate.Pass pass = await reads.AdmitAsync(request, context).ConfigureAwait(false);
         bool hasCaughtUp = await reads.AwaitRevisionAsync(MaxRevisionOf(request), context).ConfigureAwait(false);
         TxnResponse? response;
         long started = Stopwatch.GetTimestamp();

@@ -14,7 +14,7 @@ namespace Veche.Server.Services;
 
 /// <summary>What the members are beyond etcd's API: priorities, sizes of quorums, zones, and what is the matter with the leader.</summary>
 internal sealed class MembersService(
-    MemberContext member, MembershipChanges changes, OtherReports reports, ReadConfirmation confirmation, MemberDirectory directory)
+    MemberContext member, MembershipChanges changes, OtherReports reports, ReadConfirmation confirmation, MemberDirectory directory, ClusterVersion versions)
     : Members.MembersBase
 {
     public override Task<DescribeReply> Describe(DescribeRequest request, ServerCallContext context) => Task.FromResult(DescribeHere());
@@ -52,7 +52,7 @@ internal sealed class MembersService(
         await changes.ChangeAsync(new MembershipRequest { Tune = request }, context.CancellationToken).ConfigureAwait(false);
 
         // Whoever asks this member next finds the change here too.
-        await confirmation.ConfirmAsync(context.CancellationToken).ConfigureAwait(false);
+        await confirmation.ConfirmChangeAsync(context.CancellationToken).ConfigureAwait(false);
         return DescribeHere();
     }
 
@@ -80,7 +80,7 @@ internal sealed class MembersService(
         var wanted = new Api.Member();
         wanted.PeerURLs.AddRange(urls);
         MembershipReply reply = await changes.ChangeAsync(new MembershipRequest { AddWitness = wanted }, context.CancellationToken).ConfigureAwait(false);
-        await confirmation.ConfirmAsync(context.CancellationToken).ConfigureAwait(false);
+        await confirmation.ConfirmChangeAsync(context.CancellationToken).ConfigureAwait(false);
         var response = new Api.MemberAddResponse { Header = member.NewHeader(), Member = reply.Members.First(known => known.PeerURLs.SequenceEqual(urls)) };
         response.Members.AddRange(reply.Members);
         return response;
@@ -160,6 +160,7 @@ internal sealed class MembersService(
                 IsLearner = known.IsLearner,
                 Priority = configuration.PriorityOf(id),
                 Zone = published?.Zone ?? string.Empty,
+                Settings = versions.SettingsOf(id),
                 IsWitness = configuration.IsWitness(id),
                 IsBehindWitnesses = status.BehindWitnesses.Contains(id),
                 Lag = status.Followers.FirstOrDefault(follower => follower.Id == id) is { } progress

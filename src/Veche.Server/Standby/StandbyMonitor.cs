@@ -1,8 +1,8 @@
 using Google.Protobuf;
 using Veche.Api.Replication;
 using Veche.Hosting;
-using Veche.Server.Reads;
 using Veche.Store;
+using Veche.Store.Reading;
 using Veche.Store.Standby;
 
 namespace Veche.Server.Standby;

@@ -15,15 +15,17 @@ internal static class StandbyReads
             return (standby.AsOfNs(), standby.Status().WhyNotFollowing());
         }
 
-        // Without a bound on the age, only a report that was asked for after this read shows how many revisions are missing.
-        long oldestNs = member.Clock.MarkNs() - ((concern.MaxAgeMs ?? 0) * 1_000_000);
+        long askedNs = member.Clock.MarkNs();
         long deadlineMs = member.Clock.NowMs + ((concern.Degrades ? 1 : 2) * member.Options.ElectionTimeoutMs);
         for (long leftMs = 1; leftMs > 0; leftMs = deadlineMs - member.Clock.NowMs)
         {
             Task contacted = standby.Contacted;
-            if (standby.AsOfNs(concern.MaxRevisions ?? 0) is { } asOfNs && asOfNs >= oldestNs)
+
+            // Only a report that was asked for after this read shows how many revisions are missing.
+            if ((concern.MaxRevisions is not { } maxRevisions || standby.AsOfNs(maxRevisions) >= askedNs)
+                && (concern.MaxAgeMs is not { } maxAgeMs || standby.AsOfNs() >= askedNs - (maxAgeMs * 1_000_000)))
             {
-                return (asOfNs, null);
+                return (standby.AsOfNs(concern.MaxRevisions ?? 0), null);
             }
 
             await contacted.WithinAsync(TimeSpan.FromMilliseconds(leftMs), member.Clock.Time, cancellationToken).ConfigureAwait(false);

@@ -72,7 +72,7 @@ internal sealed class PartsStart
             Certificates = new MemberCertificates(options, log.CertificatesNotUsed),
         };
         _directory = new MemberDirectory(_member);
-        _versions = new ClusterVersion(_member, _directory);
+        _versions = new ClusterVersion(_member, _directory, _log);
         _leases = new LeaseKeeper(_member);
         _changes = new MembershipChanges(_member, _directory, _versions);
         _follower = new MembershipFollower(_member, _directory);
@@ -210,7 +210,13 @@ internal sealed class PartsStart
     private PeerCall[] CallsOfPeers(OtherReports reports)
     {
         var readiness = new Readiness(_member, new Sources(_member));
-        MemberVersion version = MemberVersion.Own with { Etcd = _versions.Own, MaxResponseBytes = _versions.OwnMaxResponseBytes, MaxLeases = _versions.OwnMaxLeases };
+        MemberVersion version = MemberVersion.Own with
+        {
+            Etcd = _versions.Own,
+            MaxResponseBytes = _versions.OwnMaxResponseBytes,
+            MaxLeases = _versions.OwnMaxLeases,
+            Settings = _versions.OwnSettings,
+        };
         return
         [
             new([MembershipChanges.CallKind], (_, request, token) => _changes.HandleAsync(request, token)),

@@ -13,6 +13,7 @@ using Veche.Server.Locks;
 using Veche.Server.Semantics;
 using Veche.Server.Services;
 using Veche.Store;
+using Veche.Store.Writing;
 
 namespace Veche.Server.Writes;
 

@@ -7,6 +7,7 @@ using Veche.Raft;
 using Veche.Replica;
 using Veche.Server.Semantics;
 using Veche.Store;
+using Veche.Store.Writing;
 
 namespace Veche.Server.Writes;
 

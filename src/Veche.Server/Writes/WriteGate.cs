@@ -9,13 +9,11 @@ using Veche.Replica;
 using Veche.Server.Membership;
 using Veche.Server.Services;
 using Veche.Store;
+using Veche.Store.Writing;
 
 namespace Veche.Server.Writes;
 
-/// <summary>
-/// Writes with a concern: from the call's metadata, else from what is set for their keys. A client's own wish is taken at its word or refused; what an
-/// operator has set below a commit is leave to answer early, and a request that cannot be answered early waits for its commit as usual.
-/// </summary>
+/// <summary>Carries out the <see cref="WritePlan"/> of a write: from the call's metadata, else from what is set for its keys.</summary>
 internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, MemberDirectory directory)
 {
     private const int MaxTimeoutMs = 3_600_000;
@@ -29,47 +27,32 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
     /// <exception cref="RpcException">What the client asks for makes no sense, cannot be, or cannot answer this request.</exception>
     public Write? Begin(Command command, ServerCallContext context)
     {
-        string? wish = context.RequestHeaders.GetValue(MetadataNames.WriteConcern);
+        string? asked = context.Asked(MetadataNames.WriteConcern);
         string? timeout = context.RequestHeaders.GetValue(MetadataNames.WriteTimeoutMs);
         Configuration configuration = member.Host.Status.Configuration;
-        if (wish is null && timeout is null && _settings.IsEmpty)
+        IReadOnlyList<WriteConcern> set = asked is null && !_settings.IsEmpty ? _settings.For(command) : [];
+        bool isPlain = asked is null && timeout is null && set.Count == 0;
+        bool revokes = asked is null && command.LeaseRevoke is not null && _settings.HasPrefixes;
+
+        // With witnesses, the copies of even a plain write are counted.
+        if (isPlain && !revokes && configuration.Witnesses.Count == 0)
         {
-            return Usual(configuration, context);
+            return null;
         }
 
         try
         {
-            WriteConcern? concern = wish is not null ? WriteConcern.Parse(wish) : _settings.For(command);
-            if (concern is null && timeout is null)
+            WritePlan plan = asked is null ? WritePlan.Of(set, command, configuration, Places) : WritePlan.Asked(asked, command, configuration, Places);
+            var terms = new ProposalTerms
             {
-                return Usual(configuration, context);
-            }
-
-            concern ??= WriteConcern.Majority;
-            if (WriteConcernTerms.IsBeforeCommit(concern, configuration) && WhyNotEarly(command) is { } reason)
-            {
-                if (wish is not null)
-                {
-                    throw new FormatException(
-                        $"{MetadataNames.WriteConcern} {concern} answers before the write is committed, and {reason}; ask for majority or more");
-                }
-
-                concern = WriteConcern.Majority;
-            }
-
-            // Only its place in the log decides whether a session accepts a write.
-            if (command.SessionId != 0 && WriteConcernTerms.IsBeforeCommit(concern, configuration))
-            {
-                concern = WriteConcern.Majority;
-            }
-
-            ProposalTerms terms = WriteConcernTerms.Of(concern, configuration, Places, timeout is null ? null : TimeoutOf(timeout));
-            if (!terms.AwaitsResult && member.Store.WouldRefuse(command) is { } refusal)
-            {
-                throw Errors.Of(refusal);
-            }
-
-            return new Write(concern, terms, context.ResponseTrailers);
+                Rule = plan.Rule,
+                AwaitsResult = !plan.IsEarly,
+                TimeoutMs = timeout is null ? null : TimeoutOf(timeout),
+                RefuseWithoutLeader = !isPlain,
+            };
+            return plan.IsEarly && member.Store.WouldRefuse(command) is { } refusal
+                ? throw Errors.Of(refusal)
+                : new Write(plan, terms, context.ResponseTrailers) { IsUsual = isPlain && !context.SpeaksVeche(), AddsConcernsOfRevokedKeys = revokes };
         }
         catch (FormatException exception)
         {
@@ -89,6 +72,7 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
         }
 
         long started = Stopwatch.GetTimestamp();
+        long deadlineMs = member.Clock.NowMs + (write.Terms.TimeoutMs ?? member.Options.RequestTimeoutMs);
         ProposalOutcome outcome;
         bool isAnswered = false;
         try
@@ -98,6 +82,7 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
             ProposalTerms terms = outlastsAnswer ? write.Terms with { TracksSettlement = true } : write.Terms;
             outcome = await member.Host.ProposeAsync(buffer, terms, CancellationToken.None).ConfigureAwait(false);
             write.Settled = outcome.Settled;
+            await AwaitOtherRulesAsync(command, write, outcome, deadlineMs).ConfigureAwait(false);
             isAnswered = true;
         }
         catch (RuleNotReachedException exception)
@@ -108,8 +93,8 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
                 throw Errors.Of(refused);
             }
 
-            write.Trailers.Add(MetadataNames.Reached, "majority");
-            write.Trailers.Add(MetadataNames.Warning, $"the write is committed and takes effect; {concern} was not reached in time");
+            write.Trailers.Add(MetadataNames.Reached, write.Plan.Commit);
+            write.Trailers.Add(MetadataNames.Warning, $"the write is committed and takes effect; {write.Plan.Text} was not reached in time");
             throw Errors.Of(new OutcomeUnknownException(exception.Message));
         }
         catch (OutcomeUnknownException exception)
@@ -137,24 +122,43 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
         }
 
         SayWhatWitnessesStandFor(outcome, write);
-        if (write.IsUsual)
+        if (write.IsUsual && write.Plan.Rule is null)
         {
             return (TResponse)outcome.Result!;
         }
 
-        // A commit that came before the acknowledgement is more than what was asked for, and its answer is whole.
-        write.Trailers.Add(
-            MetadataNames.Reached, outcome is { IsApplied: true, IsAcknowledged: false } && write.Terms.Rule is not null ? "majority" : concern.ToString());
+        write.Trailers.Add(MetadataNames.Reached, write.Plan.Reached(outcome.IsAcknowledged));
         return outcome.Result as TResponse ?? (TResponse)(object)new PutResponse { Header = new ResponseHeader() };
     }
 
-    /// <summary>
-    /// A write without a concern. In a cluster with witnesses the copies of the data are counted; elsewhere a commit implies a majority of copies.
-    /// </summary>
-    private static Write? Usual(Configuration configuration, ServerCallContext context) =>
-        configuration.Witnesses.Count == 0
-            ? null
-            : new Write(WriteConcern.Majority, new ProposalTerms(), context.ResponseTrailers) { IsUsual = !context.SpeaksVeche() };
+    /// <exception cref="RuleNotReachedException">For any failure: the write is committed, so a refusal would be false.</exception>
+    private async ValueTask AwaitOtherRulesAsync(Command command, Write write, ProposalOutcome outcome, long deadlineMs)
+    {
+        try
+        {
+            if (write.AddsConcernsOfRevokedKeys && outcome.Result is LeaseRevokeResponse revoked)
+            {
+                WriteConcern[] ofKeys = _settings.Where(keys => member.Store.MayHaveRevoked(command.LeaseRevoke.ID, revoked.Header.Revision, keys));
+
+                // In two steps, so that the reply names a concern that can never be reached.
+                write.Plan = write.Plan with { Concerns = [.. write.Plan.Concerns, .. ofKeys] };
+                write.Plan = WritePlan.Of(write.Plan.Concerns, command, member.Host.Status.Configuration, Places);
+            }
+
+            foreach (AckRule rule in write.Plan.Rules)
+            {
+                if (!rule.Equals(write.Terms.Rule))
+                {
+                    var terms = new ProposalTerms { Rule = rule, TimeoutMs = (int)Math.Max(1, deadlineMs - member.Clock.NowMs) };
+                    await member.Host.ProposeAsync(WritePlan.Barrier().ToBuffer(), terms, CancellationToken.None).ConfigureAwait(false);
+                }
+            }
+        }
+        catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException or RuleNotReachedException or FormatException)
+        {
+            throw new RuleNotReachedException(outcome);
+        }
+    }
 
     /// <summary>
     /// A commit needs a majority of votes; whoever wants it for its copies is told when there are fewer of those. What was reached is a commit all the same.
@@ -190,21 +194,6 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
         write.Trailers.Add(MetadataNames.Warning, $"committed with the vote of a witness: {known} {(known == 1 ? "copy of the data is" : "copies of the data are")} known of the {configuration.QuorumSize} of a majority");
     }
 
-    /// <summary>Why the answer to a command depends on the state; null when it does not.</summary>
-    private static string? WhyNotEarly(Command command) => command.BodyCase switch
-    {
-        Command.BodyOneofCase.Put => command.Put switch
-        {
-            { PrevKv: true } => "prev_kv is known only then",
-            { IgnoreValue: true } or { IgnoreLease: true } => "ignore_value and ignore_lease depend on what is there then",
-            { Lease: not 0 } => "whether the lease exists is known only then",
-            _ => null,
-        },
-        Command.BodyOneofCase.DeleteRange => "how many keys are deleted is known only then",
-        Command.BodyOneofCase.Txn => "the outcome of a transaction's compares and operations is known only then",
-        _ => "the answer to this request is known only then",
-    };
-
     private static int TimeoutOf(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int milliseconds) && milliseconds is >= 1 and <= MaxTimeoutMs
             ? milliseconds
@@ -218,11 +207,18 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
 }
 
 /// <summary>A write under way.</summary>
-/// <param name="Concern">What it is answered by.</param>
-/// <param name="Terms">What that means now.</param>
+/// <param name="Plan">What it waits for.</param>
+/// <param name="Terms">The same for the host.</param>
 /// <param name="Trailers">Of the reply.</param>
-internal sealed record Write(WriteConcern Concern, ProposalTerms Terms, Metadata Trailers)
+internal sealed record Write(WritePlan Plan, ProposalTerms Terms, Metadata Trailers)
 {
+    public WritePlan Plan { get; set; } = Plan;
+
+    public WriteConcern Concern => Plan.Concern;
+
+    /// <summary>It revokes a lease. Which keys that deletes is known only once it is applied.</summary>
+    public bool AddsConcernsOfRevokedKeys { get; init; }
+
     /// <summary>Nobody has asked for anything: the answer is etcd's, but for a warning where there is need of one.</summary>
     public bool IsUsual { get; init; }
 

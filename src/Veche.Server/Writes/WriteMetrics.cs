@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Veche.Hosting;
+using Veche.Store.Writing;
 
 namespace Veche.Server.Writes;
 

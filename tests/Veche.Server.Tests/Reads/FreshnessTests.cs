@@ -1,4 +1,4 @@
-using Veche.Server.Reads;
+using Veche.Store.Reading;
 
 namespace Veche.Server.Tests.Reads;
 

@@ -30,7 +30,7 @@ public sealed class ReadConcernTests
 
     [Theory]
     [InlineData("linearizable", "stale", "linearizable")]
-    [InlineData("bounded:ms=5", "causal", "causal")]
+    [InlineData("bounded:ms=5", "causal", "bounded:ms=5")]
     [InlineData("bounded:ms=5,degrade", "bounded:ms=9,revisions=3", "bounded:revisions=3,ms=5")]
     public void The_stricter_of_two(string left, string right, string expected)
     {

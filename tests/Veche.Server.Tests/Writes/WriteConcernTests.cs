@@ -4,7 +4,7 @@ using Veche.Api.Commands;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Server.Options;
-using Veche.Server.Writes;
+using Veche.Store.Writing;
 
 namespace Veche.Server.Tests.Writes;
 
@@ -111,11 +111,12 @@ public sealed class WriteConcernTests
     public void The_longest_prefix_counts_and_profiles_have_names()
     {
         var settings = new WriteSettings("audit=any:2(a,b)", "/=normal;/cache/=disposable,/cache/audit/=audit", "leader+fsync");
-        Assert.Equal("majority", settings.For(Put("/x"))!.ToString());
-        Assert.Equal("leader", settings.For(Put("/cache/x"))!.ToString());
-        Assert.Equal("any:2(a,b)", settings.For(Put("/cache/audit/x"))!.ToString());
-        Assert.Equal("leader+fsync", settings.For(Put("other"))!.ToString());
-        Assert.Null(settings.For(new Command { LeaseGrant = new LeaseGrantRequest() }));
+        Assert.Equal("majority", settings.For(Put("/x")).Single().ToString());
+        Assert.Equal("leader", settings.For(Put("/cache/x")).Single().ToString());
+        Assert.Equal("any:2(a,b)", settings.For(Put("/cache/audit/x")).Single().ToString());
+        Assert.Equal("leader+fsync", settings.For(Put("other")).Single().ToString());
+        Assert.Equal("leader+fsync", settings.For(new Command { LeaseGrant = new LeaseGrantRequest() }).Single().ToString());
+        Assert.Empty(settings.For(new Command { Alarm = new AlarmRequest() }));
         Assert.True(new WriteSettings(string.Empty, string.Empty, string.Empty).IsEmpty);
     }
 
@@ -125,7 +126,27 @@ public sealed class WriteConcernTests
     [InlineData("", "/a=unknown", "", "--veche-prefix-profile: 'unknown' is not a write concern")]
     [InlineData("", "", "fast", "--veche-write-concern: 'fast' is not a write concern")]
     public void Settings_that_make_no_sense_are_told(string profiles, string prefixes, string otherwise, string expected) =>
-        Assert.StartsWith(expected, Assert.Throws<OptionException>(() => new WriteSettings(profiles, prefixes, otherwise)).Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            expected,
+            Assert.Throws<OptionException>(() => ServerOptionsParser.Parse(
+                [$"--veche-profile={profiles}", $"--veche-prefix-profile={prefixes}", $"--veche-write-concern={otherwise}"], static _ => null)).Message,
+            StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("majority,leader", "majority")]
+    [InlineData("2,3,majority", "3")]
+    [InlineData("all,all", "all")]
+    [InlineData("zones:2,3,all", "all")]
+    [InlineData("majority+applied,all", "all,majority+applied")]
+    [InlineData("majority+applied,all+applied,all", "all+applied")]
+    [InlineData("3,2+applied", "2+applied,3")]
+    [InlineData("any:1(a,b),any:1(c),all", "all,any:1(a,b),any:1(c)")]
+    public void Of_several_concerns_only_those_are_dropped_that_another_implies(string asked, string awaited)
+    {
+        var plan = WritePlan.Asked(asked, Put("k"), Three, static () => Places);
+        Assert.Equal((awaited, false), (plan.Text, plan.IsEarly));
+        Assert.Equal(plan.Concerns.Select(static concern => WriteConcernTerms.RuleOf(concern, Three, static () => Places)), plan.Rules);
+    }
 
     private static Command Put(string key) => new() { Put = new PutRequest { Key = ByteString.CopyFromUtf8(key) } };
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Veche.Hosting;
 using Veche.Server.Writes;
+using Veche.Store.Writing;
 
 namespace Veche.Server.Tests.Writes;
 

@@ -72,12 +72,15 @@ internal static class SecuritySettings
     private static Setting[] ConcernRows() =>
     [
         new("veche-write-concern", Text, ReadsAndWrites, null, "default write concern (default: majority, as etcd)") { See = "semantics.md" },
-        new("veche-profile", Text, ReadsAndWrites, null, "named write concerns, as name=concern;name=concern, besides critical, normal, disposable"),
-        new("veche-prefix-profile", Text, ReadsAndWrites, null, "profiles or concerns by key prefix, as /config/=critical;/cache/=disposable"),
+        new("veche-profile", Text, ReadsAndWrites, null, "named write concerns, as name=concern;name=concern, besides critical, normal, disposable")
+        { Accumulates = true },
+        new("veche-prefix-profile", Text, ReadsAndWrites, null, "profiles or concerns by key prefix, as /config/=critical;/cache/=disposable")
+        { Accumulates = true },
         new("veche-read-concern", Text, ReadsAndWrites, null,
             "default read concern: linearizable, lease, bounded:revisions=N,ms=M or stale (default: linearizable)")
             { See = "semantics.md" },
-        new("veche-read-rules", Text, ReadsAndWrites, null, "read concerns by key prefix, as PREFIX=CONCERN;PREFIX=CONCERN (default: none)"),
+        new("veche-read-rules", Text, ReadsAndWrites, null, "read concerns by key prefix, as PREFIX=CONCERN;PREFIX=CONCERN (default: none)")
+        { Accumulates = true },
         new("veche-lease-clock-drift-ms", Number, ReadsAndWrites, null,
             "maximum clock drift between members in one election timeout; enables lease reads at this member, and slows a failover (default: none)"),
     ];

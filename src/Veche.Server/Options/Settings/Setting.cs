@@ -17,6 +17,9 @@ internal sealed record Setting(string Name, SettingForm Form, SettingGroup Group
     /// <summary>The version of etcd that calls it deprecated, and the one that no longer has it; null while it has a future.</summary>
     public (string In, string GoneIn)? Deprecated { get; init; }
 
+    /// <summary>Its value is a list of rules with semicolons between them, and a repeated flag adds to it.</summary>
+    public bool Accumulates { get; init; }
+
     /// <summary>Accepted, and does nothing.</summary>
     public bool IsIgnored => Group == SettingGroup.WithoutEffect;
 

@@ -1,3 +1,5 @@
+using Veche.Api;
+
 namespace Veche.Server.Options.Settings;
 
 /// <summary>Every setting there is: all of etcd 3.4 to 3.7, and Veche's own.</summary>
@@ -34,27 +36,7 @@ internal static class SettingTable
     /// <summary>The same among other names.</summary>
     public static string? Nearest(string name, IEnumerable<string> among)
     {
-        string? nearest = among.MinBy(known => Distance(name, known));
-        return nearest is not null && Distance(name, nearest) <= Math.Max(2, name.Length / 3) ? nearest : null;
-    }
-
-    /// <summary>Letters to insert, delete or replace (Levenshtein).</summary>
-    private static int Distance(string left, string right)
-    {
-        int[] previous = [.. Enumerable.Range(0, right.Length + 1)];
-        for (int i = 1; i <= left.Length; i++)
-        {
-            int[] current = new int[right.Length + 1];
-            current[0] = i;
-            for (int j = 1; j <= right.Length; j++)
-            {
-                int replace = previous[j - 1] + (left[i - 1] == right[j - 1] ? 0 : 1);
-                current[j] = Math.Min(replace, Math.Min(previous[j], current[j - 1]) + 1);
-            }
-
-            previous = current;
-        }
-
-        return previous[right.Length];
+        string? nearest = among.MinBy(known => Spelling.Distance(name, known));
+        return nearest is not null && Spelling.Distance(name, nearest) <= Math.Max(2, name.Length / 3) ? nearest : null;
     }
 }

@@ -114,7 +114,8 @@ internal sealed class FileSource
         string text = value switch
         {
             YamlScalarNode scalar => TextOf(setting, place, scalar),
-            YamlSequenceNode list => string.Join(',', list.Children.Select(item => ItemOf(setting, place, item)).Where(static item => item.Length > 0)),
+            YamlSequenceNode list =>
+                string.Join(setting.Accumulates ? ';' : ',', list.Children.Select(item => ItemOf(setting, place, item)).Where(static item => item.Length > 0)),
             _ => throw new OptionException($"'{place}' in {_path} should be one value, line {value.Start.Line}"),
         };
         if (text.Length > 0)

@@ -15,7 +15,7 @@ internal sealed class SettingSource
     /// <summary>By the names of the settings, whatever name they were given by.</summary>
     public IReadOnlyDictionary<string, GivenValue> Values => _values;
 
-    /// <summary>Takes a value. The same name again replaces it, as on etcd's command line.</summary>
+    /// <summary>Takes a value. The same name again replaces it, as on etcd's command line, unless the setting accumulates.</summary>
     /// <exception cref="OptionException">The setting has another value by another of its names.</exception>
     public void Add(Setting setting, string value, string shown)
     {
@@ -25,7 +25,7 @@ internal sealed class SettingSource
                 + $"'{earlier.Value}' and '{value}'; give only one");
         }
 
-        _values[setting.Name] = new GivenValue(value, shown);
+        _values[setting.Name] = new GivenValue(setting.Accumulates && earlier.Shown == shown ? $"{earlier.Value};{value}" : value, shown);
     }
 
     /// <summary>The value, unless it begins with a typographic quote or dash. A password may; paths are judged by <see cref="Paths"/>.</summary>

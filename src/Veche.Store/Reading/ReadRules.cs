@@ -23,6 +23,10 @@ public sealed class ReadRules
     /// <summary>Every concern that is named.</summary>
     public IEnumerable<ReadConcern> Concerns => _rules.Select(static rule => rule.Concern).Append(Otherwise);
 
+    /// <summary>The rules by prefix, sorted: equal rules have equal texts.</summary>
+    internal string PrefixText =>
+        string.Join(';', _rules.Select(static rule => $"{System.Text.Encoding.UTF8.GetString(rule.Prefix)}={rule.Concern}").Order(StringComparer.Ordinal));
+
     /// <summary>Reads rules of the form <c>prefix=concern;prefix=concern</c>.</summary>
     /// <exception cref="FormatException">They make no sense.</exception>
     public static ReadRules Parse(string rules, string otherwise)

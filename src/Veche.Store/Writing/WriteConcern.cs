@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Veche.Server.Writes;
+namespace Veche.Store.Writing;
 
 /// <summary>What a write must have reached before it is answered, from the weakest on.</summary>
 internal enum WriteLevel
@@ -74,6 +74,27 @@ internal sealed record WriteConcern(WriteLevel Level, int Count, IReadOnlyList<s
             : throw new FormatException(
                 $"'{text}' contradicts itself: a write is applied only after its commit, which {rest} does not wait for; use majority+applied");
     }
+
+    /// <summary>Splits at semicolons, and at commas outside the brackets of <c>any:2(a,b)</c>.</summary>
+    public static IEnumerable<string> Split(string list)
+    {
+        int depth = 0;
+        int start = 0;
+        for (int i = 0; i <= list.Length; i++)
+        {
+            char at = i < list.Length ? list[i] : ';';
+            depth += at == '(' ? 1 : at == ')' ? -1 : 0;
+            if (at == ';' || (at == ',' && depth <= 0))
+            {
+                yield return list[start..i].Trim();
+                start = i + 1;
+            }
+        }
+    }
+
+    /// <summary>Whether a committed write that has reached this concern has reached the other. <c>any:</c> may name learners, which <c>all</c> omits.</summary>
+    public bool Implies(WriteConcern other) => (Applied || !other.Applied)
+        && (Level == other.Level ? Count >= other.Count && Names.SequenceEqual(other.Names) : Level == WriteLevel.All && other.Level != WriteLevel.AnyOf);
 
     /// <inheritdoc/>
     public override string ToString() => Level switch

@@ -1,4 +1,4 @@
-namespace Veche.Server.Reads;
+namespace Veche.Store.Reading;
 
 /// <summary>
 /// How old a member's state is, without trusting that clocks agree. Whoever asks a quorum at one moment, by this member's own clock, and hears an

@@ -1,8 +1,7 @@
-using Veche.Hosting;
 using Veche.Raft;
 using Veche.Replica;
 
-namespace Veche.Server.Writes;
+namespace Veche.Store.Writing;
 
 /// <summary>A member as a concern may name it.</summary>
 /// <param name="Id">Its id.</param>
@@ -16,7 +15,8 @@ internal static class WriteConcernTerms
     /// <summary>True when the answer comes before the command is committed, and so cannot say anything that depends on the state.</summary>
     public static bool IsBeforeCommit(WriteConcern concern, Configuration configuration) => !concern.Applied && concern.Level switch
     {
-        WriteLevel.None or WriteLevel.Leader or WriteLevel.LeaderSynced or WriteLevel.MajorityMemory => true,
+        WriteLevel.None or WriteLevel.Leader or WriteLevel.LeaderSynced => true,
+        WriteLevel.MajorityMemory => !CommitsBelowMajority(configuration),
         WriteLevel.Members => concern.Count < configuration.QuorumSize,
         _ => false,
     };
@@ -37,7 +37,7 @@ internal static class WriteConcernTerms
             case WriteLevel.MajorityMemory:
                 return MajorityWithData(concern, configuration, AckStage.Received);
             case WriteLevel.Majority:
-                return concern.Applied ? MajorityWithData(concern, configuration, AckStage.Applied) : null;
+                return concern.Applied || CommitsBelowMajority(configuration) ? MajorityWithData(concern, configuration, stage) : null;
             case WriteLevel.All:
                 return AckRule.All(stage);
             case WriteLevel.Members:
@@ -51,23 +51,25 @@ internal static class WriteConcernTerms
         }
     }
 
-    /// <summary>What is waited for.</summary>
-    public static ProposalTerms Of(WriteConcern concern, Configuration configuration, Func<IReadOnlyList<Place>> places, int? timeoutMs) => new()
-    {
-        Rule = RuleOf(concern, configuration, places),
-        AwaitsResult = !IsBeforeCommit(concern, configuration),
-        TimeoutMs = timeoutMs,
-        RefuseWithoutLeader = true,
-    };
+    /// <summary>With flexible quorums a commit may have fewer copies than <c>majority</c> promises.</summary>
+    public static bool CommitsBelowMajority(Configuration configuration) =>
+        configuration.Voters.Count > 0 && configuration.QuorumSize < MajorityOf(configuration);
+
+    private static int MajorityOf(Configuration configuration) => (configuration.Voters.Count / 2) + 1;
 
     private static int WithData(Configuration configuration) => configuration.Voters.Count(voter => !configuration.IsWitness(voter));
 
-    /// <summary>As many as a commit needs, of those that hold data; not to be had where witnesses leave fewer.</summary>
-    private static AckRule MajorityWithData(WriteConcern concern, Configuration configuration, AckStage stage) =>
-        configuration.QuorumSize <= WithData(configuration)
-            ? AckRule.Majority(stage)
-            : throw new FormatException(
-                $"{concern} asks for {configuration.QuorumSize} members with data, and there are {WithData(configuration)}: the others are witnesses");
+    /// <summary>A majority and a commit quorum, of the voters that hold data. Witnesses may leave too few.</summary>
+    private static AckRule MajorityWithData(WriteConcern concern, Configuration configuration, AckStage stage)
+    {
+        int count = Math.Max(configuration.QuorumSize, MajorityOf(configuration));
+        if (count > WithData(configuration))
+        {
+            throw new FormatException($"{concern} asks for {count} members with data, and there are {WithData(configuration)}: the others are witnesses");
+        }
+
+        return count > configuration.QuorumSize ? AckRule.Members(count, stage) : AckRule.Majority(stage);
+    }
 
     private static AckRule Zones(WriteConcern concern, Configuration configuration, IReadOnlyList<Place> places, AckStage stage)
     {

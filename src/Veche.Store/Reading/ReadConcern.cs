@@ -37,6 +37,9 @@ public readonly record struct ReadConcern(ReadLevel Level, long? MaxRevisions = 
 
     private const string Known = "linearizable, lease, session, causal, bounded:revisions=N,ms=M (one or both; ',degrade' at the end to be served with a warning when the bound cannot be met) or stale";
 
+    /// <summary>Its guarantee depends on the client's token.</summary>
+    internal bool NeedsToken { get => field || Level is ReadLevel.Session or ReadLevel.Causal; private init; }
+
     /// <summary>Reads a concern.</summary>
     /// <exception cref="FormatException">It is none; the message says what there is.</exception>
     public static ReadConcern Parse(string text)
@@ -88,12 +91,13 @@ public readonly record struct ReadConcern(ReadLevel Level, long? MaxRevisions = 
         return $"bounded:{string.Join(',', bounds)}";
     }
 
-    /// <summary>The one that promises more; of two bounded ones, the tighter of each bound.</summary>
+    /// <summary>A concern that keeps both. A token is awaited at every level, so a bounded read keeps <c>session</c> and <c>causal</c> too.</summary>
     public static ReadConcern Stricter(ReadConcern left, ReadConcern right)
     {
         if (left.Level != right.Level)
         {
-            return left.Level < right.Level ? left : right;
+            (ReadConcern first, ReadConcern second) = left.Level < right.Level ? (left, right) : (right, left);
+            return first.NeedsToken && second.Level == ReadLevel.Bounded ? second with { NeedsToken = true } : first;
         }
 
         return left with
@@ -101,6 +105,7 @@ public readonly record struct ReadConcern(ReadLevel Level, long? MaxRevisions = 
             MaxRevisions = Least(left.MaxRevisions, right.MaxRevisions),
             MaxAgeMs = Least(left.MaxAgeMs, right.MaxAgeMs),
             Degrades = left.Degrades && right.Degrades,
+            NeedsToken = left.Level == ReadLevel.Bounded && (left.NeedsToken || right.NeedsToken),
         };
     }
 

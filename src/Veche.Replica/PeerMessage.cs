@@ -46,6 +46,10 @@ public readonly record struct PeerMessage
     public static PeerMessage Of(MemberId from, MemberId to, StateWanted wanted) => new(from, to, wanted);
 
     internal static PeerMessage Of(MemberId from, MemberId to, Health.HealthReport report) => new(from, to, report);
+
+    internal static PeerMessage Of(MemberId from, MemberId to, ProgressRequest request) => new(from, to, request);
+
+    internal static PeerMessage Of(MemberId from, MemberId to, ProgressReply reply) => new(from, to, reply);
 }
 
 /// <summary>Commands that a member passes on to the one it believes to lead.</summary>

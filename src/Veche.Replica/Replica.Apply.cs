@@ -57,8 +57,14 @@ public sealed partial class Replica
             }
         }
 
-        output.Apply = _toApply;
-        _forwarder.InFlight?.Committed(output.Apply, output.Lost);
+        HandToStateMachine(_toApply, output);
+    }
+
+    private void HandToStateMachine(List<Entry> entries, ReplicaOutput output)
+    {
+        output.Apply = entries;
+        _forwarder.InFlight?.Committed(entries, output.Lost);
+        _poll?.Committed(entries);
     }
 
     /// <summary>Tells the protocol when a batch takes longer than a member may be ill; it is small enough to be done in a fraction of that.</summary>
@@ -84,8 +90,7 @@ public sealed partial class Replica
             throw new InvalidOperationException($"The log no longer has entry {done.Request.FirstIndex}, which the state machine needs next.");
         }
 
-        output.Apply = [.. done.Entries];
-        _forwarder.InFlight?.Committed(output.Apply, output.Lost);
+        HandToStateMachine([.. done.Entries], output);
     }
 
     private void OnApplied(LogPosition through, ReplicaOutput output)

@@ -41,10 +41,20 @@ public sealed partial class Replica
                 _forwarder.OnRefused(message.From, refused, _nowNs, output);
                 break;
             case AcknowledgedCommands acknowledged:
-                Acknowledger.OnAcknowledged(acknowledged, output);
+                _acknowledger.OnAcknowledged(acknowledged, output);
                 break;
             case AppliedThrough applied:
                 _acknowledger.OnAppliedThrough(message.From, applied);
+                break;
+            case ProgressRequest:
+                if (_poll is not null && ForkedLeader.IsNone)
+                {
+                    output.Sends.Add(PeerMessage.Of(Id, message.From, _poll.Own));
+                }
+
+                break;
+            case ProgressReply progress:
+                _poll?.OnReply(message.From, progress, _nowNs, output);
                 break;
             case StateWanted wanted:
                 OnStateWanted(message.From, wanted, output);

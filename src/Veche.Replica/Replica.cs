@@ -17,6 +17,7 @@ public sealed partial class Replica
     private readonly StateProgress _state;
     private readonly Forwarder _forwarder;
     private readonly Acknowledger _acknowledger;
+    private readonly ProgressPoll? _poll;
     private readonly RollbackTracker _rollbacks;
     private readonly SnapshotSchedule _snapshots;
     private readonly HealthExchange _health;
@@ -48,10 +49,11 @@ public sealed partial class Replica
         _state = new StateProgress(applied);
         _snapshots = new SnapshotSchedule(options, _core, _state);
         _waiting = new CommandQueue(options.MaxWaitingCommands, options.MaxWaitingBytes);
-        _forwarder = new Forwarder(options, _core, _waiting, forwardEpoch);
+        _poll = options.PollsProgress ? new ProgressPoll(_core, _state, options.Raft.HeartbeatIntervalMs * 1_000_000L / 4) : null;
+        _forwarder = new Forwarder(options, _core, _waiting, _poll, forwardEpoch);
         _lastRaftRead = forwardEpoch;
         _rollbacks = new RollbackTracker(_core);
-        _acknowledger = new Acknowledger(_core, _state, _rollbacks, options.MaxPendingAcknowledgements);
+        _acknowledger = new Acknowledger(_core, _state, _rollbacks, _poll, options.MaxPendingAcknowledgements);
         Lineage = (options.SavedLineage ?? Forks.Lineage.Empty).FitTo(start);
         IsSuspended = options.StartsSuspendedWhenAlone && IsOnlyVoter && _core.LastPosition.Index > 0;
         FollowLevels();
@@ -123,6 +125,7 @@ public sealed partial class Replica
                 break;
             case ReplicaInput.Resend:
                 _forwarder.Resume();
+                _poll?.AskAtOnce();
                 _askNs -= _state.NeedsState ? _options.Raft.HeartbeatIntervalMs * 1_000_000L : 0;
                 RetryReadsAtOnce();
                 Advance(new RaftInput.Beat(), output);
@@ -208,9 +211,10 @@ public sealed partial class Replica
         }
 
         _acknowledger.Acknowledge(output);
+        _poll?.AskIfDue(_nowNs, output);
         FinishAdministration(output);
         _health.Monitor(input, isWriting: _issuedWrite > _persistedWrite, isApplying: _state.IsApplying && !_isCapturing, _nowNs, output);
-        output.DeadlineNs = NextDeadline();
+        output.DeadlineNs = Math.Min(NextDeadline(), _poll?.DeadlineNs ?? long.MaxValue);
     }
 
     /// <summary>One step of the protocol, with its effects taken over.</summary>

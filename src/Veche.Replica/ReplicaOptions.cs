@@ -97,6 +97,9 @@ public sealed record ReplicaOptions
     /// <summary>The member exchanges <see cref="Health.HealthReport"/>s with the others, and compares itself with them. Its clock must not stand still.</summary>
     internal bool MonitorsHealth { get; init; }
 
+    /// <summary>The member runs a <see cref="ProgressPoll"/>, and answers those of others.</summary>
+    internal bool PollsProgress { get; init; }
+
     /// <summary>The election timeout, but at least a second: shorter hiccups are usual on any machine.</summary>
     internal long HealthTimeoutNs => Math.Max(1000, Raft.ElectionTimeoutMs) * 1_000_000L;
 

@@ -7,7 +7,8 @@ namespace Veche.Hosting.Peers;
 
 /// <summary>
 /// A message that its receiver may do without. Like a <see cref="Greeting"/> it is the reply to a call that is never made, number -2, so earlier releases
-/// ignore it. Those of feature level 7 have the number -3, because a release that knows -2 would fail to decode them.
+/// ignore it. Those of feature level 7 have the number -3, because a release that knows -2 would fail to decode them. For the same reason, the messages
+/// of a <see cref="ProgressPoll"/> have -4.
 /// </summary>
 internal static class NoticeFrame
 {
@@ -15,12 +16,14 @@ internal static class NoticeFrame
 
     private static ReadOnlySpan<byte> Level7Header => [0xFD, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0];
 
-    public static bool Is(ReadOnlySpan<byte> reply) => reply.StartsWith(ReplyHeader) || reply.StartsWith(Level7Header);
+    private static ReadOnlySpan<byte> ProgressHeader => [0xFC, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0];
+
+    public static bool Is(ReadOnlySpan<byte> reply) => reply.StartsWith(ReplyHeader) || reply.StartsWith(Level7Header) || reply.StartsWith(ProgressHeader);
 
     public static void Write(SendBuffer buffer, PeerMessage message)
     {
         int start = buffer.BeginFrame(FrameKind.CallReply);
-        buffer.Write(message.Body is DurableNotice ? ReplyHeader : Level7Header);
+        buffer.Write(message.Body is DurableNotice ? ReplyHeader : message.Body is ProgressRequest or ProgressReply ? ProgressHeader : Level7Header);
         PeerCodec.Encode(message, buffer);
         buffer.EndFrame(start);
     }

@@ -100,7 +100,7 @@ internal sealed class PeerLinks(
 
         if (link is not null && link.Write(message, static (buffer, sent) =>
         {
-            if (sent.Body is DurableNotice or FailoverNotice or HealthReport)
+            if (sent.Body is DurableNotice or FailoverNotice or HealthReport or ProgressRequest or ProgressReply)
             {
                 NoticeFrame.Write(buffer, sent);
                 return;

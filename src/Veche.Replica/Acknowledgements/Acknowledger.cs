@@ -8,6 +8,7 @@ internal sealed class Acknowledger
     private readonly RaftCore _core;
     private readonly StateProgress _state;
     private readonly RollbackTracker _rollbacks;
+    private readonly ProgressPoll? _poll;
     private readonly PendingAcknowledgements _pending;
     private readonly List<PendingAcknowledgement> _reached = [];
     private readonly SortedDictionary<MemberId, long> _appliedAt = [];
@@ -19,11 +20,12 @@ internal sealed class Acknowledger
     /// <summary>Who asked how far this member applies, in which term, and through where.</summary>
     private (MemberId Leader, long Term, long Through) _appliedAsked;
 
-    public Acknowledger(RaftCore core, StateProgress state, RollbackTracker rollbacks, int maxPending)
+    public Acknowledger(RaftCore core, StateProgress state, RollbackTracker rollbacks, ProgressPoll? poll, int maxPending)
     {
         _core = core;
         _state = state;
         _rollbacks = rollbacks;
+        _poll = poll;
         _pending = new PendingAcknowledgements(maxPending);
         _reachedIndex = ReachedIndex;
         _receivedAt = core.ReceivedAt;
@@ -84,7 +86,7 @@ internal sealed class Acknowledger
             _rollbacks.NoteAcknowledged(reached.Index);
             if (reached.Origin == Id)
             {
-                output.Acknowledged.Add(new AcknowledgedSubmission(reached.Sequence, new LogPosition(reached.Index, _core.Term)));
+                Report(new AcknowledgedSubmission(reached.Sequence, new LogPosition(reached.Index, _core.Term)), output);
                 continue;
             }
 
@@ -104,12 +106,18 @@ internal sealed class Acknowledger
         }
     }
 
-    public static void OnAcknowledged(AcknowledgedCommands acknowledged, ReplicaOutput output)
+    public void OnAcknowledged(AcknowledgedCommands acknowledged, ReplicaOutput output)
     {
         foreach ((long sequence, long index) in acknowledged.Commands)
         {
-            output.Acknowledged.Add(new AcknowledgedSubmission(sequence, new LogPosition(index, acknowledged.Term)));
+            Report(new AcknowledgedSubmission(sequence, new LogPosition(index, acknowledged.Term)), output);
         }
+    }
+
+    private void Report(AcknowledgedSubmission acknowledged, ReplicaOutput output)
+    {
+        _poll?.Acknowledged(acknowledged);
+        output.Acknowledged.Add(acknowledged);
     }
 
     /// <summary>A leader wants to hear when its entries are applied here.</summary>

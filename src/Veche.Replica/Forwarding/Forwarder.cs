@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>Both ends of a forward: sends waiting commands to the leader, and at the leader accepts or refuses them, each at most once.</summary>
-internal sealed class Forwarder(ReplicaOptions options, RaftCore core, CommandQueue queue, long firstNumber)
+internal sealed class Forwarder(ReplicaOptions options, RaftCore core, CommandQueue queue, ProgressPoll? poll, long firstNumber)
 {
     /// <summary>How long another member's command may wait here. A forward carries no deadline, so this is the default request timeout.</summary>
     private const long MaxForwardedWaitNs = 7_000_000_000;
@@ -128,6 +128,7 @@ internal sealed class Forwarder(ReplicaOptions options, RaftCore core, CommandQu
         }
 
         InFlight?.Add(command.Submission, core.Leader, core.Term, nowNs);
+        poll?.Dispatched(command.Submission, nowNs);
         if (options.ReportsDispatch)
         {
             output.Dispatched.Add((command.Submission.Sequence, core.Term));

@@ -12,6 +12,7 @@ internal enum ProtocolExtensions
     /// <summary>From here on, the member's clock must not stand still.</summary>
     HealthReports,
     FastFailover,
+    Current,
 }
 
 /// <summary>All that a host can choose about a start. <c>ReplicaHostOptions</c> explains the settings that it shares with this.</summary>

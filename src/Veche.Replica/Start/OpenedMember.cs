@@ -84,6 +84,7 @@ internal sealed class OpenedMember : IDisposable
         IsForWitnesses = _stateMachine.IsForWitnesses,
         ReportsDispatch = Settings.ReportsDispatch,
         MonitorsHealth = Settings.Extensions >= ProtocolExtensions.HealthReports,
+        PollsProgress = Settings.Extensions == ProtocolExtensions.Current,
         SnapshotEntries = Settings.SnapshotEntries,
         SnapshotBytes = Settings.SnapshotBytes,
         TrailingEntries = Settings.TrailingEntries,

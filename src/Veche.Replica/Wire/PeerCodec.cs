@@ -46,6 +46,8 @@ public static class PeerCodec
         DurableNotice = 60,
         HealthReport = 61,
         FailoverNotice = 62,
+        ProgressRequest = 63,
+        ProgressReply = 64,
     }
 
     /// <summary>Writes a message.</summary>
@@ -165,6 +167,14 @@ public static class PeerCodec
                 writer.Int64(applied.Term);
                 writer.Int64(applied.Index);
                 break;
+            case ProgressRequest:
+                writer.Byte((byte)Kind.ProgressRequest);
+                break;
+            case ProgressReply progress:
+                Begin(writer, Kind.ProgressReply, progress.Term);
+                writer.Int64(progress.DurableIndex);
+                writer.Int64(progress.AppliedIndex);
+                break;
             case StateWanted wanted:
                 writer.Byte((byte)Kind.StateWanted);
                 writer.Int64(wanted.AtLeast);
@@ -208,6 +218,8 @@ public static class PeerCodec
             Kind.AppliedThrough => PeerMessage.Of(from, to, new AppliedThrough(reader.Natural(), reader.Natural())),
             Kind.RefusedCommands => PeerMessage.Of(from, to, ReadRefused(ref reader)),
             Kind.StateWanted => PeerMessage.Of(from, to, new StateWanted(reader.Natural())),
+            Kind.ProgressRequest => PeerMessage.Of(from, to, new ProgressRequest()),
+            Kind.ProgressReply => PeerMessage.Of(from, to, new ProgressReply(reader.Natural(), reader.Natural(), reader.Natural())),
             Kind.HealthReport => PeerMessage.Of(from, to, HealthCodec.Read(ref reader)),
             _ => PeerMessage.Of(ReadProtocol(kind, from, to, ref reader)),
         };

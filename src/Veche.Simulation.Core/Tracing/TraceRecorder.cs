@@ -122,6 +122,9 @@ public sealed class TraceRecorder(int maxDetails = 0)
         Veche.Replica.AcknowledgedCommands acknowledged =>
             Described(TraceMessage.Forward, acknowledged.Term, $"acknowledges {acknowledged.Commands.Count} commands"),
         Veche.Replica.AppliedThrough applied => Described(TraceMessage.Forward, applied.Term, $"has applied through {applied.Index}", applied.Index),
+        Veche.Replica.ProgressRequest => Described(TraceMessage.Forward, 0, "asks for progress"),
+        Veche.Replica.ProgressReply progress =>
+            Described(TraceMessage.Forward, progress.Term, $"durable through {progress.DurableIndex}, applied through {progress.AppliedIndex}"),
         SnapshotPoint { Position.Index: var index } => Described(TraceMessage.Snapshot, 0, $"snapshot at {index}", index),
         (TraceMessage kind, string text) => Described(kind, 0, text),
         _ => Described(TraceMessage.Forward, 0, "refuses commands"),

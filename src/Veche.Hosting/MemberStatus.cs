@@ -39,6 +39,9 @@ public sealed record MemberStatus
 
     internal Availability Availability { get; init; }
 
+    /// <summary>The shortest election timeout that another member has named.</summary>
+    internal int ShortestPeerTimeoutMs { get; init; } = int.MaxValue;
+
     /// <summary>False when calls that need the cluster would only time out.</summary>
     internal bool CanServe => Availability is not (Availability.CutOff or Availability.Behind);
 

@@ -111,6 +111,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         var dialer = new PeerDialer(
             options.Id, options.ClusterId, () => storage.Incarnation.Value, options.Tls, Math.Max(2 * options.ElectionTimeoutMs, 1000), Clock, _log, OnRefused)
         {
+            ElectionTimeoutMs = options.ElectionTimeoutMs,
             Identities = () => Roster.Tell(HasEntries()),
             View = () => View(Replica.Autopilot.Expulsion.None),
         };

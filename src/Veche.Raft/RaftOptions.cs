@@ -78,6 +78,12 @@ public sealed record RaftOptions
     [Experimental("VECHE900")]
     public bool FastFailover { get; init; }
 
+    /// <summary>
+    /// No lease is longer, and a restarted member withholds its vote for at least as long. With the same value everywhere, election timeouts may differ. Needs
+    /// <see cref="FastFailover"/>. Null, the default, for the election timeout.
+    /// </summary>
+    internal int? MaxLeaseMs { get; init; }
+
     /// <summary>Checks every setting against its range.</summary>
     /// <exception cref="ArgumentException">Says which setting, and what it may be.</exception>
     public void Validate()

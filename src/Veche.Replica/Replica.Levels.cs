@@ -12,12 +12,17 @@ public sealed partial class Replica
     private const int FailoverLevel = 7;
 
     private readonly Dictionary<MemberId, int> _levels = [];
+    private readonly Dictionary<MemberId, int> _electionTimeoutsMs = [];
 
     internal bool HasHeardLevelOf(MemberId member) => _levels.ContainsKey(member);
 
     private void HearLevel(ReplicaInput.LevelHeard heard)
     {
         _levels[heard.Member] = heard.Level;
+        _electionTimeoutsMs[heard.Member] = heard.ElectionTimeoutMs > 0 ? heard.ElectionTimeoutMs : _options.Raft.ElectionTimeoutMs;
+
+        // The longest never falls: the greeting of a process that has ended may be read after that of its successor.
+        _core.PeerTimeouts = (_electionTimeoutsMs.Values.Min(), Math.Max(_core.PeerTimeouts.LongestMs, heard.ElectionTimeoutMs));
         FollowLevels();
     }
 

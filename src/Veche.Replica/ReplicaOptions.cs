@@ -100,8 +100,7 @@ public sealed record ReplicaOptions
     /// <summary>The member runs a <see cref="ProgressPoll"/>, and answers those of others.</summary>
     internal bool PollsProgress { get; init; }
 
-    /// <summary>The election timeout, but at least a second: shorter hiccups are usual on any machine.</summary>
-    internal long HealthTimeoutNs => Math.Max(1000, Raft.ElectionTimeoutMs) * 1_000_000L;
+    internal long HealthTimeoutNs => HealthTimeoutNsOf(Raft.ElectionTimeoutMs);
 
     /// <summary>Sets <see cref="ReplicaOutput.HasLostEntries"/> where the protocol would throw.</summary>
     internal bool ReportsLostEntries { get; init; }
@@ -111,4 +110,7 @@ public sealed record ReplicaOptions
 
     /// <summary>How far the state survives a crash, when the host has applied further entries before the start; null otherwise.</summary>
     internal long? SavedIndex { get; init; }
+
+    /// <summary>The election timeout, but at least a second: shorter hiccups are usual on any machine.</summary>
+    internal static long HealthTimeoutNsOf(int electionTimeoutMs) => Math.Max(1000, electionTimeoutMs) * 1_000_000L;
 }

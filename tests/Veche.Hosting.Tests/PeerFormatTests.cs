@@ -24,6 +24,7 @@ public sealed class PeerFormatTests
             {
                 Identities = [.. Enumerable.Range(1, run % 4).Select(id => new PeerIdentity(new((ulong)id), (ulong)_random.Next(), PeerStanding.Member))],
                 FeatureLevel = (byte)run,
+                ElectionTimeoutMs = 1000 * run,
             };
             buffer.Clear();
             buffer.GetSpan().Fill(0xFF);
@@ -36,6 +37,7 @@ public sealed class PeerFormatTests
             Assert.Equal(sent.Addresses.Take(4), read.Addresses);
             Assert.Equal(sent.Identities, read.Identities);
             Assert.Equal(run, read.FeatureLevel);
+            Assert.Equal(1000 * run, read.ElectionTimeoutMs);
             Assert.Equal(Math.Min(4, sent.Addresses.Count + 1), Greeting.TryRead([.. body, 1, 3, .. "a:1"u8])!.Addresses.Count);
             Assert.All([1, 2], cut => Assert.Throws<InvalidDataException>(() => Greeting.TryRead(body.AsSpan(..^cut))));
         }

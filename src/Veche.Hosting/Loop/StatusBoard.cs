@@ -86,6 +86,7 @@ internal sealed class StatusBoard
             || old.LastIndex != core.LastPosition.Index || old.FirstIndex != core.FirstIndex || old.Ailments != core.Ailments || old.Trust != _replica.Trust
             || old.IsSuspended != _replica.IsSuspended || old.ForkedLeader != _replica.ForkedLeader || output.Lineage is not null
             || old.Availability != _replica.Availability
+            || old.ShortestPeerTimeoutMs != _replica.Core.PeerTimeouts.ShortestMs
             || old.BehindWitnesses.Count != core.BehindWitnesses.Count
             || output.Recovered || (core.Role == Role.Leader && core.Configuration.Learners.Count > 0))
         {
@@ -180,6 +181,7 @@ internal sealed class StatusBoard
         {
             Ailments = core.Ailments,
             Availability = _replica.Availability,
+            ShortestPeerTimeoutMs = _replica.Core.PeerTimeouts.ShortestMs,
             UncommittedSinceNs = Since(core.LastPosition.Index > core.CommitIndex, old?.CommitIndex == core.CommitIndex ? old.UncommittedSinceNs : null),
             UnappliedSinceNs = Since(core.CommitIndex > appliedIndex, old?.AppliedIndex == appliedIndex ? old.UnappliedSinceNs : null),
             Role = core.Role,

@@ -7,9 +7,9 @@ using Veche.Replica.Peers;
 namespace Veche.Hosting.Peers;
 
 /// <summary>
-/// The first frame on a message connection: where the sender listens, whom it knows, and its feature level. It travels as the reply to call 0, which is
-/// never made, because earlier versions ignore such a reply and close the connection on an unknown frame. After the reply's header come fields of tag
-/// (1 byte), length (1) and value. Unknown tags are skipped.
+/// The first frame on a message connection: where the sender listens, whom it knows, its election timeout and its feature level. It travels as the reply to
+/// call 0, which is never made, because earlier versions ignore such a reply and close the connection on an unknown frame. After the reply's header come fields
+/// of tag (1 byte), length (1) and value. Unknown tags are skipped.
 /// </summary>
 /// <param name="Addresses">Best first.</param>
 internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
@@ -19,12 +19,16 @@ internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
     private const byte AddressTag = 1;
     private const byte IdentityTag = 2;
     private const byte LevelTag = 3;
+    private const byte TimeoutTag = 4;
     private const int MaxAddresses = 4;
 
     public IReadOnlyList<PeerIdentity> Identities { get; init; } = [];
 
     /// <summary>0 from a release below level 6, which does not name it here.</summary>
     public byte FeatureLevel { get; init; } = Veche.Replica.Replica.FeatureLevel;
+
+    /// <summary>0 from a release that does not name it.</summary>
+    public int ElectionTimeoutMs { get; init; }
 
     /// <summary>Reads the body of a <see cref="FrameKind.CallReply"/>; null when it is a real reply.</summary>
     /// <exception cref="InvalidDataException">A field is cut short.</exception>
@@ -38,6 +42,7 @@ internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
         List<DnsEndPoint> addresses = [];
         List<PeerIdentity> identities = [];
         byte level = 0;
+        int timeoutMs = 0;
         for (body = body[ReplyHeaderLength..]; !body.IsEmpty; body = body[(FieldHeaderLength + body[1])..])
         {
             if (body.Length < FieldHeaderLength || body.Length < FieldHeaderLength + body[1])
@@ -59,9 +64,14 @@ internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
             {
                 level = body[FieldHeaderLength];
             }
+            else if (body[0] == TimeoutTag && body[1] >= sizeof(int))
+            {
+                // The range of RaftOptions.ElectionTimeoutMs.
+                timeoutMs = Math.Clamp(BinaryPrimitives.ReadInt32LittleEndian(body[FieldHeaderLength..]), 10, 600_000);
+            }
         }
 
-        return new Greeting(addresses) { Identities = identities, FeatureLevel = level };
+        return new Greeting(addresses) { Identities = identities, FeatureLevel = level, ElectionTimeoutMs = timeoutMs };
     }
 
     /// <summary>Writes the whole frame.</summary>
@@ -84,6 +94,13 @@ internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
             (field[0], field[1]) = (IdentityTag, PeerIdentity.Length);
             identity.Write(field[FieldHeaderLength..]);
             buffer.Advance(FieldHeaderLength + PeerIdentity.Length);
+        }
+
+        if (ElectionTimeoutMs > 0)
+        {
+            buffer.Write<byte>([TimeoutTag, sizeof(int)]);
+            BinaryPrimitives.WriteInt32LittleEndian(buffer.GetSpan(sizeof(int)), ElectionTimeoutMs);
+            buffer.Advance(sizeof(int));
         }
 
         buffer.Write<byte>([LevelTag, 1, FeatureLevel]);

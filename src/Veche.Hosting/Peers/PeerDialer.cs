@@ -29,6 +29,9 @@ internal sealed class PeerDialer(
 
     public MemberClock Clock => clock;
 
+    /// <summary>This member's, for its greetings.</summary>
+    public int ElectionTimeoutMs { get; init; }
+
     /// <summary>What this member knows of its peers, and tells each that it connects to.</summary>
     public Func<IReadOnlyList<PeerIdentity>> Identities { get; init; } = static () => [];
 

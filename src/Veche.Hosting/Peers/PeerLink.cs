@@ -308,7 +308,7 @@ internal sealed class PeerLink : IAsyncDisposable
     private void Open(PeerConnection connection)
     {
         _dialer.Connected(Peer);
-        var greeting = new Greeting(_addresses.CandidatesOf(_dialer.Self)) { Identities = _dialer.Identities() };
+        var greeting = new Greeting(_addresses.CandidatesOf(_dialer.Self)) { Identities = _dialer.Identities(), ElectionTimeoutMs = _dialer.ElectionTimeoutMs };
         lock (_lock)
         {
             _buffer.Clear();

@@ -21,7 +21,7 @@ internal sealed class PeerReceiver(MemberId self, ReplicaLoop loop, PeerLinks li
                 break;
             case FrameKind.CallReply when Greeting.TryRead(body) is { } greeting:
                 links.Greeted(from, greeting);
-                batch.Add(new ReplicaInput.LevelHeard(from, greeting.FeatureLevel));
+                batch.Add(new ReplicaInput.LevelHeard(from, greeting.FeatureLevel, greeting.ElectionTimeoutMs));
                 break;
             case FrameKind.CallReply when LineageFrame.TryRead(body) is { } told:
                 lineage = told;

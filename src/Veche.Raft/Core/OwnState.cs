@@ -61,6 +61,9 @@ internal struct OwnState(ulong seed, long nowNs)
     /// <summary>Until then a leader's lease may rest on this member, whatever its own settings.</summary>
     public long PromisedUntilNs = long.MinValue;
 
+    /// <summary>See <see cref="RaftCore.PeerTimeouts"/>.</summary>
+    public (int ShortestMs, int LongestMs) PeerTimeouts = (int.MaxValue, 0);
+
     /// <summary>The leader whose loss began an ordered pre-vote here, until there is a leader again.</summary>
     public MemberId LostLeader;
 

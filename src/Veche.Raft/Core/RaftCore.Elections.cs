@@ -225,7 +225,7 @@ public sealed partial class RaftCore
         _own.TimeoutsUnled = 0;
         _own.VotedNs = null;
         _own.LostLeader = MemberId.None;
-        PromiseLease();
+        PromiseLease(PeerTimeouts.LongestMs);
         ((FollowerState)_state).ElectionDeadlineNs = SilentLeaderDeadline();
     }
 
@@ -233,7 +233,7 @@ public sealed partial class RaftCore
     {
         var leader = new LeaderState(Id, LastPosition.Index + 1)
         {
-            HeartbeatDeadlineNs = _own.NowNs + (_options.HeartbeatIntervalMs * 1_000_000L),
+            HeartbeatDeadlineNs = _own.NowNs + HeartbeatIntervalNs,
             QuorumCheckDeadlineNs = _own.NowNs + Math.Max(ElectionTimeoutNs, Comparison.ElectionNs),
 
             // Until the followers have answered a heartbeat, it cannot know that they are no better.

@@ -68,7 +68,8 @@ public sealed partial class RaftCore
     }
 
     /// <summary>Any leader may read by lease unless it says otherwise. The leases of earlier terms had ended before it was elected.</summary>
-    private void PromiseLease() => _own.PromisedUntilNs = _options.FastFailover && _own.LeaselessTerm != Term ? _own.NowNs + ElectionTimeoutNs : long.MinValue;
+    private void PromiseLease(int leaderTimeoutMs) => _own.PromisedUntilNs =
+        _options.FastFailover && _own.LeaselessTerm != Term ? _own.NowNs + Math.Max(ElectionTimeoutNs, LeaseNs(leaderTimeoutMs)) : long.MinValue;
 
     /// <summary>A follower that could restart in an earlier term, or with an empty log, would not know that it may have promised anything.</summary>
     private bool IsPromisedDurably(long round) => Configuration.HasCommitQuorum(member => _ackedRoundOf(member) >= round && _matchOf(member) > 0);
@@ -83,7 +84,7 @@ public sealed partial class RaftCore
     }
 
     /// <summary>A little more than the timeout, by when the other followers no longer hear the leader either.</summary>
-    private long SilentLeaderDeadline() => FollowsFailoverLeader ? _own.NowNs + ElectionTimeoutNs + (ElectionTimeoutNs / 50) : NextElectionDeadline();
+    private long SilentLeaderDeadline() => FollowsFailoverLeader ? EarliestCampaignNs + (ElectionTimeoutNs / 50) : NextElectionDeadline();
 
     private long OrderedRoundDeadline() => _own.NowNs + (ElectionTimeoutNs / 4) + _own.Random.Below(ElectionTimeoutNs / 2);
 

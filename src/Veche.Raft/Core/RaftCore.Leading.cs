@@ -291,7 +291,7 @@ public sealed partial class RaftCore
 
     private void BeginRound(LeaderState leader)
     {
-        leader.HeartbeatDeadlineNs = _own.NowNs + (_options.HeartbeatIntervalMs * 1_000_000L);
+        leader.HeartbeatDeadlineNs = _own.NowNs + HeartbeatIntervalNs;
         long round = leader.Reads.BeginRound(_own.NowNs);
         foreach (Progress follower in leader.Followers)
         {

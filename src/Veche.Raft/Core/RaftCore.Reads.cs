@@ -106,14 +106,14 @@ public sealed partial class RaftCore
     public bool HoldsLeaseAt(long nowNs) => _state is LeaderState leader && HasLease(leader, Math.Max(_own.NowNs, nowNs));
 
     /// <summary>
-    /// Counted from when the confirmed round was sent: its receivers refuse votes for an election timeout from a later moment, on clocks
+    /// Counted from when the confirmed round was sent: its receivers refuse votes for at least as long from a later moment, on clocks
     /// that are off by no more than the bound.
     /// </summary>
     private bool HasLease(LeaderState leader, long nowNs) =>
         _options.LeaseClockDriftBoundMs is { } driftMs
         && !leader.LeaseVoid
         && CommitIndex >= leader.TermStartIndex
-        && (IsCommitQuorumAlone || (leader.ConfirmedAtNs != long.MinValue && nowNs < leader.ConfirmedAtNs + ElectionTimeoutNs - (driftMs * 1_000_000L)));
+        && (IsCommitQuorumAlone || (leader.ConfirmedAtNs != long.MinValue && nowNs < leader.ConfirmedAtNs + OwnLeaseNs - (driftMs * 1_000_000L)));
 
     private void GrantRead(MemberId from, long readId, long index)
     {

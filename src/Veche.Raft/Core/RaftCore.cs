@@ -62,12 +62,12 @@ public sealed partial class RaftCore
 
         // There is nobody to hear from, and nobody else to ask: it need not wait, unless a lease may rest on its doing so.
         bool isAlone = Configuration.Voters.Count == 1 && Configuration.HasElectionQuorum(member => member == Id) && options.LeaseClockDriftBoundMs is null;
-        _state = new FollowerState(MemberId.None, isAlone ? nowNs : NextElectionDeadline());
         if (!isAlone && LastPosition.Index > 0)
         {
-            PromiseLease();
+            PromiseLease(leaderTimeoutMs: int.MaxValue);
         }
 
+        _state = new FollowerState(MemberId.None, isAlone ? nowNs : NextElectionDeadline());
         _matchOf = member => member == Id ? _ledger.PersistedIndex : (_state as LeaderState)?.Find(member)?.Match ?? 0;
         _ackedRoundOf = member => _state is not LeaderState leader ? 0 : member == Id ? leader.Reads.LastRound : leader.Find(member)?.AckedRound ?? 0;
         _isSelf = member => member == Id;
@@ -294,7 +294,7 @@ public sealed partial class RaftCore
 
     private long ElectionTimeoutNs => _options.ElectionTimeoutMs * 1_000_000L;
 
-    private long NextElectionDeadline() => _own.NowNs + ElectionTimeoutNs + _own.Random.Below(ElectionTimeoutNs);
+    private long NextElectionDeadline() => EarliestCampaignNs + _own.Random.Below(ElectionTimeoutNs);
 
     /// <summary>
     /// This member alone is a commit quorum. Then no other member can be elected without its vote, so it need not ask whether it still leads.

@@ -34,10 +34,17 @@ internal sealed class HealthExchange
 
     private MemberId Id => _core.Id;
 
+    /// <summary>Each member expects reports at its own interval, so all send at the shortest.</summary>
+    private long ReportIntervalNs => Math.Min(_peers.ReportIntervalNs, ReplicaOptions.HealthTimeoutNsOf(_core.PeerTimeouts.ShortestMs) / 4);
+
     /// <summary>Followers have committed everything without this leader's disk. The next batch need not wait for it either.</summary>
     public bool IsOvertakenByFollowers(long nowNs) => _health.Disk.AgeNs(nowNs) > _health.WorkMarginNs && _core.CommitIndex == _core.LastPosition.Index;
 
-    public void Connected(MemberId member, long nowNs) => _peers.Connected(member, nowNs);
+    public void Connected(MemberId member, long nowNs)
+    {
+        _peers.Connected(member, nowNs);
+        _reportDueNs = Math.Min(_reportDueNs, nowNs + ReportIntervalNs);
+    }
 
     public void ReportAtOnce(long nowNs) => _reportDueNs = Math.Min(_reportDueNs, nowNs);
 
@@ -66,7 +73,7 @@ internal sealed class HealthExchange
 
         if (isReportDue)
         {
-            _reportDueNs = nowNs + _peers.ReportIntervalNs;
+            _reportDueNs = nowNs + ReportIntervalNs;
             _peers.SampleDelays(nowNs);
             Configuration members = _core.Configuration;
             SendHealthReports(members.AllMembers.Where(member => member != Id && (members.IsVoter(Id) || members.IsVoter(member))), nowNs, output);

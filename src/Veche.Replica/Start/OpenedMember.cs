@@ -80,6 +80,7 @@ internal sealed class OpenedMember : IDisposable
             ReadRequestsConfirm = Settings.Extensions >= ProtocolExtensions.OneRoundTrip,
             FollowerCommitRoundTripMs = Settings.Extensions >= ProtocolExtensions.OneRoundTrip ? 5 : null,
             FastFailover = Settings.Extensions >= ProtocolExtensions.FastFailover,
+            MaxLeaseMs = Settings.Extensions == ProtocolExtensions.Current ? 1000 : null,
         },
         IsForWitnesses = _stateMachine.IsForWitnesses,
         ReportsDispatch = Settings.ReportsDispatch,

@@ -103,7 +103,10 @@ internal sealed class LeaseKeeper(MemberContext member) : IAsyncDisposable
     /// <summary>Carries out a <see cref="LeaseRenewal"/>, which decides.</summary>
     private async ValueTask<long?> RenewHereAsync(long id, Caller? caller, CancellationToken cancellationToken)
     {
-        var renewal = new LeaseRenewal(member.Lessor, member.Store, id, caller is null ? null : () => member.Store.CheckKeep(caller, id));
+        var renewal = new LeaseRenewal(member.Lessor, member.Store, id, caller is null ? null : () => member.Store.CheckKeep(caller, id))
+        {
+            ShortestPeerTimeoutMs = member.Host.Status.ShortestPeerTimeoutMs,
+        };
         try
         {
             return await CarryOutAsync(renewal, cancellationToken).ConfigureAwait(false);

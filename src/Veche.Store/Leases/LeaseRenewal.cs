@@ -38,6 +38,9 @@ public sealed class LeaseRenewal(Lessor lessor, KeyValueStore store, long lease,
     /// <summary>True once the lease's time has begun anew or its expiry is held off, whether or not its holder may be told.</summary>
     public bool IsRenewed { get; private set; }
 
+    /// <summary>A successor extends the lease by its own election timeout, which may be as short as this.</summary>
+    internal int ShortestPeerTimeoutMs { get; init; } = int.MaxValue;
+
     /// <summary>Goes on: first to begin, then whenever the last step has been carried out.</summary>
     /// <param name="nowNs">The time, as the lessor is told it.</param>
     /// <param name="leadsTerm">The term that this member leads; null when it does not lead.</param>
@@ -131,7 +134,7 @@ public sealed class LeaseRenewal(Lessor lessor, KeyValueStore store, long lease,
         }
 
         // A successor may have been counting since the wait began. It adds only its extension to the lease's time.
-        long uncoveredNs = Math.Max(0, nowNs - _confirmedNs - lessor.ExtensionNs);
+        long uncoveredNs = Math.Max(0, nowNs - _confirmedNs - Math.Min(lessor.ExtensionNs, ShortestPeerTimeoutMs * 1_000_000L));
         if (uncoveredNs > 0 && _waitedForLog)
         {
             return Confirm(Phase.Confirmed, nowNs, waitsForLog: false);

@@ -32,14 +32,8 @@ public sealed partial class ReplicaHost
             _logThread.NoteApplied(applied);
         }
 
-        // The replica has its word first: what it still holds it refuses at the deadline, and then the outcome is known.
-        long nowNs = Clock.NowNs - (2 * SweepTimer.IntervalMs * 1_000_000L);
-        _commands.Sweep(nowNs, nowIfAppliedNs: nowNs + (2 * SweepTimer.IntervalMs * 1_000_000L));
-        if (_options.FailFastOnLeaderChange && _status.LeaderlessSinceNs is { } sinceNs && Clock.NowNs - sinceNs >= _options.ElectionTimeoutMs * 1_000_000L)
-        {
-            _commands.FailDispatchedUntil(sinceNs);
-        }
-
+        _commands.Sweep(_status.LeaderlessSinceNs);
+        long nowNs = Clock.NowNs - CommandLedger.RefusalGraceNs;
         _reads.Sweep(nowNs, knowsLeader: !_status.Current.Leader.IsNone);
         _calls.Sweep(nowNs);
         Roster.Sweep(_removal);

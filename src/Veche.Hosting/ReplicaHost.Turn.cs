@@ -3,7 +3,6 @@ using Veche.Log;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Forks;
-using Veche.Replica.Health;
 
 namespace Veche.Hosting;
 
@@ -45,7 +44,7 @@ public sealed partial class ReplicaHost
             }
 
             _reads.Begin(_replica, _output);
-            bool givesUp = _options.CallersCanFailOver && _status.Current.CanServe && _replica.Availability is Availability.CutOff or Availability.Behind;
+            bool givesUp = _options.CallersCanFailOver && _status.Current.CanServe && !_replica.CanServe;
             CarryOut();
             if (givesUp)
             {
@@ -88,15 +87,6 @@ public sealed partial class ReplicaHost
             _state.Wake();
         }
 
-        _commands.NoteDispatched(_output.Dispatched);
-        foreach (LostSubmission lost in _output.Lost)
-        {
-            if (_commands.TakeLost(lost) is { } again)
-            {
-                _loop.Submit(again);
-            }
-        }
-
         if (_output.Lineage is { } lineage)
         {
             _logThread.Save(lineage);
@@ -104,6 +94,7 @@ public sealed partial class ReplicaHost
 
         // Disk, state and network work side by side: the other threads start first, then this thread sends.
         _logThread.Write(_output.Writes, _output.Rollbacks, leads: _replica.Core.Role == Role.Leader);
+        _commands.Observe(_output, _loop, knowsLeader: _status.Current is { Leader.IsNone: false, CanServe: true });
         if (_output.Apply is { } apply)
         {
             _state.Apply(apply, _replica.Core.CopiedIndex);
@@ -164,8 +155,6 @@ public sealed partial class ReplicaHost
             _loop.Wake();
         }
 
-        _commands.CompleteRefused(_output.Refused, _loop, knowsLeader: _status.Current is { Leader.IsNone: false, CanServe: true });
-        _commands.CompleteAcknowledged(_output.Acknowledged);
         _status.Update(_output);
 
         // Behind the status: who is told that leadership was handed over finds the new leader in it.

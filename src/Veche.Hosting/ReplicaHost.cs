@@ -101,10 +101,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
         // Numbers of commands, forwards and calls must never repeat across restarts.
         long firstNumber = storage.Incarnation.FirstNumber;
-        _commands = new CommandTable(firstNumber, _metrics, Clock)
-        {
-            LostGraceNs = options.FailFastOnLeaderChange ? 0 : 2 * options.ElectionTimeoutMs * 1_000_000L,
-        };
+        _commands = new CommandTable(new CommandLedger(options.ElectionTimeoutMs * 1_000_000L, options.FailFastOnLeaderChange), firstNumber, _metrics, Clock);
         _reads = new ReadRounds(Clock);
         _batcher = options.ProposalLingerMs > 0 ? new ProposalBatcher(_loop, options.ProposalLingerMs) : null;
         _administration = new AdministrationTable(_loop, _life, Clock, options.RequestTimeoutMs);
@@ -237,10 +234,10 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
     /// <inheritdoc/>
     public ValueTask<object?> ProposeAsync(CommandBuffer command, CancellationToken cancellationToken = default) =>
-        Propose(command, _options.RequestTimeoutMs, null, isBrief: false, cancellationToken);
+        Propose(command, terms: null, early: null, isBrief: false, cancellationToken);
 
     ValueTask<object?> IReplicaHost.ProposeBriefAsync(CommandBuffer command) =>
-        Propose(command, _options.RequestTimeoutMs, null, isBrief: true, CancellationToken.None);
+        Propose(command, terms: null, early: null, isBrief: true, CancellationToken.None);
 
     /// <inheritdoc/>
     public async ValueTask<ProposalOutcome> ProposeAsync(CommandBuffer command, ProposalTerms terms, CancellationToken cancellationToken = default)
@@ -250,17 +247,17 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
             throw new RefusedException(RefusalReason.NoLeader, "no leader has been known for three election timeouts");
         }
 
-        var progress = new RuleProgress(terms);
-        ValueTask<object?> answer = Propose(command, terms.TimeoutMs ?? _options.RequestTimeoutMs, progress, isBrief: false, cancellationToken);
-        if (progress.Early is { } early)
+        TaskCompletionSource<ProposalOutcome>? early = terms.TracksSettlement ? new(TaskCreationOptions.RunContinuationsAsynchronously) : null;
+        ValueTask<object?> answer = Propose(command, terms, early, isBrief: false, cancellationToken);
+        if (early is not null)
         {
             Task<object?> settled = answer.AsTask();
-            Task<ProposalOutcome> first = terms.Rule is null ? Task.FromResult(ProposalOutcome.Queued) : early;
+            Task<ProposalOutcome> first = terms.Rule is null ? Task.FromResult(ProposalOutcome.Queued) : early.Task;
             await Task.WhenAny(first, settled).ConfigureAwait(false);
             return first.IsCompleted ? await first.ConfigureAwait(false) with { Settled = settled } : (ProposalOutcome)(await settled.ConfigureAwait(false))!;
         }
 
-        if (progress.IsUnattended)
+        if (terms is { AwaitsResult: false, Rule: null })
         {
             return ProposalOutcome.Queued;
         }
@@ -268,7 +265,8 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         return (ProposalOutcome)(await answer.ConfigureAwait(false))!;
     }
 
-    private ValueTask<object?> Propose(CommandBuffer command, int timeoutMs, RuleProgress? progress, bool isBrief, CancellationToken cancellationToken)
+    private ValueTask<object?> Propose(
+        CommandBuffer command, ProposalTerms? terms, TaskCompletionSource<ProposalOutcome>? early, bool isBrief, CancellationToken cancellationToken)
     {
         if (command.Length > _options.MaxCommandBytes)
         {
@@ -289,19 +287,19 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
         cancellationToken.ThrowIfCancellationRequested();
         long sequence = _commands.NextSequence();
-        long deadlineNs = Clock.NowNs + (timeoutMs * 1_000_000L);
-        ReadOnlyMemory<byte> data = command.Seal(Id, sequence);
-        CommandWaiter waiter = CommandWaiter.Rent(data, deadlineNs, _status.Current.CommitIndex, progress, isBrief, _metrics);
+        long deadlineNs = Clock.NowNs + ((terms?.TimeoutMs ?? _options.RequestTimeoutMs) * 1_000_000L);
+        CommandWaiter waiter = CommandWaiter.Rent(new(sequence, deadlineNs, command.Seal(Id, sequence)), _status.Current.CommitIndex, terms, isBrief, _metrics);
+        waiter.Early = early;
         ValueTask<object?> task = waiter.Task;
-        _commands.Add(sequence, waiter);
-        if (cancellationToken.CanBeCanceled && progress is not { IsUnattended: true })
+        Submission submission = waiter.Submission;
+        _commands.Add(waiter);
+        if (cancellationToken.CanBeCanceled && !waiter.IsAnsweredEarly)
         {
             waiter.Cancellation = _commands.CancelWith(sequence, cancellationToken);
         }
 
         EndWaitsAgain();
         _sweeps.Soon();
-        var submission = new Submission(sequence, deadlineNs, data, progress?.Rule) { OnlyInTerm = progress?.OnlyInTerm };
         if (_batcher is null)
         {
             _loop.Submit(submission);
@@ -309,7 +307,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         else
         {
             // A caller with terms of its own may not want to wait for a round.
-            _batcher.Submit(submission, mayWait: progress is null);
+            _batcher.Submit(submission, mayWait: terms is null);
         }
 
         return task;

@@ -74,7 +74,7 @@ public sealed class StateThreadTests : IAsyncDisposable
         for (int term = 2; term <= 4; term++)
         {
             _ = AwaitCommand(term + 50);
-            _parts.Commands.NoteDispatched([(term + 150, term)]);
+            _parts.Commands.Observe(new ReplicaOutput { Dispatched = { (term + 150, term) } }, _parts.Loop, knowsLeader: true);
         }
 
         await InstallAsync(PointAt(20));
@@ -278,8 +278,8 @@ public sealed class StateThreadTests : IAsyncDisposable
 
     private Task<object?> AwaitCommand(long index)
     {
-        var waiter = CommandWaiter.Rent(CommandAt(index).Data, long.MaxValue, 0, new RuleProgress(new()), isBrief: false, _parts.Metrics);
-        _parts.Commands.Add(100 + index, waiter);
+        var waiter = CommandWaiter.Rent(new Submission(100 + index, long.MaxValue, CommandAt(index).Data), 0, new ProposalTerms(), isBrief: false, _parts.Metrics);
+        _parts.Commands.Add(waiter);
         return waiter.Task.AsTask();
     }
 

@@ -17,14 +17,15 @@ public sealed class WaitingCallerTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _parts.DisposeAsync();
 
     [Theory]
-    [InlineData(0)]
-    [InlineData(3)]
-    public void A_command_waits_until_its_first_outcome_and_is_counted_meanwhile(int graceMs)
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_command_waits_until_its_first_outcome_and_is_counted_meanwhile(bool failsFast)
     {
-        var table = new CommandTable(100, _parts.Metrics, _parts.Clock) { LostGraceNs = graceMs * MsNs };
+        var table = new CommandTable(new CommandLedger(electionTimeoutNs: MsNs, failsFast), 100, _parts.Metrics, _parts.Clock);
         List<Caller> waiting = [];
         List<(long Term, long DueNs)> newTerms = [];
-        long failed = 0;
+        long failed = 0, appliedTerm = 0;
+        bool IsOfEarlierTerm(Caller caller) => newTerms.Exists(next => next.DueNs <= NowNs && caller.Term < next.Term);
         void End(Predicate<Caller> isChosen, string outcome)
         {
             waiting.FindAll(isChosen).ForEach(caller => Assert.Equal(outcome, OutcomeOf(caller)));
@@ -36,7 +37,7 @@ public sealed class WaitingCallerTests : IAsyncDisposable
             _parts.Time.Advance(TimeSpan.FromMilliseconds(_random.Next(2)));
             waiting.Add(Propose(table));
             List<Caller> some = waiting.FindAll(_ => _random.Next(3) == 0);
-            long term = _random.Next(1, 4), earlierNs = NowNs - (_random.Next(3) * MsNs);
+            long term = appliedTerm + _random.Next(3), earlierNs = NowNs - (_random.Next(3) * MsNs);
             switch (_random.Next(14))
             {
                 case 0:
@@ -47,27 +48,26 @@ public sealed class WaitingCallerTests : IAsyncDisposable
                     some.ForEach(caller => table.CancelWith(caller.Sent.Sequence, new CancellationToken(canceled: true)).Dispose());
                     End(some.Contains, "cancelled");
                     break;
-                case 2:
-                    table.FailDispatchedUntil(earlierNs);
-                    End(caller => caller.DispatchedNs <= earlierNs, "unknown");
-                    break;
                 case 3 or 4:
-                    table.FailDispatchedBefore(term);
-                    newTerms.Add((graceMs == 0 ? 0 : term, NowNs + (graceMs * MsNs)));
-                    End(caller => graceMs == 0 && caller.Term < term, "unknown");
+                    table.NoteAppliedTerm(++appliedTerm);
+                    newTerms.Add((appliedTerm, NowNs + (failsFast ? 0 : 2 * MsNs)));
+                    End(IsOfEarlierTerm, "unknown");
+                    newTerms.RemoveAll(next => next.DueNs <= NowNs);
                     break;
-                case 5 or 6:
-                    table.Sweep(earlierNs, NowNs);
-                    End(caller => caller.Sent.DeadlineNs <= earlierNs || newTerms.Exists(next => next.DueNs <= NowNs && caller.Term < next.Term), "unknown");
+                case 2 or 5 or 6:
+                    table.Sweep(leaderlessSinceNs: earlierNs);
+                    bool isLeaderLost = failsFast && NowNs - earlierNs >= MsNs;
+                    long cutOffNs = NowNs - CommandLedger.RefusalGraceNs;
+                    End(caller => caller.Sent.DeadlineNs <= cutOffNs || IsOfEarlierTerm(caller) || (isLeaderLost && caller.DispatchedNs <= earlierNs), "unknown");
                     newTerms.RemoveAll(next => next.DueNs <= NowNs);
                     break;
                 case 7:
                     _parts.Submitted.Clear();
-                    table.CompleteRefused(RefusalsOf(some, SubmissionRefusal.NotLeading), _parts.Loop, knowsLeader: true);
+                    table.Observe(RefusalsOf(some, SubmissionRefusal.NotLeading), _parts.Loop, knowsLeader: true);
                     Assert.Equal(some.Select(static caller => caller.Sent), _parts.Submitted);
                     some.ForEach(static caller => caller.Term = caller.DispatchedNs = null);
                     break;
-                case 8 when term == 1:
+                case 8 when term == appliedTerm:
                     table.FailAll(new IOException());
                     End(static _ => true, "unknown");
                     break;
@@ -76,7 +76,7 @@ public sealed class WaitingCallerTests : IAsyncDisposable
                     End(static caller => caller.Term is not null, "unknown");
                     break;
                 default:
-                    table.NoteDispatched(some.ConvertAll(caller => (caller.Sent.Sequence, term)));
+                    some.ForEach(caller => table.Observe(new ReplicaOutput { Dispatched = { (caller.Sent.Sequence, term) } }, _parts.Loop, knowsLeader: true));
                     some.ForEach(caller => (caller.Term, caller.DispatchedNs) = (term, NowNs));
                     break;
             }
@@ -95,7 +95,7 @@ public sealed class WaitingCallerTests : IAsyncDisposable
     public void A_refused_command_says_why_and_one_without_a_caller_is_counted(SubmissionRefusal refusal, bool knowsLeader, string expected)
     {
         List<Caller> callers = [Propose(_parts.Commands), Propose(_parts.Commands, new ProposalTerms { AwaitsResult = false })];
-        _parts.Commands.CompleteRefused(RefusalsOf(callers, refusal), _parts.Loop, knowsLeader);
+        _parts.Commands.Observe(RefusalsOf(callers, refusal), _parts.Loop, knowsLeader);
         Assert.Equal([expected, expected], callers.ConvertAll(OutcomeOf));
         Assert.Equal((1, false), (_parts.Metrics.UnattendedRefused, _parts.Commands.AnyWaiting));
     }
@@ -106,13 +106,14 @@ public sealed class WaitingCallerTests : IAsyncDisposable
     public async Task An_applied_command_that_waits_for_its_rule_is_never_lost_and_does_not_count_as_failed(long copiedIndex, bool isCopied)
     {
         CommandTable table = _parts.Commands;
-        Caller caller = Propose(table, new ProposalTerms { Rule = AckRule.All(AckStage.Durable) });
-        table.NoteDispatched([(101, 1)]);
+        Caller caller = Propose(table, new ProposalTerms { Rule = AckRule.All(AckStage.Durable) }, deadlineNs: NowNs + MsNs);
+        table.Observe(new ReplicaOutput { Dispatched = { (101, 1) } }, _parts.Loop, knowsLeader: true);
         table.TakeApplied(101, "result", 7, copiedIndex);
         table.FailDispatched();
-        table.Sweep(0, caller.Sent.DeadlineNs - 1);
+        table.Sweep(null);
         Assert.False(caller.Answer.IsCompleted);
-        table.Sweep(0, caller.Sent.DeadlineNs);
+        _parts.Time.Advance(TimeSpan.FromMilliseconds(1));
+        table.Sweep(null);
         Assert.True(caller.Answer.IsCompleted);
         RuleNotReachedException late = await Assert.ThrowsAsync<RuleNotReachedException>(caller.Answer.AsTask);
         Assert.Equal((new ProposalOutcome(true, false, "result") { Index = 7, IsCopied = isCopied }, 0), (late.Outcome, _parts.Metrics.FailedProposals));
@@ -123,7 +124,8 @@ public sealed class WaitingCallerTests : IAsyncDisposable
     {
         var terms = new ProposalTerms { Rule = AckRule.All(AckStage.Received), AwaitsResult = false };
         Caller[] callers = [Propose(_parts.Commands, terms), Propose(_parts.Commands, terms), Propose(_parts.Commands, terms)];
-        _parts.Commands.CompleteAcknowledged([new(999, new LogPosition(1, 1)), new(101, new LogPosition(2, 1)), new(103, new LogPosition(3, 1))]);
+        var output = new ReplicaOutput { Acknowledged = { new(999, new LogPosition(1, 1)), new(101, new LogPosition(2, 1)), new(103, new LogPosition(3, 1)) } };
+        _parts.Commands.Observe(output, _parts.Loop, knowsLeader: true);
         Assert.Equal([true, false, true], callers.Select(static caller => caller.Answer.IsCompletedSuccessfully));
     }
 
@@ -173,7 +175,7 @@ public sealed class WaitingCallerTests : IAsyncDisposable
         using var cancel = new CancellationTokenSource();
         int heard = 0;
         var read = ReadWaiter.Rent(0);
-        var command = CommandWaiter.Rent(default, 0, 0, progress: null, isBrief: false, _parts.Metrics);
+        var command = CommandWaiter.Rent(default, 0, terms: null, isBrief: false, _parts.Metrics);
         (read.Cancellation, command.Cancellation) = (cancel.Token.Register(() => heard++), cancel.Token.Register(() => heard++));
         read.Complete(7);
         command.Complete("result");
@@ -246,8 +248,12 @@ public sealed class WaitingCallerTests : IAsyncDisposable
         }
     }
 
-    private static List<RefusedSubmission> RefusalsOf(List<Caller> callers, SubmissionRefusal reason) =>
-        callers.ConvertAll(caller => new RefusedSubmission(caller.Sent.Sequence, reason));
+    private static ReplicaOutput RefusalsOf(List<Caller> callers, SubmissionRefusal reason)
+    {
+        var output = new ReplicaOutput();
+        output.Refused.AddRange(callers.Select(caller => new RefusedSubmission(caller.Sent.Sequence, reason)));
+        return output;
+    }
 
     private static async Task<string> OutcomeOfAsync(Task call) => NameOf(await Record.ExceptionAsync(() => call));
 
@@ -272,12 +278,13 @@ public sealed class WaitingCallerTests : IAsyncDisposable
         _ => $"{failure}",
     };
 
-    private Caller Propose(CommandTable table, ProposalTerms? terms = null)
+    private Caller Propose(CommandTable table, ProposalTerms? terms = null, long? deadlineNs = null)
     {
         long sequence = table.NextSequence();
-        var sent = new Submission(sequence, NowNs + (_random.Next(12) * MsNs), CommandHeader.Wrap(One, sequence, new byte[_random.Next(1007, 1011)]));
-        var waiter = CommandWaiter.Rent(sent.Data, sent.DeadlineNs, afterIndex: 5, terms is null ? null : new(terms), isBrief: false, _parts.Metrics);
-        table.Add(sequence, waiter);
+        deadlineNs ??= NowNs - CommandLedger.RefusalGraceNs + (_random.Next(12) * MsNs);
+        var sent = new Submission(sequence, deadlineNs.Value, CommandHeader.Wrap(One, sequence, new byte[_random.Next(1007, 1011)]));
+        var waiter = CommandWaiter.Rent(sent, afterIndex: 5, terms, isBrief: false, _parts.Metrics);
+        table.Add(waiter);
         return new Caller(sent, waiter.Task);
     }
 

@@ -73,8 +73,7 @@ internal sealed class Member(UserScenario world, MemberHost host) : Application(
         return true;
     }
 
-    public override void Complete(RequestTable.Waiter waiter, long index, object? result) =>
-        base.Complete(waiter, index, world.Execution.Reference.Entries[(int)index - 1]);
+    public override object? ResultFor(SimulatedCaller caller, long index, object? result) => world.Execution.Reference.Entries[(int)index - 1];
 
     public override void CloseState()
     {

@@ -5,15 +5,16 @@ using Veche.Replica;
 namespace Veche.Hosting;
 
 /// <summary>
-/// Somebody who waits for a command to be applied. Pooled: a put in flight costs no allocation for its waiting.
-/// Completed at most once, by whoever removes it from the table of waiters.
+/// The caller of a command. Pooled: a put in flight costs no allocation for its waiting.
+/// Completed at most once, by the thread that takes it from the <see cref="CommandTable"/>.
 /// </summary>
-internal sealed class CommandWaiter : IValueTaskSource<object?>
+internal sealed class CommandWaiter : PendingCommand, IValueTaskSource<object?>
 {
     private static readonly ObjectPool<CommandWaiter> Pool = new(static () => new CommandWaiter());
 
     private ManualResetValueTaskSourceCore<object?> _core;
     private ReplicaMetrics? _metrics;
+    private bool _hasTerms;
 
     /// <summary>What its caller does next is short and waits for nothing.</summary>
     private bool _isBrief;
@@ -22,50 +23,49 @@ internal sealed class CommandWaiter : IValueTaskSource<object?>
     {
     }
 
-    /// <summary>Payload of the entry, kept so that a command that was provably not proposed can be submitted again.</summary>
-    public ReadOnlyMemory<byte> Data { get; private set; }
-
-    public long DeadlineNs { get; private set; }
-
     /// <summary>Committed before the command was made.</summary>
     public long AfterIndex { get; private set; }
-
-    /// <summary>The term of the leader that got the command, and when; null while it waits at this member. Guarded by the table of waiters.</summary>
-    public (long Term, long AtNs)? Dispatch { get; set; }
 
     /// <summary>Which command it is.</summary>
     public CommandIdentity? Identity =>
         CommandHeader.TryRead(Data, out MemberId origin, out long sequence, out _) ? new CommandIdentity(origin, sequence, AfterIndex) : null;
 
-    /// <summary>What it waits for, where that is not the usual; null where it is.</summary>
-    public RuleProgress? Progress { get; private set; }
+    public ProposalOutcome Outcome => new(Applied is not null, IsAcknowledged, Applied?.Result) { Index = Applied?.Index ?? 0, IsCopied = Applied?.IsCopied == true };
+
+    /// <summary>With <see cref="ProposalTerms.TracksSettlement"/>: gets the answer, while <see cref="Task"/> waits until the command is applied.</summary>
+    public TaskCompletionSource<ProposalOutcome>? Early { get; set; }
 
     /// <summary>Disposed of before the waiter is used again.</summary>
     public CancellationTokenRegistration Cancellation { get; set; }
 
     public ValueTask<object?> Task => new(this, _core.Version);
 
-    public static CommandWaiter Rent(ReadOnlyMemory<byte> data, long deadlineNs, long afterIndex, RuleProgress? progress, bool isBrief, ReplicaMetrics metrics)
+    private ReadOnlyMemory<byte> Data => Submission.Data;
+
+    /// <summary>With terms, its result is a <see cref="ProposalOutcome"/>.</summary>
+    public static CommandWaiter Rent(in Submission submission, long afterIndex, ProposalTerms? terms, bool isBrief, ReplicaMetrics metrics)
     {
         CommandWaiter waiter = Pool.Rent();
-        waiter.Data = data;
-        waiter.DeadlineNs = deadlineNs;
+        waiter.Reset(
+            submission with { Rule = terms?.Rule, OnlyInTerm = terms?.OnlyInTerm },
+            terms is not { AwaitsResult: false } ? AnswerTime.Applied : terms.TracksSettlement ? AnswerTime.EarlyAndTracked : AnswerTime.Early);
         waiter.AfterIndex = afterIndex;
-        waiter.Dispatch = null;
-        waiter.Progress = progress;
+        waiter._hasTerms = terms is not null;
         waiter._isBrief = isBrief;
         waiter._metrics = metrics;
-        metrics.AddProposed(data.Length);
+        metrics.AddProposed(submission.Data.Length);
 
-        // The threads of the host must not run the rest of somebody's request.
+        // The threads of the host must not run the rest of a caller's request.
         waiter._core.RunContinuationsAsynchronously = true;
         return waiter;
     }
 
+    public override void AnswerEarly() => Early?.TrySetResult(Outcome);
+
     public void Complete(object? result)
     {
         _metrics?.AddProposed(-Data.Length);
-        _core.SetResult(Progress is { } progress ? progress.Outcome : result);
+        _core.SetResult(_hasTerms ? Outcome : result);
     }
 
     /// <summary>The same from a thread that has nothing else to do. It runs the rest of a brief caller's request, which costs less than waking the pool.</summary>
@@ -94,8 +94,8 @@ internal sealed class CommandWaiter : IValueTaskSource<object?>
             Cancellation.Dispose();
             Cancellation = default;
             _core.Reset();
-            Data = default;
-            Progress = null;
+            Reset(default, default);
+            Early = null;
             Pool.Return(this);
         }
     }

@@ -6,7 +6,7 @@ namespace Veche.Hosting;
 /// </summary>
 internal sealed class SweepTimer : IAsyncDisposable
 {
-    public const int IntervalMs = 100;
+    public const int IntervalMs = (int)(Replica.CommandLedger.SweepIntervalNs / 1_000_000);
     private const int IntervalAtRestMs = 1000;
 
     private readonly Timer _timer;

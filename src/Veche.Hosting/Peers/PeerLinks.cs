@@ -113,10 +113,13 @@ internal sealed class PeerLinks(
         {
             _unflushed.Add(link);
         }
-        else if (Dropped(message) is { } forwarded)
+        else
         {
-            // Nothing has left, so nothing is in doubt: they wait and are tried again.
-            loop.Post(new ReplicaInput.Received(PeerMessage.Of(message.To, options.Id, new RefusedCommands(0, SequencesOf(forwarded), TooBusy: false))));
+            metrics.OfPeer(message.To).Dropped();
+            if (Forwarder.RefusalOfUnsent(message) is { } refusal)
+            {
+                loop.Post(refusal);
+            }
         }
     }
 
@@ -155,26 +158,5 @@ internal sealed class PeerLinks(
         {
             loop.Post(new ReplicaInput.Disconnected(member));
         }
-    }
-
-    /// <summary>A message finds no connection. Returns commands that were in it.</summary>
-    private ForwardedCommands? Dropped(PeerMessage message)
-    {
-        metrics.OfPeer(message.To).Dropped();
-        return message.Body as ForwardedCommands;
-    }
-
-    private static List<long> SequencesOf(ForwardedCommands forwarded)
-    {
-        List<long> sequences = [];
-        foreach (ReadOnlyMemory<byte> command in forwarded.Commands)
-        {
-            if (CommandHeader.TryRead(command, out _, out long sequence, out _))
-            {
-                sequences.Add(sequence);
-            }
-        }
-
-        return sequences;
     }
 }

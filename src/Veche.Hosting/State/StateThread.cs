@@ -36,7 +36,6 @@ internal sealed class StateThread : IAsyncDisposable
     private readonly Timer _tidyTimer;
     private readonly TidyPace _pace = new();
     private bool _tidyPosted;
-    private long _appliedTerm;
     private long _appliedIndex;
 
     /// <summary>Those of <see cref="_batch"/>.</summary>
@@ -389,7 +388,7 @@ internal sealed class StateThread : IAsyncDisposable
             Batcher!.ReleaseBehindCallers();
         }
 
-        NoteAppliedTerm(_batch.Last.Term);
+        _commands.NoteAppliedTerm(_batch.Last.Term);
         SaveAfterActivation();
         if (endsWithCheck && Failures?.IsHalfChanged != true)
         {
@@ -415,16 +414,6 @@ internal sealed class StateThread : IAsyncDisposable
         }
 
         Records?.Verify(_batch);
-    }
-
-    /// <summary>Terms never fall along the log: what an earlier leader appended has been applied by now, or is lost.</summary>
-    private void NoteAppliedTerm(long term)
-    {
-        if (term > _appliedTerm)
-        {
-            _appliedTerm = term;
-            _commands.FailDispatchedBefore(term);
-        }
     }
 
     private void InstallNow(SnapshotPoint point)
@@ -459,6 +448,6 @@ internal sealed class StateThread : IAsyncDisposable
         _log.SnapshotInstalled(point.Position.Index);
         Agreement?.Installed(point.Position.Index);
         _loop.Post(new ReplicaInput.Installed(point));
-        NoteAppliedTerm(point.Position.Term);
+        _commands.NoteAppliedTerm(point.Position.Term);
     }
 }

@@ -24,6 +24,18 @@ internal sealed class Forwarder(ReplicaOptions options, RaftCore core, CommandQu
 
     private bool Leads => core.Role == Role.Leader;
 
+    /// <summary>The input that has commands retried whose forward found no connection; null for any other message.</summary>
+    public static ReplicaInput.Received? RefusalOfUnsent(PeerMessage message)
+    {
+        if (message.Body is not ForwardedCommands forwarded)
+        {
+            return null;
+        }
+
+        long[] sequences = [.. forwarded.Commands.Select(static command => CommandHeader.TryRead(command, out _, out long sequence, out _) ? sequence : 0)];
+        return new ReplicaInput.Received(PeerMessage.Of(message.To, message.From, new RefusedCommands(0, sequences, TooBusy: false)));
+    }
+
     private bool LeadsTerm(long term) => Leads && core.Term == term;
 
     /// <summary>Their senders count them as lost in any later term, even if this member leads that one too.</summary>

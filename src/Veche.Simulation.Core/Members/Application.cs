@@ -79,15 +79,14 @@ internal abstract class Application(MemberHost host)
     /// <summary>True when there is a connection to a peer, or one can be made now.</summary>
     public virtual bool Connect(MemberHost to) => true;
 
-    /// <summary>The write concern of a command; null for the default.</summary>
-    public virtual AckRule? RuleFor(long sequence) => null;
+    /// <summary>The write concern of a command.</summary>
+    public virtual (AckRule? Rule, AnswerTime Answer) ConcernOf(long sequence) => default;
 
     /// <summary>Applies the batch of these entries, which it may shorten. False when the state takes none: it is damaged, or waits for a skip.</summary>
     public abstract bool TryApply(List<Entry> entries, ApplyBatch batch);
 
-    public virtual void Complete(RequestTable.Waiter waiter, long index, object? result) => waiter.Then?.Invoke(result);
-
-    public virtual void Refuse(RequestTable.Waiter waiter, RefusedSubmission refused) => waiter.Then?.Invoke(refused);
+    /// <summary>A command that is waited for has been applied. Returns the result for its caller.</summary>
+    public virtual object? ResultFor(SimulatedCaller caller, long index, object? result) => result;
 
     /// <summary>The callers of a batch have their results.</summary>
     public virtual void Answered() { }

@@ -160,7 +160,7 @@ internal sealed partial class MemberHost
 
         Application.Prepare(Opened);
         Supervisor?.Opened();
-        Requests.Begin(Opened.Incarnation.FirstNumber);
+        OpenRequests();
         ReplicaOptions options = WithSmallSizes(Opened.ReplicaOptions);
         _level = options.Raft.FastFailover ? Veche.Replica.Replica.FeatureLevel : LevelBeforeFailover;
         Replica = Opened.CreateReplica(options, LocalNow);
@@ -219,7 +219,8 @@ internal sealed partial class MemberHost
         _lastConfiguration = LastConfiguration;
         _pinned?.Dispose();
         _pinned = null;
-        Requests.Clear();
+        _ledger = null;
+        _reads.Clear();
         Application.CloseState();
         LogThread.Close();
         _output.Clear();

@@ -2,70 +2,154 @@ using Veche.Replica;
 
 namespace Veche.Simulation.Members;
 
-/// <summary>The commands and reads that callers wait for. No callback is called after the process has ended.</summary>
+/// <summary>Runs the <see cref="CommandLedger"/>, and keeps the reads that callers wait for. No callback is called after the process has ended.</summary>
 internal sealed partial class MemberHost
 {
-    public RequestTable Requests { get; }
+    private readonly Dictionary<long, Action> _reads = [];
+    private readonly List<Submission> _retries = [];
+    private readonly List<EndedCommand> _ended = [];
+    private CommandLedger? _ledger;
+    private long _lastRead;
+    private long _lastAppliedSequence;
+    private long? _leaderlessSinceNs;
+    private bool _isSweepDue;
 
     public long RequestTimeoutNs => Plan.RequestTimeoutMs * 1_000_000L;
 
+    public long LastSequence { get; private set; }
+
     /// <summary>Proposes a command, and returns its sequence.</summary>
     /// <param name="command">What is to be replicated.</param>
-    /// <param name="done">Gets the result, a <see cref="RefusedSubmission"/>, or null after the timeout. It may step.</param>
-    public long Propose(ReadOnlyMemory<byte> command, Action<object?> done)
+    /// <param name="done">See <see cref="SimulatedCaller"/>. It may step.</param>
+    /// <param name="operation">Which client's; null for the member's own.</param>
+    public long Propose(ReadOnlyMemory<byte> command, Action<object?>? done, object? operation = null)
     {
-        Submission submission = Requests.Add(null, command, result => After(0, () => done(result)));
-        After(0, () => Step(new ReplicaInput.Submit([submission])));
+        long sequence = ++LastSequence;
+        (AckRule? rule, AnswerTime answerTime) = Application.ConcernOf(sequence);
+        var submission = new Submission(sequence, LocalNow + RequestTimeoutNs, CommandHeader.Wrap(Id, sequence, command.Span), rule);
+        var caller = new SimulatedCaller(submission, answerTime, done) { Host = this, Operation = operation };
+        if (caller.IsAnsweredEarly)
+        {
+            caller.AnswerEarly();
+        }
 
-        // Just after the deadline, at which the replica refuses what it has not sent.
-        After(RequestTimeoutNs + 1_000_000, () => Requests.Take(submission.Sequence)?.Then!(null));
-        return submission.Sequence;
+        _ledger?.Add(caller);
+        After(0, () => Step(new ReplicaInput.Submit([submission])));
+        ScheduleSweep();
+        return sequence;
     }
 
+    /// <summary>A leader appends an entry of the engine's own. It has no caller, and is not retried.</summary>
+    public void AppendOwn(ReadOnlyMemory<byte> entryData) =>
+        Step(new ReplicaInput.Submit([new Submission(++LastSequence, LocalNow + RequestTimeoutNs, entryData) { OnlyInTerm = Core.Term }]));
+
     /// <summary>Calls back when the state may serve a linearizable read, unless that takes longer than the timeout.</summary>
-    public void Confirm(Action confirmed)
+    public void Confirm(Action confirmed, long maxEntriesBehind = 0, Action? timedOut = null)
     {
-        long read = Requests.AddRead(() => After(0, confirmed));
-        After(0, () => Step(new ReplicaInput.Read(read)));
-        After(RequestTimeoutNs, () => Requests.TakeRead(read));
+        long read = AddRead(() => After(0, confirmed));
+        After(0, () => Step(new ReplicaInput.Read(read, MaxEntriesBehind: maxEntriesBehind)));
+        After(RequestTimeoutNs, () => (_reads.Remove(read) ? timedOut : null)?.Invoke());
+    }
+
+    /// <summary>Returns the id for a <see cref="ReplicaInput.Read"/>. The callback must not step.</summary>
+    public long AddRead(Action ready)
+    {
+        _reads.Add(++_lastRead, ready);
+        return _lastRead;
+    }
+
+    /// <summary>All commands get an unknown outcome, and reads no answer.</summary>
+    public void FailRequests()
+    {
+        _ledger?.RemoveAll().ForEach(static command => ((SimulatedCaller)command).Tell(null));
+        _reads.Clear();
+    }
+
+    private void OpenRequests()
+    {
+        _ledger = new CommandLedger(Plan.ElectionTimeoutMs * 1_000_000L, failsFast: !Application.IsServer);
+        _lastAppliedSequence = LastSequence = Opened.Incarnation.FirstNumber;
+        (_leaderlessSinceNs, _isSweepDue) = (null, false);
     }
 
     private void Answer()
     {
         foreach (long read in _output.ReadyReads)
         {
-            Requests.TakeRead(read)?.Invoke();
+            (_reads.Remove(read, out Action? ready) ? ready : null)?.Invoke();
         }
 
         foreach (LostSubmission lost in _output.Lost)
         {
             _world.Count(lost.RetryFromTerm is null ? "commands whose outcome is unknown" : "lost commands proposed again");
-            if (lost.RetryFromTerm is null)
-            {
-                After(0, () => Requests.Take(lost.Sequence)?.Then?.Invoke(null));
-            }
-            else if (Requests.Find(lost.Sequence) is { } waiter)
-            {
-                Requests.SubmitNext(waiter.Submission);
-            }
         }
 
-        foreach (RefusedSubmission refused in _output.Refused)
+        _leaderlessSinceNs = Replica?.Core.Leader.IsNone == true ? _leaderlessSinceNs ?? LocalNow : null;
+        _ledger?.Observe(_output, LocalNow, _retries, _ended);
+        if (_retries.Count > 0)
         {
-            if (Requests.Find(refused.Sequence) is not { } waiter)
-            {
-                continue;
-            }
-
-            if (refused.Reason == SubmissionRefusal.NotLeading && waiter.Submission.DeadlineNs > LocalNow)
-            {
-                // Provably not proposed, so it may be tried again while its caller waits.
-                Requests.SubmitNext(waiter.Submission);
-                continue;
-            }
-
-            Requests.Take(refused.Sequence);
-            Application.Refuse(waiter, refused);
+            Post(new ReplicaInput.Submit([.. _retries]));
+            _retries.Clear();
         }
+
+        Complete(_ended);
+    }
+
+    private void AnswerApplied(long sequence, long index, object? result)
+    {
+        if (_ledger?.Find(sequence) is not SimulatedCaller caller)
+        {
+            return;
+        }
+
+        // A leader of an earlier release may append a forward in any later term.
+        if (_lastAppliedSequence > caller.AnsweredAtSequence && Plan.OddProcesses == 0)
+        {
+            throw new ViolationException("an answered write is applied after a later one", $"{Id} applies {sequence} at {index}, after {_lastAppliedSequence}");
+        }
+
+        _lastAppliedSequence = Math.Max(_lastAppliedSequence, sequence);
+        result = Application.ResultFor(caller, index, result);
+        if (_ledger.TakeApplied(sequence, result, index, Core.CopiedIndex) is not null)
+        {
+            caller.Tell(result);
+        }
+    }
+
+    private void NoteAppliedTerm(long term)
+    {
+        if (term > _ledger?.AppliedTerm)
+        {
+            Complete(_ledger.EnterTerm(term, LocalNow));
+        }
+    }
+
+    private void ScheduleSweep()
+    {
+        if (!_isSweepDue && _ledger?.Count > 0)
+        {
+            _isSweepDue = true;
+            After(CommandLedger.SweepIntervalNs, () =>
+            {
+                _isSweepDue = false;
+                Complete(_ledger?.Sweep(LocalNow, _leaderlessSinceNs) ?? []);
+                ScheduleSweep();
+            });
+        }
+    }
+
+    private void Complete(List<EndedCommand> ended)
+    {
+        foreach ((PendingCommand command, CommandEnd end) in ended)
+        {
+            ((SimulatedCaller)command).Tell(end switch
+            {
+                CommandEnd.Done => command.Applied?.Result,
+                CommandEnd.Refused => new RefusedSubmission(command.Submission.Sequence, command.Refusal),
+                _ => null,
+            });
+        }
+
+        ended.Clear();
     }
 }

@@ -10,6 +10,7 @@ internal sealed partial class MemberHost
 {
     private readonly ApplyBatch _batch = new();
     private readonly List<long> _batchSequences = [];
+    private readonly Func<long, bool> _isAwaited;
     private bool _savePending;
     private IStateImage? _pinned;
     private SnapshotPoint? _pinnedPoint;
@@ -46,7 +47,7 @@ internal sealed partial class MemberHost
         _batchSequences.Clear();
         foreach (Entry entry in entries)
         {
-            _batchSequences.Add(ApplyBatches.Add(_batch, entry, Id, Requests.IsAwaited));
+            _batchSequences.Add(ApplyBatches.Add(_batch, entry, Id, _isAwaited));
             if (entry.Kind == EntryKind.Configuration && ConfigurationEntry.TryDecode(entry.Data, out Configuration? configuration, out _))
             {
                 AppliedConfiguration = configuration;
@@ -62,12 +63,10 @@ internal sealed partial class MemberHost
 
         for (int i = 0; i < _batch.Count; i++)
         {
-            if (Requests.Take(_batchSequences[i]) is { } waiter)
-            {
-                Application.Complete(waiter, entries[i].Index, _batch.ResultOf(i));
-            }
+            AnswerApplied(_batchSequences[i], entries[i].Index, _batch.ResultOf(i));
         }
 
+        NoteAppliedTerm(_batch.Last.Term);
         Application.Answered();
         Step(new ReplicaInput.Applied(_batch.Last));
     }
@@ -129,6 +128,7 @@ internal sealed partial class MemberHost
         _world.Count("snapshots installed");
         _world.Note(Number, $"installs the snapshot at {point.Position.Index}");
         Step(new ReplicaInput.Installed(point));
+        NoteAppliedTerm(point.Position.Term);
     }
 
     /// <summary>The state is pinned first, and written some time later, beside whatever is applied meanwhile.</summary>

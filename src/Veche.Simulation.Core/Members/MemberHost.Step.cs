@@ -11,6 +11,7 @@ internal sealed partial class MemberHost
     private readonly ReplicaOutput _output = new();
     private long _tickAtNs;
     private long _stateFreeAtNs;
+    private long _postedUntilNs;
 
     /// <summary>What the trace last said of it.</summary>
     private Standing _standing;
@@ -23,6 +24,7 @@ internal sealed partial class MemberHost
             return;
         }
 
+        bool couldServe = Replica.CanServe;
         Application.Stepping();
         try
         {
@@ -44,20 +46,34 @@ internal sealed partial class MemberHost
             throw new ViolationException("a log has lost what it acknowledged", $"{Id} ends at {Core.LastPosition}");
         }
 
+        bool givesUp = Application.IsServer && couldServe && !Replica.CanServe;
+        if (givesUp)
+        {
+            Replica.RefuseWaiting(_output);
+        }
+
         Application.Stepped(input, _output);
         Supervisor?.Stepped(_output);
         TraceStanding();
         CarryOut();
         Answer();
+        if (givesUp && _ledger is not null)
+        {
+            Complete(_ledger.EndDispatched());
+        }
+
         long deadlineNs = _output.DeadlineNs;
         _output.Clear();
         LogThread.Begin();
         WatchSpace();
         Arm(deadlineNs);
-        if (Requests.TakeNext() is { } submissions)
-        {
-            Step(new ReplicaInput.Submit(submissions));
-        }
+    }
+
+    /// <summary>Leaves an input for a later turn. These keep their order, and inputs from other threads may come before them.</summary>
+    public void Post(ReplicaInput input)
+    {
+        _postedUntilNs = Math.Max(_postedUntilNs + 1, _world.NowNs + Random.Exponential(Plan.TurnDelayUs * 1000));
+        After(_postedUntilNs - _world.NowNs, () => Step(input));
     }
 
     /// <summary>A real member learns the sender's level when that connects, before its first message.</summary>

@@ -37,7 +37,7 @@ internal sealed partial class MemberHost
         Clock = new MemberClock(Random.Below(1_000_000_000_000), Random.Between(-Plan.ClockDriftPpm, Plan.ClockDriftPpm));
         _startLuck = new SimulationRandom((ulong)Clock.Local(0));
         LogThread = new LogThread(_world, this, Random);
-        Requests = new RequestTable(this);
+        _isAwaited = sequence => _ledger?.Find(sequence) is not null;
         Application = create(this);
     }
 

@@ -39,6 +39,9 @@ public sealed record MemberPlan
     /// <summary>Mean time to hash a store for a comparison, in milliseconds.</summary>
     internal long HashMs { get; init; } = 20;
 
+    /// <summary>Mean time until the loop takes an input that it has left for itself, in microseconds.</summary>
+    internal long TurnDelayUs { get; init; } = 50;
+
     /// <summary>Which release the members run.</summary>
     internal ProtocolExtensions Extensions { get; init; }
 

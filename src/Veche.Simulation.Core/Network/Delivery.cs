@@ -21,6 +21,12 @@ internal sealed class Delivery(SimulatedWorld world)
         if (Arrival(from, to) is not { } arrivalNs)
         {
             world.Trace?.Message(from.Number, to.Number, world.NowNs, null, message.Body);
+            if (Forwarder.RefusalOfUnsent(message) is { } refusal && world.Random.Chance(0.5))
+            {
+                world.Count("forwards that never left");
+                from.Post(refusal);
+            }
+
             if (world.Random.Chance(0.05))
             {
                 Break(from, message.To);

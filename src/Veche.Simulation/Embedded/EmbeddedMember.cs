@@ -99,7 +99,7 @@ internal sealed class EmbeddedMember(EmbeddedScenario world, MemberHost host) : 
                 Host.Call(to, callee => ((EmbeddedMember)callee.Application).Answer(Id, request), answer => Drive(context => Checks.Answered(to, answer, context)));
                 break;
             case PeerChecks.Append when Host.HasRoom:
-                Step(new ReplicaInput.Submit([Host.Requests.Add(null, default, null) with { Data = StateHasher.Check, OnlyInTerm = Core.Term }]));
+                Host.AppendOwn(StateHasher.Check);
                 break;
             case RepairEffect.StopServing stop:
                 world.Count("states distrusted");

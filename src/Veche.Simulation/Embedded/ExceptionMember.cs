@@ -162,7 +162,7 @@ internal sealed class ExceptionMember(ExceptionScenario world, MemberHost host) 
         bool appends = _driver.MayAppend(index, Host.Context);
         if (appends)
         {
-            Step(new ReplicaInput.Submit([Host.Requests.Add(null, default, null) with { Data = SkipLog.EntryFor(index), OnlyInTerm = Core.Term }]));
+            Host.AppendOwn(SkipLog.EntryFor(index));
         }
 
         return appends;

@@ -43,7 +43,7 @@ internal sealed class GrayMember(GrayScenario world, MemberHost host) : Applicat
 
     public void Read(Action confirmed, bool allowLease = false, long maxEntriesBehind = 0)
     {
-        long read = Host.Requests.AddRead(() => Host.After(0, confirmed));
+        long read = Host.AddRead(() => Host.After(0, confirmed));
         Host.After(0, () => Step(new ReplicaInput.Read(read, allowLease, maxEntriesBehind)));
     }
 
@@ -52,6 +52,9 @@ internal sealed class GrayMember(GrayScenario world, MemberHost host) : Applicat
         _awaitedRevisions.Enqueue(shown, revision);
         Answered();
     }
+
+    /// <summary>Some writes have the concern of the profile <c>critical</c>, which must be met in the same time.</summary>
+    public override (AckRule? Rule, AnswerTime Answer) ConcernOf(long sequence) => (sequence % 4 == 0 ? AckRule.Majority(AckStage.Applied) : null, AnswerTime.Applied);
 
     public override long DrawDurationNs(HostWork work) => base.DrawDurationNs(work) + (work == HostWork.Apply ? ExtraApplyNs : 0);
 

@@ -69,7 +69,7 @@ internal sealed class GrayScenario : Scenario
             SegmentBytes = 64 << 10,
             RequestTimeoutMs = 7000,
             StallBoundMs = 4000,
-            Extensions = ProtocolExtensions.FastFailover,
+            Extensions = ProtocolExtensions.Current,
             LeaseClockDriftBoundMs = random.Chance(0.3) ? 100 : null,
         },
     };

@@ -41,7 +41,7 @@ internal sealed partial class Member
 
             case LeaseRenewalStep.Record record:
                 _world.Count("leases recorded before a promise");
-                ProposeOwn(new Command { LeaseCheckpoint = record.Checkpoint, Caller = Itself }.ToByteArray(), result =>
+                Host.Propose(new Command { LeaseCheckpoint = record.Checkpoint, Caller = Itself }.ToByteArray(), result =>
                     End(renewal.Recorded(Recorded(record.Checkpoint, result)), operation, then));
                 break;
 
@@ -98,7 +98,7 @@ internal sealed partial class Member
     {
         if (!isInTurn)
         {
-            Step(new ReplicaInput.Read(Host.Requests.AddRead(then), MaxEntriesBehind: step.MaxEntriesBehind));
+            Step(new ReplicaInput.Read(Host.AddRead(then), MaxEntriesBehind: step.MaxEntriesBehind));
             return;
         }
 

@@ -20,7 +20,6 @@ internal sealed partial class Member
 
     public void OnRequest(Operation operation)
     {
-        Host.Requests.DropExpired(LocalNow);
         if (IsWitness)
         {
             Refuse(operation, "a witness");
@@ -44,7 +43,7 @@ internal sealed partial class Member
             case OperationKind.Get or OperationKind.GetAll or OperationKind.ReadTransact:
             case OperationKind.Range when !operation.IsSerializable:
                 long committed = _world.Judge.Canon.CommittedIndex;
-                long readId = Host.Requests.AddRead(() => ServeConfirmed(operation, committed));
+                long readId = Host.AddRead(() => ServeConfirmed(operation, committed));
                 Step(new ReplicaInput.Read(readId, AllowLease: Host.Plan.LeaseClockDriftBoundMs is not null && _random.Chance(0.7)));
                 break;
             case OperationKind.GetSerializable or OperationKind.Range:
@@ -101,7 +100,6 @@ internal sealed partial class Member
     /// <summary>What a server does several times a second: deadlines, checks of the state, and leases that have run out.</summary>
     private void OnSweep()
     {
-        Host.Requests.DropExpired(LocalNow);
         SeeToQuarantine();
         if (!IsRunning)
         {
@@ -181,27 +179,38 @@ internal sealed partial class Member
 
     private void Propose(Operation? operation, ReadOnlyMemory<byte> command, Action<object?>? then = null)
     {
-        Submission submission = Host.Requests.Add(operation, command, then);
         if (operation is not null && !Host.HasRoom && !Store.MayUseReserve(command))
         {
-            Host.Requests.Take(submission.Sequence);
             Refuse(operation, "no space");
             return;
         }
 
-        Step(new ReplicaInput.Submit([submission]));
+        Host.Propose(command, Ended, operation);
+
+        void Ended(object? result)
+        {
+            then?.Invoke(result);
+            if (operation is not null && result is RefusedSubmission refused)
+            {
+                Refuse(operation, refused.Reason.ToString());
+            }
+        }
     }
 
-    /// <summary>In the middle of a turn, so that it goes in with the next.</summary>
-    private void ProposeOwn(ReadOnlyMemory<byte> command, Action<object?> then) => Host.Requests.SubmitNext(Host.Requests.Add(null, command, then));
+    public override (AckRule? Rule, AnswerTime Answer) ConcernOf(long sequence) => Host.Plan.AcknowledgementRules ? AcknowledgementJudge.ConcernOf(sequence) : default;
 
-    public override AckRule? RuleFor(long sequence) => Host.Plan.AcknowledgementRules ? AcknowledgementJudge.RuleFor(sequence) : null;
-
-    public override void Complete(RequestTable.Waiter waiter, long index, object? result)
+    /// <summary>The client gets its answer now, whatever the concern, so that the model judges it. The <see cref="AcknowledgementJudge"/> judges the concern.</summary>
+    public override object? ResultFor(SimulatedCaller caller, long index, object? result)
     {
-        waiter.Then?.Invoke(result);
+        caller.Tell(result);
+        Complete(caller, index, result);
+        return result;
+    }
+
+    private void Complete(SimulatedCaller caller, long index, object? result)
+    {
         Expected expected = _world.Model.TakeAnswerAt(index);
-        if (waiter.Operation is not Operation operation)
+        if (caller.Operation is not Operation operation)
         {
             CheckOwn(index, result, expected);
             return;
@@ -328,15 +337,6 @@ internal sealed partial class Member
         Reply(operation, Outcome.Done);
     }
 
-    public override void Refuse(RequestTable.Waiter waiter, RefusedSubmission refused)
-    {
-        waiter.Then?.Invoke(refused);
-        if (waiter.Operation is Operation operation)
-        {
-            Refuse(operation, refused.Reason.ToString());
-        }
-    }
-
     private void Refuse(Operation operation, string reason)
     {
         operation.Refusal = reason;
@@ -359,7 +359,7 @@ internal sealed partial class Member
 
     private void FailEverything()
     {
-        Host.Requests.Clear();
+        Host.FailRequests();
         DropWaitingForTokens();
     }
 }

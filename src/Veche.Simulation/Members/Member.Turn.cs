@@ -33,6 +33,7 @@ internal sealed partial class Member
         _rules!.After(Core, input, LocalNow);
         TrustChanged();
         Look(output);
+        LookAtAcknowledgements(Core, input, output);
         foreach (PeerMessage message in output.Sends)
         {
             _world.Judge.Sends(message, Host.Durable);
@@ -111,16 +112,14 @@ internal sealed partial class Member
         {
             StateRules.Gives(core, Replica!.Trust, send);
         }
-
-        LookAtAcknowledgements(core, output);
     }
 
-    /// <summary>What a leader says to those who submitted, here or at others. What a member hears of its own from another leader was judged there.</summary>
-    private void LookAtAcknowledgements(RaftCore core, ReplicaOutput output)
+    /// <summary>Judges the acknowledgements that this member decides on. Those that it receives were judged at their sender.</summary>
+    private void LookAtAcknowledgements(RaftCore core, ReplicaInput input, ReplicaOutput output)
     {
         foreach (AcknowledgedSubmission acknowledged in output.Acknowledged)
         {
-            if (core.Role == Role.Leader && core.Term == acknowledged.Position.Term)
+            if (input is not ReplicaInput.Received { Message.Body: AcknowledgedCommands })
             {
                 _world.Acknowledgements.Acknowledges(core, Issued, acknowledged.Sequence, acknowledged.Position);
             }

@@ -13,6 +13,7 @@ internal sealed class AcknowledgementJudge(Canon canon, Action<string> count, Fu
     private static readonly (string Name, AckRule? Rule, bool IsCommit)[] Levels =
     [
         ("applied here", null, true),
+        ("none", null, false),
         ("leader", AckRule.Leader(AckStage.Received), false),
         ("leader+fsync", AckRule.Leader(AckStage.Durable), false),
         ("majority-memory", AckRule.Majority(AckStage.Received), false),
@@ -25,10 +26,11 @@ internal sealed class AcknowledgementJudge(Canon canon, Action<string> count, Fu
     private readonly List<(string Level, LogPosition Position)> _given = [];
 
     /// <summary>When a command is to be acknowledged.</summary>
-    public static AckRule? RuleFor(long sequence) => LevelOf(sequence).Rule;
+    public static (AckRule? Rule, AnswerTime Answer) ConcernOf(long sequence) =>
+        (LevelOf(sequence).Rule, LevelOf(sequence).IsCommit ? AnswerTime.Applied : AnswerTime.EarlyAndTracked);
 
-    /// <summary>A leader acknowledges commands: its own, or those that others forwarded.</summary>
-    /// <param name="core">The leader.</param>
+    /// <summary>A leader acknowledges a command, or its origin does after a poll.</summary>
+    /// <param name="core">That member.</param>
     /// <param name="log">Its log with everything it has handed to its disk.</param>
     /// <param name="sequence">Which command.</param>
     /// <param name="position">Where it is said to be.</param>

@@ -1,0 +1,178 @@
+namespace Veche.Replica;
+
+/// <summary>A command that has left the <see cref="CommandLedger"/>. Its caller is to be told.</summary>
+internal readonly record struct EndedCommand(PendingCommand Command, CommandEnd End);
+
+/// <summary>
+/// Decides what becomes of this member's commands between proposal and answer: which are submitted again, and when and how each ends. A command leaves the
+/// ledger once, so its caller is completed once. Not thread-safe.
+/// </summary>
+/// <param name="electionTimeoutNs">This member's.</param>
+/// <param name="failsFast">A command whose leader is lost ends as soon as possible. For callers that can retry safely.</param>
+internal sealed class CommandLedger(long electionTimeoutNs, bool failsFast)
+{
+    /// <summary>How often <see cref="Sweep"/> is to be called while commands wait.</summary>
+    public const long SweepIntervalNs = 100_000_000;
+
+    /// <summary>At the deadline the replica refuses what it has not sent. That outcome is known, so the timeout waits for it.</summary>
+    public const long RefusalGraceNs = 2 * SweepIntervalNs;
+
+    private readonly Dictionary<long, PendingCommand> _commands = [];
+    private readonly Queue<(long Term, long DueNs)> _newTerms = new();
+
+    public int Count => _commands.Count;
+
+    /// <summary>The last argument of <see cref="EnterTerm"/>.</summary>
+    public long AppliedTerm { get; private set; }
+
+    public void Add(PendingCommand command) => _commands.Add(command.Submission.Sequence, command);
+
+    public PendingCommand? Find(long sequence) => _commands.GetValueOrDefault(sequence);
+
+    /// <summary>The caller has stopped waiting. An attempt that is under way goes on.</summary>
+    public PendingCommand? Remove(long sequence) => _commands.Remove(sequence, out PendingCommand? command) ? command : null;
+
+    public List<PendingCommand> RemoveAll()
+    {
+        List<PendingCommand> all = [.. _commands.Values];
+        _commands.Clear();
+        return all;
+    }
+
+    /// <summary>Takes the output of a turn, before its entries are applied. The retries go into a later turn, behind the inputs that this one has caused.</summary>
+    public void Observe(ReplicaOutput output, long nowNs, List<Submission> retries, List<EndedCommand> ended)
+    {
+        foreach ((long sequence, long term) in output.Dispatched)
+        {
+            Find(sequence)?.Dispatch = (term, nowNs);
+        }
+
+        foreach (LostSubmission lost in output.Lost)
+        {
+            if (Find(lost.Sequence) is not { } command)
+            {
+                continue;
+            }
+
+            if (lost.RetryFromTerm is { } term && TryRetry(command, retries))
+            {
+                (command.FirstTerm, command.IsAcknowledged) = (term, false);
+            }
+            else
+            {
+                End(command, CommandEnd.LostTrack, ended);
+            }
+        }
+
+        foreach (RefusedSubmission refused in output.Refused)
+        {
+            if (Find(refused.Sequence) is { } command && !(refused.Reason == SubmissionRefusal.NotLeading && TryRetry(command, retries)))
+            {
+                command.Refusal = refused.Reason;
+                End(command, CommandEnd.Refused, ended);
+            }
+        }
+
+        foreach (AcknowledgedSubmission acknowledged in output.Acknowledged)
+        {
+            if (Find(acknowledged.Sequence) is { IsAcknowledged: false } command && acknowledged.Position.Term >= command.FirstTerm)
+            {
+                Acknowledge(command, ended);
+            }
+        }
+    }
+
+    /// <summary>A command has been applied here. Returns it if that makes it <see cref="CommandEnd.Done"/>.</summary>
+    public PendingCommand? TakeApplied(long sequence, object? result, long index, long copiedIndex)
+    {
+        PendingCommand? command = Find(sequence);
+        command?.Applied = (result, index, index <= copiedIndex);
+        return command is { IsDone: true } ? Remove(sequence) : null;
+    }
+
+    /// <summary>The state has reached a term above <see cref="AppliedTerm"/>. What an earlier leader appended has been applied by now, or is lost.</summary>
+    public List<EndedCommand> EnterTerm(long term, long nowNs)
+    {
+        // A leader of an earlier release may still hand the command back.
+        AppliedTerm = term;
+        _newTerms.Enqueue((term, nowNs + (failsFast ? 0 : 2 * electionTimeoutNs)));
+        return EndEarlierTerms(nowNs);
+    }
+
+    /// <summary>This member cannot serve, so it gives up all commands that have gone to a leader.</summary>
+    public List<EndedCommand> EndDispatched() => EndLost(static command => command.Dispatch is not null, []);
+
+    /// <summary>Ends the commands whose time is up.</summary>
+    /// <param name="nowNs">The time.</param>
+    /// <param name="leaderlessSinceNs">Null while a leader is known. It may be out of date: later commands have gone to a new leader.</param>
+    public List<EndedCommand> Sweep(long nowNs, long? leaderlessSinceNs)
+    {
+        List<EndedCommand> ended = EndEarlierTerms(nowNs);
+        foreach (PendingCommand command in _commands.Values)
+        {
+            if (command.Submission.DeadlineNs <= nowNs - (command.Applied is null ? RefusalGraceNs : 0))
+            {
+                End(command, command.Applied is null ? CommandEnd.TimedOut : CommandEnd.RuleNotReached, ended);
+            }
+        }
+
+        return failsFast && nowNs - leaderlessSinceNs >= electionTimeoutNs ? EndLost(command => command.Dispatch?.AtNs <= leaderlessSinceNs, ended) : ended;
+    }
+
+    /// <summary>A caller that has its answer may have written again since, and a retry would overwrite that later write.</summary>
+    private static bool TryRetry(PendingCommand command, List<Submission> retries)
+    {
+        if (command.IsAnsweredEarly)
+        {
+            return false;
+        }
+
+        command.Dispatch = null;
+        retries.Add(command.Submission);
+        return true;
+    }
+
+    private void Acknowledge(PendingCommand command, List<EndedCommand> ended)
+    {
+        command.IsAcknowledged = true;
+        if (command.IsDone)
+        {
+            End(command, CommandEnd.Done, ended);
+        }
+        else if (command.IsAnsweredEarly)
+        {
+            command.AnswerEarly();
+        }
+    }
+
+    private List<EndedCommand> EndEarlierTerms(long nowNs)
+    {
+        List<EndedCommand> ended = [];
+        while (_newTerms.Count > 0 && _newTerms.Peek().DueNs <= nowNs)
+        {
+            long term = _newTerms.Dequeue().Term;
+            EndLost(command => command.Dispatch?.Term < term, ended);
+        }
+
+        return ended;
+    }
+
+    private List<EndedCommand> EndLost(Func<PendingCommand, bool> isLost, List<EndedCommand> ended)
+    {
+        foreach (PendingCommand command in _commands.Values)
+        {
+            if (command.Applied is null && isLost(command))
+            {
+                End(command, CommandEnd.LeaderLost, ended);
+            }
+        }
+
+        return ended;
+    }
+
+    private void End(PendingCommand command, CommandEnd end, List<EndedCommand> ended)
+    {
+        _commands.Remove(command.Submission.Sequence);
+        ended.Add(new EndedCommand(command, end));
+    }
+}

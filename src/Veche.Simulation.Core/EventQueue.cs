@@ -18,11 +18,8 @@ internal enum EventKind : byte
     /// <summary>A request reaches a member.</summary>
     Request,
 
-    /// <summary>A question of one member reaches another.</summary>
+    /// <summary>A call between members, or its reply, arrives.</summary>
     Call,
-
-    /// <summary>The answer to a question reaches the member that asked.</summary>
-    CallReply,
 
     /// <summary>A member looks at its leases and its disk.</summary>
     Sweep,

@@ -1,15 +1,13 @@
 using Veche.Hosting;
 using Veche.Raft;
+using Veche.Store.Leases;
 
 namespace Veche.Server.Leases;
 
-/// <summary>
-/// Asks the leader something that is safe to ask twice, until a leader answers. A frozen leader neither answers nor closes its connections, so a call to it is
-/// abandoned as soon as another leader is known. So is an attempt at this member, whose disk may hang.
-/// </summary>
+/// <summary>Carries out a <see cref="LeaderCall"/>. An attempt at this member can be abandoned too, because its disk may hang.</summary>
 internal static class LeaderRetry
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(LeaderCall.PollIntervalMs);
 
     /// <param name="host">This member.</param>
     /// <param name="clock">Of the timeout.</param>
@@ -20,64 +18,65 @@ internal static class LeaderRetry
     public static async ValueTask<long> RunAsync(
         IReplicaHost host, MemberClock clock, long timeoutMs, Func<MemberId, CancellationToken, ValueTask<long?>> ask, CancellationToken cancellationToken)
     {
-        long deadlineNs = clock.NowNs + (timeoutMs * 1_000_000L);
-        while (true)
+        var call = new LeaderCall(clock.NowNs + (timeoutMs * 1_000_000L));
+        MemberStatus status;
+        LeaderCallStep step = Next();
+        while (step != LeaderCallStep.GiveUp)
         {
-            MemberStatus asked = host.Status;
+            if (step == LeaderCallStep.Wait)
+            {
+                await Pause.ForAsync(PollInterval, cancellationToken).ConfigureAwait(false);
+                step = Next();
+                continue;
+            }
+
+            using var abandon = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            Task<long?> attempt = AttemptAsync(status.Leader, abandon.Token);
+            step = LeaderCallStep.Wait;
+            while (!attempt.IsCompleted && (step = Next()) == LeaderCallStep.Wait)
+            {
+                await ((Task)attempt).WaitAsync(PollInterval, TimeProvider.System, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            if (!attempt.IsCompleted)
+            {
+                await abandon.CancelAsync().ConfigureAwait(false);
+            }
+
+            if (await attempt.ConfigureAwait(false) is { } answer)
+            {
+                return answer;
+            }
+
+            if (step == LeaderCallStep.Wait)
+            {
+                call.Failed();
+                step = Next();
+            }
+        }
+
+        throw status.Leader.IsNone ? Errors.NoLeader() : Errors.Of(new RefusedException(RefusalReason.TimedOut, "the leader did not answer in time"));
+
+        LeaderCallStep Next()
+        {
+            status = host.Status;
+            return call.Next(clock.NowNs, status.Leader, status.Term);
+        }
+
+        async Task<long?> AttemptAsync(MemberId leader, CancellationToken abandoned)
+        {
             try
             {
-                long? answer = asked.Leader.IsNone ? null : await AskUntilReplacedAsync(host, asked, ask, cancellationToken).ConfigureAwait(false);
-                if (answer is not null)
-                {
-                    return answer.Value;
-                }
+                return await ask(leader, abandoned).ConfigureAwait(false);
             }
             catch (RefusedException exception)
             {
-                if (exception.Reason == RefusalReason.Stopping)
-                {
-                    throw Errors.Stopped();
-                }
+                return exception.Reason == RefusalReason.Stopping ? throw Errors.Stopped() : null;
             }
-
-            MemberStatus now = host.Status;
-            if (clock.NowNs >= deadlineNs)
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                throw now.Leader.IsNone ? Errors.NoLeader() : Errors.Of(new RefusedException(RefusalReason.TimedOut, "the leader did not answer in time"));
-            }
-
-            if (!IsReplaced(asked, now))
-            {
-                await Pause.ForAsync(PollInterval, cancellationToken).ConfigureAwait(false);
+                return null;
             }
         }
     }
-
-    private static async ValueTask<long?> AskUntilReplacedAsync(
-        IReplicaHost host, MemberStatus asked, Func<MemberId, CancellationToken, ValueTask<long?>> ask, CancellationToken cancellationToken)
-    {
-        using var abandon = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task<long?> call = ask(asked.Leader, abandon.Token).AsTask();
-        while (!call.IsCompleted && !IsReplaced(asked, host.Status))
-        {
-            await ((Task)call).WaitAsync(PollInterval, TimeProvider.System, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        if (!call.IsCompleted)
-        {
-            await abandon.CancelAsync().ConfigureAwait(false);
-        }
-
-        try
-        {
-            return await call.ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            return null;
-        }
-    }
-
-    /// <summary>The same member in a later term counts: it may have restarted. While no leader is known, the old one may still answer.</summary>
-    private static bool IsReplaced(MemberStatus asked, MemberStatus now) => !now.Leader.IsNone && (now.Leader != asked.Leader || now.Term != asked.Term);
 }

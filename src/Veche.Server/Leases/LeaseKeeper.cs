@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Text;
 using Google.Protobuf;
-using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Hosting;
 using Veche.Raft;
@@ -10,35 +9,23 @@ using Veche.Server.Writes;
 using Veche.Store;
 using Veche.Store.Leases;
 using Veche.Store.Standby;
-using LeaseCheckpoint = Veche.Api.Commands.LeaseCheckpoint;
 
 namespace Veche.Server.Leases;
 
 /// <summary>Keeps the leases' time on the leader: renews, tells what is left, and revokes what has run out. Elsewhere it asks the leader.</summary>
 internal sealed class LeaseKeeper(MemberContext member) : IAsyncDisposable
 {
-    private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(200);
-
-    /// <summary>While there is no lease, or another member counts.</summary>
-    private static readonly TimeSpan SweepIntervalAtRest = TimeSpan.FromMilliseconds(500);
-
-    /// <summary>At most 1,000 revocations a second, as etcd has it: expiry must not drown other writes.</summary>
-    private const int MaxRevocationsPerSweep = 200;
-
-    private const int MaxRevocationsInFlight = 400;
     private const byte RenewCall = 1;
     private const byte RemainingCall = 2;
     private const byte RenewForCall = 3;
     private const int QuestionBytes = 9;
     private const int AnswerBytes = 8;
 
-    /// <summary>
-    /// Whoever takes a checkpoint from the lessor brings it to the log before anybody takes the next: of two about one lease, the later counts.
-    /// </summary>
+    /// <summary>Guards the upkeep. It is also held from taking a checkpoint until its proposal, so that checkpoints enter the log in order.</summary>
     private readonly System.Threading.Lock _checkpointOrder = new();
+    private readonly LeaseUpkeep _upkeep = new(member.Lessor);
     private readonly CancellationTokenSource _stop = new();
     private Task _sweeping = Task.CompletedTask;
-    private int _inFlight;
 
     public static byte[] CallKinds => [RenewCall, RemainingCall, RenewForCall];
 
@@ -137,19 +124,19 @@ internal sealed class LeaseKeeper(MemberContext member) : IAsyncDisposable
                     break;
 
                 case LeaseRenewalStep.Promise:
-                    ValueTask<bool> committing = default;
+                    Task<object?>? committing = null;
                     lock (_checkpointOrder)
                     {
                         step = Next(renewal);
                         if (step is LeaseRenewalStep.Record record)
                         {
-                            committing = CheckpointAsync(record.Checkpoint);
+                            committing = ProposeAsync(LeaseUpkeep.CommandOf(record.Checkpoint));
                         }
                     }
 
-                    if (step is LeaseRenewalStep.Record)
+                    if (committing is not null)
                     {
-                        bool counts = await committing.AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
+                        bool counts = await committing.WaitAsync(cancellationToken).ConfigureAwait(false) is LeaseCheckpoint;
                         step = renewal.Recorded(counts, member.Clock.NowNs);
                     }
 
@@ -188,26 +175,6 @@ internal sealed class LeaseKeeper(MemberContext member) : IAsyncDisposable
         return member.Lessor.RemainingSeconds(id, member.Clock.NowNs);
     }
 
-    /// <summary>Has a checkpoint committed; true when it counts. It is in the order of the log when this returns its task.</summary>
-    private async ValueTask<bool> CheckpointAsync(LeaseCheckpoint checkpoint)
-    {
-        try
-        {
-            return await ProposeAsync(new Command { LeaseCheckpoint = checkpoint, Caller = new Caller { IsMember = true } }).ConfigureAwait(false)
-                is LeaseCheckpoint;
-        }
-        catch (RefusedException)
-        {
-            member.Lessor.Withdraw(checkpoint);
-            return false;
-        }
-        catch (Exception exception) when (exception is OutcomeUnknownException or OperationCanceledException)
-        {
-            // Should it be in the log, it counts.
-            return false;
-        }
-    }
-
     /// <summary>Neither renewing nor asking changes anything twice, so both are retried until a leader answers.</summary>
     private ValueTask<long> AskAsync(byte call, long id, Caller? caller, CancellationToken cancellationToken) => LeaderRetry.RunAsync(
         member.Host,
@@ -230,79 +197,44 @@ internal sealed class LeaseKeeper(MemberContext member) : IAsyncDisposable
 
     private async Task SweepAsync()
     {
-        using var timer = new PeriodicTimer(SweepInterval, TimeProvider.System);
-        List<long> expired = [];
-        try
+        while (true)
         {
-            while (await timer.WaitForNextTickAsync(_stop.Token).ConfigureAwait(false))
+            await Pause.ForAsync(TimeSpan.FromMilliseconds(_upkeep.IntervalMs), _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_stop.IsCancellationRequested)
             {
-                if (member.Guard.Reason is not null)
-                {
-                    // Which leases there are is part of the state that is not to be trusted.
-                    continue;
-                }
+                return;
+            }
 
-                int room = Math.Min(MaxRevocationsPerSweep, MaxRevocationsInFlight - Volatile.Read(ref _inFlight));
-                long term = member.Lessor.TakeExpired(member.Clock.NowNs, Math.Max(0, room), expired);
-                foreach (long id in expired)
-                {
-                    Interlocked.Increment(ref _inFlight);
-                    _ = RevokeAsync(id, term);
-                }
-
-                lock (_checkpointOrder)
-                {
-                    if (member.Lessor.TakeCheckpoint(member.Clock.NowNs) is { } checkpoint)
-                    {
-                        _ = CheckpointAsync(checkpoint).AsTask();
-                    }
-                }
-
-                expired.Clear();
-                TimeSpan interval = member.Lessor.HasWork ? SweepInterval : SweepIntervalAtRest;
-                if (timer.Period != interval)
-                {
-                    timer.Period = interval;
-                }
+            lock (_checkpointOrder)
+            {
+                _upkeep.Sweep(member.Clock.NowNs, isStateTrusted: member.Guard.Reason is null).ForEach(command => _ = ProposeAsync(command));
             }
         }
-        catch (OperationCanceledException)
-        {
-            // The member stops.
-        }
     }
 
-    private async Task RevokeAsync(long id, long term)
-    {
-        try
-        {
-            await ProposeAsync(
-                new Command { LeaseRevoke = new LeaseRevokeRequest { ID = id }, ExpiredInTerm = (ulong)term, Caller = new Caller { IsMember = true } })
-                .ConfigureAwait(false);
-        }
-        catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException or OperationCanceledException)
-        {
-            // The lessor offers it again after a while, here or at the next leader.
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _inFlight);
-        }
-    }
-
-    private async ValueTask<object?> ProposeAsync(Command command)
+    /// <summary>The command has its place among this member's proposals when this returns its task. The result is null unless it is applied.</summary>
+    private async Task<object?> ProposeAsync(Command command)
     {
         long startedAt = Stopwatch.GetTimestamp();
-        bool isApplied = false;
+        bool isApplied = false, isRefused = false;
         try
         {
             object? result = await member.Host.ProposeAsync(command.ToBuffer(), _stop.Token).ConfigureAwait(false);
             isApplied = true;
             return result;
         }
+        catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException or OperationCanceledException)
+        {
+            isRefused = exception is RefusedException;
+            return null;
+        }
         finally
         {
             member.Meters.Requests.ProposalEnded(command, isApplied, startedAt);
+            lock (_checkpointOrder)
+            {
+                _upkeep.Ended(command, isRefused);
+            }
         }
     }
 }

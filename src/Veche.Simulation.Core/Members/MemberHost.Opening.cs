@@ -45,6 +45,8 @@ internal sealed partial class MemberHost
 
     public RaftCore Core => Replica!.Core;
 
+    public int ShortestPeerTimeoutMs => Core.PeerTimeouts.ShortestMs;
+
     public long AppliedIndex => Replica?.Applied.Index ?? 0;
 
     public LogOptions LogOptions => new()

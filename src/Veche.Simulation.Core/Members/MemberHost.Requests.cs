@@ -46,9 +46,17 @@ internal sealed partial class MemberHost
     /// <summary>Calls back when the state may serve a linearizable read, unless that takes longer than the timeout.</summary>
     public void Confirm(Action confirmed, long maxEntriesBehind = 0, Action? timedOut = null)
     {
-        long read = AddRead(() => After(0, confirmed));
+        long read = AddRead(() =>
+        {
+            timedOut = null;
+            After(0, confirmed);
+        });
         After(0, () => Step(new ReplicaInput.Read(read, MaxEntriesBehind: maxEntriesBehind)));
-        After(RequestTimeoutNs, () => (_reads.Remove(read) ? timedOut : null)?.Invoke());
+        After(RequestTimeoutNs, () =>
+        {
+            _reads.Remove(read);
+            timedOut?.Invoke();
+        });
     }
 
     /// <summary>Returns the id for a <see cref="ReplicaInput.Read"/>. The callback must not step.</summary>

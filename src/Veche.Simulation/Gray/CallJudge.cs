@@ -99,7 +99,7 @@ internal sealed class CallJudge(GrayScenario world)
     private void KeepAlive(GrayMember member, long lease, bool lives, Action? then)
     {
         Action answered = Timed(member, "keep-alive", then);
-        member.Keeper.KeepAlive(lease, ttlSeconds =>
+        member.KeepAlive(lease, ttlSeconds =>
         {
             if (ttlSeconds > 0 != lives)
             {

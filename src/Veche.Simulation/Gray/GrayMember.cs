@@ -6,19 +6,22 @@ using Veche.Replica.Health;
 using Veche.Simulation.Clients;
 using Veche.Simulation.Members;
 using Veche.Store;
+using Veche.Store.Leases;
 
 namespace Veche.Simulation.Gray;
 
 /// <summary>A store that serves calls. What it answers is judged in a <see cref="StoreScenario"/>; here it matters when.</summary>
-internal sealed class GrayMember(GrayScenario world, MemberHost host) : Application(host)
+internal sealed class GrayMember(GrayScenario world, MemberHost host) : Application(host), ILeasingMember
 {
     private readonly PriorityQueue<Action, long> _awaitedRevisions = new();
     private KeyValueStore? _store;
-    private SimulatedLeaseKeeper? _keeper;
+    private LeaseHost? _leases;
 
     public KeyValueStore Store => _store!;
 
-    public SimulatedLeaseKeeper Keeper => _keeper!;
+    public LeaseHost Leases => _leases!;
+
+    public bool IsQuarantined => false;
 
     public long ExtraApplyNs { get; set; }
 
@@ -47,6 +50,21 @@ internal sealed class GrayMember(GrayScenario world, MemberHost host) : Applicat
         Host.After(0, () => Step(new ReplicaInput.Read(read, allowLease, maxEntriesBehind)));
     }
 
+    public void KeepAlive(long lease, Action<long> answered) => Leases.KeepAlive(lease, Identity.Root.RecognisedBy(Store.Auth), step =>
+    {
+        var answer = step as LeaseRenewalStep.Answer ?? throw world.Violated("a lease was not kept alive, without reason", $"lease {lease}: {step}");
+        if (answer.TtlSeconds is { } ttlSeconds)
+        {
+            answered(ttlSeconds);
+        }
+    });
+
+    public StoreError? CheckKeep(Caller? caller, long lease) => Store.CheckKeep(caller, lease);
+
+    public void Expires(long lease) => world.Count("leases expired");
+
+    public void Promises(long lease, long ttlSeconds) => world.Leases.Promised(lease, ttlSeconds);
+
     public void AwaitRevision(long revision, Action shown)
     {
         _awaitedRevisions.Enqueue(shown, revision);
@@ -60,13 +78,22 @@ internal sealed class GrayMember(GrayScenario world, MemberHost host) : Applicat
 
     public override IStateMachine OpenState() => _store = KeyValueStore.Open(new StoreOptions());
 
-    public override void Attach(ReplicaOptions options) => _keeper = new SimulatedLeaseKeeper(world, this);
+    public override void Attach(ReplicaOptions options)
+    {
+        _leases = new LeaseHost(Host, new Lessor());
+        Store.LeaseObserver = Leases.Lessor;
+    }
 
-    public override void Started() => Keeper.Sweep();
+    public override void Started() => Leases.ScheduleSweep();
 
     public override void Stepped(ReplicaInput input, ReplicaOutput output)
     {
-        Keeper.Stepped(output);
+        Leases.Stepped(output);
+        if (output.LeadershipChanged && Host.Leads)
+        {
+            world.Count("terms led");
+        }
+
         SentAwayNs = Replica!.Availability == Availability.Serving ? SentAwayNs : world.NowNs;
     }
 

@@ -74,7 +74,7 @@ internal sealed class LeaseJudge(GrayScenario world)
 
         void Renew()
         {
-            member.Keeper.KeepAlive(lease, _ => world.Count("operations done"));
+            member.KeepAlive(lease, _ => world.Count("operations done"));
             Wait();
         }
     }

@@ -1,10 +1,7 @@
-using Google.Protobuf;
 using Veche.Api;
-using Veche.Api.Commands;
 using Veche.Api.V1;
 using Veche.Replica;
 using Veche.Simulation.Clients;
-using Veche.Simulation.Tracing;
 using Veche.Simulation.Verdicts;
 using Veche.Store;
 
@@ -14,9 +11,6 @@ namespace Veche.Simulation.Members;
 internal sealed partial class Member
 {
     private const long SweepNs = 200_000_000;
-    private const int MaxRevocationsPerSweep = 50;
-
-    private readonly List<long> _expired = [];
 
     public void OnRequest(Operation operation)
     {
@@ -58,46 +52,7 @@ internal sealed partial class Member
         }
     }
 
-    /// <summary>Another member asks this one to keep a lease alive.</summary>
-    private void OnCall(Member caller, Operation operation)
-    {
-        void Answer(long? ttl, string? denied)
-        {
-            long? arrivalNs = _world.Network.Arrival(Number, caller.Number, _world.NowNs);
-            _world.Trace?.Message(Number, caller.Number, _world.NowNs, arrivalNs, (TraceMessage.Lease, ttl is null ? "does not lead" : $"the lease has {ttl} s"));
-            if (arrivalNs is { } arrival)
-            {
-                caller.Host.After(arrival - _world.NowNs, () => caller.OnCallReply(operation, ttl, denied), EventKind.CallReply);
-            }
-        }
-
-        if (IsQuarantined)
-        {
-            Answer(null, null);
-        }
-        else
-        {
-            RenewFor(operation, Answer);
-        }
-    }
-
-    private void OnCallReply(Operation operation, long? ttlSeconds, string? denied)
-    {
-        if (IsQuarantined)
-        {
-            Refuse(operation, "in quarantine");
-        }
-        else if (ttlSeconds is { } ttl)
-        {
-            Renewed(operation, ttl);
-        }
-        else
-        {
-            Refuse(operation, denied ?? "not the leader");
-        }
-    }
-
-    /// <summary>What a server does several times a second: deadlines, checks of the state, and leases that have run out.</summary>
+    /// <summary>What a server does several times a second: checks of its state and of its peers.</summary>
     private void OnSweep()
     {
         SeeToQuarantine();
@@ -114,31 +69,6 @@ internal sealed partial class Member
             _world.PeerRules.Check(this);
         }
 
-        if (IsQuarantined)
-        {
-            // Which leases there are is part of the state that is not to be trusted.
-            ScheduleSweep();
-            return;
-        }
-
-        long term = _lessor!.TakeExpired(LocalNow, MaxRevocationsPerSweep, _expired);
-        foreach (long lease in _expired)
-        {
-            _world.LeaseExpires(this, lease);
-            Propose(null, new Command { LeaseRevoke = new LeaseRevokeRequest { ID = lease }, ExpiredInTerm = (ulong)term, Caller = Itself }.ToByteArray());
-            if (!IsRunning)
-            {
-                break;
-            }
-        }
-
-        _expired.Clear();
-        if (IsRunning && _lessor!.TakeCheckpoint(LocalNow) is { } checkpoint)
-        {
-            _world.Count("leases recorded");
-            Propose(null, new Command { LeaseCheckpoint = checkpoint, Caller = Itself }.ToByteArray(), result => Recorded(checkpoint, result));
-        }
-
         ScheduleSweep();
     }
 
@@ -148,33 +78,6 @@ internal sealed partial class Member
         {
             Host.After(SweepNs, OnSweep, EventKind.Sweep);
         }
-    }
-
-    private void KeepAlive(Operation operation)
-    {
-        if (_lessor!.IsPrimary)
-        {
-            RenewFor(operation, (ttl, denied) => OnCallReply(operation, ttl, denied));
-        }
-        else if (_world.Find(Core.Leader) is { } leader && leader != this)
-        {
-            long? arrivalNs = _world.Delivery.Arrival(Host, leader.Host);
-            _world.Trace?.Message(Number, leader.Number, _world.NowNs, arrivalNs, (TraceMessage.Lease, $"asks to keep lease {operation.Lease} alive"));
-            if (arrivalNs is { } arrival)
-            {
-                _world.Queue.Add(arrival, EventKind.Call, leader.Number, -1, 0, () => leader.OnCall(this, operation));
-            }
-        }
-        else
-        {
-            Refuse(operation, "no leader");
-        }
-    }
-
-    private void Renewed(Operation operation, long ttl)
-    {
-        operation.Succeeded = ttl > 0;
-        Reply(operation, Outcome.Done);
     }
 
     private void Propose(Operation? operation, ReadOnlyMemory<byte> command, Action<object?>? then = null)

@@ -13,7 +13,6 @@ namespace Veche.Simulation.Members;
 internal sealed partial class Member : IEventSink
 {
     private WatchHub? _hub;
-    private Lessor? _lessor;
 
     /// <summary>The last term in which its count of leases was looked at.</summary>
     private long _countsInTerm;
@@ -186,13 +185,13 @@ internal sealed partial class Member : IEventSink
 
         foreach (LeaseRecord lease in _world.Model.Leases)
         {
-            if (_lessor!.RemainingSeconds(lease.Id, LocalNow) is not { } left)
+            if (Leases.Lessor.RemainingSeconds(lease.Id, LocalNow) is not { } left)
             {
                 return;
             }
 
             long recorded = lease.RemainingSeconds == lease.TtlSeconds - 1 ? lease.TtlSeconds : lease.RemainingSeconds;
-            if (left > recorded + ((Host.Plan.ElectionTimeoutMs + 999) / 1000) && !_renewed.Contains(lease.Id))
+            if (left > recorded + ((Host.Plan.ElectionTimeoutMs + 999) / 1000) && !Leases.Renewed.Contains(lease.Id))
             {
                 throw new ViolationException("a new leader gives a lease time back", $"{Id}: {lease} has {left} s left");
             }

@@ -32,6 +32,7 @@ internal sealed partial class Member
     {
         _rules!.After(Core, input, LocalNow);
         TrustChanged();
+        Leases.Stepped(output);
         Look(output);
         LookAtAcknowledgements(Core, input, output);
         foreach (PeerMessage message in output.Sends)
@@ -61,10 +62,6 @@ internal sealed partial class Member
             _world.Judge.Writes(core, write, Issued);
             _world.PreferenceRules.Writes(core, write);
             Peers?.Observe(write);
-            if (core.Role == Role.Leader)
-            {
-                _lessor!.Appended(write);
-            }
         }
 
         if (output.Writes.Count > 0)
@@ -85,12 +82,6 @@ internal sealed partial class Member
             if (leads && !_leads)
             {
                 _world.Operator.Elected(this);
-                _renewed.Clear();
-                _lessor!.Promote(LocalNow, Host.Plan.ElectionTimeoutMs * 1_000_000L, core.Term);
-            }
-            else if (!leads && _leads)
-            {
-                _lessor!.Demote();
             }
 
             _leads = leads;

@@ -79,11 +79,11 @@ internal sealed partial class Member : ServerApplication
         AttachQuarantine();
         LookForWhatIsWrong();
         _hub = new WatchHub(Store);
-        _lessor = new Lessor();
+        _leases = new LeaseHost(Host, new Lessor());
 
         // Any sink but the hub makes the store keep every event of a large batch. The watchers judge what the hub delivers.
         Store.EventSink = TakesShortcuts ? _hub : this;
-        Store.LeaseObserver = _lessor;
+        Store.LeaseObserver = Leases.Lessor;
         _leads = false;
         _commitSeen = Core.CommitIndex;
         CheckState();
@@ -98,6 +98,7 @@ internal sealed partial class Member : ServerApplication
         }
 
         ScheduleSweep();
+        Leases.ScheduleSweep();
         if (Archives && IsRunning)
         {
             new SimulatedArchiver(this, _world.Archive!).Begin();

@@ -165,6 +165,29 @@ public sealed class LeaseRenewalTests : IDisposable
     }
 
     [Fact]
+    public void The_promise_holds_under_a_successor_with_a_shorter_election_timeout()
+    {
+        _lessor.Promote(0, 5 * Second, Term);
+        Grant();
+        var renewal = new LeaseRenewal(_lessor, _store.Store, Lease, judge: null) { ShortestPeerTimeoutMs = 1000 };
+        Next(renewal);
+        Assert.Equal(7, Finish(renewal, 4 * Second));
+    }
+
+    [Fact]
+    public void A_sweep_bounds_its_revocations_and_makes_none_from_an_untrusted_state()
+    {
+        Enumerable.Range(1, 500).ToList().ForEach(id => Apply(new Command { LeaseGrant = new() { ID = id, TTL = 10 } }));
+        var upkeep = new LeaseUpkeep(_lessor);
+        List<Command> Revocations() => upkeep.Sweep(20 * Second, isStateTrusted: true).FindAll(static command => command.LeaseRevoke is not null);
+        Assert.Empty(upkeep.Sweep(20 * Second, isStateTrusted: false));
+        List<Command> first = Revocations();
+        Assert.Equal([200, 200, 0], [first.Count, Revocations().Count, Revocations().Count]);
+        upkeep.Ended(first[0], isRefused: false);
+        Assert.Single(Revocations());
+    }
+
+    [Fact]
     public void A_renewal_does_not_take_back_the_extension_of_a_new_leader()
     {
         Grant();

@@ -14,8 +14,6 @@ public sealed partial class Replica
     private readonly Dictionary<MemberId, int> _levels = [];
     private readonly Dictionary<MemberId, int> _electionTimeoutsMs = [];
 
-    internal bool HasHeardLevelOf(MemberId member) => _levels.ContainsKey(member);
-
     private void HearLevel(ReplicaInput.LevelHeard heard)
     {
         _levels[heard.Member] = heard.Level;

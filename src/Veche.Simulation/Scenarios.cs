@@ -1,4 +1,3 @@
-using Veche.Replica.Start;
 using Veche.Simulation.Clients;
 using Veche.Simulation.Disks;
 using Veche.Simulation.Faults;
@@ -13,7 +12,7 @@ public static class Scenarios
     private static readonly SortedDictionary<string, (string Description, Func<SimulationPlan, SimulationRandom, SimulationPlan> Shape)> All = new(
         StringComparer.Ordinal)
     {
-        [WithUsers] =
+        ["auth"] =
             ("users, roles and permissions that come and go, and clients that act as them, while leaders change, members crash, and snapshots are taken", Auth),
         ["archives"] = ("one archive that all members write, while leaders change, members crash and join, and its storage is away", Archives),
         [Autopilot.AutopilotScenario.Name] = (
@@ -50,17 +49,12 @@ public static class Scenarios
         ["witnesses"] = ("members without data, some of which join later, while leaders lose what they had not synced", Witnesses),
     };
 
-    /// <summary>The one with users.</summary>
-    internal const string WithUsers = "auth";
-
-    /// <summary>Those that half of all worlds are bent toward: the first ones.</summary>
-    internal static IReadOnlyList<string> First { get; } = ["calm", "disks", "elections", "leases", "membership", "reads", "sessions", "snapshots"];
-
-    /// <summary>Those that came later; some more of all worlds are bent toward them. The one with users came last, and is drawn from luck of its own.</summary>
-    internal static IReadOnlyList<string> Later { get; } = ["preferences", "stalls", "states", "transactions"];
-
-    /// <summary>Those that came last, and two that few worlds were bent toward before.</summary>
-    internal static IReadOnlyList<string> Last { get; } = [WithUsers, "pipelines", "preferences", "watches", "witnesses"];
+    /// <summary>How many of a hundred drawn worlds each shapes. The rest are not shaped, and the other scenarios run only on request.</summary>
+    private static readonly (string Name, int Percent)[] Weights =
+    [
+        ("auth", 5), ("calm", 3), ("disks", 5), ("elections", 6), ("leases", 5), ("membership", 5), ("pipelines", 3), ("preferences", 5),
+        ("reads", 5), ("sessions", 5), ("snapshots", 5), ("stalls", 2), ("states", 2), ("transactions", 2), ("watches", 3), ("witnesses", 4),
+    ];
 
     /// <summary>Their names, in order.</summary>
     public static IReadOnlyCollection<string> Names => All.Keys;
@@ -79,6 +73,10 @@ public static class Scenarios
         SimulationPlan shaped = All[name].Shape(plan, new SimulationRandom(plan.Seed ^ 0x5CE_4A12)) with { Scenario = name };
         return name == "disks" ? shaped.WithLogFaults() : shaped;
     }
+
+    /// <summary>Null for a world that no scenario shapes.</summary>
+    internal static string? Draw(SimulationRandom random) =>
+        Weights.SelectMany(static row => Enumerable.Repeat(row.Name, row.Percent)).ElementAtOrDefault(random.Below(100));
 
     private static SimulationPlan Elections(SimulationPlan plan, SimulationRandom random) => plan with
     {
@@ -120,9 +118,8 @@ public static class Scenarios
 
     private static SimulationPlan Careless(SimulationPlan plan, SimulationRandom random)
     {
-        ProtocolExtensions release = plan.Member.Extensions;
         plan = Piloted(plan, random);
-        return plan with { Nodes = Mistakes.MistakesScenario.MachineCount, Member = plan.Member with { Extensions = release, DurableState = true, RepairsLogs = true } };
+        return plan with { Nodes = Mistakes.MistakesScenario.MachineCount, Member = plan.Member with { DurableState = true, RepairsLogs = true } };
     }
 
     private static SimulationPlan Combined(SimulationPlan plan, SimulationRandom random)

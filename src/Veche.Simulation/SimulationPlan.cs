@@ -1,4 +1,3 @@
-using Veche.Replica.Start;
 using Veche.Simulation.Clients;
 using Veche.Simulation.Disks;
 using Veche.Simulation.Faults;
@@ -89,32 +88,7 @@ public sealed record SimulationPlan
     };
 
     /// <summary>Draws a world from a seed: sizes, speeds, settings and faults, all of them.</summary>
-    public static SimulationPlan Draw(ulong seed) => DrawWithoutAddresses(seed).WithAddresses();
-
-    /// <summary>
-    /// Most worlds in which members come and go have addresses, and some of the others; and some of these have the faults that need them.
-    /// From a generator of its own, so that the rest of the world is what it is without it.
-    /// </summary>
-    private SimulationPlan WithAddresses()
-    {
-        var random = new SimulationRandom(Seed ^ 0xADD2_E55E);
-        if (!random.Chance(Faults.Has(FaultKind.Membership) || Faults.Has(FaultKind.Wipe) ? 0.6 : 0.2))
-        {
-            return this;
-        }
-
-        FaultPlan faults = Faults;
-        foreach (FaultKind kind in new[] { FaultKind.TotalPowerLoss, FaultKind.Move, FaultKind.ForceNewCluster, FaultKind.Restore })
-        {
-            // A scenario with one kind of fault, or none, is about that.
-            faults = Faults.MeanIntervalMs.Count > 1 && random.Chance(0.25) ? faults.With(kind, random.Between(3_000, 20_000)) : faults;
-        }
-
-        return this with { HasAddresses = true, Faults = faults };
-    }
-
-    /// <summary>The world of a seed as the tests of named seeds need it.</summary>
-    internal static SimulationPlan DrawWithoutAddresses(ulong seed)
+    public static SimulationPlan Draw(ulong seed)
     {
         var random = new SimulationRandom(seed);
         int nodes = random.Pick([1, 2, 3, 3, 3, 3, 4, 5, 5, 5, 6, 7]);
@@ -150,6 +124,10 @@ public sealed record SimulationPlan
             SegmentBytes = On("tiny segments") ? 64 << 10 : 256 << 10,
             Crash = CrashPlan.Draw(random),
             ClockDriftPpm = On("bad clocks") ? 50_000 : 100,
+            TurnDelayUs = On("slow turns") ? random.Between(1_000L, 50_000) : 50,
+            OddProcesses = On("mixed releases or lease settings") ? 0.4 : 0,
+            IsEveryQuorumDistant = random.Chance(0.5),
+            AcknowledgementRules = random.Chance(0.3),
         };
         FaultPlan faults = FaultPlan.Draw(random);
         if (random.Chance(0.4) && !faults.Has(FaultKind.ClockJump))
@@ -158,16 +136,6 @@ public sealed record SimulationPlan
             member = member with { LeaseClockDriftBoundMs = 2 + (int)(member.ElectionTimeoutMs * 2.2 * member.ClockDriftPpm / 1e6) };
         }
 
-        // By a number with which the seeds of the regression tests have none of it.
-        var distance = new SimulationRandom(seed ^ 0xD16_3DB0);
-        if (distance.Chance(0.7))
-        {
-            member = member with { Extensions = ProtocolExtensions.OneRoundTrip, IsEveryQuorumDistant = distance.Pick([true, true, false]) };
-            member = distance.Chance(0.7) ? member with { Extensions = ProtocolExtensions.FastFailover, OddProcesses = distance.Pick([0, 0, 0.4]) } : member;
-        }
-
-        // What came later is drawn from luck of its own: what a seed does without it stays what it was.
-        var later = new SimulationRandom(seed ^ 0x1A7E_4000);
         var plan = new SimulationPlan
         {
             Seed = seed,
@@ -176,30 +144,17 @@ public sealed record SimulationPlan
             FaultsMs = random.Between(5_000, 40_000),
             Network = NetworkPlan.Draw(random),
 
-            // From a generator of its own, so that the rest of the world is what it is without it.
-            Member = (member with { AcknowledgementRules = new SimulationRandom(seed ^ 0xACC0_4D6E).Chance(0.25) }).DrawMore(later, buggified),
+            Member = member.DrawMore(random, buggified),
+            Habits = random.Chance(0.3) ? HabitPlan.Draw(random) : new(),
             Workload = WorkloadPlan.Draw(random).WithSemantics(seed),
-            Faults = faults.DrawMore(later),
+            Faults = faults.DrawMore(random),
             Buggified = buggified,
         };
-        string? scenario = random.Chance(0.5) ? random.Pick(Scenarios.First) : null;
-        scenario = later.Chance(0.08) ? later.Pick(Scenarios.Later) : scenario;
-        scenario = new SimulationRandom(seed ^ 0xA075_CE4A).Chance(0.02) ? Scenarios.WithUsers : scenario;
-
-        // What came last, likewise; by a number with which the seeds that named tests look at have none of it, so that they still show what they are for.
-        var last = new SimulationRandom(seed ^ 0xA_67A4_5A17);
-        if (last.Chance(0.3))
-        {
-            scenario = last.Chance(0.6) ? last.Pick(Scenarios.Last) : scenario;
-            plan = plan with { Habits = HabitPlan.Draw(last) };
-        }
-
-        return (scenario is null ? plan : Scenarios.Shape(plan, scenario)).WithUsers().WithWitnesses().WithStateChecks().WithLogFaults();
+        plan = Scenarios.Draw(random) is { } scenario ? Scenarios.Shape(plan, scenario) : plan;
+        return plan.WithUsers().WithWitnesses().WithStateChecks().WithLogFaults().WithAddresses(random);
     }
 
-    /// <summary>
-    /// Some of the worlds in which much goes wrong have users. From a generator of its own, so that the rest of the world is what it is without them.
-    /// </summary>
+    /// <summary>Some of the worlds in which much goes wrong have users.</summary>
     public SimulationPlan WithUsers()
     {
         var random = new SimulationRandom(Seed ^ 0x05E2_4017);
@@ -211,7 +166,6 @@ public sealed record SimulationPlan
     /// <summary>
     /// In some worlds the files of the log meet with faults of their own. A segment that goes while nothing is left in it is rare where logs are long
     /// and snapshots seldom, so most of the worlds in which the power goes at that moment have little behind their snapshots.
-    /// From a generator of its own, so that the rest of the world is what it is without it.
     /// </summary>
     public SimulationPlan WithLogFaults()
     {
@@ -222,14 +176,32 @@ public sealed record SimulationPlan
         return hasShortLogs ? plan with { Member = plan.Member with { SegmentBytes = 8 << 10, SnapshotEntries = snapshotEntries, TrailingEntries = 0 } } : plan;
     }
 
-    /// <summary>In some worlds the members' states are compared. From a generator of its own, so that the rest of the world is what it is without it.</summary>
+    /// <summary>In some worlds the members' states are compared.</summary>
     public SimulationPlan WithStateChecks() =>
         this with { Member = Member.WithStateChecks(new SimulationRandom(Seed ^ 0x57A7_E40B), Faults.Has(FaultKind.StateRot)) };
 
-    /// <summary>Some worlds have witnesses. From a generator of its own, so that the rest of the world is what it is without it.</summary>
+    /// <summary>Some worlds have witnesses.</summary>
     public SimulationPlan WithWitnesses()
     {
         var random = new SimulationRandom(Seed ^ 0x317E_5501);
         return Nodes > 1 && random.Chance(0.2) ? this with { Witnesses = random.Between(1, Nodes / 2) } : this;
+    }
+
+    /// <summary>Most worlds in which members come and go have addresses, and some of the others. Some of these have the faults that need them.</summary>
+    private SimulationPlan WithAddresses(SimulationRandom random)
+    {
+        if (!random.Chance(Faults.Has(FaultKind.Membership) || Faults.Has(FaultKind.Wipe) ? 0.6 : 0.2))
+        {
+            return this;
+        }
+
+        FaultPlan faults = Faults;
+        foreach (FaultKind kind in new[] { FaultKind.TotalPowerLoss, FaultKind.Move, FaultKind.ForceNewCluster, FaultKind.Restore })
+        {
+            // A scenario with one kind of fault, or none, is about that.
+            faults = Faults.MeanIntervalMs.Count > 1 && random.Chance(0.25) ? faults.With(kind, random.Between(3_000, 20_000)) : faults;
+        }
+
+        return this with { HasAddresses = true, Faults = faults };
     }
 }

@@ -8,9 +8,6 @@ internal enum ProtocolExtensions
 {
     None,
     OneRoundTrip,
-
-    /// <summary>From here on, the member's clock must not stand still.</summary>
-    HealthReports,
     FastFailover,
     Current,
 }
@@ -33,7 +30,8 @@ internal sealed record MemberSettings
     /// <summary>Returns when the wall clock shows another second.</summary>
     public required Action AwaitNextSecond { get; init; }
 
-    public required ProtocolExtensions Extensions { get; init; }
+    /// <summary>Only the simulator changes it, for the older members of a mixed cluster.</summary>
+    public ProtocolExtensions Extensions { get; init; } = ProtocolExtensions.Current;
 
     public required int ElectionTimeoutMs { get; init; }
 

@@ -84,7 +84,7 @@ internal sealed class OpenedMember : IDisposable
         },
         IsForWitnesses = _stateMachine.IsForWitnesses,
         ReportsDispatch = Settings.ReportsDispatch,
-        MonitorsHealth = Settings.Extensions >= ProtocolExtensions.HealthReports,
+        MonitorsHealth = Settings.Extensions >= ProtocolExtensions.FastFailover,
         PollsProgress = Settings.Extensions == ProtocolExtensions.Current,
         SnapshotEntries = Settings.SnapshotEntries,
         SnapshotBytes = Settings.SnapshotBytes,

@@ -154,7 +154,7 @@ public sealed record FaultPlan
         return new FaultPlan { MeanIntervalMs = intervals };
     }
 
-    /// <summary>Draws the kinds that came later, from luck of their own: what a seed does without them stays what it was.</summary>
+    /// <summary>Adds some of the kinds that are not in <see cref="First"/>.</summary>
     public FaultPlan DrawMore(SimulationRandom random)
     {
         FaultPlan plan = this;
@@ -170,8 +170,8 @@ public sealed record FaultPlan
         return plan;
     }
 
-    /// <summary>Draws what befalls the files of the log, from luck of their own.</summary>
-    /// <param name="random">That luck.</param>
+    /// <summary>Draws what befalls the files of the log.</summary>
+    /// <param name="random">The generator.</param>
     /// <param name="chance">How likely each kind is.</param>
     public FaultPlan WithLogFaults(SimulationRandom random, double chance)
     {
@@ -192,7 +192,7 @@ public sealed record FaultPlan
     public static FaultPlan Of(IEnumerable<FaultKind> kinds) =>
         new() { MeanIntervalMs = new SortedDictionary<FaultKind, int>(kinds.Distinct().ToDictionary(static kind => kind, static kind => 5_000)) };
 
-    /// <summary>The kinds that there were first: what is drawn and measured with them stays what it was.</summary>
+    /// <summary>The basic kinds, which <see cref="Draw"/> chooses from and the benchmark uses.</summary>
     public static IReadOnlyList<FaultKind> First { get; } = [.. All.Where(static kind => kind <= FaultKind.Coup)];
 
     /// <summary>All kinds.</summary>

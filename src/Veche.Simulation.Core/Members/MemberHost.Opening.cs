@@ -10,10 +10,9 @@ namespace Veche.Simulation.Members;
 /// <summary>Opens the member that the disk holds, and closes it.</summary>
 internal sealed partial class MemberHost
 {
-    private const int LevelBeforeFailover = 6;
     private const long FirstWallClockMs = 1_700_000_000_000;
 
-    private int _level;
+    private ReplicaInput.LevelHeard? _greeting;
     private OpenedMember? _opened;
     private WriteAheadLog? _log;
     private SnapshotStore? _snapshots;
@@ -164,7 +163,14 @@ internal sealed partial class MemberHost
         Supervisor?.Opened();
         OpenRequests();
         ReplicaOptions options = WithSmallSizes(Opened.ReplicaOptions);
-        _level = options.Raft.FastFailover ? Veche.Replica.Replica.FeatureLevel : LevelBeforeFailover;
+        _greetings.Clear();
+        _greeting = Opened.Settings.Extensions switch
+        {
+            ProtocolExtensions.None => new(Id, Level: 0),
+            ProtocolExtensions.OneRoundTrip => new(Id, Level: 6),
+            ProtocolExtensions.FastFailover => new(Id, Level: 7),
+            _ => new(Id, Veche.Replica.Replica.FeatureLevel, options.Raft.ElectionTimeoutMs),
+        };
         Replica = Opened.CreateReplica(options, LocalNow);
         LogPosition applied = Replica.Applied;
         _savedThrough = options.SavedIndex ?? applied.Index;
@@ -187,7 +193,7 @@ internal sealed partial class MemberHost
         Random = _startLuck.Next,
         WallClockMs = () => FirstWallClockMs + (_world.NowNs / 1_000_000),
         AwaitNextSecond = () => _world.Count("starts that wait for the wall clock"),
-        Extensions = isOdd && Plan.LeaseClockDriftBoundMs is null ? ProtocolExtensions.HealthReports : Plan.Extensions,
+        Extensions = isOdd && Plan.LeaseClockDriftBoundMs is null ? (ProtocolExtensions)Random.Below((int)ProtocolExtensions.Current) : ProtocolExtensions.Current,
         ElectionTimeoutMs = Plan.ElectionTimeoutMs,
         HeartbeatIntervalMs = Plan.HeartbeatIntervalMs,
         LeaseClockDriftBoundMs = isOdd ? null : Plan.LeaseClockDriftBoundMs,
@@ -206,6 +212,7 @@ internal sealed partial class MemberHost
     {
         Raft = shipped.Raft with
         {
+            MaxLeaseMs = shipped.Raft.MaxLeaseMs is { } maxMs ? Math.Min(maxMs, Cluster.Plan.ElectionTimeoutMs * 6 / 5) : null,
             MaxEntriesPerAppend = Plan.MaxEntriesPerAppend,
             MaxInflightAppends = Plan.MaxInflightAppends,
             ProbeWithoutEntries = Plan.ProbeWithoutEntries,

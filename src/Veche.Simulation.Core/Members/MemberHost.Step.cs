@@ -1,6 +1,5 @@
 using Veche.Raft;
 using Veche.Replica;
-using Veche.Replica.Start;
 using Veche.Simulation.Tracing;
 
 namespace Veche.Simulation.Members;
@@ -9,6 +8,7 @@ namespace Veche.Simulation.Members;
 internal sealed partial class MemberHost
 {
     private readonly ReplicaOutput _output = new();
+    private readonly Dictionary<MemberId, ReplicaInput.LevelHeard> _greetings = [];
     private long _tickAtNs;
     private long _stateFreeAtNs;
     private long _postedUntilNs;
@@ -76,12 +76,13 @@ internal sealed partial class MemberHost
         After(_postedUntilNs - _world.NowNs, () => Step(input));
     }
 
-    /// <summary>A real member learns the sender's level when that connects, before its first message.</summary>
+    /// <summary>A real member learns the sender's level and timeout when that connects, before its first message.</summary>
     private void Receive(ReplicaInput.Received received, MemberHost sender)
     {
-        if (Plan.Extensions != ProtocolExtensions.None && Replica?.HasHeardLevelOf(received.Message.From) == false)
+        if (!ReferenceEquals(_greetings.GetValueOrDefault(received.Message.From), sender._greeting))
         {
-            Step(new ReplicaInput.LevelHeard(received.Message.From, sender._level));
+            _greetings[received.Message.From] = sender._greeting!;
+            Step(sender._greeting! with { Member = received.Message.From });
         }
 
         Step(received);

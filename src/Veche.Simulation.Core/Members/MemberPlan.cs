@@ -1,4 +1,3 @@
-using Veche.Replica.Start;
 using Veche.Simulation.Disks;
 
 namespace Veche.Simulation.Members;
@@ -42,17 +41,10 @@ public sealed record MemberPlan
     /// <summary>Mean time until the loop takes an input that it has left for itself, in microseconds.</summary>
     internal long TurnDelayUs { get; init; } = 50;
 
-    /// <summary>Which release the members run.</summary>
-    internal ProtocolExtensions Extensions { get; init; }
-
     /// <summary>Followers commit by themselves however near a quorum is, if their release can.</summary>
     internal bool IsEveryQuorumDistant { get; init; }
 
-    internal bool MonitorsHealth => Extensions >= ProtocolExtensions.HealthReports;
-
-    internal bool FastFailover => Extensions >= ProtocolExtensions.FastFailover;
-
-    /// <summary>The share of processes that start without lease reads or, in a world that has none, without <see cref="FastFailover"/>.</summary>
+    /// <summary>The share of processes that start without lease reads or, in a world that has none, run an earlier release.</summary>
     internal double OddProcesses { get; init; }
 
     /// <summary>Bytes of recent entries kept in memory.</summary>
@@ -103,8 +95,8 @@ public sealed record MemberPlan
     /// <summary>How much of the state each comparison looks at, in bytes.</summary>
     public long MaxStateCheckBytes { get; init; } = 4 << 20;
 
-    /// <summary>Draws how states are compared, from luck of its own.</summary>
-    /// <param name="random">That luck.</param>
+    /// <summary>Draws how states are compared.</summary>
+    /// <param name="random">The generator.</param>
     /// <param name="always">They are, whatever is drawn.</param>
     public MemberPlan WithStateChecks(SimulationRandom random, bool always)
     {
@@ -117,16 +109,14 @@ public sealed record MemberPlan
         };
     }
 
-    /// <summary>
-    /// The same member started with other settings, as when somebody changes them one member after the other. What leases rest on is the same everywhere, as
-    /// docs/semantics.md asks for.
-    /// </summary>
+    /// <summary>The same member with other settings, as when an operator changes them one member after the other.</summary>
     public MemberPlan Changed(SimulationRandom random)
     {
-        int electionTimeoutMs = LeaseClockDriftBoundMs is null ? ElectionTimeoutMs * random.Between(100, 140) / 100 : ElectionTimeoutMs;
+        int electionTimeoutMs = ElectionTimeoutMs * random.Between(100, 140) / 100;
         return this with
         {
             ElectionTimeoutMs = electionTimeoutMs,
+            LeaseClockDriftBoundMs = 1 + (LeaseClockDriftBoundMs * electionTimeoutMs / ElectionTimeoutMs),
             StallBoundMs = StallBoundMs is { } boundMs ? Math.Max(boundMs, electionTimeoutMs) : null,
             MaxCommandsPerWrite = random.Pick([1, 4, 256]),
             MaxEntriesPerAppend = random.Pick([1, 4, 256]),
@@ -141,8 +131,8 @@ public sealed record MemberPlan
         };
     }
 
-    /// <summary>Draws the settings that came later.</summary>
-    /// <param name="random">Luck of their own.</param>
+    /// <summary>Draws how members probe followers, and how they treat stalls and damaged logs.</summary>
+    /// <param name="random">The generator.</param>
     /// <param name="buggified">Gets the names of those that are unusual.</param>
     public MemberPlan DrawMore(SimulationRandom random, ICollection<string> buggified)
     {

@@ -32,7 +32,7 @@ internal sealed class Delivery(SimulatedWorld world)
                 Break(from, message.To);
             }
 
-            if (to.Plan.FastFailover && world.Network.Between(from.Number, to.Number).Blocks > 0 && world.Random.Chance(0.2))
+            if (world.Network.Between(from.Number, to.Number).Blocks > 0 && world.Random.Chance(0.2))
             {
                 Reject(from, to);
             }
@@ -57,7 +57,7 @@ internal sealed class Delivery(SimulatedWorld world)
     /// <summary>A process has ended. The peer sees its connections close, dials it, and is refused.</summary>
     public void Disconnect(MemberHost ended, MemberHost peer)
     {
-        if (peer != ended && peer.Plan.FastFailover && world.Network.Arrival(ended.Number, peer.Number, world.NowNs) is { } closedNs)
+        if (peer != ended && world.Network.Arrival(ended.Number, peer.Number, world.NowNs) is { } closedNs)
         {
             var hint = new ReplicaInput.Disconnected(ended.Id);
             peer.After(3 * (closedNs - world.NowNs), () => peer.Step(hint));

@@ -55,7 +55,7 @@ public sealed record WorkloadPlan
         };
     }
 
-    /// <summary>Draws sessions and tokens, from luck of their own: what a seed does otherwise stays what it was.</summary>
+    /// <summary>Draws sessions and tokens.</summary>
     public WorkloadPlan WithSemantics(ulong seed)
     {
         var random = new SimulationRandom(seed ^ 0x5E55_1075);

@@ -2,7 +2,6 @@ using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Raft;
 using Veche.Replica;
-using Veche.Replica.Start;
 using Veche.Simulation.Faults;
 using Veche.Simulation.Members;
 using Veche.Simulation.Network;
@@ -69,7 +68,6 @@ internal sealed class GrayScenario : Scenario
             SegmentBytes = 64 << 10,
             RequestTimeoutMs = 7000,
             StallBoundMs = 4000,
-            Extensions = ProtocolExtensions.Current,
             LeaseClockDriftBoundMs = random.Chance(0.3) ? 100 : null,
         },
     };

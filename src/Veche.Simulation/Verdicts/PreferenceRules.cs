@@ -63,7 +63,7 @@ internal sealed class PreferenceRules(StoreScenario world)
             && world.Find(id) is { State: MemberState.Up, Host.LogThread.IsBusy: var isBusy } other
             && !world.Faults.IsStalled(other.Host)
             && (!isBusy || world.NowNs - other.Host.LogThread.BusySinceNs < ElectionTimeoutNs / 2));
-        if (!othersAreWell && world.Plan.Member.MonitorsHealth)
+        if (!othersAreWell)
         {
             _slowAlikeUntilNs = world.NowNs + (TimeoutsThatAStallIsReported * Math.Max(ElectionTimeoutNs, 1_000_000_000));
         }

@@ -39,6 +39,9 @@ public sealed record MemberStatus
 
     internal Availability Availability { get; init; }
 
+    /// <summary>Clients that can ask another member are told to.</summary>
+    internal bool SendsClientsAway => Availability != Availability.Serving;
+
     /// <summary>The shortest election timeout that another member has named.</summary>
     internal int ShortestPeerTimeoutMs { get; init; } = int.MaxValue;
 

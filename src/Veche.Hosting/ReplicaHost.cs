@@ -367,6 +367,12 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     /// </summary>
     internal void Campaign() => _loop.Post(new ReplicaInput.Campaign());
 
+    /// <summary>For a test's elections: it is in an election that needs no time to pass. Read without the loop, so it may be out of date.</summary>
+    internal bool IsCampaigning => _replica.Core.IsInOrderedRound || _replica.Core.Role == Role.Candidate;
+
+    /// <summary>For a test's elections: how long it still withholds its vote for a leader's lease.</summary>
+    internal TimeSpan LeaseRemaining => TimeSpan.FromTicks((Math.Max(0, _replica.Core.PromisedUntilNs) - Clock.NowNs) / TimeSpan.NanosecondsPerTick);
+
     /// <inheritdoc/>
     public ValueTask<ReadOnlyMemory<byte>> CallAsync(MemberId to, ReadOnlyMemory<byte> request, CancellationToken cancellationToken = default) =>
         _calls.AskAsync(to, request, cancellationToken);

@@ -45,7 +45,7 @@ public abstract record RaftInput
     /// </summary>
     public sealed record Campaign : RaftInput;
 
-    /// <summary>Send heartbeats now, as if their interval had passed. Does nothing but at a leader.</summary>
+    /// <summary>Send heartbeats now, as if their interval had passed. A member that repeats its pre-vote after a failover does that instead.</summary>
     public sealed record Beat : RaftInput;
 
     /// <summary>The log before and at this position is gone from disk: a snapshot covers it.</summary>

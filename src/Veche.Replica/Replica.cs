@@ -128,6 +128,7 @@ public sealed partial class Replica
             case ReplicaInput.Resend:
                 _forwarder.Resume();
                 _poll?.AskAtOnce();
+                _health.ReportAtOnce(_nowNs);
                 _askNs -= _state.NeedsState ? _options.Raft.HeartbeatIntervalMs * 1_000_000L : 0;
                 RetryReadsAtOnce();
                 Advance(new RaftInput.Beat(), output);

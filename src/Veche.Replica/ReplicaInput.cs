@@ -61,7 +61,7 @@ public abstract record ReplicaInput
     public sealed record Campaign : ReplicaInput;
 
     /// <summary>
-    /// A heartbeat interval has passed, but only for what is sent again after a pause: heartbeats, unanswered reads, refused forwards, the request for a state.
+    /// A heartbeat interval has passed, but only for what is sent again after a pause: heartbeats, reports, refused forwards and unanswered requests.
     /// No deadline passes by it. For a host whose clock stands still.
     /// </summary>
     public sealed record Resend : ReplicaInput;

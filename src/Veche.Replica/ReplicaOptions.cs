@@ -94,8 +94,11 @@ public sealed record ReplicaOptions
     /// <summary>From a host that saves <see cref="ReplicaOutput.Lineage"/>. Its <see cref="RaftOptions.Seed"/> must be random at each start: it is the run id.</summary>
     internal Forks.Lineage? SavedLineage { get; init; }
 
-    /// <summary>The member exchanges <see cref="Health.HealthReport"/>s with the others, and compares itself with them. Its clock must not stand still.</summary>
+    /// <summary>The member exchanges <see cref="Health.HealthReport"/>s with the others, and compares itself with them.</summary>
     internal bool MonitorsHealth { get; init; }
+
+    /// <summary>A test moves the clock, so its jumps say nothing of how fast disks and links are.</summary>
+    internal bool HasManualClock { get; init; }
 
     /// <summary>The member runs a <see cref="ProgressPoll"/>, and answers those of others.</summary>
     internal bool PollsProgress { get; init; }

@@ -141,7 +141,7 @@ public sealed class TestCluster : IAsyncDisposable
         return leader;
     }
 
-    /// <summary>Stops the leader as <c>kill -9</c> would. The others elect a new one after the election timeout.</summary>
+    /// <summary>Stops the leader as <c>kill -9</c> would. The others then elect a new one.</summary>
     /// <returns>The member that led, to be started again.</returns>
     public async Task<TestMember> KillLeaderAsync(CancellationToken cancellationToken = default)
     {
@@ -213,5 +213,9 @@ public sealed class TestCluster : IAsyncDisposable
 
         await ready.ConfigureAwait(false);
         await WaitForLeaderAsync(cancellationToken).ConfigureAwait(false);
+        while (_elections is not null && founders.Any(static member => member.Status is { SendsClientsAway: true }))
+        {
+            await Pause.ForAsync(LookEvery, cancellationToken).ConfigureAwait(false);
+        }
     }
 }

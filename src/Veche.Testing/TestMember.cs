@@ -104,7 +104,7 @@ public sealed class TestMember
     public Task StopAsync() => StopAsync(CancellationToken.None);
 
     /// <summary>
-    /// Stops it as <c>kill -9</c> would: the others learn of it from its silence, and calls in flight get no response.
+    /// Stops it as <c>kill -9</c> would: the others learn of it from its closed connections, and calls in flight get no response.
     /// Does nothing when it is stopped.
     /// </summary>
     public async Task KillAsync()

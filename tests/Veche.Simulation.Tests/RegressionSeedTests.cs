@@ -65,7 +65,7 @@ public sealed class RegressionSeedTests
     [InlineData(668927054830007885, null, "vote requests of a past term sent by a quarantined member")]
     public void A_seed_without_addresses_reaches_its_situation_and_violates_nothing(ulong seed, string? scenario, string situation)
     {
-        SimulationPlan plan = SimulationPlan.DrawWithoutAddresses(seed);
+        SimulationPlan plan = SimulationPlan.Draw(seed);
         AssertReaches(situation, Simulation.Run(scenario is null ? plan : Scenarios.Shape(plan, scenario)));
     }
 

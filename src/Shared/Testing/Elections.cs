@@ -59,12 +59,13 @@ internal sealed class Elections : IAsyncDisposable
             bool isUnderWay = turn == 0 && members.Any(static member => member.Status.Role == Role.Candidate);
             if (!isUnderWay && Present().SequenceEqual(members))
             {
-                if (waitedTurn != turn)
-                {
-                    waitedTurn = turn;
-                    Array.ForEach(members, WaitOutLeader);
-                }
+                Array.ForEach(members, member => WaitOutLeader(member, isFirstLook: waitedTurn != turn));
+                waitedTurn = turn;
+            }
 
+            // Members that have seen their leader's connections close hold their own election.
+            if (!isUnderWay && (turn > 0 || !members.Any(static member => member.IsCampaigning)) && Present().SequenceEqual(members))
+            {
                 ReplicaHost[] eligible = [.. members.Where(MayLead).OrderByDescending(static member => member.Status.LastIndex)];
                 eligible.ElementAtOrDefault(turn % Math.Max(1, eligible.Length))?.Campaign();
             }
@@ -86,12 +87,18 @@ internal sealed class Elections : IAsyncDisposable
 
     private bool HasLeader(ReplicaHost[] members) => _isHandingOver() || members.Any(static member => member.Status.Role == Role.Leader);
 
-    /// <summary>A member gives no vote for an election timeout after it has heard a leader, and with lease reads after its start.</summary>
-    private static void WaitOutLeader(ReplicaHost member)
+    /// <summary>A member gives no vote for an election timeout after it has heard a leader, or while a lease may rest on it, as after a restart.</summary>
+    private static void WaitOutLeader(ReplicaHost member, bool isFirstLook)
     {
-        if (!member.Status.Leader.IsNone || member.Options.LeaseClockDriftBoundMs is not null)
+        var clock = member.Options.TimeProvider as FakeTimeProvider;
+        if (isFirstLook && (!member.Status.Leader.IsNone || member.Options.LeaseClockDriftBoundMs is not null))
         {
-            (member.Options.TimeProvider as FakeTimeProvider)?.Advance(TimeSpan.FromMilliseconds(member.Options.ElectionTimeoutMs));
+            clock?.Advance(TimeSpan.FromMilliseconds(member.Options.ElectionTimeoutMs));
+        }
+
+        if (member.LeaseRemaining is { Ticks: > 0 } remaining)
+        {
+            clock?.Advance(remaining);
         }
     }
 

@@ -36,7 +36,7 @@ internal sealed record OpenedStorage(OpenedMember Member, IPeerRoster Roster, Da
         Random = static () => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
         WallClockMs = static () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(),
         AwaitNextSecond = static () => Pause.ForAsync(ms: 1100).GetAwaiter().GetResult(),
-        Extensions = options.Clock.IsSystem ? ProtocolExtensions.Current : ProtocolExtensions.OneRoundTrip,
+        HasManualClock = !options.Clock.IsSystem,
         StallBoundMs = options.LeaderStallMs switch { null => 4 * options.ElectionTimeoutMs, 0 => null, int bound => bound },
         HasAutopilot = options.Autopilot is not null,
         ReportsDispatch = options.FailFastOnLeaderChange || options.CallersCanFailOver,

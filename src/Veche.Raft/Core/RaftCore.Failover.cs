@@ -16,9 +16,13 @@ public sealed partial class RaftCore
     /// <summary>The last term of whose leader this member has a <see cref="FailoverNotice"/>; 0 for none.</summary>
     internal long FailoverTerm => _own.FailoverTerm;
 
-    private bool FollowsFailoverLeader => _state is FollowerState { Leader.IsNone: false } && FailoverTerm == Term;
+    /// <summary>It has lost its leader, and repeats its pre-vote by itself.</summary>
+    internal bool IsInOrderedRound => _state is CandidateState { AskAgainNs: not null };
 
-    private bool IsInOrderedRound => _state is CandidateState { AskAgainNs: not null };
+    /// <summary>Until then it withholds its vote, because a lease may rest on it.</summary>
+    internal long PromisedUntilNs => _own.PromisedUntilNs;
+
+    private bool FollowsFailoverLeader => _state is FollowerState { Leader.IsNone: false } && FailoverTerm == Term;
 
     /// <summary>The first round of heartbeats carries the notice, and shows whether followers should commit by themselves.</summary>
     private void EndFailover(LeaderState leader)

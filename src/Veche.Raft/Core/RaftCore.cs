@@ -230,7 +230,12 @@ public sealed partial class RaftCore
             case RaftInput.Beat:
                 if (_state is LeaderState leader)
                 {
+                    _own.NoticeDueNs = _own.NowNs;
                     BeginRound(leader);
+                }
+                else if (_state is CandidateState { AskAgainNs: not null } candidate)
+                {
+                    AskInOrder(candidate.ElectionDeadlineNs);
                 }
 
                 break;

@@ -30,7 +30,7 @@ internal sealed class HealthExchange
     /// <summary>A suspended member sends no reports.</summary>
     public bool IsSilent { get; set; }
 
-    public long DeadlineNs => _options.MonitorsHealth ? _reportDueNs : long.MaxValue;
+    public long DeadlineNs => _options is { MonitorsHealth: true, HasManualClock: false } ? _reportDueNs : long.MaxValue;
 
     private MemberId Id => _core.Id;
 
@@ -38,15 +38,15 @@ internal sealed class HealthExchange
     private long ReportIntervalNs => Math.Min(_peers.ReportIntervalNs, ReplicaOptions.HealthTimeoutNsOf(_core.PeerTimeouts.ShortestMs) / 4);
 
     /// <summary>Followers have committed everything without this leader's disk. The next batch need not wait for it either.</summary>
-    public bool IsOvertakenByFollowers(long nowNs) => _health.Disk.AgeNs(nowNs) > _health.WorkMarginNs && _core.CommitIndex == _core.LastPosition.Index;
+    public bool IsOvertakenByFollowers(long nowNs) => _health.Disk.AgeNs(Measured(nowNs)) > _health.WorkMarginNs && _core.CommitIndex == _core.LastPosition.Index;
 
     public void Connected(MemberId member, long nowNs)
     {
-        _peers.Connected(member, nowNs);
+        _peers.Connected(member, Measured(nowNs));
         _reportDueNs = Math.Min(_reportDueNs, nowNs + ReportIntervalNs);
     }
 
-    public void ReportAtOnce(long nowNs) => _reportDueNs = Math.Min(_reportDueNs, nowNs);
+    public void ReportAtOnce(long nowNs) => _reportDueNs = Math.Min(_reportDueNs, Measured(nowNs));
 
     /// <summary>Called at the end of each step.</summary>
     public void Monitor(ReplicaInput input, bool isWriting, bool isApplying, long nowNs, ReplicaOutput output)
@@ -56,6 +56,7 @@ internal sealed class HealthExchange
             return;
         }
 
+        nowNs = Measured(nowNs);
         TimeWork(input, isWriting, isApplying, nowNs);
         long elapsedNs = 0;
         bool isReportDue = nowNs >= _reportDueNs;
@@ -79,6 +80,9 @@ internal sealed class HealthExchange
             SendHealthReports(members.AllMembers.Where(member => member != Id && (members.IsVoter(Id) || members.IsVoter(member))), nowNs, output);
         }
     }
+
+    /// <summary>On a manual clock, all work and all round trips take no time.</summary>
+    private long Measured(long nowNs) => _options.HasManualClock ? _comparedNs : nowNs;
 
     private void TimeWork(ReplicaInput input, bool isWriting, bool isApplying, long nowNs)
     {
@@ -111,6 +115,7 @@ internal sealed class HealthExchange
 
     public void OnReport(MemberId from, HealthReport report, long nowNs, ReplicaOutput output)
     {
+        nowNs = Measured(nowNs);
         _peers.Hear(from, report, nowNs);
         if (report.EchoNs == 0 && report.SentNs != 0 && _options.MonitorsHealth)
         {

@@ -53,6 +53,8 @@ internal sealed record MemberSettings
 
     public bool IsWitness { get; init; }
 
+    public bool HasManualClock { get; init; }
+
     public bool HasAutopilot { get; init; }
 
     public bool ReportsDispatch { get; init; } = true;

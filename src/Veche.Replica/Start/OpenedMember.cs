@@ -85,6 +85,7 @@ internal sealed class OpenedMember : IDisposable
         IsForWitnesses = _stateMachine.IsForWitnesses,
         ReportsDispatch = Settings.ReportsDispatch,
         MonitorsHealth = Settings.Extensions >= ProtocolExtensions.FastFailover,
+        HasManualClock = Settings.HasManualClock,
         PollsProgress = Settings.Extensions == ProtocolExtensions.Current,
         SnapshotEntries = Settings.SnapshotEntries,
         SnapshotBytes = Settings.SnapshotBytes,

@@ -1,3 +1,6 @@
+using Veche.Api.Commands;
+using Veche.Store;
+
 namespace Veche.Cli.Tests.Promises;
 
 /// <summary>Keeps members behind until it is disposed: they are cut off, or they store entries and apply none.</summary>
@@ -12,7 +15,7 @@ internal sealed class Obstacle : IDisposable
             Task released = (_held[member] = new TaskCompletionSource()).Task;
             if (stopsApplying)
             {
-                member.Server.Member.Store.EntryApplied = (_, _, _) => released.Wait();
+                member.Server.Member.Store.ApplyTimer = new Hold(released);
             }
             else
             {
@@ -37,6 +40,15 @@ internal sealed class Obstacle : IDisposable
         {
             released.TrySetResult();
             member.Heal();
+        }
+    }
+
+    private sealed class Hold(Task released) : IApplyTimer
+    {
+        public void Begins() => released.Wait();
+
+        public void Ended(Command command, bool succeeded)
+        {
         }
     }
 }

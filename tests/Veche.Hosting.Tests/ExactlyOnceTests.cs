@@ -9,7 +9,7 @@ public sealed class ExactlyOnceTests
     private static readonly TimeSpan Timeout = Never;
 
     [Fact]
-    public async Task Commands_that_are_lost_with_their_leader_fail_at_once_and_typed_ones_are_retried()
+    public async Task Commands_that_are_lost_with_their_leader_are_applied_once_under_the_next()
     {
         bool isCut = false;
         MemoryDisk[] disks = [new(), new(), new()];
@@ -36,11 +36,11 @@ public sealed class ExactlyOnceTests
         cluster.Start(2, new Tally());
         cluster.Start(3, new Tally());
         await UntilAsync(() => cluster[2].IsConnected(cluster[3].Id) && cluster[3].IsConnected(cluster[2].Id));
-        cluster[2].Campaign();
+        cluster.Campaign(2);
         await cluster[2].ReadBarrierAsync();
         Volatile.Write(ref isCut, false);
-        Assert.StartsWith("the leader was lost", (await Assert.ThrowsAsync<OutcomeUnknownException>(() => plain)).Message, StringComparison.Ordinal);
-        Assert.Equal(1, await typed);
+        await Task.WhenAll(plain, typed);
+        Assert.Equal(101, await new CommandProposer(cluster[1], tally, Timeout).ProposeAsync(new Count(0)));
     }
 
     [Fact]

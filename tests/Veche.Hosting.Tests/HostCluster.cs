@@ -6,7 +6,7 @@ using Veche.Replica;
 
 namespace Veche.Hosting.Tests;
 
-/// <summary>Hosts numbered from 1, on real sockets. Their clocks stand still, so only the test causes elections and timeouts.</summary>
+/// <summary>Hosts numbered from 1, on real sockets. Their clocks stand still, so only the test causes timeouts, and elections unless a leader stops.</summary>
 /// <param name="size">Voters.</param>
 /// <param name="directory">Gets a directory for each, named by its number; null keeps them in memory.</param>
 internal sealed class HostCluster(int size, string? directory = null) : IAsyncDisposable
@@ -49,7 +49,14 @@ internal sealed class HostCluster(int size, string? directory = null) : IAsyncDi
     public async Task CampaignAsync()
     {
         await UntilAsync(() => _hosts.Values.All(host => _hosts.Values.All(other => other == host || host.IsConnected(other.Id))));
-        _hosts[1].Campaign();
+        Campaign(1);
+    }
+
+    /// <summary>First lets the time pass in which restarted members give no vote.</summary>
+    public void Campaign(int number)
+    {
+        _hosts.Values.ToList().ForEach(Elections.WaitOutLease);
+        _hosts[number].Campaign();
     }
 
     /// <summary>Makes member 1 the leader, and waits until all that run have applied its first entry.</summary>

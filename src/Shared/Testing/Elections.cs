@@ -31,6 +31,15 @@ internal sealed class Elections : IAsyncDisposable
         _running = Task.Run(RunAsync);
     }
 
+    /// <summary>Moves a member's clock to the end of any lease that it has promised.</summary>
+    public static void WaitOutLease(ReplicaHost member)
+    {
+        if (member.LeaseRemaining is { Ticks: > 0 } remaining)
+        {
+            (member.Options.TimeProvider as FakeTimeProvider)?.Advance(remaining);
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
@@ -90,16 +99,12 @@ internal sealed class Elections : IAsyncDisposable
     /// <summary>A member gives no vote for an election timeout after it has heard a leader, or while a lease may rest on it, as after a restart.</summary>
     private static void WaitOutLeader(ReplicaHost member, bool isFirstLook)
     {
-        var clock = member.Options.TimeProvider as FakeTimeProvider;
         if (isFirstLook && (!member.Status.Leader.IsNone || member.Options.LeaseClockDriftBoundMs is not null))
         {
-            clock?.Advance(TimeSpan.FromMilliseconds(member.Options.ElectionTimeoutMs));
+            (member.Options.TimeProvider as FakeTimeProvider)?.Advance(TimeSpan.FromMilliseconds(member.Options.ElectionTimeoutMs));
         }
 
-        if (member.LeaseRemaining is { Ticks: > 0 } remaining)
-        {
-            clock?.Advance(remaining);
-        }
+        WaitOutLease(member);
     }
 
     private static bool MayLead(ReplicaHost member) =>

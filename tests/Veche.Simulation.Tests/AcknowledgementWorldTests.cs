@@ -49,7 +49,7 @@ public sealed class AcknowledgementWorldTests
             counts.Where(static count =>
                 count.Key.StartsWith("lost", StringComparison.Ordinal) || count.Key.StartsWith("acknowledged", StringComparison.Ordinal)));
         Assert.All(Weak, level => Assert.True(counts.GetValueOrDefault($"lost after {level}") > 0, told));
-        Assert.All((string[])["majority", "all", "majority+applied", "all+applied"], level =>
+        Assert.All((string[])["2", "zones:2", "all", "majority+applied", "all+applied"], level =>
             Assert.True(counts.GetValueOrDefault($"acknowledged by {level}") > 0 && !counts.ContainsKey($"lost after {level}"), told));
     }
 }

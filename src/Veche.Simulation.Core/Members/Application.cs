@@ -79,9 +79,6 @@ internal abstract class Application(MemberHost host)
     /// <summary>True when there is a connection to a peer, or one can be made now.</summary>
     public virtual bool Connect(MemberHost to) => true;
 
-    /// <summary>The write concern of a command.</summary>
-    public virtual (AckRule? Rule, AnswerTime Answer) ConcernOf(long sequence) => default;
-
     /// <summary>Applies the batch of these entries, which it may shorten. False when the state takes none: it is damaged, or waits for a skip.</summary>
     public abstract bool TryApply(List<Entry> entries, ApplyBatch batch);
 

@@ -22,10 +22,12 @@ internal sealed partial class MemberHost
     /// <param name="command">What is to be replicated.</param>
     /// <param name="done">See <see cref="SimulatedCaller"/>. It may step.</param>
     /// <param name="operation">Which client's; null for the member's own.</param>
-    public long Propose(ReadOnlyMemory<byte> command, Action<object?>? done, object? operation = null)
+    /// <param name="rule">Of its write concern; null for none.</param>
+    /// <param name="answerTime">When that concern is met.</param>
+    public long Propose(
+        ReadOnlyMemory<byte> command, Action<object?>? done, object? operation = null, AckRule? rule = null, AnswerTime answerTime = AnswerTime.Applied)
     {
         long sequence = ++LastSequence;
-        (AckRule? rule, AnswerTime answerTime) = Application.ConcernOf(sequence);
         var submission = new Submission(sequence, LocalNow + RequestTimeoutNs, CommandHeader.Wrap(Id, sequence, command.Span), rule);
         var caller = new SimulatedCaller(submission, answerTime, done) { Host = this, Operation = operation };
         if (caller.IsAnsweredEarly)

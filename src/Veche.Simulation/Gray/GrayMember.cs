@@ -35,7 +35,7 @@ internal sealed class GrayMember(GrayScenario world, MemberHost host) : Applicat
     public void Write(Command command, Action succeeded)
     {
         command.Caller = Identity.Root.RecognisedBy(Store.Auth);
-        Host.Propose(command.ToByteArray(), result =>
+        Host.Propose(command.ToByteArray(), rule: NextRule, done: result =>
         {
             if (result is IMessage)
             {
@@ -72,7 +72,7 @@ internal sealed class GrayMember(GrayScenario world, MemberHost host) : Applicat
     }
 
     /// <summary>Some writes have the concern of the profile <c>critical</c>, which must be met in the same time.</summary>
-    public override (AckRule? Rule, AnswerTime Answer) ConcernOf(long sequence) => (sequence % 4 == 0 ? AckRule.Majority(AckStage.Applied) : null, AnswerTime.Applied);
+    private AckRule? NextRule => Host.LastSequence % 4 == 3 ? AckRule.Majority(AckStage.Applied) : null;
 
     public override long DrawDurationNs(HostWork work) => base.DrawDurationNs(work) + (work == HostWork.Apply ? ExtraApplyNs : 0);
 

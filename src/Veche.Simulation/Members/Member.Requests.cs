@@ -34,14 +34,8 @@ internal sealed partial class Member
         operation.Caller = operation.Who?.RecognisedBy(Store.Auth);
         switch (operation.Kind)
         {
-            case OperationKind.Get or OperationKind.GetAll or OperationKind.ReadTransact:
-            case OperationKind.Range when !operation.IsSerializable:
-                long committed = _world.Judge.Canon.CommittedIndex;
-                long readId = Host.AddRead(() => ServeConfirmed(operation, committed));
-                Step(new ReplicaInput.Read(readId, AllowLease: Host.Plan.LeaseClockDriftBoundMs is not null && _random.Chance(0.7)));
-                break;
-            case OperationKind.GetSerializable or OperationKind.Range:
-                ServeAfter(operation);
+            case OperationKind.Get or OperationKind.GetAll or OperationKind.GetSerializable or OperationKind.Range or OperationKind.ReadTransact:
+                Read(operation);
                 break;
             case OperationKind.LeaseKeepAlive:
                 KeepAlive(operation);
@@ -88,7 +82,7 @@ internal sealed partial class Member
             return;
         }
 
-        Host.Propose(command, Ended, operation);
+        ProposeWithConcern(command, Ended, operation);
 
         void Ended(object? result)
         {
@@ -99,8 +93,6 @@ internal sealed partial class Member
             }
         }
     }
-
-    public override (AckRule? Rule, AnswerTime Answer) ConcernOf(long sequence) => Host.Plan.AcknowledgementRules ? AcknowledgementJudge.ConcernOf(sequence) : default;
 
     /// <summary>The client gets its answer now, whatever the concern, so that the model judges it. The <see cref="AcknowledgementJudge"/> judges the concern.</summary>
     public override object? ResultFor(SimulatedCaller caller, long index, object? result)
@@ -168,19 +160,6 @@ internal sealed partial class Member
         operation.Refusal = refusal;
         operation.Decided = refusal is null ? Outcome.Done : Outcome.Refused;
         Reply(operation, refusal is null ? Outcome.Done : Outcome.Refused);
-    }
-
-    /// <summary>A linearizable read must show what was committed when it was asked.</summary>
-    private void ServeConfirmed(Operation operation, long committedBefore)
-    {
-        if (AppliedIndex < committedBefore)
-        {
-            throw new ViolationException(
-                "a linearizable read would not show what was committed before it",
-                $"{Id} serves {operation} with {AppliedIndex} applied; {committedBefore} was committed when it was asked");
-        }
-
-        Serve(operation);
     }
 
     /// <summary>From the state as it is here.</summary>

@@ -112,7 +112,7 @@ internal sealed partial class Member
         {
             if (input is not ReplicaInput.Received { Message.Body: AcknowledgedCommands })
             {
-                _world.Acknowledgements.Acknowledges(core, Issued, acknowledged.Sequence, acknowledged.Position);
+                _world.Acknowledgements.Acknowledges(core, Issued, Id, acknowledged.Sequence, acknowledged.Position);
             }
         }
 
@@ -122,7 +122,7 @@ internal sealed partial class Member
             {
                 foreach ((long sequence, long index) in commands.Commands)
                 {
-                    _world.Acknowledgements.Acknowledges(core, Issued, sequence, new LogPosition(index, commands.Term));
+                    _world.Acknowledgements.Acknowledges(core, Issued, message.To, sequence, new LogPosition(index, commands.Term));
                 }
             }
         }

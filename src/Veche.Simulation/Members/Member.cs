@@ -110,6 +110,7 @@ internal sealed partial class Member : ServerApplication
     public override void CloseState()
     {
         DropWaitingForTokens();
+        (_readPolicy, _readJudge) = (new(), new());
         _wasQuarantined = IsQuarantined;
         _quarantine = null;
         _hub = null;

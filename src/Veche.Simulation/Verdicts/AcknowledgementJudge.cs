@@ -1,42 +1,37 @@
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Simulation.Members;
+using Veche.Store.Writing;
 
 namespace Veche.Simulation.Verdicts;
 
 /// <summary>
 /// Holds each acknowledgement to what its rule promises at the moment it is given, counts in the end what each level has lost, and sees that nothing
-/// leaves a log without having been named. Who submits cycles through the levels by the number of the command.
+/// leaves a log without having been named.
 /// </summary>
 internal sealed class AcknowledgementJudge(Canon canon, Action<string> count, Func<MemberId, long, long, bool> holds)
 {
-    private static readonly (string Name, AckRule? Rule, bool IsCommit)[] Levels =
-    [
-        ("applied here", null, true),
-        ("none", null, false),
-        ("leader", AckRule.Leader(AckStage.Received), false),
-        ("leader+fsync", AckRule.Leader(AckStage.Durable), false),
-        ("majority-memory", AckRule.Majority(AckStage.Received), false),
-        ("majority", AckRule.Majority(AckStage.Durable), true),
-        ("all", AckRule.All(AckStage.Durable), true),
-        ("majority+applied", AckRule.Majority(AckStage.Applied), true),
-        ("all+applied", AckRule.All(AckStage.Applied), true),
-    ];
-
+    private readonly Dictionary<(MemberId Origin, long Sequence), (string Level, AckRule Rule, bool IsEarly)> _expected = [];
     private readonly List<(string Level, LogPosition Position)> _given = [];
 
-    /// <summary>When a command is to be acknowledged.</summary>
-    public static (AckRule? Rule, AnswerTime Answer) ConcernOf(long sequence) =>
-        (LevelOf(sequence).Rule, LevelOf(sequence).IsCommit ? AnswerTime.Applied : AnswerTime.EarlyAndTracked);
+    /// <summary>A command is proposed with the rule that has this index in a plan, if there is one.</summary>
+    public void Expects(MemberId origin, long sequence, WritePlan plan, int rule)
+    {
+        if (rule < plan.Rules.Count)
+        {
+            _expected[(origin, sequence)] = (plan.Concerns[rule].ToString(), plan.Rules[rule], plan.IsEarly);
+        }
+    }
 
     /// <summary>A leader acknowledges a command, or its origin does after a poll.</summary>
     /// <param name="core">That member.</param>
     /// <param name="log">Its log with everything it has handed to its disk.</param>
+    /// <param name="origin">The member that proposed it.</param>
     /// <param name="sequence">Which command.</param>
     /// <param name="position">Where it is said to be.</param>
-    public void Acknowledges(RaftCore core, DurableLog log, long sequence, LogPosition position)
+    public void Acknowledges(RaftCore core, DurableLog log, MemberId origin, long sequence, LogPosition position)
     {
-        (string level, AckRule? rule, bool isCommit) = LevelOf(sequence);
+        (string level, AckRule? rule, bool isEarly) = _expected.GetValueOrDefault((origin, sequence));
         if (rule is null)
         {
             throw new ViolationException("a command was acknowledged that asked for nothing", $"{core.Id} acknowledges {sequence} at {position}");
@@ -48,6 +43,7 @@ internal sealed class AcknowledgementJudge(Canon canon, Action<string> count, Fu
                 "a command was acknowledged before it was in the log", $"{core.Id} acknowledges {sequence} at {position}; its log goes to {log.LastIndex}");
         }
 
+        bool isCommit = rule is { Stage: AckStage.Applied } or { Stage: AckStage.Durable, By: AckBy.Majority or AckBy.All };
         if (isCommit && (canon.CommittedIndex < position.Index || canon.CommittedTerm(position.Index) != position.Term))
         {
             throw new ViolationException(
@@ -55,7 +51,7 @@ internal sealed class AcknowledgementJudge(Canon canon, Action<string> count, Fu
                 $"{core.Id} acknowledges {sequence} at {position} by {level}; {canon.CommittedIndex} is committed");
         }
 
-        if (rule is { By: AckBy.Majority or AckBy.All, Stage: not AckStage.Received }
+        if (rule.Stage != AckStage.Received && canon.CommittedIndex >= position.Index && canon.CommittedTerm(position.Index) == position.Term
             && rule.ReachedIndex(core.Configuration, core.Id, member =>
                 !canon.Witnesses.Contains(member) && holds(member, position.Index, position.Term) ? position.Index : 0)
                 < position.Index)
@@ -66,7 +62,10 @@ internal sealed class AcknowledgementJudge(Canon canon, Action<string> count, Fu
         }
 
         count($"acknowledged by {level}");
-        _given.Add((level, position));
+        if (isEarly || isCommit)
+        {
+            _given.Add((level, position));
+        }
     }
 
     /// <summary>A member hands a write to its log; what it removes must have been named in the same step.</summary>
@@ -101,6 +100,4 @@ internal sealed class AcknowledgementJudge(Canon canon, Action<string> count, Fu
 
         _given.Clear();
     }
-
-    private static (string Name, AckRule? Rule, bool IsCommit) LevelOf(long sequence) => Levels[(int)(sequence % Levels.Length)];
 }

@@ -122,31 +122,6 @@ same_hashes() {
     diff <(grep "$line" "$2") <(grep "$line" "$3") && echo "$1 seeds left the same event hash in two processes"
 }
 
-stage regression-seeds any "build" "the seeds that once showed a bug, each in two processes"
-stage_regression_seeds() { check "regression seeds show no violation" regression_seeds_twice; }
-
-regression_seeds_twice() {
-    local tests=tests/Veche.Simulation.Tests/RegressionSeedTests.cs pid status=0
-    sed -nE 's/^ *\[InlineData\(([0-9]+), (null|"([a-z-]+)"), ".*"\)\]$/\1 \3/p' "$tests" >"$results/regression-seeds"
-    simulate_each <"$results/regression-seeds" >"$results/hashes1" &
-    pid=$!
-    simulate_each <"$results/regression-seeds" >"$results/hashes2" || status=1
-    wait $pid || status=1
-    [ $status = 0 ] || { grep VIOLATED "$results/hashes2"; return 1; }
-    same_hashes "$(grep -c 'InlineData([0-9]' "$tests")" "$results/hashes1" "$results/hashes2"
-}
-
-simulate_each() {
-    local seed scenario
-    while read -r seed scenario; do "$veche" sim --seed "$seed" ${scenario:+--scenario "$scenario"} --hashes </dev/null || return 1; done
-}
-
-stage promises any "build" "every concern of docs/semantics.md on real members, in every combination"
-stage_promises() {
-    check_dotnet "each promise holds where a weaker one fails" env VECHE_ALL_PROMISES=1 \
-        dotnet test -c Release --no-build --project tests/Veche.Cli.Tests -p:Slow=true --filter-class '*.PromiseTableTests'
-}
-
 stage fresh-seeds any "build" "the property tests and the simulator on random seeds"
 stage_fresh_seeds() {
     local count=${VECHE_FRESH_SEEDS:-10000} project

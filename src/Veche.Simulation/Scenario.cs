@@ -17,6 +17,11 @@ internal abstract class Scenario(SimulationPlan plan, ulong salt, int places, Tr
     {
         Violation? violation = Violation.Of(run, () => NowNs);
         Summarize();
+        if (Unrecoverable is not null)
+        {
+            Count(Excuses.NoLiveness);
+        }
+
         if (violation is not null)
         {
             Trace?.Violated(violation);

@@ -290,6 +290,18 @@ public sealed class HealthTests
         Assert.Equal(MemberId.None, node.Core.TransferTarget);
     }
 
+    /// <summary>While it waited, it would miss keep-alives and expire leases that their holders have renewed.</summary>
+    [Fact]
+    public void A_leader_with_slow_links_does_not_wait_before_it_hands_over()
+    {
+        var node = new CoreHarness(options: Options);
+        node.Core.Comparison = new PeerComparison { BetterConnected = M(2) };
+        node.Lead();
+        node.Core.Comparison = new PeerComparison { Slower = Ailments.Links };
+        node.Wait(10);
+        Assert.NotEqual(MemberId.None, node.Core.TransferTarget);
+    }
+
     [Fact]
     public void An_election_gets_the_time_that_slow_disks_and_links_need()
     {

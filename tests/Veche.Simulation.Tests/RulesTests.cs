@@ -17,6 +17,16 @@ public sealed class RulesTests
 
     private static RaftOptions Options => new() { Id = One, Seed = 1, LeaseClockDriftBoundMs = 10 };
 
+    /// <summary>Behind a stalled disk, a request may leave when its election is long over.</summary>
+    [Fact]
+    public void A_vote_request_of_a_quarantined_member_unless_it_follows_again()
+    {
+        StateRules rules = new StoreScenario(new SimulationPlan { Seed = 1 }, trace: null).StateRules;
+        PeerMessage request = PeerMessage.Of(new VoteRequest(One, Two, 1, LogPosition.Zero, PreVote: false, LeaderTransfer: false));
+        rules.Sends(Core(term: 2, entries: 0), campaignsThrough: 0, quietNs: 0, request);
+        Assert.Throws<ViolationException>(() => rules.Sends(Leader(), campaignsThrough: 0, quietNs: 0, request));
+    }
+
     [Fact]
     public void A_vote_for_a_log_that_is_behind()
     {

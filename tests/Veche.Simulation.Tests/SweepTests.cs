@@ -14,7 +14,7 @@ public sealed class SweepTests
         "leases reported as gone", "links clogged", "links slowed", "log repairs", "logs repaired", "members started", "members stopped by themselves",
         "messages repeated", "one-way partitions", "partitions", "pauses", "power losses", "priorities changed", "quorum sizes changed",
         "requests to removed members", "rolling restarts", "settings changed", "snapshots installed", "snapshots saved", "swizzles", "syncs failed",
-        "syncs stalled", "transfers asked for", "commits by a follower before its leader")]
+        "syncs stalled", "transfers asked for", "commits by a follower before its leader", "forwards that never left", "lost commands proposed again")]
     [InlineData(
         "states", 21, 60,
         "states changed", "states made unreadable", "states hashed", "states distrusted", "states put aside", "states reseeded", "states trusted again")]
@@ -45,7 +45,7 @@ public sealed class SweepTests
         "mistakes", 1, 100,
         "directories emptied", "directories swapped", "directories cloned", "directories put back", "restores refused", "restores interrupted",
         "clusters forced", "addresses changed", "seeds left out", "forked clusters", "older copies recognized", "peers with other founders",
-        "rounds beside another history", "rounds with a kept copy", "runbooks followed")]
+        "rounds beside another history", "rounds with a kept copy", Excuses.Runbook)]
     [InlineData(
         "server-mistakes", 1, 100,
         "takeovers", "generations founded", "generations entered", "salvages without a warning", "logs repaired", "volumes not mounted", "members changed",
@@ -74,6 +74,24 @@ public sealed class SweepTests
         SimulationResult[] results = Sweep(scenario, first, count);
         Assert.All(expected, what => Assert.Contains(results, result => result.Counts.GetValueOrDefault(what) > 0));
     }
+
+    /// <summary>A judge that accepts an excuse checks less. A fault that makes an excuse usual must not pass for that reason.</summary>
+    [Theory]
+    [InlineData(null, 250, Excuses.NoLiveness, 3)]
+    [InlineData(null, 250, Excuses.UndecidedSearch, 1)]
+    [InlineData(null, 250, Excuses.RefusedStart, 2)]
+    [InlineData("autopilot", 200, Excuses.NoLiveness, 25)]
+    [InlineData("gray", 150, Excuses.LateCall, 2)]
+    [InlineData("mistakes", 100, Excuses.Runbook, 65)]
+    [InlineData("mistakes", 100, Excuses.UnknownCommit, 2)]
+    [InlineData("mistakes", 100, Excuses.Crash, 5)]
+    [InlineData("mistakes", 100, Excuses.RefusedStart, 16)]
+    [InlineData("server-mistakes", 100, Excuses.Runbook, 70)]
+    [InlineData("server-mistakes", 100, Excuses.UnknownCommit, 2)]
+    [InlineData("server-mistakes", 100, Excuses.Crash, 5)]
+    [InlineData("server-mistakes", 100, Excuses.RefusedStart, 25)]
+    public void A_judge_accepts_an_excuse_in_a_bounded_share_of_seeds(string? scenario, int count, string excuse, int maxPercent) =>
+        Assert.InRange(100.0 * Sweep(scenario, 1, count).Count(result => result.Counts.GetValueOrDefault(excuse) > 0) / count, 0, maxPercent);
 
     [Theory]
     [MemberData(nameof(WorldTests.ScenarioNames), MemberType = typeof(WorldTests))]

@@ -29,7 +29,7 @@ public sealed class WorldTests
 
     /// <summary>Who looks for nothing in particular finds flexible quorums, permissions, sessions, watches and witnesses too.</summary>
     [Fact]
-    public void Worlds_of_all_kinds_are_bent_toward_what_came_last()
+    public void Drawn_worlds_include_the_specialized_scenarios()
     {
         var scenarios = Enumerable.Range(1, 300)
             .Select(static seed => SimulationPlan.Draw((ulong)seed))

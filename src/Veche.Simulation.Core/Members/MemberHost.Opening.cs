@@ -85,7 +85,7 @@ internal sealed partial class MemberHost
         bool needsSpace = !_hasOpenedDisk || Cluster.Atlas.ExpectsRuin(Number) || !Application.HasTrustedState;
         if ((needsSpace && Disk.IsFull && exception is IOException and not LogDamagedException) || Supervisor?.MayRefuse() == true)
         {
-            _world.Count("starts refused");
+            _world.Count(Excuses.RefusedStart);
             Fail(exception.Message);
             return;
         }

@@ -32,6 +32,7 @@ internal sealed partial class MemberHost
         }
         catch (InvariantBrokenException exception) when (Supervisor?.MayCrash() == true)
         {
+            _world.Count(Excuses.Crash);
             Kill();
             Fail(exception.Message);
             return;

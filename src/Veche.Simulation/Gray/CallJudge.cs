@@ -114,7 +114,7 @@ internal sealed class CallJudge(GrayScenario world)
     private void Late(string property, string detail)
     {
         _firstLateNs ??= world.NowNs;
-        world.Count("late calls");
+        world.Count(Excuses.LateCall);
         if (!world.Counts.ContainsKey(Sickness.Lossy) || world.NowNs - _firstLateNs > MaxStallNs)
         {
             throw world.Violated(property, detail);

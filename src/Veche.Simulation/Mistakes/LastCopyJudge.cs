@@ -81,7 +81,7 @@ internal sealed class LastCopyJudge(Fleet fleet)
                 "the last copy of an acknowledged write was destroyed", $"no machine has {destroyed.Length} writes; the first was made at {first / 1_000_000} ms");
         }
 
-        fleet.World.Count("writes rolled back before their commit was known", missing.Length);
+        fleet.World.Count(Excuses.UnknownCommit, missing.Length);
         _acknowledged.ExceptWith(missing);
     }
 

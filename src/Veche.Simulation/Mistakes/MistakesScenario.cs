@@ -88,7 +88,7 @@ internal sealed class MistakesScenario : Scenario
         bool IsRunbookDue() => (_operator.NeedsRunbook || _judge.HasForked) && NowNs > healedNs + RunbookAfterNs;
         if (Recovers(() => Serves() || IsRunbookDue()) && !Serves())
         {
-            Count("runbooks followed");
+            Count(Excuses.Runbook);
             Note(-1, "the operator follows the runbook");
             _operator.FollowRunbook();
             RunUntil(NowNs + CarelessOperator.RunbookNs);

@@ -49,7 +49,7 @@ internal static class SearchedHistory
 
             LinearizabilityResult result = LinearizabilityChecker.Check(
                 new KeyObject(), operations, new CheckLimits { Steps = MaxSteps, Time = TimeSpan.MaxValue });
-            world.Count(result.Verdict == Verdict.Valid ? "keys searched, linearizable" : "keys searched, unknown");
+            world.Count(result.Verdict == Verdict.Valid ? "keys searched, linearizable" : Excuses.UndecidedSearch);
             if (result.Verdict == Verdict.Invalid)
             {
                 throw new ViolationException("not linearizable, by search", $"{KeyNames.Of(key)}: no order has a place for {originals[result.Blocked]}");

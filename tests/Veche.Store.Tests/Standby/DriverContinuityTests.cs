@@ -62,6 +62,15 @@ public sealed class DriverContinuityTests
         Assert.Equal(("Fetch Wait(250)", false), (site.Round(report => report.Revision = 2), site.Driver.IsBroken));
     }
 
+    /// <summary>It may hold a salvage of another history, which has reached the same revision.</summary>
+    [Fact]
+    public void An_archive_that_is_compacted_at_the_standbys_revision_is_hashed()
+    {
+        using var site = new ScriptedStandby(StandbyOfKind(Kind.Archive));
+        string Round() => site.Round(static report => (report.Fingerprint, report.CompactRevision, report.Revision) = (0, 3, 4));
+        Assert.Contains("Hash", Round() + Round(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void An_empty_standby_has_nothing_to_compare()
     {

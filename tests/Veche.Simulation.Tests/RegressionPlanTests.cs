@@ -6,68 +6,44 @@ using Veche.Simulation.Network;
 namespace Veche.Simulation.Tests;
 
 /// <summary>
-/// Rare situations in which the simulator once raised a false alarm. Each world must still reach its situation, which the simulator counts where it arises.
-/// When a change gives a seed another history, find one that has the counter: <c>veche sim --seeds</c> prints the counters of its worlds.
-/// A bug of the product becomes a scripted test instead.
+/// Rare situations in which the simulator once raised a false alarm. Each has a plan in which it is frequent, and a counter that shows that it arose. No test
+/// depends on one seed's history. A bug of the product becomes a scripted test instead.
 /// </summary>
-public sealed class RegressionSeedTests
+public sealed class RegressionPlanTests
 {
-    /// <summary>After one failed hand-over, a leader that lost a third of its incoming packets stayed long enough to expire a renewed lease.</summary>
-    [Fact]
-    public void A_leader_with_slow_links_does_not_wait_to_try_again() =>
-        AssertReaches("lossy links", Simulation.Run(Scenarios.Shape(SimulationPlan.Draw(27010312978), "gray")));
-
-    /// <summary>After a forced cluster, a new member replayed an old check and took the only voter's wrong hash of that time for a majority's.</summary>
-    [Fact]
-    public void An_old_check_is_not_decided_by_the_voters_of_today() => AssertReaches("states distrusted", Simulation.Run(SimulationPlan.Draw(14369003753)));
-
     [Theory]
-    [InlineData(986)]
-    [InlineData(720905)]
-    public void Each_side_of_a_fork_may_have_the_same_write_once(ulong seed) => AssertReaches("lost commands proposed again", Drawn.Result(seed, "server-mistakes"));
+    [InlineData("server-mistakes", "archives that end with an earlier owner")]
+    [InlineData("states", "states of a leader replaced before its lease times were checked")]
+    public void A_scenario_reaches_its_situation_and_violates_nothing(string scenario, string situation) =>
+        AssertSomeSeedReaches(situation, seed => Shaped(seed, scenario));
 
     [Fact]
-    public void A_founder_that_has_lost_its_id_and_moves_may_need_an_operator() => AssertReaches("runbooks followed", Drawn.Result(721678, "server-mistakes"));
-
-    [Theory]
-    [InlineData(2800335)]
-    [InlineData(2800374)]
-    public void Founders_without_a_majority_wait_for_one_that_is_switched_off(ulong seed) =>
-        AssertReaches("clusters that wait for a founder", Drawn.Result(seed, "autopilot"));
-
-    [Fact]
-    public void A_restored_cluster_does_not_continue_a_base_with_its_own_index_and_term() =>
-        AssertReaches("archives that end with an earlier owner", Drawn.Result(10108, "server-mistakes"));
-
-    [Fact]
-    public void A_standby_does_not_continue_a_salvage_of_another_history_with_its_own_revision() =>
-        AssertReaches("archives hashed by a standby", Drawn.Result(726909, "server-mistakes"));
-
-    [Fact]
-    public void A_salvage_warns_of_a_store_whose_lineage_is_missing() => AssertReaches("salvages", Drawn.Result(740032, "server-mistakes"));
-
-    [Fact]
-    public void Old_copies_of_two_members_do_not_stop_a_majority_that_serves() =>
-        AssertReaches("members stopped by themselves", Drawn.Result(740537, "server-mistakes"));
-
-    /// <summary>The stage <c>regression-seeds</c> reads these rows.</summary>
-    [Theory]
-    [InlineData(1150, null, "configurations that only a damaged member has at the healing")]
-    [InlineData(1293, null, "retries refused after the write was done")]
-    [InlineData(3101101, "archives", "archived states beyond the archived entries")]
-    [InlineData(22, "states", "states of a leader replaced before its lease times were checked")]
-    [InlineData(550247709235006443, null, "reports of a wrong state heard under other voters")]
-    public void A_seed_reaches_its_situation_and_violates_nothing(ulong seed, string? scenario, string situation) =>
-        AssertReaches(situation, Drawn.Result(seed, scenario));
-
-    /// <summary>These were found before worlds had addresses. With addresses, as <c>veche sim</c> draws them, they miss their situation.</summary>
-    [Theory]
-    [InlineData(668927054830007885, null, "vote requests of a past term sent by a quarantined member")]
-    public void A_seed_without_addresses_reaches_its_situation_and_violates_nothing(ulong seed, string? scenario, string situation)
+    public void An_archive_may_have_a_state_beyond_its_entries() => AssertSomeSeedReaches("archived states beyond the archived entries", static seed => new()
     {
-        SimulationPlan plan = SimulationPlan.Draw(seed);
-        AssertReaches(situation, Simulation.Run(scenario is null ? plan : Scenarios.Shape(plan, scenario)));
-    }
+        // The log grows faster than it is archived.
+        Seed = seed,
+        Nodes = 1,
+        Watchers = 0,
+        Archives = true,
+        FaultsMs = 3000,
+        Workload = new WorkloadPlan { ThinkUs = 200 },
+        Member = new MemberPlan { SyncUs = 100, DurableState = true, SnapshotEntries = 100, TrailingEntries = 0, SegmentBytes = 8 << 10 },
+    });
+
+    [Fact]
+    public void A_retry_may_be_refused_after_its_write_was_done() => AssertSomeSeedReaches("retries refused after the write was done", static seed =>
+    {
+        SimulationPlan plan = Shaped(seed, "auth");
+        return plan with { Workload = plan.Workload with { Sessions = 1, TimeoutMs = 50 } };
+    });
+
+    [Fact]
+    public void Only_a_damaged_member_may_have_a_configuration() => AssertSomeSeedReaches("configurations that only a damaged member has at the healing", static seed =>
+        Quiet(seed, FaultPlan.None.With(FaultKind.Membership, 100).With(FaultKind.BitRot, 300).With(FaultKind.Partition, 500)) with { Nodes = 5 });
+
+    [Fact]
+    public void The_voters_may_change_between_a_check_and_its_report() => AssertSomeSeedReaches("reports of a wrong state heard under other voters", static seed =>
+        Quiet(seed, FaultPlan.None.With(FaultKind.StateRot, 200).With(FaultKind.Priorities, 100).With(FaultKind.Clog, 300)));
 
     [Fact]
     public void The_healing_ends_a_sync_that_is_stalled() => AssertReaches(
@@ -169,9 +145,23 @@ public sealed class RegressionSeedTests
             };
         });
 
+    private static SimulationPlan Shaped(ulong seed, string scenario) => Scenarios.Shape(SimulationPlan.Draw(seed), scenario);
+
+    /// <summary>Little load, quick elections and frequent checks of the state.</summary>
+    private static SimulationPlan Quiet(ulong seed, FaultPlan faults) => new()
+    {
+        Seed = seed,
+        Clients = 1,
+        Watchers = 0,
+        FaultsMs = 5000,
+        Workload = new WorkloadPlan { ThinkUs = 150_000 },
+        Member = new MemberPlan { ElectionTimeoutMs = 300, HeartbeatIntervalMs = 60, DurableState = true, StateCheckIntervalMs = 400 },
+        Faults = faults,
+    };
+
     private static SimulationPlan RottingStates(ulong seed)
     {
-        SimulationPlan plan = Scenarios.Shape(SimulationPlan.Draw(seed), "states");
+        SimulationPlan plan = Shaped(seed, "states");
         return plan with
         {
             Nodes = 3,

@@ -46,6 +46,12 @@ internal sealed class Patroni(IReadOnlyList<int> agents, IReadOnlyList<int> serv
     /// <summary>G9. A server gets its timeline with the copy.</summary>
     private bool AwaitsCopy => _server is { Timeline: 0 } && HasLostDisk;
 
+    /// <summary>How many standbys synchronous_mode aims at.</summary>
+    private int Wanted => (int)Math.Max(1, Math.Min(settings[PostgresSystem.NodeCount], Eligible - 1));
+
+    /// <summary>So many of the first servers have no tag nosync. The first begins as primary if all have it.</summary>
+    private int Eligible => IsSynchronous ? Math.Max(1, servers.Count - (int)settings[PostgresSystem.NoSync]) : servers.Count;
+
     private bool HoldsKey => _dcs[LeaderKey] == Me;
 
     /// <inheritdoc/>
@@ -72,7 +78,7 @@ internal sealed class Patroni(IReadOnlyList<int> agents, IReadOnlyList<int> serv
             case HowIsIt question:
                 // A primary that goes on without the service: nobody else may lead for as long as its key would have lasted.
                 _heldBackUntilNs = question.IsFailsafe ? NowNs + (settings[PostgresSystem.TimeToLive] * 1000 * Millisecond) : _heldBackUntilNs;
-                Send(from, new ItIs(IsServerThere && !AwaitsCopy ? _server : null, question.IsFailsafe));
+                Send(from, new ItIs(IsServerThere && !AwaitsCopy && number < Eligible ? _server : null, question.IsFailsafe));
                 break;
             case ItIs answer when answer.IsFailsafe:
                 _failsafeNs[from] = NowNs;
@@ -154,7 +160,7 @@ internal sealed class Patroni(IReadOnlyList<int> agents, IReadOnlyList<int> serv
             Send(watchdog, new Pat(0));
             Send(servers[number], new Configure(IsPrimary: false, servers[int.Parse(leader, CultureInfo.InvariantCulture) - 1], 0, [], NeedsStandby: false));
         }
-        else if (NowNs >= _heldBackUntilNs && !_isAsking && !AwaitsCopy)
+        else if (NowNs >= _heldBackUntilNs && !_isAsking && !AwaitsCopy && number < Eligible)
         {
             // No agent leads: this one asks how the others are. A loop_wait that is shorter than the question must not begin it again.
             _isAsking = true;
@@ -192,8 +198,8 @@ internal sealed class Patroni(IReadOnlyList<int> agents, IReadOnlyList<int> serv
         ServerStatus[] others = [.. _answers.Values.Where(static answer => answer.Status is not null).Select(static answer => answer.Status!)];
         bool mayLead = _dcs[SyncKey] is not { Length: > 0 } synchronous || synchronous.Split(' ').Contains(Me);
 
-        // In quorum mode any one standby may be the only one with the last commit, so all but the old primary have to be heard.
-        mayLead &= !IsQuorum || Named() < 0 || others.Length >= servers.Count - 2;
+        // In quorum mode the standbys that are heard must overlap with any that can have confirmed the last commit.
+        mayLead &= !IsQuorum || Named().Length == 0 || others.Length >= Eligible - 1 - Wanted;
         if (others.Any(static other => other.IsPrimary)
             || others.Any(other => other.Timeline > _server!.Timeline || (other.Timeline == _server.Timeline && other.End > _server.End))
             || !mayLead)
@@ -220,42 +226,51 @@ internal sealed class Patroni(IReadOnlyList<int> agents, IReadOnlyList<int> serv
             ChooseStandby();
         }
 
-        Send(
-            servers[number],
-            new Configure(
-                IsPrimary: true, -1, _server!.Timeline + 1, Synchronous(), IsSynchronous && settings[PostgresSystem.Strict]));
+        int[] standbys = Synchronous();
+        int required = !IsSynchronous ? StandbyList.RequiredBy(settings[PostgresSystem.StandbyNames]) : IsQuorum ? Wanted : standbys.Length;
+        bool needsStandby = IsSynchronous ? settings[PostgresSystem.Strict] : required > 0;
+        if (needsStandby && standbys.Length == 0)
+        {
+            // In Patroni 4.0 strict mode falls back to '*', which PostgreSQL also matches with a standby that has the tag nosync.
+            (standbys, required) = ([.. servers.Skip(Eligible)], 1);
+        }
+
+        Send(servers[number], new Configure(IsPrimary: true, -1, _server!.Timeline + 1, standbys, needsStandby) { Required = required });
     }
 
     /// <summary>G8.</summary>
     private void PatWatchdog() =>
         Send(watchdog, new Pat((settings[PostgresSystem.TimeToLive] * 1000) - Math.Min(SafetyMarginMs, settings[PostgresSystem.TimeToLive] * 500)));
 
-    /// <summary>The standbys that the server waits for: the one that the service names, or the one that is to be named next.</summary>
-    private int[] Synchronous() =>
-        !IsSynchronous ? Configured()
-        : Named() < 0 && _candidate < 0 ? []
-        : IsQuorum ? Others()
-        : [Named() >= 0 ? Named() : _candidate];
+    /// <summary>The standbys that the server waits for: those that the service names, and the one that is to be named next.</summary>
+    private int[] Synchronous() => !IsSynchronous ? Configured() : Named() switch
+    {
+        [] when _candidate < 0 => [],
+        _ when IsQuorum => Others(),
+        var named => named.Length < Wanted && _candidate >= 0 ? [.. named.Union([_candidate])] : named,
+    };
 
-    private int[] Others() => [.. servers.Where((_, other) => other != number)];
+    private int[] Others() => [.. servers.Take(Eligible).Where((_, other) => other != number)];
 
     /// <summary>Without synchronous_mode Patroni leaves synchronous_standby_names as it is configured, whoever of them lives.</summary>
     private int[] Configured() => settings[PostgresSystem.StandbyNames] switch
     {
-        "none" => [],
-        "FIRST-1" => [.. Others().Take(1)],
-        "*" => [.. Others().OrderByDescending(IsStreaming).Take(1)],
-        _ => Others(),
+        var any when any.StartsWith("ANY", StringComparison.Ordinal) => Others(),
+        ['*', ..] connected => [.. Others().OrderByDescending(IsStreaming).Take(StandbyList.RequiredBy(connected))],
+        var named => [.. Others().Take(StandbyList.RequiredBy(named))],
     };
 
-    /// <summary>The synchronous standby that the service knows of, by address; -1 for none.</summary>
-    private int Named() =>
-        _dcs[SyncKey] is { Length: > 0 } names && names.Split(' ').FirstOrDefault(name => name != Me) is { } other
-            ? servers[int.Parse(other, CultureInfo.InvariantCulture) - 1]
-            : -1;
+    /// <summary>The synchronous standbys that the service knows of, by address.</summary>
+    private int[] Named() => _dcs[SyncKey] is { Length: > 0 } names
+        ? [.. names.Split(' ').Where(name => name != Me).Select(name => servers[int.Parse(name, CultureInfo.InvariantCulture) - 1])]
+        : [];
 
-    private bool NeedsOtherStandby() =>
-        IsSynchronous && HoldsKey && _server is { IsPrimary: true } && !(IsQuorum && Named() >= 0 ? _server.Standbys.Count > 0 : IsStreaming(Named()));
+    private bool NeedsOtherStandby() => IsSynchronous && HoldsKey && _server is { IsPrimary: true } && Named() switch
+    {
+        [] => true,
+        var named when IsQuorum => !named.Any(IsStreaming),
+        var named => !Synchronous().All(IsStreaming) || (named.Length < Wanted && Others().Except(named).Any(IsStreaming)),
+    };
 
     private bool IsStreaming(int server) => _server!.Standbys.Any(known => known.Key == server);
 
@@ -265,25 +280,32 @@ internal sealed class Patroni(IReadOnlyList<int> agents, IReadOnlyList<int> serv
     /// </summary>
     private void ChooseStandby()
     {
-        if (Named() >= 0 || _dcs[SyncKey] is null)
+        int[] named = Named();
+        if (!named.All(IsStreaming) || _dcs[SyncKey] is null)
         {
             _candidate = -1;
-            Name(Me);
+            Name(named.Where(IsStreaming));
             return;
         }
 
-        if (_candidate < 0 || !IsStreaming(_candidate))
+        KeyValuePair<int, int>[] free = [.. _server!.Standbys.IntersectBy(Others().Except(named), static known => known.Key)];
+        int[] caughtUp = [.. free.Where(known => known.Value >= _candidateNeeds).Select(static known => known.Key)];
+        if (!free.Any(known => known.Key == _candidate))
         {
-            (_candidate, _candidateNeeds) =
-                (_server!.Standbys.OrderByDescending(static known => known.Value).Select(static known => known.Key).FirstOrDefault(-1), _server.End);
+            _candidate = free.OrderByDescending(static known => known.Value).Select(static known => known.Key).FirstOrDefault(-1);
+            _candidateNeeds = _server.End;
         }
-        else if (_server!.Standbys.Any(known => known.Key == _candidate && known.Value >= _candidateNeeds) && _server.Synchronous.Contains(_candidate))
+        else if (caughtUp.Contains(_candidate) && _server.Synchronous.Contains(_candidate) && (!IsQuorum || caughtUp.Length >= Wanted))
         {
-            Name(string.Join(' ', Synchronous().Select(standby => servers.ToList().IndexOf(standby) + 1).Prepend(number + 1)));
+            Name(Synchronous());
         }
     }
 
-    private void Name(string names) => Change([new Condition(SyncKey, _dcs.RevisionOf(SyncKey))], [new Change(SyncKey, names)], LookAfterServer);
+    private void Name(IEnumerable<int> standbys)
+    {
+        string names = string.Join(' ', standbys.Select(standby => servers.ToList().IndexOf(standby) + 1).Prepend(number + 1));
+        Change([new Condition(SyncKey, _dcs.RevisionOf(SyncKey))], [new Change(SyncKey, names)], LookAfterServer);
+    }
 
     private void Change(IReadOnlyList<Condition> conditions, IReadOnlyList<Change> changes, Action then)
     {

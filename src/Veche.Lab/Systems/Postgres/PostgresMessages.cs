@@ -6,10 +6,13 @@ namespace Veche.Lab.Systems.Postgres;
 /// <param name="IsPrimary">It takes writes.</param>
 /// <param name="Primary">Whom it follows otherwise; -1 for nobody.</param>
 /// <param name="Timeline">The new timeline of a promotion.</param>
-/// <param name="SynchronousStandbys">synchronous_standby_names, by address; one of them is enough.</param>
+/// <param name="SynchronousStandbys">synchronous_standby_names, by address.</param>
 /// <param name="NeedsStandby">Commits wait even when there is none.</param>
 internal sealed record Configure(bool IsPrimary, int Primary, long Timeline, IReadOnlyList<int> SynchronousStandbys, bool NeedsStandby) : Message
 {
+    /// <summary>How many of the synchronous standbys a commit waits for.</summary>
+    public int Required { get; init; } = 1;
+
     public override TraceMessage Kind => TraceMessage.Heartbeat;
 
     public override string Text =>

@@ -13,7 +13,7 @@
 //
 // Steps
 //   G1  The primary flushes a commit and then ships it. From then on the commit stands on the primary, whatever the client is told.
-//   G2  The commit becomes visible and is answered when a synchronous standby has it, or at once if there is none.
+//   G2  The commit becomes visible and is answered when enough synchronous standbys have it, or at once if there are none.
 //   G3  A cancelled wait is answered with success and a warning.
 //   G4  The Patroni that holds the leader key renews it every loop_wait, and runs its server as primary. The others follow it.
 //   G5  If it cannot reach the DCS for retry_timeout, it demotes its server, unless in failsafe_mode every other member answers.
@@ -41,6 +41,7 @@ internal sealed class PostgresServer(int agent, SettingValues settings) : Shippi
     private readonly SortedDictionary<string, Queue<Request>> _locks = new(StringComparer.Ordinal);
     private IReadOnlyList<int> _synchronous = [];
     private bool _needsStandby;
+    private int _required = 1;
     private int _flushed;
 
     /// <inheritdoc/>
@@ -71,7 +72,7 @@ internal sealed class PostgresServer(int agent, SettingValues settings) : Shippi
         }
 
         bool isNews = !_synchronous.SequenceEqual(wanted.SynchronousStandbys) || wanted.IsPrimary != IsPrimary;
-        (_synchronous, _needsStandby) = (wanted.SynchronousStandbys, wanted.NeedsStandby);
+        (_synchronous, _needsStandby, _required) = (wanted.SynchronousStandbys, wanted.NeedsStandby, wanted.Required);
         if (wanted.IsPrimary && !IsPrimary)
         {
             _flushed = End;
@@ -198,20 +199,24 @@ internal sealed class PostgresServer(int agent, SettingValues settings) : Shippi
 
     private void Release()
     {
-        // G2. Thousands of commits wait while a named standby is away, so the standbys are looked at once for all of them.
-        int written = _synchronous.Count == 0 && !_needsStandby ? int.MaxValue : -1;
-        int durable = written;
-        foreach ((_, Standby standby) in Standbys.Where(standby => _synchronous.Contains(standby.Key)))
+        if (_waiting.Count == 0)
         {
-            (written, durable) = (Math.Max(written, standby.Written), Math.Max(durable, standby.Durable));
+            return;
         }
 
+        // G2. Thousands of commits wait while a named standby is away, so the standbys are looked at once for all of them.
+        (int written, int durable) = (Confirmed(static standby => standby.Written), Confirmed(static standby => standby.Durable));
         foreach (Commit commit in _waiting.FindAll(one => one.Level == "local" || one.Position <= (one.Level == "remote_write" ? written : durable)))
         {
             _waiting.Remove(commit);
             Finish(commit.Position, commit.Request, Clients.Answer.Done);
         }
     }
+
+    /// <summary>The position that the required number of synchronous standbys have reached.</summary>
+    private int Confirmed(Func<Standby, int> position) => _synchronous.Count == 0 && !_needsStandby
+        ? int.MaxValue
+        : _synchronous.Where(Standbys.ContainsKey).Select(address => position(Standbys[address])).OrderDescending().Skip(_required - 1).FirstOrDefault(-1);
 
     /// <summary>G2. The commit becomes visible, its client is answered, and whoever waited for the row goes on.</summary>
     private void Finish(int position, Request request, Answer answer)

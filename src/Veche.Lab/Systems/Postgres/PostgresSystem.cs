@@ -40,6 +40,16 @@ public sealed class PostgresSystem : LabSystem
         Synonyms = [("on", "true"), ("yes", "true"), ("1", "true"), ("off", "false"), ("no", "false"), ("0", "false")],
     };
 
+    internal static readonly NumberSetting NodeCount = new(
+        "synchronous_node_count", 1, 1, StandbyList.MaxRequired, "standbys", "How many standbys synchronous_mode makes synchronous, if there are so many.");
+
+    internal static readonly NumberSetting NoSync = new(
+        "tags.nosync", 0, 0, 7, "servers", "So many of the last servers have this tag: synchronous_mode neither chooses nor promotes them. true is one.")
+    {
+        Aliases = ["nosync"],
+        Words = new Dictionary<string, long> { ["true"] = 1, ["false"] = 0 },
+    };
+
     internal static readonly SwitchSetting Strict = new(
         "synchronous_mode_strict", false, "Without a standby that can be synchronous, commits wait; otherwise the primary goes on alone.");
 
@@ -55,10 +65,11 @@ public sealed class PostgresSystem : LabSystem
     internal static readonly ChoiceSetting StandbyNames = new(
         "synchronous_standby_names",
         "none",
-        ["none", "FIRST-1", "ANY-1", "*"],
-        "Which standbys are synchronous without synchronous_mode: none, one that is named, the quickest of all others, or the first that is connected. PostgreSQL's syntax works too, such as 'ANY 1 (a, b)'.")
+        StandbyList.Choices,
+        "Which standbys are synchronous without synchronous_mode: so many that are named (FIRST), the quickest (ANY), or the first that are connected (*). "
+        + "PostgreSQL's syntax works too, such as 'ANY 2 (a, b, c)'.")
     {
-        Simplify = StandbysOf,
+        Simplify = StandbyList.Simplify,
     };
 
     internal static readonly NumberSetting CancelAfter = new(
@@ -93,6 +104,7 @@ public sealed class PostgresSystem : LabSystem
     public override IReadOnlyList<Setting> Settings { get; } =
     [
         SynchronousCommit, WalWriterDelay, TimeToLive, LoopWait, RetryTimeout, SynchronousMode, Strict, Failsafe, Watchdog, StandbyNames, CancelAfter, Reads,
+        NodeCount, NoSync,
         new InertSetting("data_checksums", "disks lose data, but never damage them") { Like = InertSetting.Switch, Aliases = ["data-checksums"] },
         new InertSetting("statement_timeout", "it does not end a commit that waits for a standby; cancel.after is a client that does"),
         .. InertSetting.Amounts("a transaction is one write, and its client gives up after 5 s", "transaction_timeout", "idle_in_transaction_session_timeout"),
@@ -145,6 +157,21 @@ public sealed class PostgresSystem : LabSystem
             yield return new Interaction("with synchronous_mode Patroni sets synchronous_standby_names itself, so the given value is ignored");
         }
 
+        if ((settings[NodeCount] > 1 || settings[NoSync] > 0) && settings[SynchronousMode] == "false")
+        {
+            yield return new Interaction("synchronous_node_count and the tag nosync have no effect without synchronous_mode");
+        }
+
+        if (settings[NodeCount] > 1 && settings[SynchronousMode] == "quorum")
+        {
+            yield return new Interaction("the model keeps the quorum at synchronous_node_count while standbys are away, where Patroni lowers it");
+        }
+
+        if (settings[SynchronousMode] == "false" && StandbyList.RequiredBy(settings[StandbyNames]) >= servers)
+        {
+            yield return new Interaction($"synchronous_standby_names asks for more than the {servers - 1} standbys that there are, so commits wait for ever");
+        }
+
         if (!hasStandby && settings[SynchronousCommit].StartsWith("remote", StringComparison.Ordinal))
         {
             yield return new Interaction("no standby is synchronous, so this synchronous_commit is the same as local");
@@ -183,20 +210,4 @@ public sealed class PostgresSystem : LabSystem
                 Overrides = new Dictionary<string, string> { [TimeToLive.Name] = Text(ttl), [LoopWait.Name] = Text(loop), [RetryTimeout.Name] = Text(retry) },
             };
     }
-
-    /// <summary>Reads PostgreSQL's syntax for one synchronous standby. What it cannot read stays as it is, and is refused.</summary>
-    private static string StandbysOf(string value) => value.ToUpperInvariant().Split([' ', '(', ')', ','], StringSplitOptions.RemoveEmptyEntries) switch
-    {
-        [] => "none",
-        ["ANY", "1", "*" or "..."] or ["ANY", "1", _, _, ..] => "ANY-1",
-        ["FIRST", "1", "*"] or ["FIRST", "1", _, _, ..] or ["1", "*"] or ["1", _, _, ..] => "*",
-        ["ANY" or "FIRST", "1", _] or ["1", _] => "FIRST-1",
-
-        // A bare list means FIRST 1. The values of this setting are no names.
-        ["NONE" or "FIRST-1" or "ANY-1" or "*"] => value,
-        _ when value.Contains('(', StringComparison.Ordinal) || value.Contains('-', StringComparison.Ordinal) => value,
-        [_] => "FIRST-1",
-        _ when value.Contains(',', StringComparison.Ordinal) => "*",
-        _ => value,
-    };
 }

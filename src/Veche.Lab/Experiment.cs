@@ -61,7 +61,10 @@ public sealed record Experiment
     /// <summary>Runs it.</summary>
     /// <param name="trace">Keeps what happens, for a report; null keeps nothing.</param>
     /// <exception cref="LabException">The settings or the script do not fit the system, or the run is too long.</exception>
-    public ExperimentResult Run(TraceRecorder? trace = null)
+    public ExperimentResult Run(TraceRecorder? trace = null) => RunToEnd(trace).Result;
+
+    /// <summary>The same, with the world as the final read leaves it.</summary>
+    internal (ExperimentResult Result, LabWorld World) RunToEnd(TraceRecorder? trace)
     {
         bool isOver = false;
         ScriptRun run = Begin(trace, () => isOver);
@@ -80,7 +83,7 @@ public sealed record Experiment
 
         var end = new FinalState(world, last);
         TellFinalRead(world, end, server);
-        return new ExperimentResult
+        var result = new ExperimentResult
         {
             Experiment = this,
             Findings = Findings.Of(world.Ledger, end, world.NowNs),
@@ -100,6 +103,7 @@ public sealed record Experiment
             Events = world.Events,
             TimeNs = world.NowNs,
         };
+        return (result, world);
     }
 
     /// <summary>Starts the processes and their clients; no time has passed yet.</summary>

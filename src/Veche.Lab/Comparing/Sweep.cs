@@ -92,12 +92,11 @@ internal sealed class Sweep
         string it = victim.Name;
         Machine[] peers = [.. _servers.Except([victim]), .. _services];
         IEnumerable<string> unreachable = peers.Select((_, last) => Names(peers[..(last + 1)])).Union(_services.Select(static service => service.Name));
+        string[][] links = peers.Length == 0 ? [] : [[$"cut {it} to others"], [$"cut {Names(peers)} to {it}"], [$"slow-link {it} others by 2s"]];
         return
         [
             .. unreachable.Select(some => (string[])[$"cut {it} from {some}"]),
-            [$"cut {it} to others"],
-            [$"cut {Names(peers)} to {it}"],
-            [$"slow-link {it} others by 2s"],
+            .. links,
             [$"slow-disk {it} by 10s"],
             [$"shift-clock {it} by 5s"],
             [$"pause {it}", $"{gap} resume {it}"],

@@ -18,7 +18,7 @@ public static partial class SettingText
         rest = rest is ['{', .. var document, '}'] ? document.Trim() : rest;
         do
         {
-            Match pair = Pair().Match(rest) is { Success: true } found ? found : throw new LabException($"--set {rest}: write NAME=VALUE");
+            Match pair = Pair().Match(rest) is { Success: true } found ? found : throw new LabException("--set: write NAME=VALUE");
             (string name, Group fields) = (pair.Groups["name"].Value, pair.Groups["fields"]);
             foreach ((string field, string value) in fields.Success ? Read(fields.Value) : [new(string.Empty, pair.Groups["value"].Value)])
             {

@@ -60,10 +60,19 @@ public sealed class SettingValues
     /// <exception cref="LabException">There is no such setting.</exception>
     internal Setting Find(string name) => Named(name)[0];
 
+    internal string TextOf(Setting setting) => ValueOf(setting).Text;
+
     /// <summary>An alias may stand for several, as Cassandra's CL does for reads and writes.</summary>
+    internal Setting[] Matching(string name) =>
+        [.. _known.Where(known => known.Aliases.Prepend(known.Name).Contains(name.Trim().TrimStart('-'), StringComparer.OrdinalIgnoreCase))];
+
+    /// <summary>Only a single word is repeated in a message: more may be the rest of a line, with a password in it.</summary>
+    private static string Refused(string? value) =>
+        value?.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.') == true ? $", not '{value}'" : string.Empty;
+
     private Setting[] Named(string name)
     {
-        Setting[] named = [.. _known.Where(known => known.Aliases.Prepend(known.Name).Contains(name.Trim().TrimStart('-'), StringComparer.OrdinalIgnoreCase))];
+        Setting[] named = Matching(name);
         return named.Length > 0
             ? named
             : throw new LabException($"there is no setting '{name}'; there are {string.Join(", ", _known.Select(static known => known.Name))}");
@@ -72,7 +81,7 @@ public sealed class SettingValues
     private SettingValues With(Setting setting, string value)
     {
         value = setting.Normalize((value ?? string.Empty).Trim().Trim('"', '\''))
-            ?? throw new LabException($"{setting.Name} is {setting.Values}, not '{value}'");
+            ?? throw new LabException($"{setting.Name} is {setting.Values}{Refused(value)}");
         string name = setting.Name;
         var given = new SortedDictionary<string, string>(_given, StringComparer.Ordinal) { [name] = value };
         if (value == setting.Default)

@@ -27,8 +27,9 @@ public static class Catalogue
     /// <summary>Finds one by its name or by that of its product, such as etcd, in upper or lower case.</summary>
     /// <exception cref="LabException">There is none of this name.</exception>
     public static LabSystem Find(string name) =>
-        All.FirstOrDefault(system => system.Name == NameOf(name.ToLowerInvariant()))
-        ?? throw new LabException($"there is no system '{name}'; there are {string.Join(", ", All.Select(static system => system.Name))}");
+        Named(name) ?? throw new LabException($"there is no system '{name}'; there are {string.Join(", ", All.Select(static system => system.Name))}");
+
+    internal static LabSystem? Named(string name) => All.FirstOrDefault(system => system.Name == NameOf(name.ToLowerInvariant()));
 
     private static string NameOf(string product) => product switch
     {
@@ -36,7 +37,8 @@ public static class Catalogue
         "zab" => "zookeeper",
         "mongo" => "mongodb",
         "postgres" or "patroni" => "postgresql",
-        "sentinel" or "redis-sentinel" => "redis",
+        "sentinel" or "redis-sentinel" or "valkey" or "valkey-sentinel" => "redis",
+        "valkey-cluster" => "redis-cluster",
         _ => product,
     };
 }

@@ -1,0 +1,120 @@
+using System.Text;
+using Veche.Cli.Lab.Configuration;
+using Veche.Lab;
+
+namespace Veche.Cli.Tests.Lab;
+
+/// <summary>Files are read as their own programs read them. A case is files with " | " between them, each as NAME&gt;TEXT.</summary>
+public sealed class ConfigurationTests : IDisposable
+{
+    private const string Compose = "c.yml>x-e: &e {KAFKA_NODE_ID: 1, KAFKA_MIN_INSYNC_REPLICAS: 3}\nservices:\n  a:\n    environment:\n";
+
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("veche-lab-");
+
+    public void Dispose() => _directory.Delete(recursive: true);
+
+    [Theory]
+    [InlineData("s.properties>broker.id=1\noffsets.topic.replication.factor=3\nssl.key.password=${P}", "kafka 1 replication.factor=1")]
+    [InlineData("s.properties>! note\ndefault.replication.factor : \\\n  3 | p.properties>acks=0\n\\u0061cks 1", "kafka 3 acks=1 replication.factor=3")]
+    [InlineData("a.yml>spring.kafka:\n  producer:\n    properties: {'[acks]': 0}\n    acks: 1", "kafka 1 acks=0 replication.factor=1")]
+    [InlineData(".env>export SPRING_KAFKA_PRODUCER_ACKS=\"${A:-1}\"", "kafka 1 acks=1 replication.factor=1")]
+    [InlineData(Compose + "      KAFKA_MIN_INSYNC_REPLICAS: 2\n      <<: *e", "kafka 1 min.insync.replicas=2 replication.factor=1")]
+    [InlineData(Compose + "    - KAFKA_CFG_DEFAULT_REPLICATION_FACTOR=2", "kafka 2 replication.factor=2")]
+    [InlineData("a>synchronous_standby_names 'any 2 (a, \"b-1\", c, d)' # two", "postgresql 5 synchronous_standby_names=ANY-2")]
+    [InlineData("a>wal_level=replica\nWAL_WRITER_DELAY=1\ninclude_dir '.' | -b.conf>wal_writer_delay='1.5s'", "postgresql 3 wal_writer_delay=1500")]
+    [InlineData("postgresql.auto.conf>synchronous_commit='off' | postgresql.conf>synchronous_commit=local", "postgresql 3 synchronous_commit=off")]
+    [InlineData("a>name: @H@\nbootstrap: {dcs: {synchronous_mode: on}}\ntags: {nosync: true}", "postgresql 3 synchronous_mode=true tags.nosync=1")]
+    [InlineData("patroni.yml>scope: a\nsynchronous_mode: true", "postgresql 3 ")]
+    [InlineData("a>loop_wait: 10\nsynchronous_mode: true\nsynchronous_node_count: 2", "postgresql 3 synchronous_mode=true synchronous_node_count=2")]
+    [InlineData("a>storage:\n  dbPath: /x", "mongodb 1 w=1")]
+    [InlineData("a>mongodb+srv://u:p#w@h/shop?appName=S&W=2&readConcernLevel=majority", "mongodb 3 readConcern=majority w=2")]
+    [InlineData(
+        "a>{members:[{host:'a:1',arbiterOnly:true},\n\t{host:'b',slaveDelay:Long('0')},{host:'c',priority:0.5}]} // c",
+        "mongodb 3 arbiters=1 members[0].priority=2 w=implicit")]
+    [InlineData("a>{members: [{host: 'a'}], settings: {getLastErrorDefaults: {w: 1, wtimeout: 0}, replicaSetId: ObjectId('5d')}}", "mongodb 1 ")]
+    [InlineData("a>APPENDONLY \"yes\"\nmin-slaves-to-write 1 | b>sentinel monitor m ${H} 6379 3", "redis 5 appendonly=true min-replicas-to-write=1 quorum=3")]
+    [InlineData("valkey.conf>cluster-enabled yes\ncluster-node-timeout 5000", "redis-cluster 3 cluster-node-timeout=5000")]
+    [InlineData("a>tickTime=2000\nforceSync=no\nserver.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2:observer", "zookeeper 2 zookeeper.forceSync=false")]
+    [InlineData("a>tickTime=2000\nforceSync=false\nzookeeper.forceSync=no", "zookeeper 1 ")]
+    [InlineData(
+        "a>num_tokens: 16\ncommitlog_sync_period: 1s\nread_request_timeout_in_ms: 900", "cassandra 3 commitlog_sync_period=1000 read_request_timeout=900")]
+    [InlineData("a>ETCD_INITIAL_CLUSTER=a=http://a,a=http://x,b=http://b\nARGS='--unsafe-no-fsync'", "raft 2 unsafe-no-fsync=true")]
+    [InlineData("a>veche-autopilot-size: 5\nelection-timeout: 2s", "veche 5 election-timeout=2000")]
+    public void A_configuration_means_the_same_however_it_is_saved(string files, string meant)
+    {
+        foreach ((Encoding encoding, string end) in ((Encoding, string)[])[(Encoding.Latin1, "\n"), (Encoding.UTF8, "\r"), (Encoding.Unicode, "\r\n")])
+        {
+            Setup setup = Read(files.Replace(">", ">#é\n", StringComparison.Ordinal).ReplaceLineEndings(end), encoding);
+            Assert.Equal(meant, $"{setup.System.Name} {setup.Servers} {setup.Settings}");
+            Assert.Empty(setup.Gaps);
+        }
+    }
+
+    [Theory]
+    [InlineData("a>\nacks=${ACKS}", "a:2: acks depends on the variable ACKS")]
+    [InlineData("a>acks=1 | b>acks=all", "acks differs in")]
+    [InlineData("a>broker.id=1\nmin.insync.replicas=2 | b>broker.id=2", "min.insync.replicas differs in")]
+    [InlineData("a>broker.id=1\nreplication.factor=3", "a broker ignores replication.factor")]
+    [InlineData("a>spring.kafka.producer.acks: 1\n---\nspring.kafka.producer.acks: all", "acks differs in")]
+    [InlineData("redis.conf>include local.conf", "include local.conf cannot be read")]
+    [InlineData("redis.conf>{{ extra }}", "a template fills this line (extra)")]
+    [InlineData("postgresql.conf>fsync = off", "fsync is modelled only as on")]
+    [InlineData("a>mongodb://a,b/?w=twoSites", "w has a value that is not modelled")]
+    [InlineData("a>{members: [{host: 'a', secondaryDelaySecs: {low: 60, high: 0}}]}", "secondaryDelaySecs is modelled only as 0")]
+    [InlineData("kafka.yml>config: {min.insync.replicas: 2}", "in a section where the program does not read it")]
+    [InlineData("a>acks=1 | b>hello", "shows that it configures this system")]
+    public void What_matters_and_is_not_known_is_named(string files, string named) =>
+        Assert.Contains(named, Assert.Single(Read(files).Gaps).Text, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("a>password=swordfish", "name it with --system")]
+    [InlineData("a>acks=1 | b>appendonly yes", "kafka and redis")]
+    [InlineData("a>acks=all # swordfish", "a comment needs a line of its own")]
+    [InlineData("redis.conf>requirepass \"swordfish", "redis.conf:1: write a directive")]
+    [InlineData("redis.conf>include redis.conf", "at most 64 files")]
+    [InlineData("patroni.yml>password: *swordfish", "an alias has no anchor")]
+    [InlineData("patroni.yml>a: [swordfish", "not valid YAML")]
+    [InlineData("a.yml>[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]]", "32 levels")]
+    [InlineData("a>mongodb://u:a?swordfish@h/", "percent-encode")]
+    [InlineData("a>redis://:swordfish@h", "begins with mongodb://")]
+    [InlineData("a.js>rs.initiate({members: [{host: 'a'}]})\nrs.addArb('b')", "the output of rs.conf()")]
+    [InlineData("a>abc\0\0", "is not text")]
+    public void Bad_input_is_refused_without_its_values(string files, string said)
+    {
+        string message = Assert.Throws<LabException>(() => Read(files)).Message;
+        Assert.Contains(said, message, StringComparison.Ordinal);
+        Assert.DoesNotContain("swordfish", message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("valkey", "appendonly yes", "5 appendonly=true")]
+    [InlineData("redis", "sentinel down-after-milliseconds shop 5000", "5 down-after-milliseconds=5000")]
+    [InlineData("redis", "requirepass swordfish", "5 ")]
+    [InlineData("mongodb", "mongodb://a,b,c/shop?authSource=admin&w=1", "5 w=1")]
+    [InlineData("kafka", "spring.kafka.producer.acks=1", "5 acks=1")]
+    [InlineData("kafka", "replication.factor=3", "3 replication.factor=3")]
+    [InlineData("postgres", "synchronous_standby_names = '2 (*)'", "5 synchronous_standby_names=*-2")]
+    public void Set_takes_the_syntax_of_the_files(string system, string text, string meant)
+    {
+        Setup setup = new SetupReader(system, [], [text], 5).Read();
+        Assert.Equal(meant, $"{setup.Servers} {setup.Settings}");
+    }
+
+    [Theory]
+    [InlineData(Compose + "    - KAFKA_CFG_BROKER_ID=1", "replication.factor", "3", "KAFKA_CFG_DEFAULT_REPLICATION_FACTOR=3")]
+    [InlineData("a>spring.kafka.producer.acks=1", "acks", "all", "spring.kafka.producer.acks=all")]
+    [InlineData("a>synchronous_commit=off", "synchronous_commit", "on", "synchronous_commit = on")]
+    [InlineData("a>appendonly no", "appendonly", "true", "appendonly yes")]
+    public void A_cure_is_spelled_as_the_file_is(string files, string name, string value, string line) =>
+        Assert.Equal(line, Read(files).Spell(name, value).Text);
+
+    /// <summary>A file whose name begins with a dash is there only to be included.</summary>
+    private Setup Read(string files, Encoding? encoding = null)
+    {
+        string[][] parts = [.. files.Split(" | ").Select(static file => file.Split('>', 2))];
+        Array.ForEach(parts, file => File.WriteAllText(PathOf(file), file[1], encoding ?? Encoding.UTF8));
+        return new SetupReader(null, [.. parts.Where(static file => file[0][0] != '-').Select(PathOf)], [], null).Read();
+
+        string PathOf(string[] file) => Path.Combine(_directory.FullName, file[0]);
+    }
+}

@@ -35,7 +35,7 @@ internal sealed record AdviceRow(ComparedSystem Compared, string[] Cells)
     private (double, double, double, double) Cost => (Number("round trips"), Number("syncs in series"), Number("disks awaited"), Number("messages"));
 
     /// <summary>False also for a setting that is broken only because it stops answering.</summary>
-    private bool Loses => this["what breaks it"].Contains("loses", StringComparison.Ordinal);
+    public bool Loses => this["what breaks it"].Contains("loses", StringComparison.Ordinal);
 
     /// <summary>The search goes from mild faults to hard ones, so the setting that lasted longer is the safer. 0 for one that holds for normal data.</summary>
     private int RunsUntilBroken => For(Normal) is null ? int.Parse(RunsFor(Normal), CultureInfo.InvariantCulture) : 0;
@@ -95,5 +95,5 @@ internal sealed record AdviceRow(ComparedSystem Compared, string[] Cells)
 
     public Consistency? For(DataKind data) => Enum.TryParse(this[$"{data.Name} data"].Split(' ')[0], ignoreCase: true, out Consistency level) ? level : null;
 
-    private double Number(string column) => double.Parse(this[column], CultureInfo.InvariantCulture);
+    public double Number(string column) => double.Parse(this[column], CultureInfo.InvariantCulture);
 }

@@ -1,10 +1,9 @@
 using System.CommandLine;
 using Veche.Cli.Client;
+using Veche.Cli.Lab.Configuration;
 using Veche.Lab;
 using Veche.Lab.Comparing;
 using Veche.Lab.Incidents;
-using Veche.Lab.Settings;
-using Veche.Lab.Systems;
 
 namespace Veche.Cli.Lab;
 
@@ -32,18 +31,20 @@ internal static class ChooseCommand
         };
         var search = new Option<bool>("--search") { Description = "Search now, which takes minutes, instead of answering from the published result." };
         var only = new Option<string?>("--only") { Description = "Only these systems, separated by commas." };
+        Argument<string[]> files = LabOptions.FilesArgument();
         Option<string[]> set = RunCommand.SetOption();
-        set.Description = "Also search these settings of the one system in --only, as NAME=VALUE or as in a configuration file; may be given several times.";
+        set.Description = "Also search these settings of the one system in --only; may be given several times.";
         var markdown = new Option<bool>("--markdown") { Description = "Print tables in Markdown." };
         var command = new Command("choose", "Recommend the cheapest settings that a search could not break, for critical, normal and disposable data.")
         {
-            search, seeds, depth, only, set, markdown
+            files, search, seeds, depth, only, set, markdown
         };
         var shared = new LabOptions(command);
         command.Does((parsed, cancellationToken) =>
         {
             ulong[] chosen = LabOptions.Seeds(parsed.GetRequiredValue(seeds));
-            IReadOnlyList<ComparedSystem> compared = WithOwn(shared.Rows(parsed, parsed.GetValue(only), detectionMs: null), parsed.GetRequiredValue(set));
+            var own = new SetupReader(parsed.GetValue(only), parsed.GetValue(files) ?? [], parsed.GetRequiredValue(set), shared.GivenServers(parsed));
+            IReadOnlyList<ComparedSystem> compared = Candidates(parsed, shared, own);
             int bound = parsed.GetValue(depth) is >= 1 and <= MaxDepth and int given ? given : throw new LabException($"--depth is 1 to {MaxDepth}");
             bool searches = parsed.GetValue(search) || parsed.GetResult(seeds) is { Implicit: false } || parsed.GetResult(depth) is { Implicit: false };
             AdviceRow[]? rows = searches ? null : AdviceRow.Published(compared);
@@ -65,6 +66,10 @@ internal static class ChooseCommand
             {
                 WriteMarkdown(output, rows);
             }
+            else if (own is not { System: null, Files: [] })
+            {
+                PlainAdvice.Write(output, rows);
+            }
             else
             {
                 WritePlain(output, rows, bound);
@@ -77,7 +82,7 @@ internal static class ChooseCommand
             {
                 try
                 {
-                    return AdviceRow.Of(Search.Run(row, chosen, bound, cancellationToken));
+                    return (searches ? null : AdviceRow.Published([row])?[0]) ?? AdviceRow.Of(Search.Run(row, chosen, bound, cancellationToken));
                 }
                 catch (LabException exception)
                 {
@@ -90,16 +95,26 @@ internal static class ChooseCommand
     }
 
     /// <summary>Adds the user's settings to the candidates, unless they are among them.</summary>
-    private static IReadOnlyList<ComparedSystem> WithOwn(IReadOnlyList<ComparedSystem> rows, string[] settings)
+    private static IReadOnlyList<ComparedSystem> Candidates(ParseResult parsed, LabOptions shared, SetupReader own)
     {
-        if (settings.Length == 0)
+        if (own is { Files: [], Sets: [] })
         {
-            return rows;
+            return shared.Rows(parsed, own.System, detectionMs: null);
         }
 
-        ComparedSystem any = rows.All(row => row.System == rows[0].System) ? rows[0] : throw new LabException("--set needs one system in --only");
-        ComparedSystem own = any with { Variation = Variation.Of("as given with --set"), Settings = any.System.With(settings.SelectMany(SettingText.Read)) };
-        return [.. rows.Append(own).DistinctBy(static row => row.Label)];
+        Setup setup = own is { System: null, Files: [_, ..] } ? own.Read()
+            : LabOptions.Systems(own.System).ToArray() is [var system] ? (own with { System = system.Name }).Read()
+            : throw new LabException("--set needs one system in --only, and so do files");
+        ComparedSystem row = shared.Row(parsed, setup);
+        setup.WriteNotes(parsed.InvocationConfiguration.Error);
+        IReadOnlyList<ComparedSystem> usual = ComparedSystem.Rows([setup.System], null, row.Topology with { Servers = Math.Max(3, setup.Servers) });
+        if (setup.IsInDoubt)
+        {
+            parsed.InvocationConfiguration.Error.WriteLine("Your set-up is left out, because a part of it is unknown; 'veche lab check' judges the rest.");
+            return usual;
+        }
+
+        return [.. usual.Select(known => (known.Label, known.Topology) == (row.Label, row.Topology) ? row : known).Union([row])];
     }
 
     private static void WriteMarkdown(TextWriter output, AdviceRow[] rows)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Veche.Cli.Client;
+using Veche.Cli.Lab.Check;
 using Veche.Cli.Lab.Play;
 using Veche.Lab;
 
@@ -12,9 +13,11 @@ internal static class LabCommand
     {
         Command command = CompareCommand.Fill(new Command(
             "lab", "Compare what replicated systems lose, setting by setting, under the same faults. Exits with status 0, or 2 for an invalid command line."));
+        command.Add(LabCheckCommand.Create());
         command.Add(ChooseCommand.Create());
         command.Add(SystemsCommand.Create());
         command.Add(RunCommand.Create());
+        command.Add(RunCommand.CreateFaults());
         command.Add(IncidentCommand.Create());
         command.Add(IncidentCommand.CreateLesson());
         command.Add(PlayCommand.Create());

@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Veche.Cli.Lab.Check;
 using Veche.Lab;
 using Veche.Lab.Comparing;
 using Veche.Lab.Scripts;
@@ -110,6 +111,7 @@ internal sealed record AnswerShape(string Question, string Server, double AskedS
 
 /// <summary>How the laboratory's answers become JSON, without reflection.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+[JsonSerializable(typeof(CheckAnswer))]
 [JsonSerializable(typeof(RowShape[]))]
 [JsonSerializable(typeof(SystemShape[]))]
 [JsonSerializable(typeof(RunShape[]))]

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Veche.Cli.Lab.Configuration;
 using Veche.Cli.Simulate;
 using Veche.Lab;
 using Veche.Lab.Comparing;
@@ -63,12 +64,35 @@ internal sealed class LabOptions
             ? throw new LabException($"{option} {path}: there is no directory {parent}")
         : path;
 
-    /// <summary>The servers are those of <c>--servers</c>, or else as many as the settings imply.</summary>
-    public Topology Topology(ParseResult parsed, int? implied = null) =>
-        Checked(new Topology(Servers(parsed, _servers, implied), parsed.GetValue(_dataCentres), parsed.GetValue(_roundTrip)));
+    public static Argument<string[]> FilesArgument()
+    {
+        var files =
+            new Argument<string[]>("files") { Description = "Configuration files or connection strings of one system.", Arity = ArgumentArity.ZeroOrMore };
+        files.Validators.Add(static result =>
+        {
+            if (result.Tokens.FirstOrDefault(static token => token.Value.StartsWith('-')) is { } option)
+            {
+                result.AddError($"Unrecognized command or argument '{option.Value.Split('=')[0]}'.");
+            }
+        });
+        return files;
+    }
 
-    public static int Servers(ParseResult parsed, Option<int> option, int? implied) =>
-        implied is null || parsed.GetResult(option) is { Implicit: false } ? parsed.GetValue(option) : implied.Value;
+    public static int? Given(ParseResult parsed, Option<int> option) => parsed.GetResult(option) is { Implicit: false } ? parsed.GetValue(option) : null;
+
+    public int? GivenServers(ParseResult parsed) => Given(parsed, _servers);
+
+    /// <summary>With so many servers, or else those of <c>--servers</c>.</summary>
+    public Topology Topology(ParseResult parsed, int? servers = null) =>
+        Checked(new Topology(servers ?? parsed.GetValue(_servers), parsed.GetValue(_dataCentres), parsed.GetValue(_roundTrip)));
+
+    /// <exception cref="LabException">The system does not start like this.</exception>
+    public ComparedSystem Row(ParseResult parsed, Setup setup)
+    {
+        Topology topology = Topology(parsed, setup.Servers);
+        setup.System.Deployed(setup.Settings, topology.Servers, topology.DataCentres);
+        return new ComparedSystem(setup.System, Variation.Of($"yours, with --servers {setup.Servers}"), setup.Settings) { Topology = topology };
+    }
 
     private static Topology Checked(Topology topology) => topology switch
     {
@@ -88,9 +112,16 @@ internal sealed class LabOptions
     public TResult[] InParallel<TItem, TResult>(
         ParseResult parsed, string what, IReadOnlyList<TItem> items, Func<TItem, TResult> work, CancellationToken cancellationToken)
     {
-        var results = new TResult[items.Count];
         using var progress = new Progress(what, items.Count);
-        var options = new ParallelOptions { MaxDegreeOfParallelism = Math.Max(1, parsed.GetValue(_jobs)), CancellationToken = cancellationToken };
+        return InParallel(items, work, Parallelism(parsed, cancellationToken), progress);
+    }
+
+    public ParallelOptions Parallelism(ParseResult parsed, CancellationToken cancellationToken) =>
+        new() { MaxDegreeOfParallelism = Math.Max(1, parsed.GetValue(_jobs)), CancellationToken = cancellationToken };
+
+    public static TResult[] InParallel<TItem, TResult>(IReadOnlyList<TItem> items, Func<TItem, TResult> work, ParallelOptions options, Progress progress)
+    {
+        var results = new TResult[items.Count];
         try
         {
             Parallel.For(0, items.Count, options, index =>

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Veche.Cli.Lab;
 
 /// <summary>Says on the error stream how far long work is: in a terminal on one line, elsewhere now and then.</summary>
-internal sealed class Progress(string what, int total) : IDisposable
+internal sealed class Progress(string what, int? total) : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(Console.IsErrorRedirected ? 10 : 0.2);
 
@@ -20,7 +20,8 @@ internal sealed class Progress(string what, int total) : IDisposable
             if (Stopwatch.GetElapsedTime(_shown) >= Interval)
             {
                 _shown = Stopwatch.GetTimestamp();
-                Console.Error.Write(Console.IsErrorRedirected ? $"{_done} of {total} {what}\n" : $"\r{_done} of {total} {what} ");
+                string count = total is null ? $"{_done} {what}" : $"{_done} of {total} {what}";
+                Console.Error.Write(Console.IsErrorRedirected ? $"{count}\n" : $"\r{count} ");
             }
         }
     }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Veche.Cli.Client;
+using Veche.Cli.Lab.Configuration;
 using Veche.Lab;
 using Veche.Lab.Clients;
 using Veche.Lab.Comparing;
@@ -33,13 +34,14 @@ internal static class RunCommand
         var system = new Argument<string>("system")
         {
             HelpName = "system",
-            Description = $"One of {string.Join(", ", Catalogue.All.Select(static system => system.Name))}."
+            Description = "A name from 'veche lab systems', or the first of its files."
         };
         system.CompletionSources.Add([.. Catalogue.All.Select(static system => system.Name)]);
+        Argument<string[]> files = LabOptions.FilesArgument();
         Option<string[]> set = SetOption();
         var fault = new Option<string>("--fault")
         {
-            Description = string.Join("; ", Script.Faults.Select(static fault => $"{fault.Key}: {fault.Value}")) + "; or the name of a lesson or incident.",
+            Description = "A fault such as dies, cut or dark, a lesson or an incident; see 'veche lab faults'.",
             DefaultValueFactory = static _ => "dies"
         };
         var script = new Option<string?>("--script") { Description = "A file with steps of your own instead of a fault; see docs/laboratory.md." };
@@ -48,7 +50,7 @@ internal static class RunCommand
         var workload = new Option<string>(
             "--workload")
             {
-                Description = "keys: each is written once, so what is missing was lost; registers: a few are read, written and compared-and-set by all, so the order counts.",
+                Description = "keys are written once, which shows losses; registers are shared, which shows order.",
                 DefaultValueFactory = static _ => "keys"
             };
         workload.AcceptOnlyFromAmong("keys", "registers");
@@ -68,14 +70,16 @@ internal static class RunCommand
         var json = new Option<bool>("--json") { Description = "Print JSON, a run each." };
         var command = new Command("run", "Run one system as you set it, and tell the shortest history that breaks a promise.")
         {
-            system, set, fault, script, step, workload, seeds, failOn, maxOutage, report, json
+            system, files, set, fault, script, step, workload, seeds, failOn, maxOutage, report, json
         };
         var shared = new LabOptions(command);
         command.Does((parsed, cancellationToken) =>
         {
-            LabSystem chosen = Catalogue.Find(parsed.GetRequiredValue(system));
-            SettingValues settings = chosen.With(parsed.GetRequiredValue(set).SelectMany(SettingText.Read));
-            Topology topology = shared.Topology(parsed, chosen.ServersFor(settings));
+            Setup setup = SetupReader.Of(
+                [parsed.GetRequiredValue(system), .. parsed.GetValue(files) ?? []], parsed.GetRequiredValue(set), shared.GivenServers(parsed)).Read();
+            (LabSystem chosen, SettingValues settings) = (setup.System, setup.Settings);
+            Topology topology = shared.Topology(parsed, setup.Servers);
+            setup.WriteNotes(parsed.InvocationConfiguration.Error);
             Interaction[] interactions = [.. chosen.Interactions(settings, topology.Servers), .. settings.Inert];
             ulong[] range = LabOptions.Seeds(parsed.GetRequiredValue(seeds));
             string[] failures = parsed.GetValue(failOn)?.Split(',', StringSplitOptions.TrimEntries) ?? [];
@@ -128,6 +132,7 @@ internal static class RunCommand
             // A run that left out a step says nothing about the situation that its script describes.
             return failures.Any(name => results.Any(known[name])) ? ExitCode.Refused
                 : results.Any(static result => result.Warnings.Any(static warning => warning.IsSkipped)) ? ExitCode.OutcomeUnknown
+                : failures.Length > 0 && setup.IsInDoubt ? ExitCode.OutcomeUnknown
                 : ExitCode.Done;
 
             ExperimentResult Run(ulong seed) => new Experiment
@@ -141,6 +146,19 @@ internal static class RunCommand
                 RoundTripMs = topology.RoundTripMs,
                 Work = work,
             }.Run();
+        });
+        return command;
+    }
+
+    public static Command CreateFaults()
+    {
+        var command = new Command("faults", "List the faults that 'veche lab run --fault' takes.");
+        command.SetAction(static parsed =>
+        {
+            foreach ((string name, string effect) in Script.Faults)
+            {
+                parsed.InvocationConfiguration.Output.WriteWrapped(effect, $"{name,-18}");
+            }
         });
         return command;
     }

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using Veche.Cli.Client;
+using Veche.Cli.Lab.Configuration;
 using Veche.Lab;
-using Veche.Lab.Settings;
 using Veche.Lab.Systems;
 
 namespace Veche.Cli.Lab.Play;
@@ -17,10 +17,11 @@ internal static class PlayCommand
         var system = new Argument<string>("system")
         {
             HelpName = "system",
-            Description = "What the page begins with; everything can be changed there.",
+            Description = "The system that the page begins with, or the first of its files.",
             DefaultValueFactory = static _ => "kafka"
         };
         system.CompletionSources.Add([.. Catalogue.All.Select(static system => system.Name)]);
+        Argument<string[]> files = LabOptions.FilesArgument();
         Option<string[]> set = RunCommand.SetOption();
         var servers = new Option<int>("--servers") { Description = $"How many servers, 1 to {LabOptions.MaxServers}.", DefaultValueFactory = static _ => 3 };
         var seed = new Option<ulong>("--seed") { Description = "Seed of the random numbers.", DefaultValueFactory = static _ => 1 };
@@ -32,16 +33,17 @@ internal static class PlayCommand
         };
         var command = new Command("play", "Open a page on which you cut, kill and pause servers, and see at once which acknowledged write is gone.")
         {
-            system, set, servers, seed, script, port
+            system, files, set, servers, seed, script, port
         };
         command.Does(async (parsed, cancellationToken) =>
         {
-            LabSystem chosen = Catalogue.Find(parsed.GetRequiredValue(system));
-            SettingValues settings = chosen.With(parsed.GetRequiredValue(set).SelectMany(SettingText.Read));
+            string[] arguments = [parsed.GetRequiredValue(system), .. parsed.GetValue(files) ?? []];
+            Setup setup = SetupReader.Of(arguments, parsed.GetRequiredValue(set), LabOptions.Given(parsed, servers)).Read();
+            setup.WriteNotes(parsed.InvocationConfiguration.Error);
             var first = new BeginShape(
-                chosen.Name,
-                settings.Given,
-                LabOptions.Servers(parsed, servers, chosen.ServersFor(settings)),
+                setup.System.Name,
+                setup.Settings.Given,
+                setup.Servers,
                 parsed.GetValue(seed).ToString(CultureInfo.InvariantCulture),
                 parsed.GetValue(script) is { } path ? LabOptions.ReadScript(path) : null);
 

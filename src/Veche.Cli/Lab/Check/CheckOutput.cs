@@ -1,0 +1,123 @@
+using System.Globalization;
+using Veche.Cli.Lab.Configuration;
+using Veche.Cli.Lab.Configuration.Syntax;
+using Veche.Lab.Comparing;
+using Veche.Lab.Systems;
+
+namespace Veche.Cli.Lab.Check;
+
+/// <summary>Prints the answer of <c>veche lab check</c> on one screen.</summary>
+internal static class CheckOutput
+{
+    private const int MaxUnknown = 5;
+
+    public static void Write(TextWriter output, CheckAnswer answer)
+    {
+        string servers = Count(answer.Servers, answer.System == "kafka" ? "replica" : "server");
+        output.WriteLine($"{Catalogue.Find(answer.System).Title}, {servers}, in {answer.Runs} runs of a model");
+        foreach (IGrouping<string, string> same in answer.Verdicts.GroupBy(Verdict, static verdict => verdict.Data))
+        {
+            output.WriteWrapped($"{string.Join(", ", same)} data: {same.Key}", "  ");
+        }
+
+        output.WriteLine();
+        WriteRow("when (the likeliest first)", "acknowledged writes", "writes stop", "reads");
+        foreach (FailureAnswer failure in answer.Failures)
+        {
+            WriteRow(failure.Text, failure.LosesWrites switch { true => "LOST", false => "kept", null => "unknown" }, failure.WritesStop, failure.Reads);
+        }
+
+        output.WriteLine();
+        if (answer.Replay is { } replay)
+        {
+            WriteCure(output, answer);
+            output.WriteCommand(replay, "Replay:  ");
+            output.WriteLine();
+        }
+
+        WriteBasis(output, answer);
+
+        void WriteRow(string when, string writes, string stop, string reads) => output.WriteLine($"{when,-39}{writes,-21}{stop,-24}{reads}");
+    }
+
+    /// <summary>What a client waits for.</summary>
+    public static string Waits(double roundTrips, double disks) => $"{Count(roundTrips, "round trip")} and {Count(disks, "disk")}";
+
+    private static string Verdict(VerdictAnswer verdict) => (verdict.LosesWrites, verdict.StaysDown) switch
+    {
+        (false, false) => "holds",
+        (true, true) => "can lose acknowledged writes; can also stay down",
+        (true, _) => "can lose acknowledged writes",
+        (false, true) => "keeps acknowledged writes, but can stay down",
+        (false, null) => "keeps acknowledged writes; unknown whether it can stay down",
+        (null, true) => "unknown whether it loses writes; can stay down",
+        (null, _) => "unknown",
+    };
+
+    private static void WriteCure(TextWriter output, CheckAnswer answer)
+    {
+        if (answer.Cure is not { } cure)
+        {
+            output.WriteLine("Change:  none of the usual changes cures this");
+            return;
+        }
+
+        string label = "Change:";
+        if (cure.Servers != answer.Servers)
+        {
+            output.WriteLine($"{label,-9}run at least {cure.Servers} servers");
+            label = string.Empty;
+        }
+
+        foreach (IGrouping<string, Edit> place in cure.Edits.GroupBy(static edit => edit.Where))
+        {
+            output.WriteWrapped($"in {place.Key}:", $"{label,-9}");
+            output.WriteLine(string.Join(output.NewLine, place.Select(static edit => $"           {edit.Text}")));
+            label = string.Empty;
+        }
+
+        string?[] outcome =
+        [
+            When("still loses writes", static failure => failure.LosesWrites == true),
+            When("can stay down", static failure => failure.StaysDown == true),
+            cure.Failures.Any(static failure => failure is { LosesWrites: null } or { LosesWrites: false, StaysDown: null })
+                ? "what is unknown stays so"
+                : null,
+        ];
+        string? kept = cure.Failures.All(static failure => failure.LosesWrites == false) ? $"keeps acknowledged writes of {cure.Failures[^1].Data} data" : null;
+        output.WriteWrapped(string.Join("; ", outcome.Prepend(kept).OfType<string>()), "Then:    ");
+        if (cure.Cost is { } cost)
+        {
+            string before = cure.CostBefore is not { } old ? string.Empty : Waits(old) == Waits(cost) ? ", as now" : $" (now {Waits(old)})";
+            output.WriteWrapped($"a write waits for {Waits(cost)}{before}", "Cost:    ");
+        }
+
+        string? When(string what, Func<FailureAnswer, bool> happens) =>
+            cure.Failures.Any(happens) ? $"{what} when {string.Join(", or ", cure.Failures.Where(happens).Select(static failure => failure.Text))}" : null;
+    }
+
+    private static void WriteBasis(TextWriter output, CheckAnswer answer)
+    {
+        foreach (string unknown in answer.Unknown.Take(MaxUnknown))
+        {
+            output.WriteWrapped(unknown, "Unknown: ");
+        }
+
+        if (answer.Unknown.Length > MaxUnknown)
+        {
+            output.WriteLine($"Unknown: {answer.Unknown.Length - MaxUnknown} more, which --json lists");
+        }
+
+        IEnumerable<string> files = answer.Used.GroupBy(static used => used.File).Select(static file =>
+            $"{file.Key}: {string.Join(", ", file.OrderBy(static used => used.Line).Select(Cite))}");
+        output.WriteWrapped($"{string.Join("; ", files.DefaultIfEmpty("only defaults"))}; {Count(answer.Ignored, "setting")} without a bearing", "Used:    ");
+        output.WriteWrapped(string.Join("; ", answer.Assumed.DefaultIfEmpty("the model's defaults")), "Assumed: ");
+        Array.ForEach(answer.Notes, note => output.WriteWrapped(note, "Note:    "));
+    }
+
+    private static string Cite(UsedSetting used) => $"{used.Name}={used.Value}{(used.Line is { } line ? $" (line {line})" : null)}";
+
+    private static string Waits(Cost cost) => Waits(cost.RoundTrips, cost.DisksAwaited);
+
+    private static string Count(double number, string noun) => string.Create(CultureInfo.InvariantCulture, $"{number:0.#} {noun}{(number == 1 ? null : "s")}");
+}

@@ -27,7 +27,7 @@ internal static partial class Placeholders
     /// <summary>Puts in the defaults of <c>${NAME:-value}</c> and <c>${name:value}</c>.</summary>
     public static string WithDefaults(string value) => Defaulted().Replace(value, "${value}");
 
-    [GeneratedRegex(@"(\{\{|\{%|<%)(?>[-=@$. ]*(?<name>[\w.]+)?).{0,500}?(\}\}|%\}|%>)|\B@(?<name>[\w.]+)@|\B%%?(?<name>[A-Za-z_-]{3,})%%?")]
+    [GeneratedRegex(@"(\{\{|\{%|<%)(?>[-=@$. ]*(?<name>[\w.]+)?).{0,500}?(\}\}|%\}|%>)|\B@(?<name>[\w.]+)@|(?<=\s)%(?<name>[A-Z_]+)%")]
     private static partial Regex Mark();
 
     [GeneratedRegex(@"^\s*\$[({]?[A-Za-z_][\w.]*([)}]|\s*$)")]

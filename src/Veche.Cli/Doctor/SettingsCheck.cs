@@ -11,7 +11,7 @@ internal static class SettingsCheck
             [.. patient.Members.OrderBy(static member => member.Name, StringComparer.Ordinal).Select(member => (member.Name, SettingsOf(member, patient)))];
         if (SharedSettings.Differences(members) is { Length: > 0 } differences)
         {
-            yield return new Finding("settings", Verdict.Look, differences, "give all members the same values, unless a rollout is changing them");
+            yield return new Finding("different settings", Verdict.Look, differences, "give all members the same values, unless a rollout is changing them");
         }
 
         string weak = string.Join(", ",

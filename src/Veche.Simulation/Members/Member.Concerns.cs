@@ -13,17 +13,16 @@ namespace Veche.Simulation.Members;
 /// <summary>Gives requests concerns, and carries out what <see cref="WritePlan"/> and <see cref="ReadPolicy"/> decide, as the server does.</summary>
 internal sealed partial class Member
 {
-    /// <summary>Only a plain put can be answered early, so <c>none</c> comes more often than the others.</summary>
-    private static readonly WriteSettings[] WriteConcerns = [.. new[]
-    {
-        "=none", "=leader", "=leader+fsync", "=majority-memory", "=none", "=majority", "=2", "=zones:2", "=none", "=all", "=critical", "=all+applied",
-        "=all;=critical",
-    }.Select(static everyKey => new WriteSettings(string.Empty, everyKey, everyKey.Split('=')[^1]))];
-
+    /// <summary>Only a plain put can be answered early, so puts get these concerns, and all other writes the strong ones.</summary>
+    private static readonly WriteSettings[] WeakWrites = SettingsOf("=none", "=leader", "=leader+fsync", "=majority-memory", "=none", "=majority-memory");
+    private static readonly WriteSettings[] StrongWrites = SettingsOf("=leader", "=majority", "=2", "=zones:2", "=all", "=critical", "=all+applied", "=all;=critical");
     private static readonly string?[] WeakReads = [null, "session", "bounded:ms=20", "bounded:ms=500", "bounded:revisions=2", "bounded:revisions=5,ms=100"];
 
     private ReadPolicy _readPolicy = new();
     private ReadJudge _readJudge = new();
+
+    private static WriteSettings[] SettingsOf(params string[] forEveryKey) =>
+        [.. forEveryKey.Select(static rules => new WriteSettings(string.Empty, rules, rules.Split('=')[^1]))];
 
     private void ProposeWithConcern(ReadOnlyMemory<byte> command, Action<object?> done, Operation? operation)
     {
@@ -51,10 +50,11 @@ internal sealed partial class Member
     private WritePlan? PlanOf(ReadOnlyMemory<byte> bytes, Operation operation)
     {
         Command command = Command.Parser.ParseFrom(bytes.Span);
+        WriteSettings[] settings = command is { Put.Lease: 0, SessionId: 0 } ? WeakWrites : StrongWrites;
         try
         {
             return WritePlan.Of(
-                WriteConcerns[operation.Id % WriteConcerns.Length].For(command),
+                settings[operation.Id % settings.Length].For(command),
                 command,
                 Core.Configuration,
                 () => [.. Core.Configuration.AllMembers.Select(static id => new Place(id, $"{id}", $"zone {id.Value % 2}"))]);

@@ -67,6 +67,20 @@ public sealed class ConfigurationTests : IDisposable
         Assert.Contains(named, Assert.Single(Read(files).Gaps).Text, StringComparison.Ordinal);
 
     [Theory]
+    [InlineData("a>broker.id=1\nmin.insync.replica=2", "a:2: min.insync.replica is not used; did you mean min.insync.replicas?")]
+    [InlineData("a>broker.id=1\ndefault_replication_factor=3", "did you mean default.replication.factor?")]
+    [InlineData("a>spring.kafka.producer.ack=1", "did you mean acks?")]
+    [InlineData("a>bootstrap: {dcs: {synchronus-mode: on}}", "did you mean synchronous_mode?")]
+    [InlineData("redis.conf>append-only yes", "did you mean appendonly?")]
+    [InlineData("zoo.cfg>forcesync=no", "did you mean forceSync?")]
+    public void A_setting_that_does_not_do_what_it_seems_to_is_named(string files, string named)
+    {
+        Setup setup = Read(files);
+        Assert.Contains(named, Assert.Single(setup.Notes), StringComparison.Ordinal);
+        Assert.Empty(setup.Used);
+    }
+
+    [Theory]
     [InlineData("a>password=swordfish", "name it with --system")]
     [InlineData("a>acks=1 | b>appendonly yes", "kafka and redis")]
     [InlineData("a>acks=all # swordfish", "a comment needs a line of its own")]

@@ -31,7 +31,10 @@ internal sealed record CheckAnswer(
         setup.Used,
         setup.Ignored,
         [.. setup.Assumed.Distinct()],
-        [.. setup.System.Interactions(setup.Settings, setup.Servers).Concat(setup.Settings.Inert).Select(static interaction => interaction.Note)],
+        [
+            .. setup.Notes,
+            .. setup.System.Interactions(setup.Settings, setup.Servers).Concat(setup.Settings.Inert).Select(static interaction => interaction.Note),
+        ],
         [.. setup.Gaps.Select(static gap => gap.Text).Concat(found.Effects.Select(static effect => effect.Trouble).OfType<string>()).Distinct()]);
 }
 

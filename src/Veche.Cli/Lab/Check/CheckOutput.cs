@@ -9,7 +9,7 @@ namespace Veche.Cli.Lab.Check;
 /// <summary>Prints the answer of <c>veche lab check</c> on one screen.</summary>
 internal static class CheckOutput
 {
-    private const int MaxUnknown = 5;
+    private const int MaxListed = 5;
 
     public static void Write(TextWriter output, CheckAnswer answer)
     {
@@ -98,21 +98,25 @@ internal static class CheckOutput
 
     private static void WriteBasis(TextWriter output, CheckAnswer answer)
     {
-        foreach (string unknown in answer.Unknown.Take(MaxUnknown))
-        {
-            output.WriteWrapped(unknown, "Unknown: ");
-        }
-
-        if (answer.Unknown.Length > MaxUnknown)
-        {
-            output.WriteLine($"Unknown: {answer.Unknown.Length - MaxUnknown} more, which --json lists");
-        }
-
+        WriteFirst(output, answer.Unknown, "Unknown: ");
         IEnumerable<string> files = answer.Used.GroupBy(static used => used.File).Select(static file =>
             $"{file.Key}: {string.Join(", ", file.OrderBy(static used => used.Line).Select(Cite))}");
         output.WriteWrapped($"{string.Join("; ", files.DefaultIfEmpty("only defaults"))}; {Count(answer.Ignored, "setting")} without a bearing", "Used:    ");
         output.WriteWrapped(string.Join("; ", answer.Assumed.DefaultIfEmpty("the model's defaults")), "Assumed: ");
-        Array.ForEach(answer.Notes, note => output.WriteWrapped(note, "Note:    "));
+        WriteFirst(output, answer.Notes, "Note:    ");
+    }
+
+    private static void WriteFirst(TextWriter output, string[] texts, string label)
+    {
+        foreach (string text in texts.Take(MaxListed))
+        {
+            output.WriteWrapped(text, label);
+        }
+
+        if (texts.Length > MaxListed)
+        {
+            output.WriteLine($"{label}{texts.Length - MaxListed} more, which --json lists");
+        }
     }
 
     private static string Cite(UsedSetting used) => $"{used.Name}={used.Value}{(used.Line is { } line ? $" (line {line})" : null)}";

@@ -16,6 +16,7 @@ internal sealed class Reading
 {
     private readonly ILookup<string, (Document Document, Entry Entry, Key Key)> _entries;
     private readonly HashSet<Entry> _consulted = [];
+    private readonly HashSet<string> _sought = [];
     private readonly Dictionary<string, Entry> _origins = [];
 
     /// <summary>Settings that <c>--set</c> has decided.</summary>
@@ -47,6 +48,9 @@ internal sealed class Reading
 
     public IEnumerable<Entry> Ignored => Keys.SelectMany(All).Where(entry => !_consulted.Contains(entry));
 
+    /// <summary>The keys that bear on the answer, whether or not the files have them.</summary>
+    public IReadOnlySet<string> Sought => _sought;
+
     public bool Has(params string[] keys) => keys.Any(_entries.Contains);
 
     public IEnumerable<Entry> All(string key) => _entries[key].Select(static found => found.Entry);
@@ -54,6 +58,7 @@ internal sealed class Reading
     /// <summary>The same, and they no longer count as having no bearing.</summary>
     public IEnumerable<Entry> Consult(string key)
     {
+        _sought.Add(key);
         _consulted.UnionWith(All(key));
         return All(key);
     }
@@ -166,6 +171,8 @@ internal sealed class Reading
             Gap(other, harmless is [[_, ..] usual, ..] ? $"{key} is modelled only as {usual}" : $"{key} is not modelled", doubt, during);
         }
     }
+
+    public void Remark(Entry entry, string text) => Setup.Notes.Add($"{entry.Place}: {text}");
 
     public void Gap(Entry? entry, string text, Doubt doubt = Doubt.All, During during = During.Always) =>
         Setup.Gaps.Add(new Gap(entry is null ? text : $"{entry.Place}: {text}", doubt, during));

@@ -18,6 +18,9 @@ internal sealed class Setup(LabSystem system)
 
     public List<string> Assumed { get; } = [];
 
+    /// <summary>What the user may not expect, and that leaves no finding in doubt.</summary>
+    public List<string> Notes { get; } = [];
+
     public List<Gap> Gaps { get; } = [];
 
     public bool IsInDoubt => Gaps.Count > 0;
@@ -41,6 +44,7 @@ internal sealed class Setup(LabSystem system)
             error.WriteLine($"note: settings without a bearing on the runs: {Ignored}");
         }
 
+        Notes.ForEach(note => error.WriteWrapped(note, "note: "));
         foreach (Gap gap in Gaps.Distinct())
         {
             error.WriteWrapped(gap.Text, "unknown: ");

@@ -111,6 +111,7 @@ internal sealed record SetupReader(string? System, string[] Files, string[] Sets
             : throw new LabException($"a configuration has at most {MaxDocuments} YAML documents, services and connection strings; give those of one cluster");
         dialect.Read(reading);
         Leftovers.AddGaps(dialect, reading);
+        NearMisses.AddNotes(dialect, reading);
         (setup.Ignored, setup.Spell) = (reading.Ignored.Count(), (name, value) => dialect.Spell(reading, name, value));
         return reading;
     }

@@ -22,6 +22,9 @@ internal abstract class Dialect
     /// <summary>The syntax of its files that are not YAML.</summary>
     public virtual Notation Lines => Notation.Property;
 
+    /// <summary>Official names that matter, besides the keys that <see cref="Read"/> consults.</summary>
+    public virtual string[] OtherNames => [];
+
     /// <summary>Keys that no other program has.</summary>
     protected abstract string[] Marks { get; }
 

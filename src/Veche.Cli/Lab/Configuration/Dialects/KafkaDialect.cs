@@ -16,6 +16,8 @@ internal sealed partial class KafkaDialect : Dialect
 
     public override string[] Systems => ["kafka"];
 
+    public override string[] OtherNames => ["default.replication.factor", "flush.messages"];
+
     protected override string[] FileNames => ["kafka", "producer.properties"];
 
     protected override string[] Marks =>

@@ -14,6 +14,8 @@ internal sealed class MongoDialect : Dialect
 
     public override string[] Systems => ["mongodb"];
 
+    public override string[] OtherNames => ["readConcernLevel", "journal", "wtimeoutMS", "replSetName"];
+
     protected override string[] FileNames => ["mongo"];
 
     protected override string[] Marks => [.. ServerKeys, "replSetName", "members[0].host", "w", ConnectionString.MongoHosts];

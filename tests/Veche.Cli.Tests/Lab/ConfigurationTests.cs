@@ -40,6 +40,10 @@ public sealed class ConfigurationTests : IDisposable
         "a>num_tokens: 16\ncommitlog_sync_period: 1s\nread_request_timeout_in_ms: 900", "cassandra 3 commitlog_sync_period=1000 read_request_timeout=900")]
     [InlineData("a>ETCD_INITIAL_CLUSTER=a=http://a,a=http://x,b=http://b\nARGS='--unsafe-no-fsync'", "raft 2 unsafe-no-fsync=true")]
     [InlineData("a>veche-autopilot-size: 5\nelection-timeout: 2s", "veche 5 election-timeout=2000")]
+    [InlineData("a>mp.messaging.outgoing.orders.connector=smallrye-kafka", "kafka 1 acks=1 replication.factor=1")]
+    [InlineData("a>mp.messaging.outgoing.orders.topic=a\nmp.messaging.connector.smallrye-kafka.acks=all", "kafka 1 replication.factor=1")]
+    [InlineData("a>SPRING_CLOUD_STREAM_KAFKA_BINDER_BROKERS=a", "kafka 1 acks=1 replication.factor=1")]
+    [InlineData("a>spring.cloud.stream.kafka.binder.required-acks: all", "kafka 1 replication.factor=1")]
     public void A_configuration_means_the_same_however_it_is_saved(string files, string meant)
     {
         foreach ((Encoding encoding, string end) in ((Encoding, string)[])[(Encoding.Latin1, "\n"), (Encoding.UTF8, "\r"), (Encoding.Unicode, "\r\n")])
@@ -63,6 +67,7 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("a>{members: [{host: 'a', secondaryDelaySecs: {low: 60, high: 0}}]}", "secondaryDelaySecs is modelled only as 0")]
     [InlineData("kafka.yml>config: {min.insync.replicas: 2}", "in a section where the program does not read it")]
     [InlineData("a>acks=1 | b>hello", "shows that it configures this system")]
+    [InlineData("a>spring.kafka.producer.acks=all\nspring.config.import=more.yml", "spring.config.import is not read")]
     public void What_matters_and_is_not_known_is_named(string files, string named) =>
         Assert.Contains(named, Assert.Single(Read(files).Gaps).Text, StringComparison.Ordinal);
 
@@ -73,6 +78,8 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("a>bootstrap: {dcs: {synchronus-mode: on}}", "did you mean synchronous_mode?")]
     [InlineData("redis.conf>append-only yes", "did you mean appendonly?")]
     [InlineData("zoo.cfg>forcesync=no", "did you mean forceSync?")]
+    [InlineData("a>bootstrap.servers=a\nmin.insync.replicas=2", "a client ignores min.insync.replicas")]
+    [InlineData("a>spring.kafka.producer.properties.min.insync.replicas=2", "a client ignores")]
     public void A_setting_that_does_not_do_what_it_seems_to_is_named(string files, string named)
     {
         Setup setup = Read(files);
@@ -119,6 +126,7 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("a>spring.kafka.producer.acks=1", "acks", "all", "spring.kafka.producer.acks=all")]
     [InlineData("a>synchronous_commit=off", "synchronous_commit", "on", "synchronous_commit = on")]
     [InlineData("a>appendonly no", "appendonly", "true", "appendonly yes")]
+    [InlineData("a>spring.cloud.stream.kafka.binder: {brokers: a}", "acks", "all", "spring.cloud.stream.kafka.binder.required-acks: all")]
     public void A_cure_is_spelled_as_the_file_is(string files, string name, string value, string line) =>
         Assert.Equal(line, Read(files).Spell(name, value).Text);
 

@@ -10,6 +10,8 @@ namespace Veche.Cli.Lab.Configuration.Dialects;
 internal sealed partial class KafkaDialect : Dialect
 {
     private const string Never = "9223372036854775807";
+    private const string AtClient = "a topic's setting at a client";
+    private const string Binder = "spring.cloud.stream.", Channel = "mp.messaging.outgoing.";
 
     private static readonly string[] BrokerKeys =
         ["broker.id", "node.id", "process.roles", "advertised.listeners", "listeners", "log.dirs", "advertised.host.name"];
@@ -29,18 +31,30 @@ internal sealed partial class KafkaDialect : Dialect
     protected override bool ReadsCompose => true;
 
     public override bool Recognizes(Document document) =>
-        base.Recognizes(document) || IsBrokerImage(document) || document.Entries.Any(static entry => After("spring.kafka.", entry.Path) is not null);
+        base.Recognizes(document) || IsBrokerImage(document) || document.Entries.Any(static entry =>
+            IsUnder("spring.kafka.", entry) || IsUnder($"{Binder}kafka.", entry) || IsKafkaChannel(entry));
 
     public override Key KeyOf(Document document, Entry entry)
     {
         string written = document.IsService ? entry.Name : entry.Path;
-        string relaxed = Separator().Replace(written, ".").Trim('.').ToLowerInvariant();
+        string relaxed = Relaxed(written);
 
         // Kafka itself takes a name only as it is spelled in its manual.
         Match framework = FrameworkSetting().Match(relaxed);
         (string name, string scope) = framework.Success ? (framework.Groups["name"].Value, framework.Groups["scope"].Value)
             : After("KAFKA_", written) is not null ? (After("kafka.cfg.", relaxed) ?? After("kafka.", relaxed) ?? relaxed, string.Empty)
             : (entry.Notation == Notation.Flag ? relaxed : written, string.Empty);
+
+        // Kafka Streams is a client that does take replication.factor.
+        bool isProducer = After("spring.kafka.producer.", scope) is not null || scope.EndsWith(".producer.configuration.", StringComparison.Ordinal)
+            || scope.EndsWith(".binder.producer.properties.", StringComparison.Ordinal);
+        bool isClient = isProducer || scope == "spring.kafka.properties." || scope.EndsWith(".binder.configuration.", StringComparison.Ordinal)
+            || (document.Names.Contains("bootstrap.servers") && !document.Names.Overlaps(BrokerKeys));
+        if ((isClient && name is "min.insync.replicas" or "default.replication.factor" or "unclean.leader.election.enable" or "log.flush.interval.messages")
+            || (isProducer && name == "replication.factor"))
+        {
+            return new Key(AtClient);
+        }
 
         // Spring's map of raw properties wins over its typed ones, and those over the map that all clients share.
         (int rank, scope) = scope switch
@@ -70,13 +84,7 @@ internal sealed partial class KafkaDialect : Dialect
         reading.Default(KafkaSystem.ReplicationFactor, "1");
         reading.Use(KafkaSystem.ReplicationFactor, new Values("1 or more", static text => Values.Integer.Parse(text) is [>= '1', ..] number ? number : null));
         reading.Use(KafkaSystem.MinInsync);
-        if (reading.Documents.SelectMany(static document => document.Entries).Any(static entry => After("spring.cloud.stream.", entry.Path) is not null))
-        {
-            // The binder's requiredAcks.
-            reading.Default(KafkaSystem.Acks, "1");
-        }
-
-        reading.Use(KafkaSystem.Acks);
+        ReadProducer(reading);
         reading.Use(KafkaSystem.Unclean, Values.Boolean);
         reading.Use(KafkaSystem.FlushMessages);
         reading.Use(KafkaSystem.LagTimeMax);
@@ -89,7 +97,7 @@ internal sealed partial class KafkaDialect : Dialect
         }
 
         reading.AssumeDefaults("the brokers' default", KafkaSystem.ReplicationFactor, KafkaSystem.MinInsync);
-        reading.AssumeDefaults("the producer's default", KafkaSystem.Acks);
+        reading.AssumeDefaults(FrameworkIn(reading) is null ? "the producer's default since 3.0," : "the framework's default", KafkaSystem.Acks);
         reading.Assume("no topic overrides these settings");
         FindGaps(reading, isCurrent);
     }
@@ -97,8 +105,61 @@ internal sealed partial class KafkaDialect : Dialect
     public override Edit Spell(Reading reading, string name, string value)
     {
         Edit edit = InPlace(reading, name, value)
-            ?? (name == "acks" ? new Edit("the producer", $"acks={value}") : AtBroker(reading, name == "replication.factor" ? $"default.{name}" : name, value));
+            ?? (name == "acks" ? AtProducer(reading, value) : AtBroker(reading, name == "replication.factor" ? $"default.{name}" : name, value));
+        if (name != "acks" && reading.Peers.Count > 1)
+        {
+            edit = edit with { Where = $"{edit.Where}, and for every other broker" };
+        }
+
         return name == "replication.factor" ? edit with { Where = $"{edit.Where}; reassign existing topics" } : edit;
+    }
+
+    private static string Relaxed(string name) => Separator().Replace(name, ".").Trim('.').ToLowerInvariant();
+
+    private static bool IsUnder(string prefix, Entry entry) => (After(prefix, Relaxed(entry.Path)) ?? After(prefix, Relaxed(entry.Name))) is not null;
+
+    private static bool IsKafkaChannel(Entry entry) => entry.Value == "smallrye-kafka" && IsUnder(Channel, entry);
+
+    /// <summary>A sign of Spring Cloud Stream or of Quarkus, whose producers have acks=1 by default.</summary>
+    private static Entry? FrameworkIn(Reading reading) =>
+        reading.Documents.SelectMany(static document => document.Entries).FirstOrDefault(static entry => IsUnder(Binder, entry) || IsUnder(Channel, entry));
+
+    private static void ReadProducer(Reading reading)
+    {
+        bool isGiven = reading.IsSet(KafkaSystem.Acks);
+        if (FrameworkIn(reading) is not null)
+        {
+            reading.Default(KafkaSystem.Acks, "1");
+        }
+
+        reading.Use(KafkaSystem.Acks);
+        foreach (Entry entry in reading.Consult(AtClient))
+        {
+            reading.Remark(entry, $"a client ignores {entry.Name}; it belongs to the brokers or the topic");
+        }
+
+        if (reading.OriginOf("acks") is { } acks && reading.Peers.Any(broker => broker.Entries.Contains(acks)))
+        {
+            reading.Assume($"the producers have the acks of {acks.Place}, which a broker ignores");
+        }
+
+        if (!isGiven && reading.Ignored.FirstOrDefault(static entry => IsUnder("spring.config.import", entry)) is { } import)
+        {
+            reading.Gap(import, "spring.config.import is not read, and wins over this file; give acks with --set");
+        }
+    }
+
+    private static Edit AtProducer(Reading reading, string value)
+    {
+        if (FrameworkIn(reading) is not { } sibling)
+        {
+            return new Edit("the producer", $"acks={value}");
+        }
+
+        string name = IsUnder(Binder, sibling) ? $"{Binder}kafka.binder.required-acks" : "mp.messaging.connector.smallrye-kafka.acks";
+        return sibling.Name.Any(char.IsAsciiLetterLower) || sibling.Name.StartsWith('[')
+            ? (sibling with { Section = string.Empty }).With(name, value)
+            : sibling.With(Separator().Replace(name, "_").ToUpperInvariant(), value);
     }
 
     private static Edit AtBroker(Reading reading, string name, string value) => BrokerKeys.SelectMany(reading.All).FirstOrDefault() switch

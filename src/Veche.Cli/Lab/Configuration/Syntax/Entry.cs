@@ -54,5 +54,7 @@ internal sealed record Document(string Name, IReadOnlyList<Entry> Entries)
     public HashSet<string> Sections { get; } =
         [.. Entries.Where(static entry => entry.Notation == Notation.Yaml).Select(static entry => entry.Path.Split('.')[0])];
 
+    public HashSet<string> Names { get; } = [.. Entries.Select(static entry => entry.Name)];
+
     public string? Image => IsService ? Entries.FirstOrDefault(static entry => entry.Name == "image")?.Value : null;
 }

@@ -68,6 +68,13 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("kafka.yml>config: {min.insync.replicas: 2}", "in a section where the program does not read it")]
     [InlineData("a>acks=1 | b>hello", "shows that it configures this system")]
     [InlineData("a>spring.kafka.producer.acks=all\nspring.config.import=more.yml", "spring.config.import is not read")]
+    [InlineData("a>mongodb://a,b/?readConcern=linearizable", "no standard option")]
+    [InlineData("a>mongodb://a,b/?safe=false", "safe is modelled only as true")]
+    [InlineData("a>mongodb://a,b/?readConcernLevel=linearizable | b>mongodb://a,b/", "readConcern differs in")]
+    [InlineData("patroni1.yml>name: a\npostgresql.parameters: {synchronous_standby_names: '*'} | patroni2.yml>name: b", "differs in")]
+    [InlineData("patroni.yml>watchdog: {safety_margin: -1}", "watchdog.safety_margin")]
+    [InlineData("redis.conf>rename-command CONFIG x", "that Sentinel needs")]
+    [InlineData("etcd.yml>name: a | b>ETCD_INITIAL_CLUSTER=a=x,b=y,c=z", "etcd ignores flags and variables")]
     public void What_matters_and_is_not_known_is_named(string files, string named) =>
         Assert.Contains(named, Assert.Single(Read(files).Gaps).Text, StringComparison.Ordinal);
 

@@ -42,6 +42,8 @@ internal sealed class CassandraDialect : Dialect
     public override Edit Spell(Reading reading, string name, string value) => name switch
     {
         "write.consistency" => new Edit("the client", $"CONSISTENCY {value}"),
-        _ => new Edit($"{FileWith(reading, "cassandra.yaml", Marks)}, and remove commitlog_sync_period", $"{name}: {value}"),
+        _ => new Edit(
+            FileWith(reading, "cassandra.yaml", Marks) + (reading.OriginOf("commitlog_sync_period") is { } period ? $", and remove {period.Name}" : null),
+            $"{name}: {value}"),
     };
 }

@@ -59,8 +59,8 @@ internal sealed class EtcdDialect : Dialect
             reading.Assume("clients with linearizable reads");
         }
 
-        if (hasFile && reading.Setup.Used.Select(used => reading.OriginOf(used.Name)).FirstOrDefault(static entry => entry is { Notation: not Notation.Yaml })
-            is { } ignored)
+        if (hasFile && reading.Setup.Used.Select(used => reading.OriginOf(used.Name)).Concat(reading.All("initial-cluster"))
+            .FirstOrDefault(static entry => entry is { Notation: not Notation.Yaml }) is { } ignored)
         {
             reading.Gap(ignored, "etcd ignores flags and variables when it has a configuration file; give only what it uses");
         }

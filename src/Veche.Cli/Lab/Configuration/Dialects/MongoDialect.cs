@@ -8,6 +8,11 @@ namespace Veche.Cli.Lab.Configuration.Dialects;
 /// <summary><c>mongod.conf</c>, a connection string, and the output of <c>rs.conf()</c> and of <c>getDefaultRWConcern</c>.</summary>
 internal sealed class MongoDialect : Dialect
 {
+    private const string NotInUri = "no option of a URI";
+
+    /// <summary>The model's names that a connection string has, with two that older drivers take.</summary>
+    private static readonly string[] UriOptions = ["w", "journal", "wtimeoutMS", "readConcernLevel", "readPreference", "j", "wtimeout"];
+
     private static readonly SettingValues Model = new MongoSystem().With([]);
 
     private static readonly string[] ServerKeys = ["storage.dbPath", "systemLog.destination", "net.bindIp", "net.port", "dbpath"];
@@ -22,6 +27,8 @@ internal sealed class MongoDialect : Dialect
 
     public override Key KeyOf(Document document, Entry entry) => (After("config.", entry.Path) ?? After("setParameter.", entry.Path) ?? entry.Path) switch
     {
+        _ when entry.Notation == Notation.Uri && Model.Matching(entry.Name) is [not InertSetting]
+            && !UriOptions.Contains(entry.Name, StringComparer.OrdinalIgnoreCase) => new Key(NotInUri),
         "replication.replSetName" or "replication.replSet" or "replSet" => new Key("replSetName"),
         "defaultWriteConcern.w" or "defaultWriteConcern.j" or "defaultWriteConcern.wtimeout" => new Key(entry.Name, -1),
         "defaultReadConcern.level" => new Key("readConcern", -1),
@@ -54,10 +61,12 @@ internal sealed class MongoDialect : Dialect
             reading.Assume("members are alike, since rs.conf() is not given");
         }
 
+        reading.Peers = [.. reading.DocumentsWith(ConnectionString.MongoHosts).Where(static client => !client.IsOverride)];
+        reading.Default(MongoSystem.WriteConcern, isStandalone ? "1" : reading.Setup.Settings[MongoSystem.Arbiters] > 0 ? "implicit" : "majority");
+
         // Any other word names a tag set.
         reading.Use(MongoSystem.WriteConcern,
             new Values("a number, majority or a tag set", static text => text == "majority" ? text : Values.Integer.Parse(text) ?? "a tag set"));
-        reading.Default(MongoSystem.WriteConcern, isStandalone ? "1" : reading.Setup.Settings[MongoSystem.Arbiters] > 0 ? "implicit" : "majority");
         Array.ForEach<Setting>(
             [
                 MongoSystem.Journal, MongoSystem.WriteTimeout, MongoSystem.Journaled, MongoSystem.CommitInterval, MongoSystem.ElectionTimeout,
@@ -79,6 +88,14 @@ internal sealed class MongoDialect : Dialect
 
     private static void FindGaps(Reading reading)
     {
+        foreach (Entry option in reading.Consult(NotInUri))
+        {
+            reading.Gap(option, $"{option.Name} is no standard option of a connection string, which has w, journal, readConcernLevel and readPreference",
+                option.Name.StartsWith("read", StringComparison.OrdinalIgnoreCase) ? Doubt.Reads : Doubt.All);
+        }
+
+        reading.Unmodelled("safe", On, Doubt.All, During.Always);
+        reading.Unmodelled("slaveok", Off, Doubt.Reads, During.Always);
         reading.Unmodelled("storage.journal.enabled", On, Doubt.Kept | Doubt.Recovery);
         reading.Unmodelled("nojournal", Off, Doubt.Kept | Doubt.Recovery);
         reading.Unmodelled("storage.engine", ["wiredTiger"], Doubt.Kept | Doubt.Recovery);

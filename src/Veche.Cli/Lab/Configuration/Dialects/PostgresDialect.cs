@@ -93,6 +93,11 @@ internal sealed class PostgresDialect : Dialect
         reading.AssumeDefaults("clients with", PostgresSystem.SynchronousCommit, PostgresSystem.Reads);
         reading.Assume(
             reading.Setup.Settings[PostgresSystem.Watchdog] == "off" ? "standbys lag by under 1 MiB" : "a watchdog device; standbys lag by under 1 MiB");
+        if (!reading.Documents.Any(static document => document.Name.EndsWith(".auto.conf", StringComparison.Ordinal)))
+        {
+            reading.Assume("no ALTER SYSTEM");
+        }
+
         foreach (Entry entry in reading.Consult(Misplaced))
         {
             reading.Assume($"Patroni ignores {entry.Name} at {entry.Place}: it belongs directly under bootstrap.dcs");
@@ -120,6 +125,13 @@ internal sealed class PostgresDialect : Dialect
         else
         {
             reading.Consult(PostgresSystem.NoSync.Name);
+
+            // A local parameter holds only while that server is the primary.
+            if (reading.All(PostgresSystem.StandbyNames.Name).All(static entry => entry.Section == "postgresql.parameters"))
+            {
+                reading.Peers = reading.DocumentsWith("name");
+            }
+
             reading.Use(
                 PostgresSystem.StandbyNames, new Values("a list such as 'ANY 2 (a, b, c)', with enough names", static text => StandbyList.Parse(text)?.Choice));
         }
@@ -151,6 +163,11 @@ internal sealed class PostgresDialect : Dialect
     {
         reading.Unmodelled("fsync", ["on", .. On], Doubt.Kept | Doubt.Recovery, During.PowerLoss);
         reading.Unmodelled("full_page_writes", ["on", .. On], Doubt.Kept | Doubt.Recovery, During.PowerLoss);
+        if (reading.Setup.Settings[PostgresSystem.Watchdog] != "off")
+        {
+            reading.Unmodelled("watchdog.safety_margin", ["5"], Doubt.Duration);
+        }
+
         reading.Unmodelled("recovery_min_apply_delay", ["0"], Doubt.Duration | Doubt.Reads, During.Always);
         reading.Unmodelled("targetServerType", ["primary", "master"], Doubt.Reads, During.Always);
         reading.Unmodelled("postgresql.custom_conf", [], Doubt.All, During.Always);

@@ -68,7 +68,7 @@ internal sealed class RedisDialect : Dialect
     }
 
     public override Edit Spell(Reading reading, string name, string value) => name == "WAIT"
-        ? new Edit("the client, after each write", $"WAIT {value} 1000")
+        ? new Edit($"the client, after each write, which counts only if the reply is at least {value}", $"WAIT {value} 1000")
         : new Edit(
             reading.OriginOf(name)?.File ?? (reading.Peers is [var server, ..] ? server.Name : "redis.conf"), $"{name} {(value == "true" ? "yes" : value)}");
 
@@ -84,6 +84,12 @@ internal sealed class RedisDialect : Dialect
         else if (reading.All("save").FirstOrDefault() is { } save)
         {
             reading.Assume($"save ({save.Place}) changes how much is lost, not whether");
+        }
+
+        if (reading.Setup is { System: RedisSystem, Servers: > 1 } && reading.All("rename-command").FirstOrDefault(static renamed =>
+            renamed.Value.Split(' ')[0].ToUpperInvariant() is "CONFIG" or "SLAVEOF" or "REPLICAOF" or "INFO" or "CLIENT" or "MULTI" or "EXEC") is { } needed)
+        {
+            reading.Gap(needed, "rename-command of a command that Sentinel needs for a failover is not modelled", Doubt.Recovery, During.Faults);
         }
 
         if (reading.All("maxmemory").Any(static limit => limit.Value != "0"))

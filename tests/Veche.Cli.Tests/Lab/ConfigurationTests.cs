@@ -75,6 +75,7 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("patroni.yml>watchdog: {safety_margin: -1}", "watchdog.safety_margin")]
     [InlineData("redis.conf>rename-command CONFIG x", "that Sentinel needs")]
     [InlineData("etcd.yml>name: a | b>ETCD_INITIAL_CLUSTER=a=x,b=y,c=z", "etcd ignores flags and variables")]
+    [InlineData("c.yml>services: {m: {image: mongo, command: --nojournal}, a: {environment: ['U=mongodb://m,n/']}}", "not read from Compose")]
     public void What_matters_and_is_not_known_is_named(string files, string named) =>
         Assert.Contains(named, Assert.Single(Read(files).Gaps).Text, StringComparison.Ordinal);
 
@@ -95,7 +96,7 @@ public sealed class ConfigurationTests : IDisposable
     }
 
     [Theory]
-    [InlineData("a>password=swordfish", "name it with --system")]
+    [InlineData("a>password=swordfish", "name it before the files")]
     [InlineData("a>acks=1 | b>appendonly yes", "kafka and redis")]
     [InlineData("a>acks=all # swordfish", "a comment needs a line of its own")]
     [InlineData("redis.conf>requirepass \"swordfish", "redis.conf:1: write a directive")]
@@ -107,6 +108,8 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("a>redis://:swordfish@h", "begins with mongodb://")]
     [InlineData("a.js>rs.initiate({members: [{host: 'a'}]})\nrs.addArb('b')", "the output of rs.conf()")]
     [InlineData("a>abc\0\0", "is not text")]
+    [InlineData("c.yml>services: {e: {command: etcd --initial-cluster a=x}, p: {environment: [PATRONI_NAME=a]}}", "postgresql and etcd")]
+    [InlineData("c.yml>services: {m: {image: 'mongo:7'}}", "give the program's own file")]
     public void Bad_input_is_refused_without_its_values(string files, string said)
     {
         string message = Assert.Throws<LabException>(() => Read(files)).Message;

@@ -20,6 +20,7 @@ public sealed class LabCheckTests
     [InlineData("check missing.conf", "there is no file")]
     [InlineData("check kafka --set ack=1", "there is no setting 'ack'")]
     [InlineData("check kafka --set replication.factor=3 --servers 2", "needs 3 servers")]
+    [InlineData("check --set a=1", "name it with --system")]
     public async Task Unreadable_input_exits_with_status_2(string line, string said)
     {
         Ended ended = await Run.CommandAsync(["lab", .. line.Split(' ')]);

@@ -29,7 +29,7 @@ internal static class LabCheckCommand
         command.Does((parsed, cancellationToken) =>
         {
             var reader = SetupReader.Of(parsed.GetValue(files) ?? [], parsed.GetRequiredValue(set), shared.GivenServers(parsed));
-            reader = reader with { System = parsed.GetValue(system) ?? reader.System, IsInstallation = true };
+            reader = reader with { System = parsed.GetValue(system) ?? reader.System, IsInstallation = true, HowToName = "with --system" };
             Setup setup = reader is { System: null, Files: [], Sets: [] }
                 ? throw new LabException("give configuration files or a connection string, as in: veche lab check server.properties")
                 : reader.Read();

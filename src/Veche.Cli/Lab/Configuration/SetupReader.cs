@@ -19,6 +19,9 @@ internal sealed record SetupReader(string? System, string[] Files, string[] Sets
     /// <summary>Even without a file, what is left out has the program's default and not the model's.</summary>
     public bool IsInstallation { get; init; }
 
+    /// <summary>Where the command takes the name of a system.</summary>
+    public string HowToName { get; init; } = "before the files";
+
     /// <summary>For arguments of which the first may name a system.</summary>
     public static SetupReader Of(string[] arguments, string[] sets, int? servers) =>
         arguments is [var first, .. var rest]
@@ -33,7 +36,7 @@ internal sealed record SetupReader(string? System, string[] Files, string[] Sets
         Source[] sources = [.. Files.Distinct().Select(file => IsUri(file) ? new Source("connection string", file) : new Source(file, files.Read(file)))];
         LabSystem? asked = System is null ? null : Catalogue.Find(System);
         Dialect? dialect = asked is null
-            ? Recognition.Of(sources.Length > 0 ? sources : Sets.Select(static text => new Source(SetName, text)), files)
+            ? Recognition.Of(sources.Length > 0 ? sources : Sets.Select(static text => new Source(SetName, text)), files, HowToName)
             : Dialect.All.FirstOrDefault(known => known.Systems.Contains(asked.Name));
         if (dialect is null)
         {

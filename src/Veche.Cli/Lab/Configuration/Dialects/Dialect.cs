@@ -34,6 +34,9 @@ internal abstract class Dialect
     public virtual bool Recognizes(Document document) =>
         (ReadsCompose || !document.IsService) && document.Entries.Select(entry => KeyOf(document, entry).Name).Intersect(Marks).Any();
 
+    /// <summary>True for a service of Compose that runs this program, whose settings are not read there.</summary>
+    public virtual bool IsUnreadServer(Document service) => false;
+
     public bool RecognizesName(string file) => FileNames.Any(part => Path.GetFileName(file).Contains(part, StringComparison.OrdinalIgnoreCase));
 
     public virtual LabSystem SystemOf(IReadOnlyList<Document> documents, LabSystem? asked) => asked ?? Catalogue.Find(Systems[0]);
@@ -55,6 +58,9 @@ internal abstract class Dialect
     protected static Edit? InPlace(Reading reading, string name, string value) => reading.OriginOf(name) is { } entry ? entry.With(entry.Name, value) : null;
 
     protected static string FileWith(Reading reading, string usual, params string[] keys) => reading.DocumentsWith(keys).FirstOrDefault()?.Name ?? usual;
+
+    /// <summary>Without its registry and tag.</summary>
+    protected static string? ImageOf(Document service) => service.Image?.Split('/')[^1].Split(':', '@')[0];
 
     protected static string? After(string prefix, string text) => text.StartsWith(prefix, StringComparison.Ordinal) ? text[prefix.Length..] : null;
 }

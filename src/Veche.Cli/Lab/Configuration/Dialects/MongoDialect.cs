@@ -25,6 +25,9 @@ internal sealed class MongoDialect : Dialect
 
     protected override string[] Marks => [.. ServerKeys, "replSetName", "members[0].host", "w", ConnectionString.MongoHosts];
 
+    public override bool IsUnreadServer(Document service) =>
+        ImageOf(service) is "mongo" or "mongodb" or "mongodb-community-server" or "percona-server-mongodb";
+
     public override Key KeyOf(Document document, Entry entry) => (After("config.", entry.Path) ?? After("setParameter.", entry.Path) ?? entry.Path) switch
     {
         _ when entry.Notation == Notation.Uri && Model.Matching(entry.Name) is [not InertSetting]

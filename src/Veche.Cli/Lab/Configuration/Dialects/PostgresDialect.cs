@@ -44,6 +44,10 @@ internal sealed class PostgresDialect : Dialect
     public override bool Recognizes(Document document) =>
         base.Recognizes(document) || document.Entries.Any(static entry => After("bootstrap.dcs.", entry.Path) is not null);
 
+    public override bool IsUnreadServer(Document service) => service.IsService && (
+        ImageOf(service)?.Split('-') is ["postgres" or "postgresql"] or ["patroni" or "spilo" or "stolon", ..] or [.., "patroni" or "repmgr"]
+        || service.Names.Any(static name => (After("PATRONI_", name) ?? After("SPILO_", name)) is not null));
+
     public override Key KeyOf(Document document, Entry entry)
     {
         if (entry.Notation != Notation.Yaml)

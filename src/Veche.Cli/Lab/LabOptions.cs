@@ -38,6 +38,18 @@ internal sealed class LabOptions
         {
             command.Options.Add(option);
         }
+
+        // An option whose value is forgotten takes the next argument, and its error would repeat the password.
+        foreach (Option option in command.Options.Where(static option => option.Name is not ("--set" or "--step")))
+        {
+            option.Validators.Add(static result =>
+            {
+                if (result.Tokens.Any(static token => token.Value.Contains("://", StringComparison.Ordinal)))
+                {
+                    result.AddError($"{result.Option.Name} needs its own value before the connection string");
+                }
+            });
+        }
     }
 
     public static ulong[] Seeds(string text) =>

@@ -76,6 +76,7 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("redis.conf>rename-command CONFIG x", "that Sentinel needs")]
     [InlineData("etcd.yml>name: a | b>ETCD_INITIAL_CLUSTER=a=x,b=y,c=z", "etcd ignores flags and variables")]
     [InlineData("c.yml>services: {m: {image: mongo, command: --nojournal}, a: {environment: ['U=mongodb://m,n/']}}", "not read from Compose")]
+    [InlineData("patroni.yml>password:\n  $swordfish", "a template fills this line; check")]
     public void What_matters_and_is_not_known_is_named(string files, string named) =>
         Assert.Contains(named, Assert.Single(Read(files).Gaps).Text, StringComparison.Ordinal);
 
@@ -110,6 +111,7 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("a>abc\0\0", "is not text")]
     [InlineData("c.yml>services: {e: {command: etcd --initial-cluster a=x}, p: {environment: [PATRONI_NAME=a]}}", "postgresql and etcd")]
     [InlineData("c.yml>services: {m: {image: 'mongo:7'}}", "give the program's own file")]
+    [InlineData("a>mongodb://u:a?swordfish=b@h,i,j/", "percent-encode")]
     public void Bad_input_is_refused_without_its_values(string files, string said)
     {
         string message = Assert.Throws<LabException>(() => Read(files)).Message;

@@ -28,6 +28,20 @@ public sealed class LabCheckTests
         Assert.Contains(said, ended.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("check", "--require")]
+    [InlineData("check", "--system")]
+    [InlineData("check", "--report")]
+    [InlineData("check", "--servers")]
+    [InlineData("choose", "--only")]
+    [InlineData("run", "--fault")]
+    public async Task A_forgotten_value_does_not_print_the_password_after_it(string command, string option)
+    {
+        Ended ended = await Run.CommandAsync("lab", command, option, "mongodb://shop:swordfish@a/", "mongodb://a/");
+        Assert.Equal(2, ended.Code);
+        Assert.DoesNotContain("swordfish", ended.Output + ended.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     [Trait("Category", "Slow")]
     public async Task The_replay_loses_writes_and_the_cure_holds()

@@ -28,7 +28,7 @@ internal static partial class ConnectionString
         int hosts = scheme.Groups["srv"].Success ? 0 : parts[0].Split('@')[^1].Split('/')[0].Split(',').Length;
         var first = new Entry(
             entry.File, entry.Line, Notation.Uri, scheme.Groups["mongo"].Success ? MongoHosts : PostgresHosts, hosts.ToString(CultureInfo.InvariantCulture));
-        return new Document(entry.File, [first, .. options.Select(option => Option(first, option))]);
+        return MarkInPassword().IsMatch(rest) ? throw Invalid(first) : new Document(entry.File, [first, .. options.Select(option => Option(first, option))]);
     }
 
     private static Entry Option(Entry uri, string option) => option.Split('=', 2) switch
@@ -40,6 +40,10 @@ internal static partial class ConnectionString
     };
 
     private static LabException Invalid(Entry uri) => new($"{uri.Place}: write a URI's options as ?name=value&name=value, and percent-encode its password");
+
+    /// <summary>What stands between the colon and the question mark is no port.</summary>
+    [GeneratedRegex(@"^[\w.-]+:(?![0-9]+[,?]|\$)[^@/?]*\?[^@]*@")]
+    private static partial Regex MarkInPassword();
 
     [GeneratedRegex("""^["']?(\$\{[\w.]+:-?)?((?<mongo>mongodb)(?<srv>\+srv)?|(jdbc:)?postgres(ql)?)://""", RegexOptions.IgnoreCase)]
     private static partial Regex Scheme();

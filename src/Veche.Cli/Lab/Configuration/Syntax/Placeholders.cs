@@ -17,7 +17,9 @@ internal static partial class Placeholders
             return line;
         }
 
-        unread.Add(new Entry(file, index + 1, Notation.Unread, $"a template fills this line ({FirstIn(line)}); check the rendered file", line.Trim()));
+        // A bare $word may be a password that continues the line before.
+        string? name = line.TrimStart() is [_, '(' or '{', ..] ? $" ({FirstIn(line)})" : null;
+        unread.Add(new Entry(file, index + 1, Notation.Unread, $"a template fills this line{name}; check the rendered file", line.Trim()));
         return string.Empty;
     }));
 

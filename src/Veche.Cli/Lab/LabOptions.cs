@@ -92,6 +92,9 @@ internal sealed class LabOptions
 
     public static int? Given(ParseResult parsed, Option<int> option) => parsed.GetResult(option) is { Implicit: false } ? parsed.GetValue(option) : null;
 
+    public void TakeServersFromFiles() =>
+        (_servers.DefaultValueFactory, _servers.Description) = (null, $"How many servers, 1 to {MaxServers}. By default, as the files say.");
+
     public int? GivenServers(ParseResult parsed) => Given(parsed, _servers);
 
     /// <summary>With so many servers, or else those of <c>--servers</c>.</summary>

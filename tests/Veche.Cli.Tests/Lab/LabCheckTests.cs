@@ -12,6 +12,7 @@ public sealed class LabCheckTests
         Ended ended = await Run.CommandAsync("lab", "check", "mongodb://shop:swordfish@a/?w=${W}", "--require", "disposable");
         Assert.Equal(1, ended.Code);
         Assert.Contains("disposable, normal, critical data: unknown", ended.Output, StringComparison.Ordinal);
+        Assert.Contains("--require disposable fails: it is unknown", ended.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("swordfish", ended.Output + ended.Error, StringComparison.Ordinal);
     }
 

@@ -27,6 +27,7 @@ internal static class CheckOutput
             WriteRow(failure.Text, failure.LosesWrites switch { true => "LOST", false => "kept", null => "unknown" }, failure.WritesStop, failure.Reads);
         }
 
+        output.WriteLine("(disposable data must survive the first row, normal all but the last two, critical all)");
         output.WriteLine();
         if (answer.Replay is { } replay)
         {

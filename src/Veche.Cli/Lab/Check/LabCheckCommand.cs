@@ -26,6 +26,7 @@ internal static class LabCheckCommand
             files, system, set, require, allowOutage, report, json
         };
         var shared = new LabOptions(command);
+        shared.TakeServersFromFiles();
         command.Does((parsed, cancellationToken) =>
         {
             var reader = SetupReader.Of(parsed.GetValue(files) ?? [], parsed.GetRequiredValue(set), shared.GivenServers(parsed));
@@ -58,12 +59,23 @@ internal static class LabCheckCommand
                 File.WriteAllText(page, RunReport.Create(StoryTeller.Shortest([shown.Run()])?.Experiment ?? shown));
             }
 
-            return required is null || (parsed.GetValue(allowOutage) ? !found.Loses(required) : found.Holds(required)) == true
-                ? ExitCode.Done
-                : ExitCode.Refused;
+            if (required is null || (parsed.GetValue(allowOutage) ? !found.Loses(required) : found.Holds(required)) == true)
+            {
+                return ExitCode.Done;
+            }
+
+            parsed.InvocationConfiguration.Error.WriteWrapped(WhyNot(found, required), $"--require {required.Name} fails: ");
+            return ExitCode.Refused;
         });
         return command;
     }
+
+    private static string WhyNot(Assessment found, DataKind data) => found.Loses(data) switch
+    {
+        true => "acknowledged writes can be lost",
+        false => "no write is lost, but it may stay down; --allow-outage accepts that",
+        null => "it is unknown whether writes can be lost",
+    };
 
     private static (Assessment Found, Assessment? Cured) Assess(Setup setup, ComparedSystem row, DataKind? required, ParallelOptions parallelism)
     {

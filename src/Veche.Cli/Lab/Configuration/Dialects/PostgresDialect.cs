@@ -107,6 +107,12 @@ internal sealed class PostgresDialect : Dialect
             reading.Assume($"Patroni ignores {entry.Name} at {entry.Place}: it belongs directly under bootstrap.dcs");
         }
 
+        if (reading is { IsInstallation: true, Setup.Servers: > 1 } && reading.Setup.Settings[PostgresSystem.SynchronousMode] == "true")
+        {
+            reading.Setup.Notes.Add("Patroni promotes only a synchronous standby: if the primary loses that and then dies, an operator must fail over. "
+                + "Replacing that standby can stop writes for up to ttl, longer than in the model");
+        }
+
         FindGaps(reading);
     }
 

@@ -43,7 +43,10 @@ internal static class ChooseCommand
         command.Does((parsed, cancellationToken) =>
         {
             ulong[] chosen = LabOptions.Seeds(parsed.GetRequiredValue(seeds));
-            var own = new SetupReader(parsed.GetValue(only), parsed.GetValue(files) ?? [], parsed.GetRequiredValue(set), shared.GivenServers(parsed));
+            var own = new SetupReader(parsed.GetValue(only), parsed.GetValue(files) ?? [], parsed.GetRequiredValue(set), shared.GivenServers(parsed))
+            {
+                HowToName = "with --only",
+            };
             IReadOnlyList<ComparedSystem> compared = Candidates(parsed, shared, own);
             int bound = parsed.GetValue(depth) is >= 1 and <= MaxDepth and int given ? given : throw new LabException($"--depth is 1 to {MaxDepth}");
             bool searches = parsed.GetValue(search) || parsed.GetResult(seeds) is { Implicit: false } || parsed.GetResult(depth) is { Implicit: false };

@@ -44,6 +44,7 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("a>mp.messaging.outgoing.orders.topic=a\nmp.messaging.connector.smallrye-kafka.acks=all", "kafka 1 replication.factor=1")]
     [InlineData("a>SPRING_CLOUD_STREAM_KAFKA_BINDER_BROKERS=a", "kafka 1 acks=1 replication.factor=1")]
     [InlineData("a>spring.cloud.stream.kafka.binder.required-acks: all", "kafka 1 replication.factor=1")]
+    [InlineData("a>KAFKA_BROKER_ID=1\nKAFKA_CREATE_TOPICS=a:3:1,b:1:1:compact", "kafka 1 replication.factor=1")]
     public void A_configuration_means_the_same_however_it_is_saved(string files, string meant)
     {
         foreach ((Encoding encoding, string end) in ((Encoding, string)[])[(Encoding.Latin1, "\n"), (Encoding.UTF8, "\r"), (Encoding.Unicode, "\r\n")])
@@ -77,6 +78,8 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("etcd.yml>name: a | b>ETCD_INITIAL_CLUSTER=a=x,b=y,c=z", "etcd ignores flags and variables")]
     [InlineData("c.yml>services: {m: {image: mongo, command: --nojournal}, a: {environment: ['U=mongodb://m,n/']}}", "not read from Compose")]
     [InlineData("patroni.yml>password:\n  $swordfish", "a template fills this line; check")]
+    [InlineData("a>KAFKA_BROKER_ID=1\nKAFKA_CREATE_TOPICS=a:3:1,b:1:2", "its own numbers of replicas")]
+    [InlineData("a>default.replication.factor={replicas}", "depends on the variable replicas")]
     public void What_matters_and_is_not_known_is_named(string files, string named) =>
         Assert.Contains(named, Assert.Single(Read(files).Gaps).Text, StringComparison.Ordinal);
 

@@ -190,6 +190,10 @@ internal sealed partial class KafkaDialect : Dialect
         return !isOlder;
     }
 
+    /// <summary>For a list of NAME:PARTITIONS:REPLICAS.</summary>
+    private static bool AllHave(long replicas, string topics) => topics.Split([',', '\n', ' '], StringSplitOptions.RemoveEmptyEntries)
+        .All(topic => topic.Split(':') is [_, _, var count, ..] && count == Values.Text(replicas));
+
     private static void FindGaps(Reading reading, bool isCurrent)
     {
         long replicas = reading.Setup.Settings[KafkaSystem.ReplicationFactor];
@@ -199,9 +203,10 @@ internal sealed partial class KafkaDialect : Dialect
         }
 
         reading.Unmodelled("replica.selector.class", [string.Empty], Doubt.Reads, During.Always);
-        if (!reading.Setup.Used.Any(static used => used is { Name: "replication.factor", Line: null }))
+        if (!reading.Setup.Used.Any(static used => used is { Name: "replication.factor", Line: null })
+            && reading.Effective("create.topics").FirstOrDefault(topics => !AllHave(replicas, topics.Value)) is { } created)
         {
-            reading.Unmodelled("create.topics", [string.Empty], Doubt.All, During.Always);
+            reading.Gap(created, $"{created.Name} has its own numbers of replicas; choose one with --set replication.factor=N");
         }
 
         if (!isCurrent && reading.Setup.Settings[KafkaSystem.MinInsync] > replicas && replicas > 0)

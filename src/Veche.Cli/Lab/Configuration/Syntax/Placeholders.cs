@@ -35,7 +35,7 @@ internal static partial class Placeholders
     [GeneratedRegex(@"^\s*\$[({]?[A-Za-z_][\w.]*([)}]|\s*$)")]
     private static partial Regex GeneratedLine();
 
-    [GeneratedRegex(@"\$[({]?(?<name>[A-Za-z_][\w.-]{0,63})")]
+    [GeneratedRegex(@"(\$[({]?|^\{(?=\w+\}$))(?<name>[A-Za-z_][\w.-]{0,63})")]
     private static partial Regex Variable();
 
     [GeneratedRegex(@"\$\{([\w.-]+:(?![?+])-?|[A-Z0-9_]+-)(?<value>[^{}]*)\}")]

@@ -145,6 +145,11 @@ public sealed class ConfigurationTests : IDisposable
     public void A_cure_is_spelled_as_the_file_is(string files, string name, string value, string line) =>
         Assert.Equal(line, Read(files).Spell(name, value).Text);
 
+    [Theory]
+    [InlineData("default.replication.factor")]
+    [InlineData("KAFKA_DEFAULT_REPLICATION_FACTOR")]
+    public void A_setting_is_cited_by_its_name_in_the_file(string name) => Assert.Equal(name, Assert.Single(Read($"a>{name}=3").Used).WrittenAs);
+
     /// <summary>A file whose name begins with a dash is there only to be included.</summary>
     private Setup Read(string files, Encoding? encoding = null)
     {

@@ -120,7 +120,7 @@ internal static class CheckOutput
         }
     }
 
-    private static string Cite(UsedSetting used) => $"{used.Name}={used.Value}{(used.Line is { } line ? $" (line {line})" : null)}";
+    private static string Cite(UsedSetting used) => $"{used.WrittenAs}={used.Value}{(used.Line is { } line ? $" (line {line})" : null)}";
 
     private static string Waits(Cost cost) => Waits(cost.RoundTrips, cost.DisksAwaited);
 

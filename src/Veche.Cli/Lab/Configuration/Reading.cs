@@ -125,15 +125,16 @@ internal sealed class Reading
         if (!_fixed.Contains(setting.Name))
         {
             (Setup.Settings, _origins[setting.Name]) = (Setup.Settings.With(setting.Name, value), origin);
-            Note(setting.Name, value, origin);
+            bool isFullName = origin.Notation is not (Notation.Yaml or Notation.Directive) || origin.Name.All(static letter => !char.IsLower(letter));
+            Note(setting.Name, value, origin, isFullName ? origin.Name : null);
         }
     }
 
     /// <summary>Lists an entry as used.</summary>
-    public void Note(string name, string value, Entry origin)
+    public void Note(string name, string value, Entry origin, string? writtenAs = null)
     {
         _consulted.Add(origin);
-        Setup.Used.Add(new UsedSetting(name, value, origin.File, origin.Line));
+        Setup.Used.Add(new UsedSetting(name, value, origin.File, origin.Line) { WrittenAs = writtenAs ?? name });
     }
 
     /// <summary>The program's default, where the model has another.</summary>

@@ -53,4 +53,8 @@ internal sealed class Setup(LabSystem system)
 }
 
 /// <summary>A setting that the runs use, by the model's name and value.</summary>
-internal sealed record UsedSetting(string Name, string Value, string File, int? Line);
+internal sealed record UsedSetting(string Name, string Value, string File, int? Line)
+{
+    /// <summary>Its name in the file, where that is complete without a section; otherwise the model's.</summary>
+    public string WrittenAs { get; init; } = Name;
+}

@@ -39,7 +39,7 @@ public sealed class LabCheckTests
     public async Task A_forgotten_value_does_not_print_the_password_after_it(string command, string option)
     {
         Ended ended = await Run.CommandAsync("lab", command, option, "mongodb://shop:swordfish@a/", "mongodb://a/");
-        Assert.Equal(2, ended.Code);
+        Assert.Contains($"{option} needs its own value", ended.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("swordfish", ended.Output + ended.Error, StringComparison.Ordinal);
     }
 

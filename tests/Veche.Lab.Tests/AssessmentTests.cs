@@ -55,6 +55,13 @@ public sealed class AssessmentTests
     }
 
     [Fact]
+    public void A_cure_for_Kafka_asks_for_two_replicas_even_if_the_same_rows_still_lose()
+    {
+        Assessor assessor = Judging(static run => Outcome(run, run.Script.Name == "storm" || run.Settings.Given.ContainsKey("acks")));
+        Assert.Equal("kafka min.insync.replicas=2", new CureSearch(assessor, Failure.Normal).Find(assessor.Assess(Kafka("acks=1")))?.Setup.Label);
+    }
+
+    [Fact]
     public void A_change_that_cures_nothing_is_not_advised()
     {
         Assessor assessor = Judging(static run => Outcome(run, run.Script.Name == "dies"));

@@ -21,8 +21,11 @@ internal static class Remedies
             all.AddRange([.. all.Select(known => (With(known.Setup, name, value), known.Changes + 1))]);
         }
 
-        return all.OrderBy(static known => known.Changes).Select(static known => known.Setup).DistinctBy(static known => known.Label);
+        return all.OrderBy(static known => known.Changes).Select(static known => known.Setup).Where(IsAdvisable).DistinctBy(static known => known.Label);
     }
+
+    /// <summary>With a minimum of one, <c>acks=all</c> can mean one copy. The ranking misses that where the same row also loses writes for a rarer cause.</summary>
+    private static bool IsAdvisable(ComparedSystem setup) => setup.System.Name != "kafka" || setup.Label != With(setup, "min.insync.replicas", "1").Label;
 
     private static (string Name, string Value)[] Of(string system, int servers) => system switch
     {

@@ -44,7 +44,8 @@ internal static class JudgeExitCode
     /// <summary>The input or the command line cannot be read. That is no verdict.</summary>
     public const int BadInput = 3;
 
-    public static bool IsOf(Command command) => command.Name is "check" or "drill" or "explore" or "sim";
+    public static bool IsOf(Command command) =>
+        command.Name is "check" or "drill" or "explore" or "sim" && !command.Parents.Any(static parent => parent.Name == "lab");
 }
 
 /// <summary>Ends a command.</summary>

@@ -180,6 +180,7 @@ public sealed class LeaseRenewalTests : IDisposable
         Enumerable.Range(1, 500).ToList().ForEach(id => Apply(new Command { LeaseGrant = new() { ID = id, TTL = 10 } }));
         var upkeep = new LeaseUpkeep(_lessor);
         List<Command> Revocations() => upkeep.Sweep(20 * Second, isStateTrusted: true).FindAll(static command => command.LeaseRevoke is not null);
+        Assert.Empty(upkeep.Sweep(0, isStateTrusted: true));
         Assert.Empty(upkeep.Sweep(20 * Second, isStateTrusted: false));
         List<Command> first = Revocations();
         Assert.Equal([200, 200, 0], [first.Count, Revocations().Count, Revocations().Count]);

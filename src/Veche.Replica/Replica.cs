@@ -141,7 +141,7 @@ public sealed partial class Replica
                 break;
             case ReplicaInput.LevelHeard heard:
                 HearLevel(heard);
-                _health.Connected(heard.Member, _nowNs);
+                _health.Connected(heard.Member, sendsReports: heard.Level >= FailoverLevel, _nowNs);
                 break;
             case ReplicaInput.StateSaved saved:
                 _snapshots.OnStateSaved(saved);

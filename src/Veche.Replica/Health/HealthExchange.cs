@@ -40,9 +40,9 @@ internal sealed class HealthExchange
     /// <summary>Followers have committed everything without this leader's disk. The next batch need not wait for it either.</summary>
     public bool IsOvertakenByFollowers(long nowNs) => _health.Disk.AgeNs(Measured(nowNs)) > _health.WorkMarginNs && _core.CommitIndex == _core.LastPosition.Index;
 
-    public void Connected(MemberId member, long nowNs)
+    public void Connected(MemberId member, bool sendsReports, long nowNs)
     {
-        _peers.Connected(member, Measured(nowNs));
+        _peers.Connected(member, sendsReports, Measured(nowNs));
         _reportDueNs = Math.Min(_reportDueNs, nowNs + ReportIntervalNs);
     }
 

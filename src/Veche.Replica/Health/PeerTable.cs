@@ -11,13 +11,14 @@ internal sealed class PeerTable(MemberId self, long timeoutNs, long startedNs)
     public long ReportIntervalNs => timeoutNs / 4;
 
     /// <summary>It may have restarted, with any release.</summary>
-    public void Connected(MemberId member, long nowNs) => _peers[member] = new Peer { HeardNs = nowNs, AnsweredNs = nowNs };
+    public void Connected(MemberId member, bool sendsReports, long nowNs) =>
+        _peers[member] = new Peer { SendsReports = sendsReports, HeardNs = nowNs, AnsweredNs = nowNs };
 
     public void Hear(MemberId member, HealthReport report, long nowNs)
     {
         if (!_peers.ContainsKey(member))
         {
-            Connected(member, nowNs);
+            Connected(member, sendsReports: true, nowNs);
         }
 
         Peer peer = _peers[member];
@@ -84,12 +85,15 @@ internal sealed class PeerTable(MemberId self, long timeoutNs, long startedNs)
     {
         _ when member == self => 0,
         null => nowNs - startedNs + timeoutNs,
-        { Report: null } => 0,
+        { Report: null, SendsReports: false } => 0,
         { } peer => nowNs - peer.AnsweredNs,
     };
 
     private sealed class Peer
     {
+        /// <summary>By its greeting. It may die before its first report.</summary>
+        public bool SendsReports { get; init; }
+
         public HealthReport? Report { get; set; }
 
         public long HeardNs { get; set; }

@@ -117,6 +117,17 @@ public sealed class HealthMonitorTests
         Assert.Equal((Ailments.None, Availability.Serving), (_member.Core.Ailments, _member.Replica.Availability));
     }
 
+    /// <summary>This member would look better connected than the others for good, and keep the leadership from a preferred one.</summary>
+    [Theory]
+    [InlineData(6, 3)]
+    [InlineData(7, 2)]
+    public void A_member_that_dies_between_its_greeting_and_its_first_report_is_not_reached(int level, int reached)
+    {
+        _member.Step(new ReplicaInput.LevelHeard(Third, level));
+        Pass(5000, Fast, null);
+        Assert.Equal(reached, Sent<HealthReport>(_member.Step(new ReplicaInput.Resend()))[0].ReachedVoters);
+    }
+
     [Fact]
     public void Writes_do_not_wait_for_a_leaders_disk_that_the_followers_have_overtaken()
     {

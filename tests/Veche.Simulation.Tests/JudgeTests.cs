@@ -71,6 +71,18 @@ public sealed class JudgeTests
         Assert.Contains("second time", _judge.Canon.Commit(2, 1, 1)!, StringComparison.Ordinal);
     }
 
+    /// <summary>One reply can commit an entry and also complete the check of a change of members, which is then appended.</summary>
+    [Theory]
+    [InlineData(8UL, true)]
+    [InlineData(9UL, false)]
+    public void A_commit_may_be_by_the_configuration_before_its_step(ulong holder, bool isAccepted)
+    {
+        RaftCore core = SoleLeader(out LogWrite write);
+        _judge.Writes(core, write, new DurableLog());
+        Exception? violation = Record.Exception(() => _judge.Commits(core, 0, (member, _, _) => member.Value == holder, Configuration.Of([new MemberId(8)])));
+        Assert.Equal(isAccepted, violation is null);
+    }
+
     [Fact]
     public void A_commit_that_no_quorum_holds_and_a_leader_without_it()
     {

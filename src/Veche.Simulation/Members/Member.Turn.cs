@@ -12,6 +12,9 @@ internal sealed partial class Member
 
     private StepRules? _rules;
 
+    /// <summary>The configuration before the present step, if it led then.</summary>
+    private Configuration? _ledWith;
+
     /// <summary>It would answer a read by its lease now.</summary>
     public bool HoldsLease => Core.HoldsLeaseAt(LocalNow);
 
@@ -26,7 +29,11 @@ internal sealed partial class Member
         }
     }
 
-    public override void Stepping() => _rules!.Before(Core);
+    public override void Stepping()
+    {
+        _rules!.Before(Core);
+        _ledWith = Core.Role == Role.Leader ? Core.Configuration : null;
+    }
 
     public override void Stepped(ReplicaInput input, ReplicaOutput output)
     {
@@ -94,7 +101,7 @@ internal sealed partial class Member
                 _world.Count("commits by a follower before its leader");
             }
 
-            _world.Judge.Commits(core, _commitSeen, _world.Holds);
+            _world.Judge.Commits(core, _commitSeen, _world.Holds, ReferenceEquals(_ledWith, core.Configuration) ? null : _ledWith);
             _world.Judge.Copied(core, _world.Holds);
             _commitSeen = core.CommitIndex;
         }

@@ -169,7 +169,8 @@ internal sealed class Judge
     /// <param name="core">Who.</param>
     /// <param name="before">From where.</param>
     /// <param name="holds">True when a member durably holds an entry.</param>
-    public void Commits(RaftCore core, long before, Func<MemberId, long, long, bool> holds)
+    /// <param name="earlier">The configuration before this step, if the leader has appended another in it. The commit may have come first.</param>
+    public void Commits(RaftCore core, long before, Func<MemberId, long, long, bool> holds, Configuration? earlier = null)
     {
         Checks++;
         if (core.CommitIndex < before)
@@ -188,35 +189,40 @@ internal sealed class Judge
 
             if (isNew)
             {
-                CommitsFirst(core, index, term, holds);
+                CommitsFirst(core, earlier is not null && HasQuorum(earlier, index, term, holds) ? earlier : core.Configuration, index, term, holds);
             }
         }
     }
 
-    private void CommitsFirst(RaftCore core, long index, long term, Func<MemberId, long, long, bool> holds)
+    private bool HasQuorum(Configuration configuration, long index, long term, Func<MemberId, long, long, bool> holds)
     {
         _holders.Clear();
-        for (int i = 0; i < core.Configuration.AllMembers.Count; i++)
+        for (int i = 0; i < configuration.AllMembers.Count; i++)
         {
-            MemberId member = core.Configuration.AllMembers[i];
+            MemberId member = configuration.AllMembers[i];
             if (holds(member, index, term))
             {
                 _holders.Add(member);
             }
         }
 
-        if (!core.Configuration.HasCommitQuorum(_isHolder))
+        return configuration.HasCommitQuorum(_isHolder);
+    }
+
+    private void CommitsFirst(RaftCore core, Configuration configuration, long index, long term, Func<MemberId, long, long, bool> holds)
+    {
+        if (!HasQuorum(configuration, index, term, holds))
         {
             throw new ViolationException(
                 "an entry was committed that no quorum holds durably",
-                $"{core.Id} in term {core.Term} commits entry {index} of term {term} with {core.Configuration}");
+                $"{core.Id} in term {core.Term} commits entry {index} of term {term} with {configuration}");
         }
 
-        if (core.Configuration.Witnesses.Count > 0 && _holders.TrueForAll(core.Configuration.IsWitness))
+        if (configuration.Witnesses.Count > 0 && _holders.TrueForAll(configuration.IsWitness))
         {
             throw new ViolationException(
                 "an entry was committed whose data no member holds",
-                $"{core.Id} in term {core.Term} commits entry {index} of term {term} with {core.Configuration}");
+                $"{core.Id} in term {core.Term} commits entry {index} of term {term} with {configuration}");
         }
     }
 

@@ -64,6 +64,7 @@ internal static class MetadataCheck
         {
             "veche-consistency" or "veche-read" or "read-concern" => MetadataNames.ReadConcern,
             "veche-concern" or "veche-write" or "write-concern" => MetadataNames.WriteConcern,
+            "veche-token" => MetadataNames.After,
             "veche-write-timeout" or "veche-timeout-ms" => MetadataNames.WriteTimeoutMs,
             _ => Array.Find(Guarantees, known => plain.Contains(known, StringComparison.Ordinal)
                 || Spelling.Distance(plain, known) <= (known.Length < LongNameLength ? 1 : 2)

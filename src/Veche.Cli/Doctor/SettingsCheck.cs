@@ -14,6 +14,13 @@ internal static class SettingsCheck
             yield return new Finding("different settings", Verdict.Look, differences, "give all members the same values, unless a rollout is changing them");
         }
 
+        // Only members of an earlier release answer without their settings.
+        string silent = string.Join(", ", patient.Answering.Where(member => SettingsOf(member, patient).Length == 0).Select(static member => member.Name));
+        if (silent.Length > 0 && Array.Exists(members, static member => member.Settings.Length > 0))
+        {
+            yield return new Finding("unreported settings", Verdict.Unknown, $"no timeouts and concerns from {silent}", "compare them yourself until all are upgraded");
+        }
+
         string weak = string.Join(", ",
             from member in members
             from setting in SharedSettings.Parse(member.Settings)

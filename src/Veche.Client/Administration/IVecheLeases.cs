@@ -30,6 +30,7 @@ public interface IVecheLeases
 
     /// <summary>Revokes a lease and deletes its keys.</summary>
     /// <returns>False when the lease did not exist, which a retry also finds after an attempt whose response was lost.</returns>
+    /// <exception cref="VecheOutcomeUnknownException">Also after such a retry, if the member has write concerns by prefix.</exception>
     Task<bool> RevokeAsync(long id, CancellationToken cancellationToken = default);
 }
 

@@ -72,11 +72,15 @@ internal sealed class LeaseOperations(VecheClient client) : IVecheLeases
             client.Seen.Note(revoked.Header, isWrite: true);
             return true;
         }
-        catch (VecheException exception) when (CallFailure.FoundNoLease(exception))
+        catch (VecheException exception) when (CallFailure.FoundNoLease(exception) && !MayHaveMissedConcern(exception))
         {
             return false;
         }
     }
+
+    /// <summary>An unanswered attempt may have revoked the lease, and the retry warns that it could not await the concerns of its keys.</summary>
+    private static bool MayHaveMissedConcern(VecheException exception) =>
+        exception is VecheOutcomeUnknownException { InnerException: RpcException retry } && retry.Trailers.Get(MetadataNames.Warning) is not null;
 
     private static async Task<(long Answer, Metadata Trailers)> RenewAsync(long id, CallInvoker member, CallOptions options)
     {

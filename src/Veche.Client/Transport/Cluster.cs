@@ -350,8 +350,10 @@ internal sealed class Cluster : IDisposable
             : new VecheRefusedException(exception.StatusCode, exception.Status.Detail, exception);
     }
 
-    private static VecheOutcomeUnknownException OutcomeUnknown(string last, Undertaking undertaking, Exception exception) =>
-        new($"the outcome is unknown: the request got no response, and may or may not take effect ({last})", undertaking.OutcomeToken, exception);
+    private static VecheOutcomeUnknownException OutcomeUnknown(string last, Undertaking undertaking, Exception exception) => new(
+        $"the outcome is unknown: the request got no response, and may or may not take effect{(last.Length > 0 ? $" ({last})" : string.Empty)}",
+        undertaking.OutcomeToken,
+        exception);
 
     private Endpoint Next(bool prefersLeader)
     {

@@ -118,6 +118,11 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
         Metrics.Ended(concern, WriteOutcome.Success, Stopwatch.GetElapsedTime(started));
         if (outcome.Result is StoreError error)
         {
+            if (write.AddsConcernsOfRevokedKeys && error.Code == StoreErrorCode.NotFound)
+            {
+                write.Trailers.Add(MetadataNames.Warning, "if an earlier attempt revoked the lease, this call has not awaited the concerns of its keys");
+            }
+
             throw Errors.Of(error);
         }
 

@@ -186,6 +186,15 @@ public sealed class CheckupTests
     }
 
     [Fact]
+    public void The_settings_of_an_earlier_release_in_a_mixed_cluster_are_unknown()
+    {
+        Patient patient = Cluster(3);
+        patient.Members[0].Status.More!.Members.Add(new MemberView { Id = patient.Members[0].Status.MemberId!.Value, Settings = "election-timeout=1000" });
+        Finding finding = Assert.Single(SettingsCheck.Of(patient));
+        Assert.Equal((Verdict.Unknown, $"no timeouts and concerns from {patient.Members[1].Name}, {patient.Members[2].Name}"), (finding.Verdict, finding.Why));
+    }
+
+    [Fact]
     public void Etcd_and_silent_members_leave_things_unknown_and_not_fine()
     {
         Patient patient = Cluster(3);

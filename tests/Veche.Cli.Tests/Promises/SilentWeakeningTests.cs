@@ -19,7 +19,7 @@ public sealed class SilentWeakeningTests
         [
             ("veche-write-concerns", "write-concern"), ("veche_write_concern", "write-concern"), ("x-veche-write-concern", "write-concern"),
             ("vehce-read-concern", "read-concern"), ("veche-readconcern", "read-concern"), ("veche-consistency", "read-concern"),
-            ("veche-write-timeout", "write-timeout-ms"), ("veche-atfer", "after"), ("veche-sesion", "session"),
+            ("veche-write-timeout", "write-timeout-ms"), ("veche-atfer", "after"), ("veche-sesion", "session"), ("veche-token", "after"),
         ];
         foreach (Way way in new[] { Way.Grpc, Way.Json, Way.Proxy })
         {
@@ -55,6 +55,22 @@ public sealed class SilentWeakeningTests
         cluster.Members[2].CutOff();
         Assert.True(await client.Leases.RevokeAsync(empty.Id));
         Assert.True(await client.Leases.RevokeAsync(other.Id));
+    }
+
+    [Fact]
+    public async Task A_revocation_whose_retry_finds_no_lease_does_not_hide_a_missed_concern()
+    {
+        await using TestCluster cluster = await ConcernCluster.StartAsync("--veche-prefix-profile=p/=all");
+        VecheLease lease = await cluster.Client.GrantLeaseAsync(Never, keepAlive: false);
+        await cluster.Client.PutAsync("p/k", "v", lease);
+        using var client = new VecheClient(Clusters.ClientOptions(cluster.Endpoints[1], cluster.Endpoints[0]) with { PreferLeader = false });
+        cluster.Members[2].CutOff();
+        Task<bool> revocation = client.Leases.RevokeAsync(lease.Id);
+        await UntilAsync(async () => await client.GetAsync("p/k") is null);
+
+        await cluster.Members[1].KillAsync();
+        cluster.Heal();
+        await Assert.ThrowsAsync<VecheOutcomeUnknownException>(() => revocation);
     }
 
     [Theory]

@@ -20,6 +20,19 @@ public sealed class FailoverTests
         Assert.Equal((role, 1), (node.Core.Role, node.Core.Term));
     }
 
+    /// <summary>Beside a member that always refuses, such as one that refills its log, each election would end before the deciding vote is synced.</summary>
+    [Fact]
+    public void A_candidate_waits_for_the_vote_of_a_lost_leader_that_is_back()
+    {
+        CoreHarness node = Follower();
+        node.Step(new RaftInput.Disconnected(M(2)));
+        node.Receive(new VoteReply(M(2), Self, 2, Granted: true, PreVote: true));
+        node.Persist();
+        node.Receive(new VoteReply(M(3), Self, 2, Granted: false, PreVote: false));
+        node.Receive(new VoteReply(M(2), Self, 2, Granted: true, PreVote: false));
+        Assert.Equal(Role.Leader, node.Core.Role);
+    }
+
     [Fact]
     public void A_notice_says_nothing_of_the_next_term()
     {

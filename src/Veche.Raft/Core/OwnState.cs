@@ -64,7 +64,7 @@ internal struct OwnState(ulong seed, long nowNs)
     /// <summary>See <see cref="RaftCore.PeerTimeouts"/>.</summary>
     public (int ShortestMs, int LongestMs) PeerTimeouts = (int.MaxValue, 0);
 
-    /// <summary>The leader whose loss began an ordered pre-vote here, until there is a leader again.</summary>
+    /// <summary>The leader whose loss began an ordered pre-vote here, until it answers or there is a leader again.</summary>
     public MemberId LostLeader;
 
     /// <summary>When a leader repeats its <see cref="FailoverNotice"/>.</summary>

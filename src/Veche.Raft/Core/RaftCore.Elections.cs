@@ -152,6 +152,8 @@ public sealed partial class RaftCore
             return;
         }
 
+        // The lost leader is back, so its vote is worth waiting for. A refusal needs no sync, and would always come before it.
+        _own.LostLeader = reply.From == _own.LostLeader ? MemberId.None : _own.LostLeader;
         (reply.Granted ? candidate.Granted : candidate.Denied).Add(reply.From);
         if (reply is { Granted: true, PreVote: true })
         {

@@ -112,6 +112,20 @@ public sealed class AuthModelTests
         Assert.Null(_model.WhyHidden(Recognised("root", store.Auth.Revision), request, commands.Length));
     }
 
+    /// <summary>The state before the last entry gets the index 0 in the restored log, which otherwise names an empty state.</summary>
+    [Fact]
+    public void A_read_whose_reply_outlasts_a_restore_is_judged_by_its_own_state()
+    {
+        using KeyValueStore store = KeyValueStore.Open(new StoreOptions());
+        Apply(store, new Command { Auth = new() { UserAdd = new() { Name = "root", Options = new() { NoPassword = true } } } }, 1);
+        Apply(store, new Command { Auth = new() { UserGrantRole = new() { User = "root", Role = "root" } } }, 2);
+        Apply(store, new Command { Auth = new() { Enable = new() } }, 3);
+        Apply(store, new Command { Txn = new() }, 4);
+        _model.TakeThrough(4);
+        _canon.Restored(Configuration.Of([new MemberId(1)]));
+        Assert.Equal(AuthErrors.UserEmpty.Message, _model.WhyHidden(null, new RangeRequest { Key = B("k") }, 3));
+    }
+
     private object? Apply(KeyValueStore store, Command command, long index)
     {
         var entry = new Entry(index, 1, EntryKind.Command, CommandHeader.Wrap(new MemberId(1), index, command.ToByteArray()));

@@ -22,7 +22,7 @@ internal sealed partial class History
                 $"{operation}: judged at {index}, and {operation.CommittedBefore} was committed before it was asked");
         }
 
-        string? why = world.Model.WhyHidden(operation.Caller, operation.ReadRequest, index - world.Judge.Canon.Offset);
+        string? why = world.Model.WhyHidden(operation.Caller, operation.ReadRequest, index);
         if (why is not null && outcome == Outcome.Done)
         {
             throw new ViolationException(

@@ -22,11 +22,13 @@ internal sealed partial class ReferenceModel
     private AuthState Auth => _authStates[^1].State;
 
     /// <summary>Users, roles and permissions after a command that the model has taken.</summary>
-    public AuthState AuthAt(long index)
+    public AuthState AuthAt(long index) => AuthAtNumber(canon.NumberOf(index));
+
+    private AuthState AuthAtNumber(long number)
     {
-        TakeThrough(index);
+        TakeThrough(number - canon.Offset);
         int last = _authStates.Count - 1;
-        while (_authStates[last].Number > canon.NumberOf(index))
+        while (_authStates[last].Number > number)
         {
             last--;
         }
@@ -34,10 +36,10 @@ internal sealed partial class ReferenceModel
         return _authStates[last].State;
     }
 
-    /// <summary>Why a member whose state is at an index must not answer a read; null when it may.</summary>
-    public string? WhyHidden(Caller? caller, IMessage request, long index)
+    /// <summary>Why a state must not answer a read; null when it may. The state is named by <see cref="Canon.NumberOf"/>, because a reply can outlast a restore.</summary>
+    public string? WhyHidden(Caller? caller, IMessage request, long number)
     {
-        AuthState auth = AuthAt(index);
+        AuthState auth = AuthAtNumber(number);
         return !auth.IsOn ? null
             : caller?.Revision > auth.Revision ? OldText // It may have lost since then what this state still gives it.
             : request is RangeRequest range ? WhyNot(auth, caller, range.Key, range.RangeEnd, Access.Read)

@@ -5,7 +5,7 @@ namespace Veche.Simulation.Tests;
 
 public sealed partial class MutationSeedTests
 {
-    /// <summary>The seeds that the mutation board has recorded. So these tests catch every bug that the simulator has caught there.</summary>
+    /// <summary>The seeds that the mutation board has recorded. Each catches its bug until a change of the simulator gives it another history.</summary>
     public static TheoryData<ulong, string?> MutationSeeds => new(
         RecordedSeed().Matches(File.ReadAllText(Path.Combine(Repository.Root, "tests", "Mutations", "results.tsv")))
             .Select(static match => (

@@ -122,6 +122,12 @@ same_hashes() {
     diff <(grep "$line" "$2") <(grep "$line" "$3") && echo "$1 seeds left the same event hash in two processes"
 }
 
+stage promises any "build" "every concern of docs/semantics.md on real members, in every combination"
+stage_promises() {
+    check_dotnet "each promise holds where a weaker one fails" env VECHE_ALL_PROMISES=1 \
+        dotnet test -c Release --no-build --project tests/Veche.Cli.Tests -p:Slow=true --filter-class '*.PromiseTableTests'
+}
+
 stage fresh-seeds any "build" "the property tests and the simulator on random seeds"
 stage_fresh_seeds() {
     local count=${VECHE_FRESH_SEEDS:-10000} project

@@ -156,7 +156,7 @@ def _idle(members: Sequence[Member], plan: Plan, found: Findings) -> None:
         before, size = size, members[0].disk_mib()
         steady = steady + 1 if abs(size - before) < 1 else 0
     found.figures["on disk after a compaction, MiB"] = size
-    found.figures["of which the log, MiB"] = members[0].disk_mib(f"{members[0].name}/log")
+    found.figures["of which the log, MiB"] = members[0].disk_mib(f"{members[0].name}/member/log")
     if plan.members > 1:
         found.figures |= _replace_last(members[:-1], members[-1], 1800)
 

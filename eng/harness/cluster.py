@@ -59,7 +59,7 @@ class Member:
     @property
     def is_new(self) -> bool:
         """It has not learnt who it is yet, for which it needs the other members."""
-        return not os.path.exists(f"{self.data_dir}/identity.json")
+        return not any(os.path.exists(f"{self.data_dir}/{folder}/identity.json") for folder in ("member", "."))
 
     @property
     def is_running(self) -> bool:

@@ -56,7 +56,7 @@ internal sealed partial class ServerLog(ILogger logger)
     [LoggerMessage(
         EventId = 207,
         Level = LogLevel.Information,
-        Message = "migrated etcd's data at revision {Revision}; etcd's files in {Directory} are no longer used and may be deleted")]
+        Message = "migrated etcd's data at revision {Revision}; its snap/db in {Directory} is no longer used. Keep that folder: it holds the member")]
     private static partial void TookOverEtcd(ILogger logger, long revision, string directory);
 
     [LoggerMessage(EventId = 860, Level = LogLevel.Warning, Message = "{Warning}")]
@@ -68,18 +68,10 @@ internal sealed partial class ServerLog(ILogger logger)
 
     public void LogStaysInDataDirectory(string asked, string directory) => LogStaysInDataDirectory(logger, asked, directory);
 
-    [LoggerMessage(
-        EventId = 906,
-        Level = LogLevel.Warning,
-        Message = "etcd's old files in {Directory} are gone. That has reset nothing: to reset this member, stop it and empty its whole data directory")]
-    private static partial void NotReset(ILogger logger, string directory);
+    [LoggerMessage(EventId = 980, Level = LogLevel.Warning, Message = "the data directory has layout 1, so a copy of {Directory} is no backup: {Reason}")]
+    private static partial void KeepsLayout1(ILogger logger, string directory, string reason);
 
-    public void NotReset(string directory) => NotReset(logger, directory);
-
-    [LoggerMessage(EventId = 907, Level = LogLevel.Warning, Message = "cannot put a marker into {Directory}, so its deletion would go unnoticed: {Reason}")]
-    private static partial void NotMarked(ILogger logger, string directory, string reason);
-
-    public void NotMarked(string directory, string reason) => NotMarked(logger, directory, reason);
+    public void KeepsLayout1(string directory, string reason) => KeepsLayout1(logger, directory, reason);
 
     public void TookOverAlarm(string warning) => TookOverAlarm(logger, warning);
 

@@ -134,7 +134,7 @@ public sealed class NoDeadEndTests
 
         disk.MakeRoom();
         await cluster.WaitUntilHealthyAsync();
-        await UntilAsync(() => Directory.GetDirectories(Path.Combine(disk.DataDirectory, "store")).Length == 1);
+        await UntilAsync(() => Directory.GetDirectories(Path.Combine(disk.DataDirectory, "member/store")).Length == 1);
     }
 
     private static ByteString Key(int i) => ByteString.CopyFromUtf8($"k{i}");

@@ -49,7 +49,7 @@ public sealed class DurableFilesTests
         Exception? failure = Record.Exception(() => MemberIdentityFile.Write(directory.PathOf("data"), ClusterIdentity.Of(OptionsIn(directory))));
         Assert.Equal(directory.HasFailed, failure is IOException);
         Assert.Equal(directory.HasFailed, MemberIdentityFile.Read(directory.PathOf("data")) is null);
-        Assert.True(directory.HasFailed || directory.IsDurable("data/identity.json"));
+        Assert.True(directory.HasFailed || directory.IsDurable("data/member/identity.json"));
         return Task.CompletedTask;
     }) >= 2);
 
@@ -100,16 +100,16 @@ public sealed class DurableFilesTests
         DiskSync.SyncDirectory(options.DataDirectory);
         if (wasMovedBeforeAKill)
         {
-            Directory.Move(directory.PathOf("data/store"), directory.PathOf("data/damaged-store"));
+            Directory.Move(directory.PathOf("data/member/store"), directory.PathOf("data/member/damaged-store"));
         }
 
-        directory.Fail(static path => path == "data");
+        directory.Fail(static path => path == "data/member");
         Assert.Throws<IOException>(() => ServerStart.StoreOf(options, identity).ResumeRepair());
         Assert.True(DamagedLogRepair.AwaitsEmptyState(host));
         directory.Fail(static _ => false);
         ServerStart.StoreOf(options, identity).ResumeRepair();
         Assert.False(DamagedLogRepair.AwaitsEmptyState(host));
-        Assert.True(!Directory.Exists(directory.PathOf("data/store")) && directory.IsDurable("data/store"));
+        Assert.True(!Directory.Exists(directory.PathOf("data/member/store")) && directory.IsDurable("data/member/store"));
     }
 
     private static ServerOptions OptionsIn(SyncedDirectory directory) => QuickServer.Options with { Memory = false, DataDirectory = directory.PathOf("data") };

@@ -24,7 +24,7 @@ public sealed class FirstStartTests : IDisposable
         if (!OperatingSystem.IsWindows())
         {
             const UnixFileMode Owner = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
-            foreach (string part in new[] { string.Empty, "log", "store" })
+            foreach (string part in new[] { string.Empty, "member", "member/log", "member/store" })
             {
                 Assert.Equal(Owner, File.GetUnixFileMode(Path.Combine(options.DataDirectory, part)));
             }

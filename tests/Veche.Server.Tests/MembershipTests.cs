@@ -280,12 +280,12 @@ public sealed class MembershipTests : SocketClusterTests
         VecheServer server = await StartAsync("m0", cluster);
         await UntilAsync(() => Task.FromResult(server.IsPublished));
         await StopAsync("m0");
-        foreach (string file in Directory.GetFiles(Path.Combine(DataDirectory, "m0", "log")).Where(static file => Path.GetFileName(file) != "incarnation"))
+        foreach (string file in Directory.GetFiles(Path.Combine(DataDirectory, "m0", "member/log")).Where(static file => Path.GetFileName(file) != "incarnation"))
         {
             File.Delete(file);
         }
 
-        Directory.Delete(Path.Combine(DataDirectory, "m0", "store"), recursive: true);
+        Directory.Delete(Path.Combine(DataDirectory, "m0", "member/store"), recursive: true);
         ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() => StartAsync("m0", cluster));
         Assert.Contains("log", refused.Message, StringComparison.Ordinal);
     }

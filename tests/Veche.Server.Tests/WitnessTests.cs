@@ -159,14 +159,14 @@ public sealed class WitnessTests : SocketClusterTests
         long committed = Servers[leader].Status.CommitIndex;
         await UntilAsync(() => Servers["m2"].Status.AppliedIndex >= committed);
         await StopAsync("m2");
-        string log = Directory.EnumerateFiles(Path.Combine(DataDirectory, "m2", "log"), "wal-0*.log").Order(StringComparer.Ordinal).First();
+        string log = Directory.EnumerateFiles(Path.Combine(DataDirectory, "m2", "member/log"), "wal-0*.log").Order(StringComparer.Ordinal).First();
         byte[] bytes = await File.ReadAllBytesAsync(log);
         bytes[bytes.AsSpan().IndexOf("http://127.0.0.1"u8)] ^= 1;
         await File.WriteAllBytesAsync(log, bytes);
 
         VecheServer again = await StartAsync("m2", cluster, Witnessed);
         await UntilAsync(() => again.Status is { IsRecovering: false } status && status.AppliedIndex > committed);
-        Assert.NotEmpty(Directory.EnumerateFileSystemEntries(Path.Combine(DataDirectory, "m2", "log"), "damaged-*"));
+        Assert.NotEmpty(Directory.EnumerateFileSystemEntries(Path.Combine(DataDirectory, "m2", "member/log"), "damaged-*"));
         await UntilAsync(() => Servers.Values.Any(static server => server.Status.Role == Raft.Role.Leader));
         await StopAsync("m2");
         Assert.False(Holds("m2"), "the witness has a value");

@@ -28,7 +28,7 @@ public sealed class AutopilotStateTests
 
             var driver = new AutopilotDriver(files, static () => new MemberId(2), static (_, failure) => throw failure);
             driver.Open(static _ => null);
-            disk.Files.At("data").Settle(isKept: false);
+            disk.Files.At("data/member").Settle(isKept: false);
 
             Assert.Equal(driver.State.ClusterId, files.Load()!.ClusterId);
         }

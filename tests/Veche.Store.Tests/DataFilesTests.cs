@@ -13,20 +13,18 @@ public sealed class DataFilesTests : IDisposable
     [InlineData("removed-7.part/log")]
     [InlineData("removed-7.part/store")]
     [InlineData("removed-7.part/identity.json")]
-    [InlineData("generation")]
-    [InlineData("extra")]
+    [InlineData("member/generation")]
     public void A_recovery_that_stops_at_any_rename_is_completed_by_the_next_start(string blocked)
     {
         static void Fill(string directory, ulong id)
         {
             new StoredIdentity(id, id, []).Write(DataFiles.OfServer(directory));
-            Array.ForEach(["log", "store"], name => Directory.CreateDirectory(Path.Combine(directory, name, $"of-{id}")));
+            Array.ForEach(["log", "store"], name => Directory.CreateDirectory(Path.Combine(directory, "member", name, $"of-{id}")));
         }
 
         var files = new GenerationFiles(DataFiles.OfServer(Data), new AutopilotFiles(DataFiles.OfServer(Data)));
         Fill(Data, 7);
         Fill(files.Scratch, 8);
-        Directory.CreateDirectory(Path.Combine(files.Scratch, "extra"));
         files.Commit(DataFiles.OfServer(files.Scratch), 1);
         Directory.CreateDirectory(Path.Combine(Data, blocked, "obstacle"));
         Assert.ThrowsAny<SystemException>(files.Complete);
@@ -34,7 +32,7 @@ public sealed class DataFilesTests : IDisposable
         Directory.Delete(Path.Combine(Data, blocked), recursive: true);
         files.Complete();
         Assert.Equal((1, 8UL), (files.Generation, files.ReadIdentity()!.Cluster));
-        string[] kept = ["log/of-8", "store/of-8", "removed-7/log/of-7", "removed-7/store/of-7", "removed-7/identity.json"];
+        string[] kept = ["member/log/of-8", "member/store/of-8", "removed-7/log/of-7", "removed-7/store/of-7", "removed-7/identity.json"];
         Assert.All(kept, name => Assert.True(Path.Exists(Path.Combine(Data, name)), name));
     }
 
@@ -51,7 +49,7 @@ public sealed class DataFilesTests : IDisposable
             return unfinished.Root;
         });
         Assert.All([scratch, data.ReplayScratch], path => Assert.Equal(Data, Path.GetDirectoryName(path)));
-        Assert.Equal(["identity.json", "lost+found"], data.Files.List(Data).Select(Path.GetFileName));
+        Assert.Equal(["identity.json", "log", "lost+found", "member"], data.Files.List(Data).Select(Path.GetFileName));
         Assert.False(data.MayRestore);
     }
 

@@ -32,7 +32,7 @@ def usage_of(member: Member) -> Usage:
     # The runtime keeps each assembly open that it has loaded so far, and the store each of its tables. Deleted ones end in "(deleted)" and count.
     others = sum(not target.endswith((".dll", ".sst")) for target in targets) - sockets
     return Usage(sockets, others, sum(map(int, anonymous)) >> 10, sum(disk.used_bytes() for disk in member.disks) // MIB,
-                 len(list(Path(member.data_dir).glob("store/store-*"))))
+                 sum(len(list(Path(member.data_dir, folder).glob("store/store-*"))) for folder in ("member", ".")))
 
 
 def level_of(supervisor: Supervisor) -> Usage:

@@ -56,7 +56,7 @@ internal sealed class AutopilotFiles(DataFiles? data) : IAutopilotDirectory
             using var writer = new BinaryWriter(bytes);
             state.Write(writer);
             writer.Write(Checksum.Crc32C(bytes.ToArray()));
-            data.Files.CreateDirectory(data.Root);
+            data.Files.CreateDirectory(data.Home);
             data.Files.Write(data.Autopilot, bytes.ToArray());
         }
     }
@@ -65,7 +65,7 @@ internal sealed class AutopilotFiles(DataFiles? data) : IAutopilotDirectory
     {
         if (data is not null && data.Files.FileExists(data.Autopilot))
         {
-            data.Files.SyncDirectory(data.Root);
+            data.Files.SyncDirectory(data.Home);
         }
     }
 

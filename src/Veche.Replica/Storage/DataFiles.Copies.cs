@@ -28,7 +28,8 @@ internal sealed partial class DataFiles
         foreach (string parent in Volumes)
         {
             string part = Path.Combine(parent, name + PartSuffix);
-            foreach (string path in files.List(parent).Where(IsOfMember))
+            IEnumerable<string> logFiles = files.List(parent).Where(path => files.FileExists(path) && IsLogFile(NameOf(path)));
+            foreach (string path in (parent == root ? MemberPaths : []).Where(files.Exists).Concat(logFiles))
             {
                 files.CreateDirectory(part);
                 files.Move(path, Path.Combine(part, NameOf(path)));
@@ -79,6 +80,4 @@ internal sealed partial class DataFiles
     private static bool IsCopy(string path) => NameOf(path)[CopyPrefix.Length..] is [_, ..] id && id.All(static c => char.IsAsciiHexDigit(c) || c == '-');
 
     private string[] PartsOf(string name) => [.. Volumes.Select(parent => Path.Combine(parent, name)).Where(files.DirectoryExists).Distinct()];
-
-    private bool IsOfMember(string path) => MemberNames.Contains(NameOf(path)) || (files.FileExists(path) && IsLogFile(NameOf(path)));
 }

@@ -10,10 +10,10 @@ internal sealed partial class DataFiles
     public DataFiles Recovered => new(files, In("recovery.done"));
 
     /// <summary>Exists from before the first file of a takeover until the last is in its place.</summary>
-    private DataFiles UnfinishedTakeover => new(files, In("taking-over-etcd"));
+    private DataFiles UnfinishedTakeover => new(files, Find("taking-over-etcd"));
 
     /// <summary>It is missing, or has only what a new volume or an interrupted restore leaves.</summary>
-    public bool MayRestore => ListIfExists(root).All(static path => NameOf(path) is "lost+found" or RestoringSuffix or ReplayingSuffix);
+    public bool MayRestore => ListIfExists(root).Select(NameOf).All(name => name is "lost+found" or RestoringSuffix or ReplayingSuffix || IsStandIn(name));
 
     /// <summary>The complete member of a restore into an existing directory.</summary>
     private DataFiles Restored => new(files, In("restore.done"));
@@ -26,6 +26,12 @@ internal sealed partial class DataFiles
         return WithScratch(files, unfinished.Root, () =>
         {
             T result = fill(unfinished);
+            unfinished.WriteGuards();
+
+            // Scripts test for this folder to see that a restore has succeeded. The first start removes both.
+            unfinished.WritePlaceholder();
+            files.CreateDirectory(unfinished.In(LogName));
+            DeletePlaceholder();
             files.Move(unfinished.Root, target);
             PlaceRestored();
             return result;
@@ -37,6 +43,7 @@ internal sealed partial class DataFiles
     public void FinishInterrupted()
     {
         PlaceRestored();
+        DeletePlaceholder();
         DropUnfinishedTakeover();
         if (Array.Find([In(RestoringSuffix), In(ReplayingSuffix)], files.DirectoryExists) is { } left && !HasData)
         {
@@ -56,18 +63,22 @@ internal sealed partial class DataFiles
         files.Move(unfinished.UsualLog, UsualLog);
         record();
         files.Move(unfinished.Identity, Identity);
-        files.Delete(unfinished.Root, recursive: false);
+        files.Delete(unfinished.Root, recursive: true);
         return result;
     }
 
-    public void CommitRecovery(DataFiles member) => files.Move(member.Root, Recovered.Root);
+    public void CommitRecovery(DataFiles member)
+    {
+        member.DeletePlaceholder();
+        files.Move(member.Root, Recovered.Root);
+    }
 
     /// <summary>The earlier data must be put aside, and the generation written.</summary>
     public void PlaceRecovered()
     {
-        foreach (string path in files.List(Recovered.Root).Where(path => NameOf(path) != NameOf(Generation)))
+        foreach (string path in Recovered.MemberPaths.Where(files.Exists))
         {
-            files.Move(path, In(NameOf(path)));
+            files.Move(path, Find(NameOf(path)));
         }
 
         DeleteDurably(files, RecoveryScratch);
@@ -81,7 +92,7 @@ internal sealed partial class DataFiles
     {
         if (files.DirectoryExists(Restored.Root))
         {
-            foreach (string path in new[] { Restored.Store, Restored.Log, Restored.Identity }.Where(files.Exists))
+            foreach (string path in files.List(Restored.Root))
             {
                 files.Move(path, In(NameOf(path)));
             }

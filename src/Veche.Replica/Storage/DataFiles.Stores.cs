@@ -26,7 +26,8 @@ internal sealed partial class DataFiles
     public const string StagedFile = "STAGED";
 
     /// <summary>The directories of the engine in use, and of those that were put aside as damaged.</summary>
-    public IEnumerable<string> Engines => files.Directories(root, DamagedStoreName)
+    public IEnumerable<string> Engines => DamagedStoresIn(root)
+        .Concat(DamagedStoresIn(MemberFolder))
         .Append(Store)
         .Where(files.DirectoryExists)
         .SelectMany(home => files.Directories(home, string.Empty))
@@ -79,11 +80,11 @@ internal sealed partial class DataFiles
         if (!files.DirectoryExists(Store))
         {
             // A killed process may have moved it without the sync.
-            files.SyncDirectory(root);
+            files.SyncDirectory(files.DirectoryExists(Home) ? Home : root);
             return;
         }
 
-        string aside = In(DamagedStoreName);
+        string aside = Find(DamagedStoreName);
         if (files.DirectoryExists(aside))
         {
             // Its repair may never have ended, and a salvage may need it. The operator deletes it.

@@ -16,6 +16,12 @@ namespace Veche.Replica.Storage;
 internal sealed partial class DataFiles(IFileSystem files, string root, string? walDirectory = null)
 {
     private const string LogName = "log";
+    private const string StoreName = "store";
+    private const string IdentityName = "identity.json";
+    private const string CompactionNotesName = "auto-compaction";
+    private const string AutopilotName = "autopilot";
+    private const string GenerationName = "generation";
+    private const string TakeoverRecordName = "taken-from-etcd.json";
     private const string DamagedStoreName = "damaged-store";
 
     /// <summary>Ends the name of a temporary file or directory that has no name of its own here.</summary>
@@ -41,15 +47,15 @@ internal sealed partial class DataFiles(IFileSystem files, string root, string? 
     /// <summary>A log that began in the data directory stays there. Those of restored members do, and those that were taken over from etcd.</summary>
     public string Log => walDirectory is not null && !files.DirectoryExists(UsualLog) ? walDirectory : UsualLog;
 
-    public string UsualLog => IsEmbedded ? root : In(LogName);
+    public string UsualLog => IsEmbedded ? root : Find(LogName);
 
-    public string Store => In("store");
+    public string Store => Find(StoreName);
 
     public string TermRevisions => Path.Combine(Store, "term-revisions");
 
-    public string Identity => In("identity.json");
+    public string Identity => Find(IdentityName);
 
-    public string CompactionNotes => In("auto-compaction");
+    public string CompactionNotes => Find(CompactionNotesName);
 
     /// <summary>Writes that a failover rolled back.</summary>
     public string Rollbacks => In("rollback");
@@ -57,18 +63,13 @@ internal sealed partial class DataFiles(IFileSystem files, string root, string? 
     /// <summary>Certificates that the member has made for itself.</summary>
     public string Fixtures => In("fixtures");
 
-    public string Autopilot => In("autopilot");
+    public string Autopilot => Find(AutopilotName);
 
     public string LeaveRequest => In("autopilot-leave");
 
-    public string Generation => In("generation");
+    public string Generation => Find(GenerationName);
 
-    public string Etcd => In("member");
-
-    /// <summary>Shows that a marker was put into <see cref="Etcd"/>.</summary>
-    public string MarkerRecord => In("member-is-marked");
-
-    public string TakeoverRecord => In("taken-from-etcd.json");
+    public string TakeoverRecord => Find(TakeoverRecordName);
 
     /// <summary>Holds only what a recovery derives from its source.</summary>
     public string RecoveryScratch => In(RecoveryScratchName);
@@ -82,7 +83,7 @@ internal sealed partial class DataFiles(IFileSystem files, string root, string? 
     public string WriteProbe => In(WriteProbeName);
 
     /// <summary>What belongs to one member id, beside the files of a log. Rollback files and the audit trail outlive that.</summary>
-    public string[] MemberNames => IsEmbedded ? [] : [LogName, NameOf(Store), DamagedStoreName, NameOf(Identity), NameOf(CompactionNotes)];
+    public string[] MemberPaths => IsEmbedded ? [] : [CompactionNotes, Find(DamagedStoreName), Identity, UsualLog, Store];
 
     /// <summary>A directory for logs may have been there before, with other files in it. The usual one may be a new volume's mount point.</summary>
     public bool HasLog => IsEmbedded

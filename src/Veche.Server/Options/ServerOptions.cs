@@ -377,6 +377,16 @@ public sealed record ServerOptions
         init => field = value is 1 or 2 ? value : throw new OptionException($"--veche-store-format is 1 or 2; not {value}");
     } = 2;
 
+    /// <summary>
+    /// Where the state is in the data directory (<c>--veche-data-layout</c>): 2 for inside <c>member/</c>, or 1 for beside it, as earlier releases need.
+    /// A start moves it. A <see cref="StoreFormat"/> of 1 implies 1. Default 2.
+    /// </summary>
+    public int DataLayout
+    {
+        get;
+        init => field = value is 1 or 2 ? value : throw new OptionException($"--veche-data-layout is 1 or 2; not {value}");
+    } = 2;
+
     /// <summary>Serve profiles of Go's runtime (<c>--enable-pprof</c>). Default false. Has no effect: there is none.</summary>
     public bool EnablePprof { get; init; }
 

@@ -36,17 +36,19 @@ internal sealed class EtcdLog
     /// <summary>Those that it names.</summary>
     public IReadOnlyList<ClusterIdentity.Founder> Founders => [.. _founders.Values.OrderBy(static founder => founder.Id)];
 
+    public static string[] FilesIn(string directory) => [.. (Directory.Exists(directory) ? Directory.GetFiles(directory, "*.wal") : [])
+        .Where(static path => Path.GetFileName(path) != Replica.Storage.DataFiles.LogGuardName)
+        .Order(StringComparer.Ordinal)];
+
     /// <summary>Reads all files of a log.</summary>
     /// <exception cref="InvalidDataException">It is none, or damaged.</exception>
     /// <exception cref="IOException">It cannot be read, or etcd is using it.</exception>
     public static EtcdLog Read(string directory)
     {
         var log = new EtcdLog();
-        string[] files = Directory.Exists(directory) ? Directory.GetFiles(directory, "*.wal") : [];
-        Array.Sort(files, StringComparer.Ordinal);
         try
         {
-            foreach (string path in files)
+            foreach (string path in FilesIn(directory))
             {
                 using FileStream file = File.OpenRead(path);
                 log.ReadFile(file);

@@ -10,8 +10,6 @@ namespace Veche.Server.Start;
 /// <summary>A server's <see cref="DataFiles"/> on the real file system, and what to do when that cannot be used.</summary>
 internal static class DataDirectory
 {
-    public static string[] MemberNames => DataFiles.OfServer(string.Empty).MemberNames;
-
     public static DataFiles Of(ServerOptions options) => DataFiles.OfServer(options.DataDirectory, options.WalDirectory);
 
     public static string LogIn(string directory) => DataFiles.OfServer(directory).Log;
@@ -35,14 +33,18 @@ internal static class DataDirectory
     public static bool HasLog(ServerOptions options) => Of(options).HasLog;
 
     /// <summary>Runs <see cref="DirectoryStart"/>.</summary>
-    public static void Start(ServerOptions options, ServerLog log, GenerationFiles? generations = null) =>
-        DirectoryStart.Run(Of(options), new EtcdTakeover(options, log), options.JoinExisting, generations);
+    public static void Start(ServerOptions options, ServerLog log, GenerationFiles? generations = null)
+    {
+        var etcd = new EtcdTakeover(options, log);
+        DirectoryStart.Run(Of(options), etcd, options.JoinExisting, generations, LayoutCheck.Run(options, etcd.Exists, log));
+    }
 
     /// <summary>Makes the directory when there is none, and looks whether the member may write there.</summary>
     /// <exception cref="ServerStartException">It may not; the message says what to do.</exception>
     public static void Prepare(ServerOptions options)
     {
         Prepare(options.DataDirectory);
+        PrivateDirectory.Create(Of(options).Home);
         string log = LogOf(options);
         if (log != LogIn(options.DataDirectory))
         {

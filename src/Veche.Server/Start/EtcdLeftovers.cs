@@ -9,7 +9,7 @@ using Veche.Store.Backups;
 namespace Veche.Server.Start;
 
 /// <summary>
-/// etcd's <c>member/</c> beside Veche's own data. Many runbooks restore by replacing only that folder. Unless it is the one that was taken over, the
+/// etcd's database beside Veche's own data, as when a restore is copied over <c>member/</c>. Unless it is the one that was taken over, the
 /// directory holds two states, and the operator has to choose.
 /// </summary>
 internal sealed class EtcdLeftovers(ServerOptions options, string etcd, string database)
@@ -30,29 +30,15 @@ internal sealed class EtcdLeftovers(ServerOptions options, string etcd, string d
             return;
         }
 
+        DataFiles data = DataDirectory.Of(options);
+        bool sharesLogFolder = Path.GetRelativePath(data.EtcdLog, data.Log) == ".";
+        string[] ofEtcd = sharesLogFolder ? [data.EtcdSnapshots] : [data.EtcdSnapshots, data.EtcdLog];
         throw new ServerStartException(
             $"{_directory} holds two states: Veche's own ({Describe(OwnState)}), and one of etcd in {etcd} that it has not taken over "
-            + $"({Describe(EtcdState)}). Nothing was changed. To keep Veche's: mv '{etcd}' '{Unused(etcd + "-unused")}'. To start from etcd's instead, as after a "
-            + $"restore, at every member: {MoveAsideCommand(options, "before-restore")}");
+            + $"({Describe(EtcdState)}). Nothing was changed. To keep Veche's: {MoveAdvice.Aside(data, "member-unused", ofEtcd)}. "
+            + "To start from etcd's instead, as after a restore, at every member: "
+            + MoveAdvice.Aside(data, "before-restore", [.. data.MemberPaths, .. MoveAdvice.LogFilesApart(data)]));
     }
-
-    /// <summary>The shell command that moves a member's own data, and these other paths, into a new folder of its directory.</summary>
-    public static string MoveAsideCommand(ServerOptions options, string folder, params string[] others)
-    {
-        string directory = options.DataDirectory;
-        string aside = Unused(Path.Combine(directory, folder));
-        IEnumerable<string> own = DataDirectory.MemberNames.Select(name => Path.Combine(directory, name)).Concat(others).Where(Path.Exists);
-        string log = DataDirectory.LogOf(options);
-        if (log != DataDirectory.LogIn(directory) && Directory.Exists(log))
-        {
-            own = own.Concat(Directory.EnumerateFiles(log).Where(static path => DataFiles.IsLogFile(Path.GetFileName(path))));
-        }
-
-        return $"mkdir -m 700 '{aside}' && mv {string.Join(' ', own.Select(static path => $"'{path}'"))} '{aside}'";
-    }
-
-    /// <summary>The advice may have been followed before.</summary>
-    private static string Unused(string path) => Enumerable.InfiniteSequence(2, 1).Select(number => $"{path}-{number}").Prepend(path).First(static one => !Path.Exists(one));
 
     private static string Describe(Func<string> state)
     {
@@ -81,7 +67,7 @@ internal sealed class EtcdLeftovers(ServerOptions options, string etcd, string d
 
         string wal = Path.Combine(etcd, "wal");
         return File.GetLastWriteTimeUtc(database) <= File.GetLastWriteTimeUtc(DataDirectory.IdentityIn(_directory))
-            && (!Directory.Exists(wal) || EtcdLog.Read(wal).ClusterId == identity.ClusterId);
+            && (EtcdLog.FilesIn(wal).Length == 0 || EtcdLog.Read(wal).ClusterId == identity.ClusterId);
     }
 
     private string OwnState()

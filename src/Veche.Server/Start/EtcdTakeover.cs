@@ -16,22 +16,22 @@ internal sealed class EtcdTakeover(ServerOptions options, ServerLog log) : IEtcd
 {
     private readonly DataFiles _data = DataDirectory.Of(options);
 
-    public bool Exists => HasSnapFolder(_data.Etcd);
+    public bool Exists => HasSnapFolder(_data.MemberFolder) && (File.Exists(Database) || !File.Exists(_data.Guard));
 
     public bool WasTakenOver => File.Exists(Database) && TakeoverRecord.Covers(_data.Root, Database);
 
-    private string Database => Path.Combine(_data.Etcd, "snap", "db");
+    private string Database => _data.EtcdDatabase;
 
-    public void CheckBesideOwnData() => new EtcdLeftovers(options, _data.Etcd, Database).Check();
+    public void CheckBesideOwnData() => new EtcdLeftovers(options, _data.MemberFolder, Database).Check();
 
     /// <exception cref="ServerStartException">It cannot be taken over; the message says how its data comes over.</exception>
     public void TakeOver()
     {
-        ClusterIdentity identity = Identify(options, _data.Etcd, Database);
+        ClusterIdentity identity = Identify(options, _data.MemberFolder, Database);
         DataDirectory.Prepare(_data.Root);
         long revision = _data.TakeOver(
             unfinished => SnapshotRestore.Fill(unfinished, Database, checkHash: false, bumpRevision: 0, identity), () => TakeoverRecord.Write(_data.Root, Database));
-        log.TookOverEtcd(revision, _data.Etcd);
+        log.TookOverEtcd(revision, _data.MemberFolder);
         foreach (string warning in RestoredAlarms.WarningsFor(Database))
         {
             log.TookOverAlarm(warning);
@@ -39,7 +39,7 @@ internal sealed class EtcdTakeover(ServerOptions options, ServerLog log) : IEtcd
     }
 
     public static EtcdLog ReadLog(ServerOptions options, string etcd) =>
-        EtcdLog.Read(Directory.Exists(Path.Combine(etcd, "wal")) ? Path.Combine(etcd, "wal") : options.WalDirectory ?? etcd);
+        EtcdLog.Read(EtcdLog.FilesIn(Path.Combine(etcd, "wal")).Length > 0 ? Path.Combine(etcd, "wal") : options.WalDirectory ?? etcd);
 
     public static IReadOnlyList<ClusterIdentity.Founder> MembersOf(EtcdLog log, BackupFile backup) =>
         log.HasRun ? [.. backup.ReadMembers().Select(FounderOf)] : log.Founders;
@@ -60,7 +60,7 @@ internal sealed class EtcdTakeover(ServerOptions options, ServerLog log) : IEtcd
         catch (UnauthorizedAccessException exception)
         {
             throw new ServerStartException(
-                $"user {Environment.UserName} may not read {etcd}, which may hold a restore: chown -R {Environment.UserName} {etcd}, or move it away",
+                $"user {Environment.UserName} may not read {etcd}, which holds the data or a restore: chown -R {Environment.UserName} {etcd}",
                 exception);
         }
     }

@@ -24,11 +24,9 @@ internal static class ServerStart
         try
         {
             options = WithOwnCertificates(options);
-            ResetMarker.Check(options);
             (options, identity) = options.Autopilot is { } autopilot
                 ? await AutopilotStart.RunAsync(options, autopilot, log, loggers.CreateLogger("veche"), cancellationToken).ConfigureAwait(false)
                 : (options, await MemberIdentification.RunAsync(options, log, cancellationToken).ConfigureAwait(false));
-            ResetMarker.Keep(options, log);
             log.Starting(
                 options.Name,
                 identity.Self.ToString(),

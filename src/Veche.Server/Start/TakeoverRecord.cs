@@ -8,7 +8,7 @@ namespace Veche.Server.Start;
 
 /// <summary>
 /// Which state of etcd a data directory has taken over. The database's hash shows that etcd has run since, or that another snapshot was restored.
-/// A second restore of the same snapshot may have equal bytes, so an empty folder beside the database marks the one that was taken.
+/// A second restore of the same snapshot may have equal bytes, so a folder beside the database marks the one that was taken.
 /// </summary>
 /// <param name="Sha256">Of the database.</param>
 /// <param name="ModifiedTicks">Of the database. While that is the same, a start need not read it.</param>
@@ -19,7 +19,7 @@ internal sealed record TakeoverRecord(string Sha256, long ModifiedTicks, bool Is
 
     public static void Write(string directory, string database)
     {
-        var record = new TakeoverRecord(HashOf(database), File.GetLastWriteTimeUtc(database).Ticks, TryMark(database));
+        var record = new TakeoverRecord(HashOf(database), File.GetLastWriteTimeUtc(database).Ticks, TryMark(directory));
         AtomicFile.Write(PathIn(directory), JsonSerializer.SerializeToUtf8Bytes(record, TakeoverJson.Default.TakeoverRecord));
     }
 
@@ -30,7 +30,7 @@ internal sealed record TakeoverRecord(string Sha256, long ModifiedTicks, bool Is
         {
             return File.Exists(PathIn(directory))
                 && JsonSerializer.Deserialize(File.ReadAllBytes(PathIn(directory)), TakeoverJson.Default.TakeoverRecord) is { } record
-                && (!record.IsMarked || Directory.Exists(MarkOf(database)))
+                && (!record.IsMarked || Directory.Exists(MarkIn(directory)))
                 && (record.ModifiedTicks == File.GetLastWriteTimeUtc(database).Ticks || record.Sha256 == HashOf(database));
         }
         catch (JsonException)
@@ -39,13 +39,13 @@ internal sealed record TakeoverRecord(string Sha256, long ModifiedTicks, bool Is
         }
     }
 
-    private static string MarkOf(string database) => Path.Combine(Path.GetDirectoryName(database)!, "taken-over-by-veche");
+    private static string MarkIn(string directory) => DataFiles.OfServer(directory).TakeoverMark;
 
-    private static bool TryMark(string database)
+    private static bool TryMark(string directory)
     {
         try
         {
-            DurablePath.CreateDirectory(MarkOf(database));
+            DurablePath.CreateDirectory(MarkIn(directory));
             return true;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

@@ -59,7 +59,9 @@ internal sealed partial class Machine
     {
         DataFiles data = host.Data;
         var etcd = new EtcdRestore((ServerApplication)host.Application);
-        DirectoryStart.Run(data, etcd, Flags?.Joins == true, HasAutopilot ? GenerationFiles : null);
+
+        // Some starts go back to layout 1, so crashes and every tool meet both layouts, and the moves between them.
+        DirectoryStart.Run(data, etcd, Flags?.Joins == true, HasAutopilot ? GenerationFiles : null, usesMemberFolder: host.Random.Chance(0.8));
         etcd.JudgeAndRemove();
         data.Files.CreateDirectory(data.Root);
         if (HasAutopilot)

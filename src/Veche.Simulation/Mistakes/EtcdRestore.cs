@@ -10,19 +10,19 @@ internal sealed class EtcdRestore(ServerApplication server) : IEtcdData
 {
     private const string Database = "db";
 
-    public bool Exists => Data.Files.FileExists(Path.Combine(Data.Etcd, Database));
+    public bool Exists => Data.Files.FileExists(Path.Combine(Data.MemberFolder, Database));
 
     public bool WasTakenOver => Data.Files.FileExists(Data.TakeoverRecord);
 
     private DataFiles Data => server.Host.Data;
 
-    private VirtualDirectory Folder => server.Host.Disk.Files.At(Data.Etcd);
+    private VirtualDirectory Folder => server.Host.Disk.Files.At(Data.MemberFolder);
 
     private (byte[] Snapshot, StoredIdentity Identity) Content => ((byte[], StoredIdentity))Folder.ContentOf(Database).Attachment!;
 
     public void Run(byte[] snapshot, StoredIdentity identity)
     {
-        Data.Files.CreateDirectory(Data.Etcd);
+        Data.Files.CreateDirectory(Data.MemberFolder);
         OperatorNotes.Write(Folder, Database, (snapshot, identity));
     }
 

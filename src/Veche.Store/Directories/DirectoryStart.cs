@@ -9,8 +9,9 @@ internal static class DirectoryStart
     /// <param name="etcd">In that directory.</param>
     /// <param name="mayJoin">Without data, the process gets that of a running cluster.</param>
     /// <param name="generations">Null without autopilot.</param>
+    /// <param name="usesMemberFolder">Layout 2, and not layout 1.</param>
     /// <exception cref="IOException">The disk fails, or the member would start without data that it is meant to have.</exception>
-    public static void Run(DataFiles data, IEtcdData etcd, bool mayJoin, GenerationFiles? generations)
+    public static void Run(DataFiles data, IEtcdData etcd, bool mayJoin, GenerationFiles? generations, bool usesMemberFolder)
     {
         data.FinishInterrupted();
         if (etcd.Exists)
@@ -19,6 +20,14 @@ internal static class DirectoryStart
         }
 
         generations?.Complete();
+        if (usesMemberFolder)
+        {
+            data.MoveIntoMember();
+        }
+        else
+        {
+            data.MoveOutOfMember();
+        }
     }
 
     private static void TakeOverIfDue(DataFiles data, IEtcdData etcd, bool mayJoin)
@@ -33,7 +42,7 @@ internal static class DirectoryStart
         }
         else if (!mayJoin)
         {
-            throw new IOException($"{data.Etcd} was taken over before and lacks all later writes, but Veche's own data is gone from {data.Root}. "
+            throw new IOException($"{data.EtcdDatabase} was taken over before and lacks all later writes, but Veche's own data is gone from {data.Root}. "
                 + $"Put that back, or delete {data.TakeoverRecord} to start from etcd's old state again");
         }
     }

@@ -90,8 +90,11 @@ internal sealed class GenerationFiles(DataFiles data, AutopilotFiles autopilot)
         data.PlaceRecovered();
     }
 
-    private static void Write(DataFiles directory, int generation) =>
+    private static void Write(DataFiles directory, int generation)
+    {
+        directory.Files.CreateDirectory(directory.Home);
         directory.Files.Write(directory.Generation, Encoding.ASCII.GetBytes(generation.ToString(CultureInfo.InvariantCulture) + "\n"));
+    }
 
     public static int Read(DataFiles directory)
     {

@@ -18,6 +18,7 @@ internal sealed class StoreStart(StoreVolume volume, DataFiles data, LogOptions 
     /// <param name="putAside">Told why a store was damaged, and where it is now.</param>
     public KeyValueStore Open(StoreOptions options, Action<string, string> putAside)
     {
+        data.WriteGuards();
         ResumeRepair();
         var home = new StoreHome(options.DataDirectory, volume);
         try

@@ -59,7 +59,7 @@ internal sealed record StoredIdentity(ulong Cluster, ulong Member, IReadOnlyList
 
     public void Write(DataFiles data)
     {
-        data.Files.CreateDirectory(data.Root);
+        data.Files.CreateDirectory(data.Home);
         data.Files.Write(data.Identity, JsonSerializer.SerializeToUtf8Bytes(this with { RecordsTakeovers = true }, IdentityJson.Default.StoredIdentity));
     }
 

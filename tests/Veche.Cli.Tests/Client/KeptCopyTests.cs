@@ -27,7 +27,7 @@ public sealed class KeptCopyTests : IDisposable
         Api.Members.DescribeReply shared = HistoryOf(first);
         await first.DisposeAsync();
         Copy("kept", "live");
-        Copy("kept/store", "old-store");
+        Copy("kept/member/store", "old-store");
 
         VecheServer given = await StartAsync("kept");
         await WriteAsync(given, random, compacts);
@@ -44,11 +44,11 @@ public sealed class KeptCopyTests : IDisposable
         await given.DisposeAsync();
 
         // As after a crash, its writes are only in its log.
-        Directory.Delete(Path.Combine(_home, "kept/store"), recursive: true);
-        Copy("old-store", "kept/store");
+        Directory.Delete(Path.Combine(_home, "kept/member/store"), recursive: true);
+        Copy("old-store", "kept/member/store");
         if (whoKnowsFork != "logs")
         {
-            File.Delete(Path.Combine(_home, "kept/log/lineage"));
+            File.Delete(Path.Combine(_home, "kept/member/log/lineage"));
         }
 
         HashSet<string> changed = await WriteAsync(live, random, compacts);

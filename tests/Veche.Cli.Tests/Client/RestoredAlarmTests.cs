@@ -17,7 +17,7 @@ public sealed class RestoredAlarmTests
         await Run.CommandAsync("snapshot", "save", snapshot, "--endpoints", cluster.Endpoints[0]);
 
         Assert.Contains(warning, (await Run.CommandAsync("restore", snapshot, "--data-dir", data)).Error, StringComparison.Ordinal);
-        using var store = KeyValueStore.Open(new StoreOptions { DataDirectory = Path.Combine(data, "store") });
+        using var store = KeyValueStore.Open(new StoreOptions { DataDirectory = Path.Combine(data, "member/store") });
         Assert.Equal(isKept, store.HasAlarm(AlarmType.Nospace));
     }
 }

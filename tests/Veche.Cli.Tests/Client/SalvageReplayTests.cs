@@ -45,14 +45,14 @@ public sealed class SalvageReplayTests : IAsyncLifetime
         await Assert.ThrowsAsync<RpcException>(async () => await kv.PutAsync(new() { Key = ByteString.CopyFromUtf8("forbidden") }, guest));
         foreach (string directory in Directories)
         {
-            Copy(new DirectoryInfo(Path.Combine(directory, "store")), directory + "-flushed");
+            Copy(new DirectoryInfo(Path.Combine(directory, "member/store")), directory + "-flushed");
         }
 
         foreach (TestMember member in _cluster.Members)
         {
             await member.KillAsync();
-            Directory.Delete(Path.Combine(member.Options.DataDirectory, "store"), recursive: true);
-            Directory.Move(member.Options.DataDirectory + "-flushed", Path.Combine(member.Options.DataDirectory, "store"));
+            Directory.Delete(Path.Combine(member.Options.DataDirectory, "member/store"), recursive: true);
+            Directory.Move(member.Options.DataDirectory + "-flushed", Path.Combine(member.Options.DataDirectory, "member/store"));
         }
     }
 
@@ -66,7 +66,7 @@ public sealed class SalvageReplayTests : IAsyncLifetime
         Assert.Equal(before, HashesOfLog());
 
         string elsewhere = Path.Combine(_cluster.Directory, "wal");
-        Directory.Move(Path.Combine(Directories[1], "log"), elsewhere);
+        Directory.Move(Path.Combine(Directories[1], "member/log"), elsewhere);
 
         // Without its log, nothing shows that this member's store is of the same history.
         Ended doubtful = await SalvageAsync();
@@ -74,7 +74,7 @@ public sealed class SalvageReplayTests : IAsyncLifetime
         Assert.Contains($"writes of {Directories[1]} may be missing", doubtful.Output, StringComparison.Ordinal);
         await ExpectEverythingInAsync(doubtful);
 
-        using (FileStream segment = File.OpenWrite(Directory.GetFiles(Path.Combine(Directories[0], "log"), "wal-0*").Min()!))
+        using (FileStream segment = File.OpenWrite(Directory.GetFiles(Path.Combine(Directories[0], "member/log"), "wal-0*").Min()!))
         {
             segment.Position = 20_000;
             segment.Write("damage"u8);
@@ -124,7 +124,7 @@ public sealed class SalvageReplayTests : IAsyncLifetime
     }
 
     private string[] HashesOfLog() =>
-        [.. Directory.GetFiles(Path.Combine(Directories[0], "log")).Order().Select(static file => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file))))];
+        [.. Directory.GetFiles(Path.Combine(Directories[0], "member/log")).Order().Select(static file => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file))))];
 
     private Task<Ended> SalvageAsync(params string[] flags)
     {
@@ -144,7 +144,7 @@ public sealed class SalvageReplayTests : IAsyncLifetime
         Assert.DoesNotContain("; 0 log entries", saved.Output, StringComparison.Ordinal);
         string data = Path.Combine(_cluster.Directory, Path.GetRandomFileName());
         Assert.Equal(0, (await Run.CommandAsync("snapshot", "restore", Snapshot, "--data-dir", data)).Code);
-        using var store = KeyValueStore.Open(new StoreOptions { DataDirectory = Path.Combine(data, "store") });
+        using var store = KeyValueStore.Open(new StoreOptions { DataDirectory = Path.Combine(data, "member/store") });
         Assert.True(store.Auth.IsEnabled);
         Assert.Equal(_expected.Header.Revision, store.CurrentRevision);
         Assert.Equal(_expected.Kvs, store.Range(Everything, new Api.Commands.Caller { IsMember = true }).Kvs);

@@ -112,7 +112,7 @@ public sealed class SalvageTests : IAsyncLifetime
         string data = Path.Combine(_cluster.Directory, "restored");
         Ended restored = await Run.CommandAsync("snapshot", "restore", Snapshot, "--data-dir", data);
         Assert.True(restored.Code == 0, restored.ToString());
-        using var store = Store.KeyValueStore.Open(new Store.StoreOptions { DataDirectory = Path.Combine(data, "store") });
+        using var store = Store.KeyValueStore.Open(new Store.StoreOptions { DataDirectory = Path.Combine(data, "member/store") });
         return store.Range(new RangeRequest { Key = ByteString.CopyFrom(0), RangeEnd = ByteString.CopyFrom(0) }).Kvs.Select(static kv => (kv.Key, kv.Value));
     }
 }

@@ -43,7 +43,7 @@ public sealed class ArchiveTests : SocketClusterTests
         };
         RestoredPoint point = Read(archive => ArchiveRestore.Run(archive, new ArchiveTarget(before, null), options, 0));
         Assert.Equal((before, 60), (point.Revision, point.Keys));
-        using (KeyValueStore restored = KeyValueStore.Open(new StoreOptions { DataDirectory = Path.Combine(DataDirectory, "new", "store") }))
+        using (KeyValueStore restored = KeyValueStore.Open(new StoreOptions { DataDirectory = Path.Combine(DataDirectory, "new", "member/store") }))
         {
             RangeResponse found = restored.Range(new RangeRequest { Key = B("k"), RangeEnd = B("l") });
             Assert.Equal(Enumerable.Range(0, 60).Select(static i => (Key(i), B($"v{i}"))), found.Kvs.Select(static kv => (kv.Key, kv.Value)));

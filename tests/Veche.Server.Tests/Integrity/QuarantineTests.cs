@@ -86,14 +86,14 @@ public sealed class QuarantineTests : IAsyncLifetime
     {
         EventLog told = await RepairAsync(static store => File.WriteAllBytes(Directory.EnumerateFiles(store, "MANIFEST-*").Single(), RandomBytes(7, 200)));
         Assert.Contains("damaged-store-1", await told.Said(StorePutAside), StringComparison.Ordinal);
-        Assert.NotEmpty(Directory.EnumerateFiles(Path.Combine(_cluster.Directory, "m1", "store", "damaged-store-1")));
+        Assert.NotEmpty(Directory.EnumerateFiles(Path.Combine(_cluster.Directory, "m1", "member/store", "damaged-store-1")));
     }
 
     /// <summary>Damages the second member's store while it is down, and sees what comes of it.</summary>
     private async Task<EventLog> RepairAsync(Action<string> damage)
     {
         await _cluster.StopAsync(Damaged);
-        damage(Path.Combine(_cluster.Directory, "m1", "store", "store-1"));
+        damage(Path.Combine(_cluster.Directory, "m1", "member/store", "store-1"));
         var told = new EventLog
         {
             Saying = (id, _) =>
@@ -125,7 +125,7 @@ public sealed class QuarantineTests : IAsyncLifetime
         Damaged.Loggers = _logs[1] = new EventLog();
         await Damaged.StartAsync();
         await Damaged.Server.Published;
-        Assert.True(Directory.Exists(Path.Combine(_cluster.Directory, "m1", "store", "damaged-store-1")));
+        Assert.True(Directory.Exists(Path.Combine(_cluster.Directory, "m1", "member/store", "damaged-store-1")));
         return told;
     }
 

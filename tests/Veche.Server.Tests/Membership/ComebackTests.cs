@@ -179,7 +179,7 @@ public sealed class ComebackTests : SocketClusterTests
         await StopAsync("m0");
         await StopAsync("m1");
         await StopAsync("m2");
-        Directory.Delete(Path.Combine(DataDirectory, "m0", "store"), recursive: true);
+        Directory.Delete(Path.Combine(DataDirectory, "m0", "member/store"), recursive: true);
 
         await RestartAsync("m0");
         RangeResponse found = await new KV.KVClient(ChannelTo("m0")).RangeAsync(new RangeRequest { Key = B("before"), Serializable = true });
@@ -219,12 +219,12 @@ public sealed class ComebackTests : SocketClusterTests
         foreach (string name in names)
         {
             await StopAsync(name);
-            Directory.Delete(Path.Combine(DataDirectory, name, "store"), recursive: true);
+            Directory.Delete(Path.Combine(DataDirectory, name, "member/store"), recursive: true);
             File.Delete(HintOf(name));
         }
     }
 
-    private string HintOf(string name) => Path.Combine(DataDirectory, name, "log", "commit-hint");
+    private string HintOf(string name) => Path.Combine(DataDirectory, name, "member/log", "commit-hint");
 
     private async Task ChangeAsync(string name, Func<Cluster.ClusterClient, Task> change)
     {

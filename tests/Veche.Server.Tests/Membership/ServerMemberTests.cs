@@ -49,7 +49,7 @@ public sealed class ServerMemberTests : MemberSuite<RpcException>
     protected override async Task RestartWithOtherValueAsync(int member)
     {
         await _cluster.StopAsync(Member(member));
-        using (var engine = new RocksEngine(Path.Combine(DirectoryOf(member), "store", "store-1")))
+        using (var engine = new RocksEngine(Path.Combine(DirectoryOf(member), "member/store", "store-1")))
         {
             byte[] key = [KeyLayout.Current, .. "value"u8];
             using var view = engine.OpenView();

@@ -174,7 +174,7 @@ public sealed class ArchiveSourceTests : IDisposable
 
     private ClusterRole RoleIn(string name)
     {
-        using KeyValueStore store = KeyValueStore.Open(new StoreOptions { DataDirectory = Path.Combine(_directory, name, "store") });
+        using KeyValueStore store = KeyValueStore.Open(new StoreOptions { DataDirectory = Path.Combine(_directory, name, "member/store") });
         return store.Standby.Role;
     }
 }

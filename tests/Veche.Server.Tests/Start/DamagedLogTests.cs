@@ -20,7 +20,7 @@ public sealed class DamagedLogTests : SocketClusterTests
         await UntilAsync(() => repaired is { IsPublished: true, Status.IsRecovering: false });
         RangeResponse found = await new KV.KVClient(ChannelTo("m0")).RangeAsync(new RangeRequest { Key = B("k") });
         Assert.Equal(Marker, found.Kvs[0].Value.ToStringUtf8());
-        Assert.True(Directory.Exists(Path.Combine(DataDirectory, "m0", "damaged-store")));
+        Assert.True(Directory.Exists(Path.Combine(DataDirectory, "m0", "member/damaged-store")));
     }
 
     [Theory]
@@ -53,7 +53,7 @@ public sealed class DamagedLogTests : SocketClusterTests
     private async Task DamageAsync(string name)
     {
         await StopAsync(name);
-        using FileStream segment = File.Open(Assert.Single(Directory.GetFiles(Path.Combine(DataDirectory, name, "log"), "wal-*.log")), FileMode.Open);
+        using FileStream segment = File.Open(Assert.Single(Directory.GetFiles(Path.Combine(DataDirectory, name, "member/log"), "wal-*.log")), FileMode.Open);
         byte[] bytes = new byte[64 << 10];
         segment.ReadExactly(bytes);
         segment.Position = bytes.AsSpan().IndexOf(B(Marker).Span);
@@ -65,7 +65,7 @@ public sealed class DamagedLogTests : SocketClusterTests
     {
         try
         {
-            return StoredMembers.Read(Path.Combine(DataDirectory, name, "store")).Members.Count;
+            return StoredMembers.Read(Path.Combine(DataDirectory, name, "member/store")).Members.Count;
         }
         catch (IOException)
         {

@@ -15,7 +15,7 @@ public sealed class DataDirectoryTests : IDisposable
     public async Task A_member_by_itself_starts_without_its_incarnation()
     {
         await RunOnceAsync(Options());
-        string file = Path.Combine(Options().DataDirectory, "log", "incarnation");
+        string file = Path.Combine(Options().DataDirectory, "member/log", "incarnation");
         byte[] number = File.ReadAllBytes(file)[..8];
         File.Delete(file);
         await RunOnceAsync(Options());
@@ -31,7 +31,7 @@ public sealed class DataDirectoryTests : IDisposable
         await RunOnceAsync(apart);
         await RunOnceAsync(apart);
         Assert.True(File.Exists(Path.Combine(other, "incarnation")));
-        Assert.False(Directory.Exists(Path.Combine(apart.DataDirectory, "log")));
+        Assert.False(Directory.Exists(Path.Combine(apart.DataDirectory, "member/log")));
 
         ServerOptions together = Options() with { DataDirectory = Path.Combine(_directory, "together") };
         await RunOnceAsync(together);

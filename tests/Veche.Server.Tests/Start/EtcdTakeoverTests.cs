@@ -15,6 +15,7 @@ public sealed class EtcdTakeoverTests : IDisposable
 {
     private const ulong SingleMember = 0x8e9e05c52164694d;
     private readonly string _directory = Directory.CreateTempSubdirectory("veche-takeover-").FullName;
+    private int _layout = 2;
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
@@ -62,7 +63,7 @@ public sealed class EtcdTakeoverTests : IDisposable
         using var directory = new SyncedDirectory();
         Extract("restored-3.5", directory.PathOf("data"));
         DataDirectory.Start(QuickServer.Options with { Memory = false, DataDirectory = directory.PathOf("data") }, new ServerLog(NullLogger.Instance));
-        Assert.All(["identity.json", "log", "store/store-1"], name => Assert.True(directory.IsDurable($"data/{name}"), name));
+        Assert.All(["identity.json", "log", "store/store-1"], name => Assert.True(directory.IsDurable($"data/member/{name}"), name));
         await using VecheServer server = await QuickServer.StartAsync(
             QuickServer.Options with { Memory = false, DataDirectory = directory.PathOf("data") });
         (await RangeAsync(server)).AssertIs(9, "v5");
@@ -86,37 +87,45 @@ public sealed class EtcdTakeoverTests : IDisposable
     }
 
     [Theory]
-    [InlineData(null, "member")]
-    [InlineData("restored-3.5", "member")]
-    [InlineData("restored-3.5", "member/snap")]
-    [InlineData("stopped-3.5", "member/snap/db")]
-    public async Task A_restore_that_replaces_etcds_files_waits_for_the_operators_choice(string? first, string replaced)
+    [InlineData(null, 1, "rm -r member && mv restored/member .", true)]
+    [InlineData(null, 1, "rm -r member && mv restored/member .", false)]
+    [InlineData("restored-3.5", 1, "rm -r member && mv restored/member .", false)]
+    [InlineData(null, 2, "cp -r restored/member .", false)]
+    [InlineData("restored-3.5", 2, "rm -r member/snap && mv restored/member/snap member", false)]
+    [InlineData("stopped-3.5", 2, "mv restored/member/snap/db member/snap", true)]
+    public async Task A_restore_that_leaves_Veches_data_waits_for_the_operators_choice(string? first, int layout, string restore, bool keepsOwn)
     {
         if (first is not null)
         {
             Extract(first);
         }
 
+        _layout = layout;
         await PutAndStopAsync("ruined");
+        _layout = 2;
         Extract("restored-3.5", PathOf("restored"));
-        Veche.Log.DurablePath.Delete(PathOf(replaced));
-        Directory.Move(PathOf($"restored/{replaced}"), PathOf(replaced));
+        await MemberFolderTests.RunAsync(_directory, restore);
         File.SetLastWriteTimeUtc(PathOf("member/snap/db"), DateTime.UnixEpoch);
         Directory.CreateDirectory(PathOf("before-restore/log"));
         string refusal = (await Assert.ThrowsAsync<ServerStartException>(StartAsync)).Message;
         Assert.Matches($"two states: .*revision {(first is null ? 2 : 10)} or later.*members default, revision 9, written 1970", refusal);
 
-        Directory.Move(PathOf("member"), PathOf("member-unused"));
-        Assert.Equal("ruined", await ReadAndStopAsync());
-        if (replaced == "member" && !OperatingSystem.IsWindows())
-        {
-            Veche.Log.DurablePath.Delete(PathOf("member"));
-            Directory.Move(PathOf("member-unused"), PathOf("member"));
-            using var advice = System.Diagnostics.Process.Start("sh", ["-c", refusal[refusal.IndexOf("mkdir", StringComparison.Ordinal)..]]);
-            await advice.WaitForExitAsync();
-            Assert.Equal("v5", await ReadAndStopAsync());
-            Assert.Equal("v5", await ReadAndStopAsync());
-        }
+        await MemberFolderTests.RunAsync(_directory, MemberFolderTests.CommandsIn(refusal)[keepsOwn ? 0 : 1]);
+        Assert.Equal(keepsOwn ? "ruined" : "v5", await ReadAndStopAsync());
+        Assert.Equal(keepsOwn ? "ruined" : "v5", await ReadAndStopAsync());
+    }
+
+    [Theory]
+    [InlineData("mv member .saved && rm -r * && cp -r .saved member && find member -type d -empty -delete", "later")]
+    [InlineData("rm -r member && mv restored/member .", "v5")]
+    [InlineData("rm -r member/snap member/wal", "later")]
+    public async Task After_a_takeover_the_folder_is_the_whole_member(string script, string expected)
+    {
+        Extract("restored-3.5");
+        await PutAndStopAsync("later");
+        Extract("restored-3.5", PathOf("restored"));
+        await MemberFolderTests.RunAsync(_directory, script);
+        Assert.Equal(expected, await ReadAndStopAsync());
     }
 
     [Fact]
@@ -125,8 +134,8 @@ public sealed class EtcdTakeoverTests : IDisposable
         Extract("restored-3.5");
         await PutAndStopAsync("later");
         File.Delete(TakeoverRecord.PathIn(_directory));
-        string identity = await File.ReadAllTextAsync(PathOf("identity.json"));
-        await File.WriteAllTextAsync(PathOf("identity.json"), identity.Replace(",\"RecordsTakeovers\":true", string.Empty, StringComparison.Ordinal));
+        string identity = await File.ReadAllTextAsync(PathOf("member/identity.json"));
+        await File.WriteAllTextAsync(PathOf("member/identity.json"), identity.Replace(",\"RecordsTakeovers\":true", string.Empty, StringComparison.Ordinal));
 
         File.SetLastWriteTimeUtc(PathOf("member/snap/db"), DateTime.UtcNow.AddDays(1));
         await Assert.ThrowsAsync<ServerStartException>(StartAsync);
@@ -143,7 +152,7 @@ public sealed class EtcdTakeoverTests : IDisposable
     {
         Extract("restored-3.5");
         await PutAndStopAsync("later");
-        Array.ForEach(DataDirectory.MemberNames, name => Veche.Log.DurablePath.Delete(PathOf(name)));
+        Array.ForEach(Replica.Storage.DataFiles.OfServer(_directory).MemberPaths, Veche.Log.DurablePath.Delete);
         Assert.Contains("was taken over before", (await Assert.ThrowsAsync<ServerStartException>(StartAsync)).Message, StringComparison.Ordinal);
         File.Delete(TakeoverRecord.PathIn(_directory));
         Assert.Equal("v5", await ReadAndStopAsync());
@@ -178,6 +187,7 @@ public sealed class EtcdTakeoverTests : IDisposable
 
     private string[] FilesOfEtcd() =>
         [.. Directory.EnumerateFiles(Path.Combine(_directory, "member"), "*", SearchOption.AllDirectories)
+            .Where(static path => Directory.GetParent(path)!.Name is "snap" or "wal" && Path.GetFileName(path) != "0-veche.wal")
             .Order(StringComparer.Ordinal)
             .Select(static path => path + Convert.ToHexString(System.Security.Cryptography.SHA256.HashData(File.ReadAllBytes(path))))];
 
@@ -192,6 +202,7 @@ public sealed class EtcdTakeoverTests : IDisposable
         {
             Memory = false,
             DataDirectory = _directory,
+            DataLayout = _layout,
         });
 
     private sealed record Found(RangeResponse Response)

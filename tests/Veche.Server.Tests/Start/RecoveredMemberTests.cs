@@ -33,7 +33,7 @@ public sealed class RecoveredMemberTests : SocketClusterTests
         {
             snapshot.Position = 0;
             string told = recovered.Build(request, snapshot);
-            using var store = KeyValueStore.Open(new StoreOptions { DataDirectory = Path.Combine(recovered.Directory, "store") });
+            using var store = KeyValueStore.Open(new StoreOptions { DataDirectory = Path.Combine(recovered.Directory, "member/store") });
             long keys = store.Range(new RangeRequest { Key = B("a"), RangeEnd = B("z") }).Count;
             Assert.Matches($"^recovered revision {keys + 1} .* starts at revision {store.CurrentRevision},", told);
             Assert.True(store.CompactRevision >= 1_000_000_000_000);

@@ -83,7 +83,7 @@ public sealed partial class StoreFormatTests : SocketClusterTests
 
     protected override ILoggerFactory LoggersOf(string name) => name == "m0" ? _log = new EventLog() : base.LoggersOf(name);
 
-    private string StoreDirectory => Path.Combine(DataDirectory, "m0", "store");
+    private string StoreDirectory => Server.Start.DataDirectory.StoreIn(Path.Combine(DataDirectory, "m0"));
 
     private static ServerOptions InFormat1(ServerOptions options) => options with { StoreFormat = 1 };
 

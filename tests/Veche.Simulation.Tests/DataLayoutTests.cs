@@ -1,0 +1,64 @@
+using System.Text;
+using Veche.Replica.Storage;
+using Veche.Simulation.Disks;
+
+namespace Veche.Simulation.Tests;
+
+public sealed class DataLayoutTests
+{
+    private static readonly string[] Optional = ["autopilot", "generation", "auto-compaction", "taken-from-etcd.json", "damaged-store/a", "damaged-store-2/a"];
+    private static readonly string[] Kept = ["data/rollback/a", "data/removed-7/store/a", "data/before-reset/log/a"];
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("wal")]
+    public void Moves_in_both_directions_lose_nothing_on_a_full_disk_wherever_the_power_is_cut(string? wal)
+    {
+        int cuts = 0;
+        for (ulong seed = 1; seed <= 300; seed++)
+        {
+            var random = new SimulationRandom(seed);
+            var disk = new VirtualDisk();
+            IFileSystem files = disk.Files;
+            var data = new DataFiles(files, "data", wal);
+            string[] state = ["identity.json", "store/a", .. wal is null ? ["log/wal-1"] : Array.Empty<string>(), .. Optional.Where(_ => random.Chance(0.5))];
+            string[] kept = wal is null ? Kept : [.. Kept, "wal/wal-1"];
+            string[] markers = ["data/member/veche-data-is-beside-this-folder", "data/member-is-marked"];
+            foreach (string path in state.Select(static name => $"data/{name}").Concat(kept).Concat(markers.Take(random.Below(3))))
+            {
+                files.CreateDirectory(Path.GetDirectoryName(path)!);
+                files.Write(path, Encoding.ASCII.GetBytes(path));
+            }
+
+            bool IsIn(string folder, string name) => files.ReadText($"{folder}/{name}") == $"data/{name}";
+            for (int start = 0; start < 8; start++)
+            {
+                bool movesIn = random.Chance(0.6);
+                (disk.FreeBytes, disk.OperationsUntilCrash) = (0, random.Below(50));
+                Exception? cut = Record.Exception(() =>
+                {
+                    data.FinishInterrupted();
+                    (movesIn ? data.MoveIntoMember : (Action)data.MoveOutOfMember)();
+                });
+                disk.Crash(new CrashPlan(), random);
+                cuts += cut is null ? 0 : 1;
+
+                Assert.True(cut is null or CrashException, $"seed {seed}: {cut}");
+                Assert.False(data.HasTwoStates || data.HasOnlyMarker || data.HasLostMarker, $"seed {seed}: the next start is refused");
+                Assert.All(kept, path => Assert.Equal(path, files.ReadText(path)));
+                Assert.All(state, name => Assert.True(cut is null ? IsIn(movesIn ? "data/member" : "data", name) : IsIn("data", name) ^ IsIn("data/member", name)));
+                Assert.True(files.ReadText(data.Identity) == "data/identity.json" && files.FileExists($"{data.Store}/a") && data.HasLog);
+
+                bool earlierReleaseRefuses = files.Read("data/identity.json") is []
+                    || (!files.Exists("data/identity.json") && !files.Exists("data/log") && files.Exists("data/member/snap"));
+                Assert.True(earlierReleaseRefuses || state.Skip(1).All(name => IsIn("data", name)), $"seed {seed}: an earlier release lacks data");
+                if (cut is null && movesIn)
+                {
+                    Assert.Equal(["before-reset", "member", "removed-7", "rollback"], disk.Files.At("data").Names);
+                }
+            }
+        }
+
+        Assert.InRange(cuts, 500, 2000);
+    }
+}

@@ -109,7 +109,7 @@ public sealed class BackupFile
     /// <exception cref="InvalidDataException">It is damaged.</exception>
     internal ulong ReadIdentity(long bumpRevision)
     {
-        long compacted = ReadCompactRevision();
+        (long compacted, bumpRevision, long last) = (bumpRevision == 0 ? FindBumpOfEtcd() : null) ?? (ReadCompactRevision(), bumpRevision, long.MaxValue);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         hash.AppendData([.. BitConverter.GetBytes(compacted), .. BitConverter.GetBytes(bumpRevision)]);
         void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
@@ -121,7 +121,7 @@ public sealed class BackupFile
         Database.ForEach(EtcdBuckets.Keys, (key, value) =>
         {
             long revision = BackupImport.ReadRevision(key, out bool isDeletion).Main;
-            if (revision > compacted || (revision == compacted && !isDeletion))
+            if (revision <= last && (revision > compacted || (revision == compacted && !isDeletion)))
             {
                 Add(key, value);
             }
@@ -131,12 +131,27 @@ public sealed class BackupFile
         return BinaryPrimitives.ReadUInt64LittleEndian(hash.GetHashAndReset()) | 1;
     }
 
-    private long ReadCompactRevision()
+    /// <summary>etcdutl bumps by an empty version, and schedules a compaction there. Returns what the snapshot had before; null without such a bump.</summary>
+    private (long Compacted, long Bump, long Revision)? FindBumpOfEtcd()
+    {
+        long finished = ReadCompactRevision(withScheduled: false), scheduled = ReadCompactRevision();
+        if (scheduled == finished)
+        {
+            return null;
+        }
+
+        (long before, long last, bool isEmpty) = (0, KeyValueStore.FirstRevision, false);
+        Database.ForEach(EtcdBuckets.Keys, (key, value) => (before, last, isEmpty) = (last, BackupImport.ReadRevision(key, out _).Main, value.IsEmpty));
+        before = Math.Max(before, finished);
+        return isEmpty && last == scheduled ? (finished, last - before, before) : null;
+    }
+
+    private long ReadCompactRevision(bool withScheduled = true)
     {
         long revision = 0;
         Database.ForEach(EtcdBuckets.MetaBucket, (key, value) =>
         {
-            if (key.SequenceEqual(EtcdBuckets.FinishedCompaction) || key.SequenceEqual(EtcdBuckets.ScheduledCompaction))
+            if (key.SequenceEqual(EtcdBuckets.FinishedCompaction) || (withScheduled && key.SequenceEqual(EtcdBuckets.ScheduledCompaction)))
             {
                 revision = Math.Max(revision, BackupImport.ReadRevision(value, out _).Main);
             }

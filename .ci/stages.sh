@@ -293,6 +293,9 @@ stage_drill() { check_sum "drills" eng/check-drill --binary "$native" --logs "$r
 stage everyday root "native-build etcd-tools" "history, undo, top and holders: on etcd, under Kubernetes, and with a million keys"
 stage_everyday() { check_sum "everyday commands" eng/check-everyday --binary "$native" --logs "$results/everyday"; }
 
+stage member-folder root "native-build etcd-tools" "member/ is copied, moved, replaced and deleted, beside etcd; the layout changes and goes back"
+stage_member_folder() { check_sum "the folder member/" eng/check-member-folder --binary "$native" --logs "$results/member-folder"; }
+
 stage deb root "native-build etcd-tools" "the Debian package on three machines"
 stage_deb() { check_sum "Debian package" eng/check-deb --native "$(dirname "$native")"; }
 

@@ -72,7 +72,7 @@ internal sealed class Promotion(MemberContext member, Sources sources, StandbyCo
                 + $"To keep those, run 'veche standby follow --source {string.Join(',', primary.Endpoints)}' instead of this");
         }
 
-        if (reply.IsSourceWritable && await WhyTakenAsync(remote, cancellationToken).ConfigureAwait(false) is { } taken)
+        if ((reply.IsSourceWritable ? await WhyTakenAsync(remote, cancellationToken).ConfigureAwait(false) : member.Standby.StaleRegistration) is { } taken)
         {
             reply.Warnings.Add(taken);
         }

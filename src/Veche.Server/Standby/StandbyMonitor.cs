@@ -35,6 +35,9 @@ internal sealed class StandbyMonitor(KeyValueStore store, ulong clusterId, Membe
     /// <summary>Why this member shows no keys; null when it does.</summary>
     public StoreError? WhyNoKeys => _supersededAt is null ? StandbyErrors.OfReads(store.Standby.Role) : StandbyErrors.Fenced;
 
+    /// <summary>What this member, as the leader, last heard of a registration at other addresses. A source that is down cannot be asked.</summary>
+    public string? StaleRegistration { get; set; }
+
     /// <summary>Why this standby has stopped, or this cluster was fenced beside another primary. A watch here would stay silent.</summary>
     public string? WhyStopped => store.Standby switch
     {

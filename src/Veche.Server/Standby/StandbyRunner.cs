@@ -106,6 +106,7 @@ internal sealed class StandbyRunner(MemberContext member, Sources sources, Stand
             StandbyState state = member.Store.Standby;
             LogChanges(state);
             member.Standby.Upstream = driver.Upstream;
+            member.Standby.StaleRegistration = driver.StaleRegistration;
             Report(driver.Problem, steps.Progress(driver.LoadedBytes), driver.IsBroken);
             if (!Leads(term) || _stop.IsCancellationRequested)
             {

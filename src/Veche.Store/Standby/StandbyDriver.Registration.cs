@@ -12,6 +12,9 @@ public sealed partial class StandbyDriver
     private long _attachDueMs = long.MinValue;
     private string? _attachProblem;
 
+    /// <summary>Why the source would not find this standby, as of its last answer; null when it would.</summary>
+    internal string? StaleRegistration { get; private set; }
+
     private IEnumerable<StandbyStep> Register(StandbyState state, SourceReport report)
     {
         _firstHeardMs ??= options.NowMs();
@@ -21,7 +24,7 @@ public sealed partial class StandbyDriver
             self.Divergence = RelatedClusters.NotCompared;
         }
 
-        string? taken = Registrations.WhyTaken(report, self);
+        string? taken = StaleRegistration = Registrations.WhyTaken(report, self);
         if (taken is not null || report.State.Standbys.Contains(self))
         {
             _attachProblem = taken;

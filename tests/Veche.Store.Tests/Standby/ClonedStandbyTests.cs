@@ -23,6 +23,10 @@ public sealed class ClonedStandbyTests
         site.NowMs += 5000;
         Assert.Equal(registers, Registers(site));
         Assert.Equal(registers, site.Driver.Problem is null);
+
+        // A forced promotion names it when the source no longer answers.
+        site.Round(loses: "Fetch");
+        Assert.Equal(registers, site.Driver.StaleRegistration is null);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 // With authentication on, nothing is shown before a user has logged in.
 
+import { bytesOfText, keyText } from "./bytes.js";
 import { ask } from "./dialog.js";
 import { call, whenLoginIsNeeded } from "./calls.js";
 import { make, find } from "./dom.js";
@@ -46,7 +47,7 @@ export function logIn() {
 }
 
 function showUser() {
-  find("#who").textContent = session.user ?? "";
+  find("#who").textContent = keyText(bytesOfText(session.user ?? ""));
   find("#who").hidden = find("#log-out").hidden = !session.token;
 }
 

@@ -66,11 +66,12 @@ internal static class BackupCommand
     private static void Write(Output output, ArchiveReader archive, ArchiveVerification verified)
     {
         bool isWhole = verified.Findings.Count == 0 && verified.Stretches.Count > 0;
+        IReadOnlyList<string> rivals = archive.DescribeRivals();
         if (output.Format == OutputFormat.Json)
         {
             output.WriteJson(
                 new VerifiedArchiveShape(
-                    isWhole, archive.ClusterId.ToString("x16", CultureInfo.InvariantCulture), verified.Stretches, verified.Gaps, verified.Findings),
+                    isWhole, archive.ClusterId.ToString("x16", CultureInfo.InvariantCulture), verified.Stretches, verified.Gaps, verified.Findings, rivals),
                 OutputJson.Lines.VerifiedArchiveShape);
             return;
         }
@@ -97,7 +98,7 @@ internal static class BackupCommand
             output.WriteLine($"GAP: no state can be restored {gap}");
         }
 
-        foreach (string rival in archive.DescribeRivals())
+        foreach (string rival in rivals)
         {
             output.WriteLine($"NOTE: {rival}");
         }
@@ -118,7 +119,8 @@ internal static class BackupCommand
 
         if (isWhole)
         {
-            output.WriteLine($"intact: every state in it, through {Time(verified.Stretches[^1].To)}, was restored{Compared(verified.Stretches)}");
+            output.WriteLine($"intact: every state in it, through {Time(verified.Stretches[^1].To)}, was restored{Compared(verified.Stretches)}"
+                + (rivals.Count > 0 ? ". It may lack the live cluster's writes: see the note on a second cluster" : null));
         }
     }
 
@@ -137,5 +139,6 @@ internal static class BackupCommand
 
     /// <summary>A verdict, as JSON.</summary>
     internal sealed record VerifiedArchiveShape(
-        bool IsWhole, string Cluster, IReadOnlyList<VerifiedStretch> Stretches, IReadOnlyList<string> Gaps, IReadOnlyList<string> Findings);
+        bool IsWhole, string Cluster, IReadOnlyList<VerifiedStretch> Stretches, IReadOnlyList<string> Gaps, IReadOnlyList<string> Findings,
+        IReadOnlyList<string> Rivals);
 }

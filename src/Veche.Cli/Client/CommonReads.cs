@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Accounts;
+using Veche.Api.Members;
 using Veche.Cli.Keys;
 
 namespace Veche.Cli.Client;
@@ -17,6 +18,35 @@ internal static class CommonReads
 
     public static Task<LeaseTimeToLiveResponse> LeaseAsync(this Connection connection, long id, CancellationToken cancellationToken) =>
         connection.ReadAsync((member, options) => new Lease.LeaseClient(member).LeaseTimeToLiveAsync(new() { ID = id }, options), Need.Root, cancellationToken);
+
+    public static async Task<bool> IsCompactedAsync(this Connection connection, KeyRange keys, long revision, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await connection.RangeAsync(new() { Key = keys.Key, Revision = revision, CountOnly = true }, cancellationToken).ConfigureAwait(false);
+            return false;
+        }
+        catch (CommandFailedException exception) when (exception.Refusal?.Detail == Store.StoreErrors.Compacted.Message)
+        {
+            return true;
+        }
+    }
+
+    /// <summary>A member's lineage and commit index; empty from etcd.</summary>
+    public static async Task<DescribeReply> HistoryAsync(this Connection connection, CancellationToken cancellationToken)
+    {
+        try
+        {
+            DescribeReply reply = await connection.ReadAsync(
+                static (member, options) => new Api.Members.Members.MembersClient(member).DescribeAsync(new(), options), Need.Root, cancellationToken)
+                .ConfigureAwait(false);
+            return new DescribeReply { Lineage = reply.Lineage, CommitIndex = reply.CommitIndex };
+        }
+        catch (CommandFailedException exception) when (exception.Refusal?.StatusCode == StatusCode.Unimplemented || exception.Code == ExitCode.NotAllowed)
+        {
+            return new DescribeReply();
+        }
+    }
 
     /// <returns>Null from etcd and from earlier versions of Veche.</returns>
     public static async Task<AccountingReply?> AccountsAsync(

@@ -4,45 +4,48 @@ using Veche.Api;
 using Veche.Api.Accounts;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
-using Veche.Cli.Keys;
 using Veche.Cli.Load;
 using Veche.Server;
 using Veche.Server.Services;
 
 namespace Veche.Cli.Locks;
 
-/// <summary><c>veche holders</c>. The contenders of a lock or an election are the keys below its name, in the order of their creation.</summary>
+/// <summary><c>veche holders</c>. It lists a leader key of that name, and then the contenders.</summary>
 internal static class HoldersCommand
 {
     private const int LeasesAtOnce = 32;
+
+    private static readonly Option<long?> Permits = new Option<long?>("--permits") { Description = "How many may hold a semaphore. Default: all." }.From(1);
 
     public static Command Create()
     {
         var name = new BytesArgument("NAME") { Description = "The lock or the election." };
         var limit = new Option<int>("--limit") { Description = "How many to list; more than 1000 lists 1000.", DefaultValueFactory = static _ => 100 };
-        return new Command("holders", "List the holder and the waiters of a lock or an election, and the client that renews each lease.") { name, limit.From(1) }
-            .Does((context, cancellationToken) => RunAsync(context, context.Parsed.GetValue(name)!, context.Parsed.GetValue(limit), cancellationToken));
+        return new Command("holders", "List the holders and the waiters of a lock or an election, and the client that renews each lease.")
+        {
+            name, limit.From(1), Permits,
+        }.Does((context, cancellationToken) => RunAsync(context, context.Parsed.GetValue(name)!, context.Parsed.GetValue(limit), cancellationToken));
     }
 
     private static async Task RunAsync(ClientContext context, ByteString name, int limit, CancellationToken cancellationToken)
     {
-        KeyRange keys = KeyRange.Of(Server.Locks.Queue.PrefixOf(name), null, prefix: true, fromKey: false);
-        var request = new RangeRequest
+        LockQueue found = await LockQueue.ReadAsync(context.Connection, name, cancellationToken).ConfigureAwait(false);
+        KeyValue[] leader = [.. (found.Named ?? []).Where(static kv => kv.Lease != 0)];
+        var queue = new RangeResponse
         {
-            Key = keys.Key,
-            RangeEnd = keys.End,
-            Limit = Math.Min(limit, AccountingService.MaxRows),
-            SortTarget = RangeRequest.Types.SortTarget.Create,
-            SortOrder = RangeRequest.Types.SortOrder.Ascend,
+            Header = new() { Revision = found.Revision },
+            Count = leader.Length + found.Queue.Count,
+            Kvs = { leader.Concat(found.Queue).Take(Math.Min(limit, AccountingService.MaxRows)) },
         };
-        RangeResponse queue = await context.Connection.RangeAsync(request, cancellationToken).ConfigureAwait(false);
-        if (queue.Count == 0 && name.Span.EndsWith("/"u8))
+        if (queue.Count == 0 && found.OldestOther is null && name.Span.EndsWith("/"u8))
         {
             // 'veche top' shows a lock by its prefix.
             await RunAsync(context, ByteString.CopyFrom(name.Span[..^1]), limit, cancellationToken).ConfigureAwait(false);
             return;
         }
 
+        long? permits = context.Parsed.GetValue(Permits);
+        long holders = leader.Length + Math.Clamp(found.Sharing, 1, permits ?? long.MaxValue);
         long[] ids = [.. queue.Kvs.Select(static kv => kv.Lease).Where(static id => id != 0).Distinct()];
         IList<Renewer> renewers = ids.Length == 0 ? [] : await RenewersAsync(context, ids, cancellationToken).ConfigureAwait(false);
         List<LeaseTimeToLiveResponse> leases = [];
@@ -56,14 +59,23 @@ internal static class HoldersCommand
             LeaseTimeToLiveResponse? lease = leases.Find(one => one.ID == kv.Lease);
             Renewer? renewer = renewers.FirstOrDefault(one => one.Lease == kv.Lease);
             return new ContenderShape(
-                place == 0 ? "holder" : "waiter", KeyShape.Of(kv)!, lease?.TTL, lease?.GrantedTTL,
+                place < holders ? "holder" : "waiter", KeyShape.Of(kv)!, lease?.TTL, lease?.GrantedTTL,
                 ClientShape.Of(renewer?.Client, renewer?.Port), renewer?.Member, renewer?.AgeMs);
         })]);
-        if (queue.Count == 0 || queue.More)
-        {
-            context.Error.WriteLine(queue.More ? $"The first {queue.Kvs.Count} of {queue.Count}." : $"It is free: no key begins with {Texts.Quote(keys.Key)}");
-        }
+        NotesOn(found, queue, Texts.Safe(name), permits).OfType<string>().ToList().ForEach(context.Error.WriteLine);
     }
+
+    private static string?[] NotesOn(LockQueue found, RangeResponse shown, string name, long? permits) =>
+    [
+        shown.Kvs.Count < shown.Count ? $"The first {shown.Kvs.Count} of {shown.Count}." : null,
+        found.Sharing > 1 && permits is null ? "It is shared. Of a semaphore with N permits only the first N hold it. N is not stored: add --permits N." : null,
+        found.OldestOther is { } other ? $"{Texts.Safe(other.Key)} is no contender, but etcd's clients wait for every older key below {name}/." : null,
+        shown.Count > 0 ? null
+            : found.Named is null ? $"It has no contender. This user may not read the key {name}, which may be a leader key."
+            : found.Named.Count > 0 ? $"It has no contender. The key {name} exists, without a lease."
+            : found.OldestOther is null ? $"It is free: no key is {name} or begins with {name}/"
+            : "It has no contender.",
+    ];
 
     private static async Task<IList<Renewer>> RenewersAsync(ClientContext context, long[] leases, CancellationToken cancellationToken)
     {

@@ -13,6 +13,8 @@ internal sealed class AuditAuthors(string directory, ulong cluster) : IDisposabl
     private readonly IEnumerator<Author> _authors = Read(directory, cluster).GetEnumerator();
     private Author? _current;
 
+    public bool HasFoundAny { get; private set; }
+
     public Author? Of(long revision)
     {
         try
@@ -22,6 +24,7 @@ internal sealed class AuditAuthors(string directory, ulong cluster) : IDisposabl
                 _current = _authors.Current;
             }
 
+            HasFoundAny |= _current?.Revision == revision;
             return _current?.Revision == revision ? _current : null;
         }
         catch (Exception exception) when (exception is AuditDamagedException or IOException or UnauthorizedAccessException)

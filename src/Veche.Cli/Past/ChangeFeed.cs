@@ -10,6 +10,7 @@ namespace Veche.Cli.Past;
 internal sealed class ChangeFeed(Connection connection, KeyRange keys, bool wantsPrevious)
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ProgressLimit = TimeSpan.FromSeconds(2);
 
     /// <summary>A member says nothing while it searches a long history.</summary>
     private static readonly TimeSpan SearchLimit = TimeSpan.FromMinutes(2);
@@ -17,13 +18,10 @@ internal sealed class ChangeFeed(Connection connection, KeyRange keys, bool want
     /// <summary>Where progress is not to be trusted, all keys are watched: then the last revision has an event.</summary>
     public bool WatchesAllKeys { get; init; }
 
-    /// <summary>Older versions of etcd may report progress before they have sent the events.</summary>
-    public static async Task<bool> ReportsProgressEarlyAsync(Connection connection, CancellationToken cancellationToken)
-    {
-        StatusResponse status = await connection.ReadAsync(
-            static (member, options) => new Maintenance.MaintenanceClient(member).StatusAsync(new(), options), Need.Root, cancellationToken).ConfigureAwait(false);
-        return Version.TryParse(status.Version.Split('-')[0], out Version? version) && version < (version.Minor == 4 ? new Version(3, 4, 31) : new(3, 5, 13));
-    }
+    /// <summary>Older versions of etcd may report progress before they have sent the events, and etcd's gRPC proxy reports none.</summary>
+    public static async Task<bool> ReportsProgressAsync(Connection connection, KeyRange keys, CancellationToken cancellationToken) =>
+        !await IsOldEtcdAsync(connection, cancellationToken).ConfigureAwait(false)
+        && await AnswersProgressAsync(connection, keys, cancellationToken).ConfigureAwait(false);
 
     /// <returns>0; or the revision of a compaction that has taken some of the events.</returns>
     public async Task<long> ReadAsync(long from, long through, Action<Event> take, CancellationToken cancellationToken)
@@ -40,7 +38,7 @@ internal sealed class ChangeFeed(Connection connection, KeyRange keys, bool want
             for (long complete = Math.Max(1, from - 1); complete < through;)
             {
                 WatchResponse response = await NextAsync(call, cancellationToken).ConfigureAwait(false);
-                if (response.Canceled)
+                if (response.Canceled || response.CompactRevision > 0)
                 {
                     return response.CompactRevision > 0
                         ? response.CompactRevision
@@ -63,6 +61,47 @@ internal sealed class ChangeFeed(Connection connection, KeyRange keys, bool want
         {
             cancellationToken.ThrowIfCancellationRequested();
             throw Advice.Of(exception, Need.Read(watched.Key, watched.End), connection.Endpoint, connection.Settings.User);
+        }
+    }
+
+    private static async Task<bool> IsOldEtcdAsync(Connection connection, CancellationToken cancellationToken)
+    {
+        try
+        {
+            StatusResponse status = await connection.ReadAsync(
+                static (member, options) => new Maintenance.MaintenanceClient(member).StatusAsync(new(), options), Need.Root, cancellationToken)
+                .ConfigureAwait(false);
+            return Version.TryParse(status.Version.Split('-')[0], out Version? found) && found < (found.Minor == 4 ? new Version(3, 4, 31) : new(3, 5, 13));
+        }
+        catch (CommandFailedException exception) when (exception.Code == ExitCode.NotAllowed)
+        {
+            // The old versions tell every user.
+            return false;
+        }
+    }
+
+    /// <summary>Asks once, on a watch that has nothing to catch up with.</summary>
+    private static async Task<bool> AnswersProgressAsync(Connection connection, KeyRange keys, CancellationToken cancellationToken)
+    {
+        (CallInvoker member, CallOptions options) = await connection.StreamAsync(cancellationToken).ConfigureAwait(false);
+        using AsyncDuplexStreamingCall<WatchRequest, WatchResponse> call =
+            new Watch.WatchClient(member).Watch(options.WithDeadline(DateTime.UtcNow + ProgressLimit));
+        try
+        {
+            var create = new WatchCreateRequest
+            {
+                Key = keys.Key,
+                Filters = { WatchCreateRequest.Types.FilterType.Noput, WatchCreateRequest.Types.FilterType.Nodelete },
+            };
+            await call.RequestStream.SendAsync(new WatchRequest { CreateRequest = create }, cancellationToken).ConfigureAwait(false);
+            await call.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false);
+            await call.RequestStream.SendAsync(new WatchRequest { ProgressRequest = new() }, cancellationToken).ConfigureAwait(false);
+            return await call.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false) && !call.ResponseStream.Current.Canceled;
+        }
+        catch (RpcException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return false;
         }
     }
 

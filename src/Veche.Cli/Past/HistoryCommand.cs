@@ -1,8 +1,10 @@
 using System.CommandLine;
 using Veche.Api;
+using Veche.Cli.Backups;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Keys;
+using Veche.Server.Archiving;
 
 namespace Veche.Cli.Past;
 
@@ -15,72 +17,109 @@ internal static class HistoryCommand
     private static readonly Option<long?> Last = new Option<long?>("--through-revision") { Description = "Only up to this revision." }.From(1);
     private static readonly Option<bool> Deletions = new("--only-deleted") { Description = "Only deletions." };
     private static readonly Option<string?> Trail = new("--audit-dir") { Description = "A member's audit trail, which knows the user of each change." };
+    private static readonly Option<string?> Archive = new("--from") { Description = "Read this archive instead of the cluster." };
+    private static readonly Option<string?> Timeline = new("--timeline") { Description = "The archive's timeline. Default: the latest." };
+    private static readonly Option<string?> ClusterId = ArchiveOptions.ClusterId();
+    private static readonly Option<string[]> KeyFile = ArchiveOptions.KeyFile();
+    private static readonly Option<string?> Snapshot = new("--snapshot") { Description = "Read this snapshot instead of the cluster." };
 
     private static readonly Option<int> Limit =
         new Option<int>("--limit") { Description = "Only the latest changes, at most 10000; 0 for all.", DefaultValueFactory = static _ => 100 }.From(0);
 
     public static Command Create()
     {
-        var command = new Command("history", "List the changes and deletions of keys, with revisions and times. It reaches back to the last compaction.")
+        var command = new Command("history", "List the changes and deletions of keys, with revisions and times, since the last compaction or in a backup.")
         {
-            First, Last, Deletions, Limit, Trail,
+            First, Last, Deletions, Limit, Trail, Archive, Timeline, ClusterId, KeyFile, Snapshot,
         };
         var range = new KeyRangeArguments(command);
-        return command.Does((context, cancellationToken) => RunAsync(context, range.Read(context.Parsed), cancellationToken));
+        return command.Does((context, cancellationToken) =>
+            BackupStores.ExplainAsync(RunAsync(context, range.Read(context.Parsed), cancellationToken), cancellationToken));
     }
 
-    private static async Task RunAsync(ClientContext context, KeyRange keys, CancellationToken cancellationToken)
+    private static async Task<int> RunAsync(ClientContext context, KeyRange keys, CancellationToken cancellationToken)
     {
         (ParseResult parsed, Connection connection, _, TextWriter notes) = context;
-        int limit = parsed.GetValue(Limit) is <= MaxLimit and var given
-            ? given
-            : throw new CommandFailedException(ExitCode.Usage, $"--limit is at most {MaxLimit}. --limit 0 lists all changes");
-        ResponseHeader now = await connection.HeaderAsync(keys, cancellationToken).ConfigureAwait(false);
-        RevisionTimes? times = await RevisionTimes.AskAsync(connection, cancellationToken).ConfigureAwait(false);
-        using AuditAuthors? authors = parsed.GetValue(Trail) is { } trail ? new AuditAuthors(trail, now.ClusterId) : null;
-        var output = new HistoryOutput(context.Output, times, authors);
-        var feed = new ChangeFeed(connection, keys, wantsPrevious: true)
+        (string? location, string? snapshot, string[] keyFiles) = (parsed.GetValue(Archive), parsed.GetValue(Snapshot), parsed.GetValue(KeyFile) ?? []);
+        string? problem = parsed.GetValue(Limit) > MaxLimit ? $"--limit is at most {MaxLimit}. --limit 0 lists all changes"
+            : location is not null && snapshot is not null ? "give either --from or --snapshot"
+            : location is null && (parsed.GetValue(Timeline) ?? parsed.GetValue(ClusterId) ?? keyFiles.FirstOrDefault()) is not null
+                ? "--timeline, --cluster-id and --key-file need an archive: add --from"
+            : snapshot is not null && parsed.GetValue(Trail) is not null ? "a snapshot does not say which cluster's trail fits it: leave out --audit-dir"
+            : null;
+        if (problem is not null)
         {
-            WatchesAllKeys = times is null && await ChangeFeed.ReportsProgressEarlyAsync(connection, cancellationToken).ConfigureAwait(false),
-        };
+            throw new CommandFailedException(ExitCode.Usage, problem);
+        }
 
-        Queue<Event> latest = [];
-        bool onlyDeletions = parsed.GetValue(Deletions);
-        long found = 0, from = Math.Max(1, parsed.GetValue(First)), through = Math.Min(now.Revision, parsed.GetValue(Last) ?? long.MaxValue);
-        while (await feed.ReadAsync(from, through, Take, cancellationToken).ConfigureAwait(false) is > 0 and long compacted)
+        using ArchiveReader? archive = location is null ? null : ArchiveReader.Open(location, parsed.GetValue(ClusterId), keyFiles);
+        ResponseHeader? now = (location ?? snapshot) is null ? await connection.HeaderAsync(keys, cancellationToken).ConfigureAwait(false) : null;
+        RevisionTimes? times = now is null ? null : await RevisionTimes.AskAsync(connection, cancellationToken).ConfigureAwait(false);
+        using AuditAuthors? authors = parsed.GetValue(Trail) is { } trail ? new AuditAuthors(trail, archive?.ClusterId ?? now!.ClusterId) : null;
+        var latest = new LatestChanges(new HistoryOutput(context.Output, times, authors), parsed.GetValue(Limit), parsed.GetValue(Deletions));
+        long from = Math.Max(1, parsed.GetValue(First)), through = Math.Min(now?.Revision ?? long.MaxValue, parsed.GetValue(Last) ?? long.MaxValue);
+        using var stores = new BackupStores(notes);
+        var backup = new BackupChanges(keys, from, through, latest.Take, notes, cancellationToken);
+        if (archive is not null)
         {
-            notes.WriteLine($"The changes through revision {compacted} are compacted.");
-            if (keys.End.IsEmpty && found == 0)
+            backup.Replay(archive, parsed.GetValue(Timeline), stores.CreateEmpty(archive.Location));
+        }
+        else if (snapshot is not null)
+        {
+            backup.Read(stores.Import(snapshot), byMs: null);
+        }
+        else
+        {
+            ChangeFeed feed = await FeedAsync(connection, keys, isVeche: times is not null, cancellationToken).ConfigureAwait(false);
+            await ReadLiveAsync(context, feed, keys, (from, through), latest, cancellationToken).ConfigureAwait(false);
+        }
+
+        latest.Finish(keys, notes);
+        if (latest.Found > 0 && authors is { HasFoundAny: false })
+        {
+            notes.WriteLine("The audit trail has none of these revisions, so their users are unknown.");
+        }
+
+        return ExitCode.Done;
+    }
+
+    private static async Task<ChangeFeed> FeedAsync(Connection connection, KeyRange keys, bool isVeche, CancellationToken cancellationToken)
+    {
+        if (isVeche || await ChangeFeed.ReportsProgressAsync(connection, keys, cancellationToken).ConfigureAwait(false))
+        {
+            return new ChangeFeed(connection, keys, wantsPrevious: true);
+        }
+
+        try
+        {
+            await connection.HeaderAsync(KeyRange.All, cancellationToken).ConfigureAwait(false);
+            return new ChangeFeed(connection, keys, wantsPrevious: true) { WatchesAllKeys = true };
+        }
+        catch (CommandFailedException exception) when (exception.Code == ExitCode.NotAllowed)
+        {
+            throw new CommandFailedException(
+                exception.Code,
+                $"{connection.Endpoint} cannot tell where a history ends, as etcd's gRPC proxy and etcd before 3.4.31 or 3.5.13 cannot. "
+                + "Ask a later member directly, or as a user who may read all keys, or use --snapshot");
+        }
+    }
+
+    private static async Task ReadLiveAsync(
+        ClientContext context, ChangeFeed feed, KeyRange keys, (long From, long Through) span, LatestChanges latest, CancellationToken cancellationToken)
+    {
+        (long from, long through) = span;
+        while (await feed.ReadAsync(from, through, change => latest.Take(change, null), cancellationToken).ConfigureAwait(false) is > 0 and long compacted)
+        {
+            context.Error.WriteLine($"The changes through revision {compacted} are compacted. --from ARCHIVE or --snapshot FILE reads a backup.");
+            if (keys.End.IsEmpty && latest.Found == 0)
             {
                 // The value that the key had then has survived.
-                RangeResponse kept = await connection.RangeAsync(new() { Key = keys.Key, Revision = compacted }, cancellationToken).ConfigureAwait(false);
-                kept.Kvs.Where(kv => kv.ModRevision >= from && kv.ModRevision <= through).ToList().ForEach(kv => Take(new Event { Kv = kv }));
+                var request = new RangeRequest { Key = keys.Key, Revision = compacted };
+                RangeResponse kept = await context.Connection.RangeAsync(request, cancellationToken).ConfigureAwait(false);
+                kept.Kvs.Where(kv => kv.ModRevision >= from && kv.ModRevision <= through).ToList().ForEach(kv => latest.Take(new Event { Kv = kv }, null));
             }
 
             from = compacted + 1;
-        }
-
-        if (found == 0 || (limit > 0 && found > limit))
-        {
-            string none = keys.End.IsEmpty ? "No changes. For the keys that begin with this one, add --prefix." : "No changes.";
-            notes.WriteLine(found == 0 ? none : $"The latest {limit} of {found} changes; --limit 0 lists all.");
-        }
-
-        latest.ToList().ForEach(output.Write);
-
-        void Take(Event change)
-        {
-            if (onlyDeletions && change.Type != Event.Types.EventType.Delete)
-            {
-                return;
-            }
-
-            found++;
-            latest.Enqueue(change);
-            if (latest.Count > limit && latest.Dequeue() is var oldest && limit == 0)
-            {
-                output.Write(oldest);
-            }
         }
     }
 }

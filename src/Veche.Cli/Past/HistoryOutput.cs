@@ -15,11 +15,11 @@ internal sealed class HistoryOutput(Output output, RevisionTimes? times, AuditAu
 {
     private const int MaxValueChars = 60;
 
-    public void Write(Event change)
+    public void Write(Event change, long? byMs)
     {
         long revision = change.Kv.ModRevision;
         Author? author = authors?.Of(revision);
-        (long? from, long? to) = times?.Of(revision) ?? default;
+        (long? from, long? to) = times?.Of(revision) ?? (null, byMs);
         if (author?.WrittenMs is { } written && written < (to ?? long.MaxValue) && written >= (from ?? 0))
         {
             to = written;

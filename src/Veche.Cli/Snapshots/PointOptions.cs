@@ -70,7 +70,7 @@ internal sealed class PointOptions
             throw new OptionException("--to-revision takes a number above 0");
         }
 
-        long? timeMs = time is null ? null : Times.Parse(time, ToTime.Name, TimeZoneInfo.Local);
+        long? timeMs = time is null ? null : Times.Read(time, ToTime.Name, parsed.InvocationConfiguration.Error);
         return new ArchiveTarget(revision, timeMs) { Timeline = parsed.GetValue(Timeline) };
     }
 }

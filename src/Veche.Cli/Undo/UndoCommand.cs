@@ -1,10 +1,11 @@
 using System.CommandLine;
 using Google.Protobuf;
 using Veche.Api;
+using Veche.Cli.Backups;
 using Veche.Cli.Client;
 using Veche.Cli.Keys;
 using Veche.Cli.Past;
-using Veche.Server.Options;
+using Veche.Server.Membership;
 
 namespace Veche.Cli.Undo;
 
@@ -22,68 +23,97 @@ internal static class UndoCommand
             Name, "Take back a revision, or return keys to a revision or a time. It shows its plan, asks, and writes new revisions to the running cluster.");
         var range = new KeyRangeArguments(command, isOptional: true);
         Array.ForEach(UndoOptions.All, command.Options.Add);
-        return command.Does(async (context, cancellationToken) =>
-        {
-            try
-            {
-                return await RunAsync(context, range.ReadIfGiven(context.Parsed), cancellationToken).ConfigureAwait(false);
-            }
-            catch (Exception exception) when (exception is OptionException or IOException or UnauthorizedAccessException or InvalidDataException)
-            {
-                // An interruption removes the directory of a restore that is under way.
-                cancellationToken.ThrowIfCancellationRequested();
-                throw new CommandFailedException(exception is OptionException ? ExitCode.Usage : ExitCode.Refused, exception.Message);
-            }
-        });
+        return command.Does((context, cancellationToken) =>
+            BackupStores.ExplainAsync(RunAsync(context, range.ReadIfGiven(context.Parsed), cancellationToken), cancellationToken));
     }
 
     private static async Task<int> RunAsync(ClientContext context, KeyRange? given, CancellationToken cancellationToken)
     {
         UndoOptions.Check(context.Parsed, hasKeys: given is not null);
         bool isDryRun = context.Parsed.GetValue(UndoOptions.DryRun);
-        using var plan = new UndoPlan();
-        KeyRange keys = given ?? KeyRange.All;
-        UndoReport report;
-        using (var sources = new UndoSources(context, cancellationToken))
+        string? kept = context.Parsed.GetValue(UndoOptions.Resume);
+        using UndoPlan plan = kept is null ? await PlanAsync(context, given, cancellationToken).ConfigureAwait(false) : UndoPlan.Open(kept);
+        if (kept is not null)
         {
-            UndoStates states = await sources.OpenAsync(keys).ConfigureAwait(false);
-            long through = (states.After ?? states.Now).Revision;
-            keys = given is null && !sources.IsBackup ? await KeysOfAsync(context.Connection, through, cancellationToken).ConfigureAwait(false) : keys;
-            report = new UndoReport(context, states.Before.Revision, through);
-            var planner = new UndoPlanner(context, report, cancellationToken);
-            await planner.FillAsync(plan, states, keys).ConfigureAwait(false);
-            report.WritePlan(plan, planner.DroppedLeases, listsAll: isDryRun);
+            await RequireSameClusterAsync(context.Connection, plan.Scope, cancellationToken).ConfigureAwait(false);
         }
 
-        if (plan.Counts is { Writes: 0, Left: 0 } && keys.End.IsEmpty)
-        {
-            context.Error.WriteLine("This key needs no change. For the keys that begin with it, add --prefix.");
-        }
-
+        var report = new UndoReport(context, plan.Scope);
+        report.WritePlan(plan, listsAll: isDryRun);
         if (isDryRun)
         {
             return ExitCode.Done;
         }
 
-        if (plan.Counts.Writes > 0 && !context.Parsed.GetValue(UndoOptions.Yes)
+        if (plan.Counts.Writes > 0 && kept is null && !context.Parsed.GetValue(UndoOptions.Yes)
             && !await Confirmation.AskAsync(context.Error, "Carry out this plan?", "Add --yes to carry out the plan.", cancellationToken).ConfigureAwait(false))
         {
             throw new CommandFailedException(ExitCode.Refused, "not confirmed: nothing was changed");
         }
 
-        var writer = new UndoWriter(context.Connection, keys, report);
-        bool isComplete = false;
+        var writer = new UndoWriter(context.Connection, plan, report, isResumed: kept is not null);
+        kept ??= plan.Keep();
+        report.WriteStart(plan, kept);
         try
         {
-            await writer.RunAsync(plan, cancellationToken).ConfigureAwait(false);
-            isComplete = true;
+            await writer.RunAsync(cancellationToken).ConfigureAwait(false);
+            File.Delete(kept);
+            kept = null;
         }
         finally
         {
-            report.WriteResult(writer, isComplete, ArgumentsOf(keys));
+            await report.WriteResultAsync(writer, kept).ConfigureAwait(false);
         }
 
         return writer.Counts.Left == 0 ? ExitCode.Done : ExitCode.Refused;
+    }
+
+    private static async Task<UndoPlan> PlanAsync(ClientContext context, KeyRange? given, CancellationToken cancellationToken)
+    {
+        KeyRange keys = given ?? KeyRange.All;
+        ResponseHeader now = await HeaderAsync(context.Connection, given, cancellationToken).ConfigureAwait(false);
+        using var sources = new UndoSources(context, keys, cancellationToken);
+        UndoStates states = await sources.OpenAsync(now).ConfigureAwait(false);
+        long through = (states.After ?? states.Now).Revision;
+        keys = given is null && !sources.IsBackup ? await KeysOfAsync(context.Connection, through, cancellationToken).ConfigureAwait(false) : keys;
+        var planned = new ResponseHeader { ClusterId = now.ClusterId, Revision = states.Now.Revision };
+        var history = await context.Connection.HistoryAsync(cancellationToken).ConfigureAwait(false);
+        var plan = UndoPlan.Create(
+            new UndoScope(keys, states.Before.Revision, through, planned, history) { IncludesLocks = context.Parsed.GetValue(UndoOptions.IncludeLocks) });
+        try
+        {
+            await new UndoPlanner(context, new UndoReport(context, plan.Scope), cancellationToken).FillAsync(plan, states, keys).ConfigureAwait(false);
+            return plan;
+        }
+        catch
+        {
+            plan.Dispose();
+            throw;
+        }
+    }
+
+    private static async Task<ResponseHeader> HeaderAsync(Connection connection, KeyRange? given, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await connection.HeaderAsync(given ?? KeyRange.All, cancellationToken).ConfigureAwait(false);
+        }
+        catch (CommandFailedException exception) when (given is null && exception.Refusal?.StatusCode == Grpc.Core.StatusCode.PermissionDenied)
+        {
+            throw new CommandFailedException(
+                exception.Code, "permission denied: without a KEY, undo reads all keys. Add those that this user may write, such as app/ --prefix");
+        }
+    }
+
+    private static async Task RequireSameClusterAsync(Connection connection, UndoScope scope, CancellationToken cancellationToken)
+    {
+        ResponseHeader now = await connection.HeaderAsync(scope.Keys, cancellationToken).ConfigureAwait(false);
+        if (now.ClusterId != scope.Planned.ClusterId || now.Revision < scope.Planned.Revision
+            || MemberHistory.AreForked(scope.History, await connection.HistoryAsync(cancellationToken).ConfigureAwait(false)))
+        {
+            throw new CommandFailedException(
+                ExitCode.Refused, "this plan was made for another cluster or history, and nothing was changed. Check --endpoints, or make a new plan");
+        }
     }
 
     /// <summary>The longest prefix of a revision's keys that can be typed, so that the plan need not read all keys.</summary>
@@ -104,16 +134,4 @@ internal static class UndoCommand
     }
 
     private static bool IsPlain(byte value) => value is >= 0x20 and < 0x7f;
-
-    private static string ArgumentsOf(KeyRange keys)
-    {
-        static string Word(ByteString bytes) =>
-            Texts.Utf8(bytes) == Texts.Safe(bytes) ? Texts.Quote(bytes) : $"$'{string.Concat(bytes.Select(static value => $"\\x{value:x2}"))}'";
-        string key = (keys.Key.Span is [(byte)'-', ..] ? "-- " : null) + Word(keys.Key);
-        return keys == KeyRange.All ? "--prefix ''"
-            : keys.End.IsEmpty ? key
-            : keys == KeyRange.Of(keys.Key, null, prefix: true, fromKey: false) ? $"--prefix {key}"
-            : keys.End == KeyRange.All.End ? $"--from-key {key}"
-            : $"{key} {Word(keys.End)}";
-    }
 }

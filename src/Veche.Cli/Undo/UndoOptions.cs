@@ -10,7 +10,7 @@ internal static class UndoOptions
 {
     public static readonly Option<long?> Revision = new Option<long?>("--revision", "--rev") { Description = "Take back this one revision." }.From(2);
     public static readonly Option<long?> ToRevision = new Option<long?>("--to-revision") { Description = "Return the keys to this revision." }.From(1);
-    public static readonly Option<string?> ToTime = new("--to-time") { Description = "Return the keys to this time, such as 2026-05-04T13:59:59Z." };
+    public static readonly Option<string?> ToTime = new("--to-time") { Description = "Return the keys to this time, such as '10 minutes ago' or 13:59." };
 
     public static readonly Option<long?> Through =
         new Option<long?>("--through-revision") { Description = "The last revision to take back; keys that changed later are left. Default: the latest." }.From(2);
@@ -25,15 +25,21 @@ internal static class UndoOptions
     public static readonly Option<bool> WithoutLease = new("--without-lease") { Description = "Also bring back keys whose lease is gone. They never expire." };
     public static readonly Option<bool> DryRun = new("--dry-run") { Description = "List the whole plan, and change nothing." };
     public static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Do not ask for confirmation." };
+    public static readonly Option<bool> IncludeLocks = new("--include-locks") { Description = "Also change locks, elections and leader keys." };
+    public static readonly Option<bool> OtherHistory = new("--other-history") { Description = "Use a backup that may not be of this cluster's past." };
+    public static readonly Option<string?> Resume = new("--resume") { Description = "Finish the plan that an interrupted run has kept in this file." };
 
-    public static Option[] All =>
-        [Revision, ToRevision, ToTime, Through, Archive, Timeline, ClusterId, KeyFile, Snapshot, OnlyDeleted, Force, WithoutLease, DryRun, Yes];
+    public static Option[] All => [.. OfPlan, Resume, DryRun, Yes];
+
+    private static Option[] OfPlan =>
+        [Revision, ToRevision, ToTime, Through, Archive, Timeline, ClusterId, KeyFile, Snapshot, OtherHistory, OnlyDeleted, Force, WithoutLease, IncludeLocks];
 
     /// <exception cref="CommandFailedException">They contradict each other, or do not say what to undo.</exception>
     public static void Check(ParseResult parsed, bool hasKeys)
     {
         int Given(params Option[] options) => options.Count(option => parsed.GetResult(option) is { Implicit: false });
-        string? problem = Given(Revision, ToRevision, ToTime) > 1 || Given(Revision, ToRevision, ToTime, Snapshot) == 0
+        string? problem = Given(Resume) > 0 ? (hasKeys || Given(OfPlan) > 0 ? "--resume has its plan: leave out the keys, the point and their options" : null)
+            : Given(Revision, ToRevision, ToTime) > 1 || Given(Revision, ToRevision, ToTime, Snapshot) == 0
                 ? "give one of --revision, --to-revision and --to-time. `veche history KEY --prefix` lists the revisions"
             : Given(Revision, Through) > 1 ? "--revision is one revision. For several, give --to-revision and --through-revision"
             : Given(Archive, Snapshot) > 1 ? "give either --from or --snapshot"

@@ -1,9 +1,11 @@
+using System.Security.Cryptography;
+using System.Text;
 using Google.Protobuf;
 using Veche.Api;
 
 namespace Veche.Cli.Undo;
 
-/// <summary>What becomes of a key.</summary>
+/// <summary>What becomes of a key. Kept plans hold these numbers.</summary>
 internal enum UndoAction
 {
     Restore,
@@ -14,6 +16,7 @@ internal enum UndoAction
     Changed,
     LeaseGone,
     TooLarge,
+    Lock,
 }
 
 /// <param name="Action">What to do.</param>
@@ -27,17 +30,30 @@ internal sealed record UndoStep(UndoAction Action, KeyValue Wanted)
 /// The steps of an undo, with their values, in a temporary file. So memory is bounded, what is confirmed is what is written, and a compaction
 /// during the writes takes nothing away.
 /// </summary>
+/// <remarks>The file: <see cref="Magic"/>, the SHA-256 of the rest, the <see cref="UndoScope"/>, and the steps.</remarks>
 internal sealed class UndoPlan : IDisposable
 {
     private readonly FileStream _file;
+    private readonly long _firstStepAt;
 
-    public UndoPlan()
+    private UndoPlan(FileStream file, UndoScope scope) => (_file, _firstStepAt, Scope) = (file, file.Position, scope);
+
+    public UndoScope Scope { get; }
+
+    public UndoCounts Counts { get; } = new();
+
+    private static ReadOnlySpan<byte> Magic => "veche undo plan 1\n"u8;
+
+    public static UndoPlan Create(UndoScope scope)
     {
         try
         {
-            // Without a name, the values are gone however the process ends.
-            _file = new FileStream(Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.Delete, bufferSize: 1 << 16);
-            File.Delete(_file.Name);
+            // Without a name, the values of a plan that is not confirmed are gone however the process ends.
+            var file = new FileStream(Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.Delete, bufferSize: 1 << 16);
+            File.Delete(file.Name);
+            using var writer = new BinaryWriter(file, Encoding.UTF8, leaveOpen: true);
+            scope.Write(writer);
+            return new UndoPlan(file, scope);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -45,7 +61,40 @@ internal sealed class UndoPlan : IDisposable
         }
     }
 
-    public UndoCounts Counts { get; } = new();
+    /// <exception cref="InvalidDataException">It is not what <see cref="Keep"/> has written.</exception>
+    public static UndoPlan Open(string path)
+    {
+        var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Delete, bufferSize: 1 << 16);
+        using var reader = new BinaryReader(file, Encoding.UTF8, leaveOpen: true);
+        if (!file.CanSeek || !Magic.SequenceEqual(reader.ReadBytes(Magic.Length))
+            || !reader.ReadBytes(SHA256.HashSizeInBytes).SequenceEqual(SHA256.HashData(file)))
+        {
+            file.Dispose();
+            throw new InvalidDataException($"{path} is damaged, or is no plan. Name the file that undo has printed, or run the first command again");
+        }
+
+        file.Position = Magic.Length + SHA256.HashSizeInBytes;
+        var plan = new UndoPlan(file, UndoScope.Read(reader));
+        foreach (UndoStep step in plan.Read())
+        {
+            plan.Counts[step.Action]++;
+        }
+
+        return plan;
+    }
+
+    /// <summary>Saves a new plan in a file that outlives the process, and that only this user can read.</summary>
+    public string Keep()
+    {
+        string path = Path.GetFullPath(Path.Combine(Path.GetTempPath(), $"veche-undo-{Guid.NewGuid():N}.plan"));
+        using var kept = new Log.AtomicFile(path, path + ".part", ownerOnly: true);
+        _file.Position = 0;
+        kept.Stream.Write([.. Magic, .. SHA256.HashData(_file)]);
+        _file.Position = 0;
+        _file.CopyTo(kept.Stream);
+        kept.Commit();
+        return path;
+    }
 
     public void Add(UndoStep step)
     {
@@ -58,8 +107,8 @@ internal sealed class UndoPlan : IDisposable
 
     public IEnumerable<UndoStep> Read()
     {
-        _file.Position = 0;
-        using var reader = new BinaryReader(_file, System.Text.Encoding.UTF8, leaveOpen: true);
+        _file.Position = _firstStepAt;
+        using var reader = new BinaryReader(_file, Encoding.UTF8, leaveOpen: true);
         while (_file.ReadByte() is >= 0 and int action)
         {
             yield return new UndoStep((UndoAction)action, KeyValue.Parser.ParseFrom(reader.ReadBytes(reader.ReadInt32())));
@@ -72,7 +121,7 @@ internal sealed class UndoPlan : IDisposable
 /// <summary>Keys by what becomes of them.</summary>
 internal sealed class UndoCounts
 {
-    private readonly long[] _keys = new long[(int)UndoAction.TooLarge + 1];
+    private readonly long[] _keys = new long[(int)UndoAction.Lock + 1];
 
     public long Writes => this[UndoAction.Restore] + this[UndoAction.Revert] + this[UndoAction.Delete];
 

@@ -13,17 +13,16 @@ internal sealed class UndoPlanner(ClientContext context, UndoReport report, Canc
     private readonly bool _forces = context.Parsed.GetValue(UndoOptions.Force);
     private readonly bool _onlyDeleted = context.Parsed.GetValue(UndoOptions.OnlyDeleted);
     private readonly bool _dropsLeases = context.Parsed.GetValue(UndoOptions.WithoutLease);
+    private readonly bool _includesLocks = context.Parsed.GetValue(UndoOptions.IncludeLocks);
     private readonly Dictionary<long, bool> _isAlive = [];
-
-    /// <summary>Keys that the plan writes without the lease that they had.</summary>
-    public long DroppedLeases { get; private set; }
+    private long _droppedLeases;
 
     public async Task FillAsync(UndoPlan plan, UndoStates states, KeyRange keys)
     {
         KeyCursor before = new(states.Before, keys), now = new(states.Now, keys);
         KeyCursor? after = states.After is null ? null : new(states.After, keys, keysOnly: true);
         long compared = 0;
-        while (Least(await before.PeekAsync().ConfigureAwait(false), await (after ?? now).PeekAsync().ConfigureAwait(false)) is { } key)
+        while (await before.PeekLeastAsync(after ?? now).ConfigureAwait(false) is { } key)
         {
             cancellationToken.ThrowIfCancellationRequested();
             report.Progress("compared", ++compared);
@@ -35,10 +34,13 @@ internal sealed class UndoPlanner(ClientContext context, UndoReport report, Canc
                 plan.Add(step);
             }
         }
-    }
 
-    private static ByteString? Least(ByteString? one, ByteString? other) =>
-        one is null || (other is not null && other.Span.SequenceCompareTo(one.Span) < 0) ? other : one;
+        report.NoteIf(_droppedLeases > 0, $"Keys that come back without their lease, and never expire: {_droppedLeases}.");
+        report.NoteIf(
+            _onlyDeleted && context.Parsed.GetValue(UndoOptions.Revision) is null,
+            $"Keys come back with their values of revision {states.Before.Revision}, and those created after it do not come back. "
+            + "For their last values, use the revision right before the first deletion.");
+    }
 
     /// <returns>Null for a key that needs no change, as after an earlier run.</returns>
     private async ValueTask<UndoStep?> StepAsync(ByteString key, KeyValue? old, KeyValue? current, bool hasChanged)
@@ -55,7 +57,8 @@ internal sealed class UndoPlanner(ClientContext context, UndoReport report, Canc
             return null;
         }
 
-        UndoAction action = hasChanged && !_forces ? UndoAction.Changed
+        UndoAction action = !_includesLocks && LockKeys.WouldChange(old, current) ? UndoAction.Lock
+            : hasChanged && !_forces ? UndoAction.Changed
             : isLeaseGone && !_dropsLeases ? UndoAction.LeaseGone
             : old is null ? UndoAction.Delete
             : current is null ? UndoAction.Restore
@@ -64,7 +67,7 @@ internal sealed class UndoPlanner(ClientContext context, UndoReport report, Canc
         if (step.IsWrite && old is not null)
         {
             (step.Wanted.Value, step.Wanted.Lease) = (old.Value, isLeaseGone ? 0 : old.Lease);
-            DroppedLeases += isLeaseGone ? 1 : 0;
+            _droppedLeases += isLeaseGone ? 1 : 0;
         }
 
         return step;

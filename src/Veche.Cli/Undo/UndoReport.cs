@@ -8,15 +8,17 @@ internal sealed record UndoStepShape(string Action, string? Key, string? KeyBase
 
 /// <summary>The sums of a plan or of its writes, as JSON. The state is planned, done or stopped.</summary>
 internal sealed record UndoShape(
-    string State, long ToRevision, long ThroughRevision, long Restore, long Revert, long Delete, long Leave, long? FirstRevision, long? LastRevision);
+    string State, long ToRevision, long ThroughRevision, long Restore, long Revert, long Delete, long Leave, long? FirstRevision, long? LastRevision,
+    long? InDoubt);
 
 /// <summary>Tells the operator the plan, the progress and the result.</summary>
-internal sealed class UndoReport(ClientContext context, long toRevision, long throughRevision)
+internal sealed class UndoReport(ClientContext context, UndoScope scope)
 {
     private const int ShownPerAction = 20;
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(5);
 
+    private readonly UndoAdvice _advice = new(context);
     private long _progressAt = Stopwatch.GetTimestamp();
 
     private bool IsJson => context.Output.Format == OutputFormat.Json;
@@ -39,6 +41,7 @@ internal sealed class UndoReport(ClientContext context, long toRevision, long th
             UndoAction.Delete => ("delete", null, null),
             UndoAction.Changed => ("leave", "changed", "  (changed since; --force returns it too)"),
             UndoAction.LeaseGone => ("leave", "leaseGone", "  (its lease is gone; --without-lease brings it back, never to expire)"),
+            UndoAction.Lock => ("leave", "lock", "  (a lock, an election or a leader key; --include-locks changes it too)"),
             _ => ("leave", "tooLarge", "  (too large for a transaction; raise --max-request-bytes)"),
         };
         if (IsJson)
@@ -52,7 +55,7 @@ internal sealed class UndoReport(ClientContext context, long toRevision, long th
         }
     }
 
-    public void WritePlan(UndoPlan plan, long droppedLeases, bool listsAll)
+    public void WritePlan(UndoPlan plan, bool listsAll)
     {
         UndoCounts listed = new(), all = plan.Counts;
         foreach (UndoStep step in plan.Read().Where(step => listsAll || IsJson || !step.IsWrite || listed[step.Action] < ShownPerAction))
@@ -62,31 +65,62 @@ internal sealed class UndoReport(ClientContext context, long toRevision, long th
         }
 
         NoteIf(listed.Writes < all.Writes, $"... and {all.Writes - listed.Writes} more; --dry-run lists all.");
-        NoteIf(droppedLeases > 0, $"Keys that come back without their lease, and never expire: {droppedLeases}.");
-        Sum("planned", all, null, $"Plan, back to revision {toRevision}: restore {all[UndoAction.Restore]}, revert {all[UndoAction.Revert]}, "
+        NoteIf(all is { Writes: 0, Left: 0 } && scope.Keys.End.IsEmpty, "This key needs no change. For the keys that begin with it, add --prefix.");
+        Sum("planned", all, null, $"Plan, back to revision {scope.ToRevision}: restore {all[UndoAction.Restore]}, revert {all[UndoAction.Revert]}, "
             + $"delete {all[UndoAction.Delete]}, leave {all.Left}.");
     }
 
-    /// <param name="writer">Has run.</param>
-    /// <param name="isComplete">To the plan's end.</param>
-    /// <param name="keys">Arguments that name the keys.</param>
-    public void WriteResult(UndoWriter writer, bool isComplete, string keys)
-    {
-        Sum(isComplete ? "done" : "stopped", writer.Counts, writer, $"{(isComplete ? "Done" : "Stopped")}: {writer.Counts.Writes} written, {writer.Counts.Left} left.");
-        (long? first, long? last) = (writer.FirstRevision, writer.LastRevision);
-        string points = first == last ? $"--revision {first}" : $"--to-revision {first - 1} --through-revision {last}";
-        NoteIf(first is not null, $"To take this back: veche undo {points} {keys}");
-        NoteIf(last - first >= writer.Transactions, "Other clients wrote in between. That plan includes their changes of these keys, so read it first.");
+    /// <summary>A process that is killed cannot name its plan afterwards.</summary>
+    public void WriteStart(UndoPlan plan, string kept) => NoteIf(plan.Counts.Writes > 1, $"If this run is interrupted: {_advice.Resume(kept)}");
 
-        bool hasEnd = (context.Parsed.GetValue(UndoOptions.Revision) ?? context.Parsed.GetValue(UndoOptions.Through)) is not null;
-        NoteIf(!isComplete, $"To continue, run the command again{(hasEnd ? null : $" with --through-revision {throughRevision}")}. It skips what is done.");
+    /// <param name="writer">Has run.</param>
+    /// <param name="kept">The file of a plan that is not finished.</param>
+    public async Task WriteResultAsync(UndoWriter writer, string? kept)
+    {
+        string counts = $"{writer.Counts.Writes} written, {(writer.InDoubt > 0 ? $"{writer.InDoubt} perhaps written, " : null)}{writer.Counts.Left} left.";
+        Sum(kept is null ? "done" : "stopped", writer.Counts, writer, $"{(kept is null ? "Done" : "Stopped")}: {counts}");
+        if (kept is not null)
+        {
+            context.Error.WriteLine($"To continue: {_advice.Resume(kept)}");
+            context.Error.WriteLine("That file holds the old values. Delete it if you do not continue.");
+        }
+
+        NoteIf(writer.InDoubt > 0, "Only that run can tell what was written, and print the command that takes all of it back.");
+        if (writer is not { InDoubt: 0, FirstRevision: { } first, LastRevision: { } last })
+        {
+            return;
+        }
+
+        if (await IsKnownCompactedAsync(first - 1).ConfigureAwait(false))
+        {
+            context.Error.WriteLine($"Revision {first - 1} is compacted, so taking back revisions {first} to {last} needs a backup.");
+            return;
+        }
+
+        // Among the writes of other clients there may be locks.
+        bool isAlone = last - first < writer.Transactions;
+        bool hasLocks = writer.HasWrittenLease || scope.IncludesLocks;
+        context.Error.WriteLine($"To take this back: {_advice.TakeBack(first, last, scope.Keys, isAlone && hasLocks)}");
+        NoteIf(!isAlone, "Other clients may have written in between. That plan includes their changes of these keys, so read it first.");
     }
 
-    private void NoteIf(bool applies, string note)
+    public void NoteIf(bool applies, string note)
     {
         if (applies)
         {
             context.Error.WriteLine(note);
+        }
+    }
+
+    private async Task<bool> IsKnownCompactedAsync(long revision)
+    {
+        try
+        {
+            return await context.Connection.IsCompactedAsync(scope.Keys, revision, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (CommandFailedException)
+        {
+            return false;
         }
     }
 
@@ -99,8 +133,8 @@ internal sealed class UndoReport(ClientContext context, long toRevision, long th
         }
 
         var shape = new UndoShape(
-            state, toRevision, throughRevision, counts[UndoAction.Restore], counts[UndoAction.Revert], counts[UndoAction.Delete], counts.Left,
-            writer?.FirstRevision, writer?.LastRevision);
+            state, scope.ToRevision, scope.ThroughRevision, counts[UndoAction.Restore], counts[UndoAction.Revert], counts[UndoAction.Delete], counts.Left,
+            writer?.FirstRevision, writer?.LastRevision, writer?.InDoubt > 0 ? writer.InDoubt : null);
         context.Output.WriteJson(shape, OutputJson.Lines.UndoShape);
     }
 }

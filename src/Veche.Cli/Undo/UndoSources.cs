@@ -3,11 +3,10 @@ using Veche.Archive;
 using Veche.Cli.Backups;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
+using Veche.Cli.Keys;
 using Veche.Cli.Past;
-using Veche.Raft;
 using Veche.Server.Archiving;
 using Veche.Store;
-using Veche.Store.Backups;
 
 namespace Veche.Cli.Undo;
 
@@ -15,41 +14,40 @@ namespace Veche.Cli.Undo;
 internal sealed record UndoStates(KeyState Before, KeyState? After, KeyState Now);
 
 /// <summary>Finds the states that the options name: in the cluster's history, or in a backup, which it restores into a temporary directory.</summary>
-internal sealed class UndoSources(ClientContext context, CancellationToken cancellationToken) : IDisposable
+internal sealed class UndoSources(ClientContext context, KeyRange keys, CancellationToken cancellationToken) : IDisposable
 {
-    private readonly List<KeyValueStore> _stores = [];
-    private WorkDirectory? _work;
+    private readonly BackupStores _stores = new(context.Error);
+    private readonly BackupOrigin _origin = new(context.Connection, keys, cancellationToken);
 
-    public bool IsBackup => _stores.Count > 0;
+    public bool IsBackup => _stores.All.Count > 0;
 
     public static CommandFailedException Compacted(long revision) => new(
         ExitCode.Refused, $"revision {revision} is compacted, and nothing was changed. Name a backup that has it: --from ARCHIVE, or --snapshot FILE");
 
-    public async Task<UndoStates> OpenAsync(Keys.KeyRange keys)
+    public async Task<UndoStates> OpenAsync(ResponseHeader now)
     {
         long? one = context.Parsed.GetValue(UndoOptions.Revision);
         long? to = one - 1 ?? context.Parsed.GetValue(UndoOptions.ToRevision), through = one ?? context.Parsed.GetValue(UndoOptions.Through);
-        long? timeMs = context.Parsed.GetValue(UndoOptions.ToTime) is { } time ? Times.Parse(time, UndoOptions.ToTime.Name, TimeZoneInfo.Local) : null;
+        long? timeMs = context.Parsed.GetValue(UndoOptions.ToTime) is { } time ? Times.Read(time, UndoOptions.ToTime.Name, context.Error) : null;
         if (timeMs > DateTimeOffset.UtcNow.AddMinutes(1).ToUnixTimeMilliseconds())
         {
-            throw new CommandFailedException(ExitCode.Usage, $"{ArchiveReader.Text(timeMs.Value)} is in the future. Check the time zone of --to-time");
+            throw new CommandFailedException(ExitCode.Usage, $"{ArchiveReader.Text(timeMs.Value)} is in the future. Check the date and zone of --to-time");
         }
 
-        ResponseHeader now = await context.Connection.HeaderAsync(keys, cancellationToken).ConfigureAwait(false);
         KeyState before;
         KeyState? after;
         if (context.Parsed.GetValue(UndoOptions.Archive) is { } location)
         {
             string cluster = context.Parsed.GetValue(UndoOptions.ClusterId) ?? Texts.Id(now.ClusterId);
             using ArchiveReader archive = ArchiveReader.Open(location, cluster, context.Parsed.GetValue(UndoOptions.KeyFile) ?? []);
-            after = through is null ? null : Restore(archive, new ArchiveTarget(through, null));
-            before = Restored(to) ?? Restore(archive, new ArchiveTarget(to, timeMs));
+            after = through is null ? null : await RestoreAsync(archive, new ArchiveTarget(through, null)).ConfigureAwait(false);
+            before = Restored(to) ?? await RestoreAsync(archive, new ArchiveTarget(to, timeMs)).ConfigureAwait(false);
         }
         else
         {
             // A snapshot has no times, but the members keep theirs through a compaction.
             to = timeMs is null ? to : await RevisionAtAsync(timeMs.Value, now.Revision).ConfigureAwait(false);
-            before = context.Parsed.GetValue(UndoOptions.Snapshot) is { } snapshot ? Import(snapshot, to) : Live(to!.Value, now);
+            before = context.Parsed.GetValue(UndoOptions.Snapshot) is { } file ? await ImportAsync(file, to).ConfigureAwait(false) : Live(to!.Value, now);
             after = through is { } last ? Restored(last) ?? Live(last, now) : null;
         }
 
@@ -63,11 +61,7 @@ internal sealed class UndoSources(ClientContext context, CancellationToken cance
         return new UndoStates(before, after, Live(now.Revision, now));
     }
 
-    public void Dispose()
-    {
-        _stores.ForEach(static store => store.Dispose());
-        _work?.Dispose();
-    }
+    public void Dispose() => _stores.Dispose();
 
     private KeyState Live(long revision, ResponseHeader now) => revision <= now.Revision
         ? new KeyState(revision, ReadLiveAsync)
@@ -111,33 +105,43 @@ internal sealed class UndoSources(ClientContext context, CancellationToken cance
     }
 
     private KeyState? Restored(long? revision) =>
-        _stores.FindLast(store => store.CompactRevision <= revision && revision <= store.CurrentRevision) is { } found
-            ? new KeyState(revision!.Value, request => Task.FromResult(found.Range(request, new Api.Commands.Caller { IsMember = true })))
+        _stores.All.LastOrDefault(store => store.CompactRevision <= revision && revision <= store.CurrentRevision) is { } found
+            ? KeyState.Of(found, revision!.Value)
             : null;
 
-    private KeyState Restore(ArchiveReader archive, ArchiveTarget target)
+    private async Task<KeyState> RestoreAsync(ArchiveReader archive, ArchiveTarget target)
     {
-        _stores.Add(KeyValueStore.Open(NewStore(archive.Location)));
-        RestoredPoint point = archive.Restore(_stores[^1], target with { Timeline = context.Parsed.GetValue(UndoOptions.Timeline) });
+        KeyValueStore store = _stores.CreateEmpty(archive.Location);
+        RestoredPoint point = archive.Restore(store, target with { Timeline = context.Parsed.GetValue(UndoOptions.Timeline) });
         point.Warnings.ToList().ForEach(warning => context.Error.WriteLine($"warning: {warning}"));
+        RequireChoice(archive.Location, await _origin.DoubtAsync(archive, point, store).ConfigureAwait(false));
         return Restored(point.Revision)!;
     }
 
-    private KeyState Import(string snapshot, long? revision)
+    private async Task<KeyState> ImportAsync(string snapshot, long? revision)
     {
-        using FileStream file = File.OpenRead(snapshot);
-        StoreOptions options = NewStore(snapshot);
-        long last = KeyValueStore.Import(options, BackupFile.Open(file, true), new LogPosition(1, 1));
-        _stores.Add(KeyValueStore.Open(options));
-        return Restored(revision ?? last) ?? throw new CommandFailedException(
+        KeyValueStore store = _stores.Import(snapshot);
+        long last = store.CurrentRevision;
+        KeyState state = Restored(revision ?? last) ?? throw new CommandFailedException(
             ExitCode.Refused,
-            $"{snapshot} has revisions {Math.Max(1, _stores[0].CompactRevision)} to {last}, and not {revision}. Name the keys and no revision, to use its last");
+            $"{snapshot} has revisions {Math.Max(1, store.CompactRevision)} to {last}, and not {revision}. Name the keys and no revision, to use its last");
+        RequireChoice(snapshot, await _origin.DoubtAsync(snapshot, store).ConfigureAwait(false));
+        return state;
     }
 
-    private StoreOptions NewStore(string source)
+    private void RequireChoice(string backup, string? doubt)
     {
-        context.Error.WriteLine($"reading {source}");
-        _work ??= WorkDirectory.TryCreate(context.Error) ?? throw new IOException("set TMPDIR to a directory with space for the backup's data");
-        return new StoreOptions { DataDirectory = Path.Combine(_work.Path, Texts.Number(_stores.Count)) };
+        if (doubt is null)
+        {
+            return;
+        }
+
+        if (!context.Parsed.GetValue(UndoOptions.OtherHistory))
+        {
+            throw new CommandFailedException(
+                ExitCode.Refused, $"{backup} {doubt}. Nothing was changed. Check the backup and --endpoints. To use its keys anyway, add --other-history");
+        }
+
+        context.Error.WriteLine($"warning: {backup} {doubt}");
     }
 }

@@ -1,16 +1,19 @@
 using Veche.Api;
 using Veche.Cli.Client;
-using Veche.Cli.Keys;
 
 namespace Veche.Cli.Undo;
 
 /// <summary>
 /// Carries out a plan in transactions that compare each key's revision, so no write since the plan is overwritten. A transaction that is refused is
-/// halved until the key that causes it is found.
+/// halved until the key that causes it is found. The comparisons also make it safe to send one again whose outcome is unknown.
 /// </summary>
-internal sealed class UndoWriter(Connection connection, KeyRange keys, UndoReport report)
+internal sealed class UndoWriter(Connection connection, UndoPlan plan, UndoReport report, bool isResumed)
 {
     private const int MaxBatchBytes = 512 << 10;
+    private const int MaxAttempts = 3;
+
+    private readonly Need _need = new("readwrite", plan.Scope.Keys.Key, plan.Scope.Keys.End);
+    private readonly HashSet<UndoStep> _unanswered = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>The default of --max-txn-ops, until the cluster refuses that many.</summary>
     private int _maxBatchKeys = 128;
@@ -23,9 +26,14 @@ internal sealed class UndoWriter(Connection connection, KeyRange keys, UndoRepor
 
     public long Transactions { get; private set; }
 
-    public async Task RunAsync(UndoPlan plan, CancellationToken cancellationToken)
+    public bool HasWrittenLease { get; private set; }
+
+    /// <summary>Keys that may have been written, and are not counted.</summary>
+    public long InDoubt => isResumed ? plan.Counts.Writes + plan.Counts.Left - Counts.Writes - Counts.Left : _unanswered.Count;
+
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
-        (Counts[UndoAction.Changed], Counts[UndoAction.LeaseGone]) = (plan.Counts[UndoAction.Changed], plan.Counts[UndoAction.LeaseGone]);
+        Array.ForEach([UndoAction.Changed, UndoAction.LeaseGone, UndoAction.Lock], action => Counts[action] = plan.Counts[action]);
         List<UndoStep> batch = [];
         int batchBytes = 0;
         foreach (UndoStep step in plan.Read().Where(static step => step.IsWrite))
@@ -62,7 +70,7 @@ internal sealed class UndoWriter(Connection connection, KeyRange keys, UndoRepor
     private async Task WriteAsync(List<UndoStep> steps, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (steps.Count == 0 || await TryWriteAsync(steps).ConfigureAwait(false) is not { } obstacle)
+        if (steps.Count == 0 || await TryWriteAsync(steps, cancellationToken).ConfigureAwait(false) is not { } obstacle)
         {
             return;
         }
@@ -70,6 +78,7 @@ internal sealed class UndoWriter(Connection connection, KeyRange keys, UndoRepor
         if (steps is [var only])
         {
             Counts[obstacle]++;
+            _unanswered.Remove(only);
             report.Write(only with { Action = obstacle });
             return;
         }
@@ -78,25 +87,73 @@ internal sealed class UndoWriter(Connection connection, KeyRange keys, UndoRepor
         await WriteAsync(steps[(steps.Count / 2)..], cancellationToken).ConfigureAwait(false);
     }
 
-    /// <returns>Why nothing was written; null when all was.</returns>
-    private async Task<UndoAction?> TryWriteAsync(List<UndoStep> steps)
+    private async Task<TxnResponse> SendAsync(List<UndoStep> steps, CancellationToken cancellationToken)
     {
         TxnRequest request = RequestOf(steps);
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                // An interruption waits for the answer, so that the report is exact.
+                return await connection.WriteAsync((member, options) => new KV.KVClient(member).TxnAsync(request, options), _need, CancellationToken.None)
+                    .ConfigureAwait(false);
+            }
+            catch (CommandFailedException exception) when (exception.Code == ExitCode.OutcomeUnknown)
+            {
+                _unanswered.UnionWith(steps);
+                if (attempt == MaxAttempts || cancellationToken.IsCancellationRequested)
+                {
+                    throw;
+                }
+            }
+            catch (CommandFailedException exception) when (attempt > 1 && exception.Code == ExitCode.Unreachable)
+            {
+                throw new CommandFailedException(ExitCode.OutcomeUnknown, $"outcome unknown: the last transaction got no answer. {exception.Message}");
+            }
+        }
+    }
+
+    /// <summary>Counts the steps if an earlier attempt or run has written them all.</summary>
+    private async Task<bool> FindWrittenAsync(List<UndoStep> steps)
+    {
+        var request = new TxnRequest { Success = { steps.Select(static step => new RequestOp { RequestRange = new() { Key = step.Wanted.Key } }) } };
+        TxnResponse response = await connection.ReadAsync(
+            (member, options) => new KV.KVClient(member).TxnAsync(request, options), _need, CancellationToken.None).ConfigureAwait(false);
+        KeyValue?[] found = [.. response.Responses.Select(static one => one.ResponseRange.Kvs.FirstOrDefault())];
+        static bool IsDone(UndoStep step, KeyValue? kv) =>
+            step.Action == UndoAction.Delete ? kv is null : kv?.Value == step.Wanted.Value && kv.Lease == step.Wanted.Lease;
+        if (steps.Zip(found, IsDone).Contains(false))
+        {
+            return false;
+        }
+
+        // A deleted key does not say when it went.
+        long[] revisions = [.. found.SelectMany(kv => kv is null ? [plan.Scope.Planned.Revision + 1, response.Header.Revision] : new[] { kv.ModRevision })];
+        Count(steps, revisions.Min(), revisions.Max());
+        return true;
+    }
+
+    private void Count(List<UndoStep> written, long first, long last)
+    {
+        written.ForEach(step => Counts[step.Action]++);
+        _unanswered.ExceptWith(written);
+        HasWrittenLease |= written.Exists(static step => step.Wanted.Lease != 0);
+        Transactions += last <= LastRevision ? 0 : 1;
+        (FirstRevision, LastRevision) = (Math.Min(first, FirstRevision ?? first), Math.Max(last, LastRevision ?? last));
+    }
+
+    /// <returns>Why nothing was written; null when all was.</returns>
+    private async Task<UndoAction?> TryWriteAsync(List<UndoStep> steps, CancellationToken cancellationToken)
+    {
         try
         {
-            // An interruption waits for the answer, so that the report is exact.
-            TxnResponse response = await connection.WriteAsync(
-                (member, options) => new KV.KVClient(member).TxnAsync(request, options), new Need("readwrite", keys.Key, keys.End), CancellationToken.None)
-                .ConfigureAwait(false);
+            TxnResponse response = await SendAsync(steps, cancellationToken).ConfigureAwait(false);
             if (!response.Succeeded)
             {
-                return UndoAction.Changed;
+                return InDoubt > 0 && await FindWrittenAsync(steps).ConfigureAwait(false) ? null : UndoAction.Changed;
             }
 
-            steps.ForEach(step => Counts[step.Action]++);
-            LastRevision = response.Header.Revision;
-            FirstRevision ??= LastRevision;
-            Transactions++;
+            Count(steps, response.Header.Revision, response.Header.Revision);
             return null;
         }
         catch (CommandFailedException exception) when (exception.Refusal?.Detail == "etcdserver: requested lease not found")

@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using System.Text;
+using Google.Protobuf;
 using Grpc.Core;
 
 namespace Veche.Client;
@@ -18,12 +20,24 @@ internal static class Contenders
     /// <summary>The keys below the name that start as a number does.</summary>
     public static KeyRange RangeOf(string name) => new(name + "/-", name + "/g");
 
+    public static bool Includes(string name, Item item) => NameOf(item.Key.Raw, item.Lease) == ByteString.CopyFromUtf8(name);
+
     /// <summary>etcd's Go client writes the lease in hexadecimal, with a sign if it is negative. The Node.js client writes it in decimal.</summary>
-    public static bool Includes(string name, Item item) =>
-        item.Lease != 0
-        && (item.Key == KeyOf(name, item.Lease)
-            || item.Key == string.Create(CultureInfo.InvariantCulture, $"{name}/{item.Lease}")
-            || (item.Lease < 0 && item.Key == string.Create(CultureInfo.InvariantCulture, $"{name}/-{-item.Lease:x}")));
+    /// <returns>What a key contends for; null when it is no contender.</returns>
+    public static ByteString? NameOf(ByteString key, long lease)
+    {
+        int slash = key.Span.LastIndexOf((byte)'/');
+        if (lease == 0 || slash < 0)
+        {
+            return null;
+        }
+
+        string id = Encoding.Latin1.GetString(key.Span[(slash + 1)..]);
+        bool isLease = id == lease.ToString("x", CultureInfo.InvariantCulture)
+            || id == lease.ToString(CultureInfo.InvariantCulture)
+            || (lease < 0 && id == string.Create(CultureInfo.InvariantCulture, $"-{-lease:x}"));
+        return isLease ? ByteString.CopyFrom(key.Span[..slash]) : null;
+    }
 
     /// <returns>The contenders at one revision, oldest first.</returns>
     public static async Task<(List<Item> Queue, long Revision)> ReadAsync(

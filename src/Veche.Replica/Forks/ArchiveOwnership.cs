@@ -43,8 +43,10 @@ internal sealed class ArchiveOwnership(ArchiveClaim self)
     public static bool EndsWithEarlierOwner(IEnumerable<ArchiveClaim> claims, string end) => OwnerOf(claims) is { Rank.Epoch: > 1 } owner && owner.EndAtGrant == end;
 
     /// <summary>The claims of other histories than the owner's.</summary>
-    public static IEnumerable<ArchiveClaim> Rivals(IReadOnlyCollection<ArchiveClaim> claims) =>
-        OwnerOf(claims) is { } owner ? claims.Where(claim => !claim.IsGranted && claim.History.IsForkOf(owner.History)) : [];
+    public static IEnumerable<ArchiveClaim> Rivals(IReadOnlyCollection<ArchiveClaim> claims, (string Name, LogPosition Last) end) =>
+        OwnerOf(claims) is { } owner
+            ? claims.Where(claim => !claim.IsGranted && IsOther(claim.History, Archived(owner, end), isComplete: claim.Rank == owner.Rank))
+            : [];
 
     /// <summary>Those that say nothing which the owner's does not. An earlier owner's last one stays, so that it cannot take the archive back.</summary>
     public static IEnumerable<ArchiveClaim> Obsolete(IReadOnlyCollection<ArchiveClaim> claims) =>
@@ -64,12 +66,8 @@ internal sealed class ArchiveOwnership(ArchiveClaim self)
         }
 
         claim = claim with { Rank = owner.Rank };
-        bool hasGrown = end.Name != owner.EndAtGrant && end.Last.Term == owner.History.LastTerm && end.Last.Index > owner.History.Index;
-        History archived = hasGrown ? owner.History with { Index = end.Last.Index } : owner.History;
-
-        // The owner's lineage may not reach back to a shorter log. But a leader of its own history lacks nothing, or has only just been deposed.
-        bool isShortLeader = member.Leads && own.Index < archived.Index && archived.Lineage.TermAt(own.Index) == 0;
-        if (own.IsForkOf(archived) || isShortLeader)
+        History archived = Archived(owner, end);
+        if (IsOther(own, archived, isComplete: member.Leads))
         {
             return hasBeenLed ? TakeOver(member, claims, owner, archived, claim, end.Name) : new OwnershipStep.Wait();
         }
@@ -89,6 +87,16 @@ internal sealed class ArchiveOwnership(ArchiveClaim self)
         bool isOwner = member.FirstLedTerm <= archived.LastTerm || (owner.Place == self.Place && member.RefoundedTerm <= archived.LastTerm);
         return isOwner ? new OwnershipStep.Write(renewed) : Ask(claims, owner, claim, renewed, member.NowMs);
     }
+
+    /// <summary>The owner renews its claim only in a new term, so the archive's end says how far it has come.</summary>
+    private static History Archived(ArchiveClaim owner, (string Name, LogPosition Last) end) =>
+        end.Name != owner.EndAtGrant && end.Last.Term == owner.History.LastTerm && end.Last.Index > owner.History.Index
+            ? owner.History with { Index = end.Last.Index }
+            : owner.History;
+
+    /// <summary>The owner's lineage may not reach back to a shorter log. But a leader of its own history lacks nothing, or has only just been deposed.</summary>
+    private static bool IsOther(History own, History archived, bool isComplete) =>
+        own.IsForkOf(archived) || (isComplete && own.Index < archived.Index && archived.Lineage.TermAt(own.Index) == 0);
 
     /// <summary>Any higher rank refuses the claims that wait, once its history is no part of theirs.</summary>
     private static OwnershipStep Answer(IReadOnlyCollection<ArchiveClaim> claims, ArchiveClaim owner, ArchiveClaim renewed)

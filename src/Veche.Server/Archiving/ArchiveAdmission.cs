@@ -48,7 +48,7 @@ internal sealed class ArchiveAdmission(MemberContext member, ReplicaHost host, A
         for (int steps = 0; steps < MaxSteps; steps++)
         {
             Claimant own = Look(view);
-            switch (_ownership.Next(own, claims.All, (end?.ToString() ?? string.Empty, end?.Last ?? default)))
+            switch (_ownership.Next(own, claims.All, ArchiveClaims.EndOf(end)))
             {
                 case OwnershipStep.Write write:
                     await claims.WriteAsync(write.Claim, cancellationToken).ConfigureAwait(false);
@@ -66,7 +66,7 @@ internal sealed class ArchiveAdmission(MemberContext member, ReplicaHost host, A
                     throw new IOException(Explain(refused));
                 case OwnershipStep.Proceed:
                     Term = own.Applied.LastTerm;
-                    ReportRivals();
+                    ReportRivals([.. claims.Rivals(end)]);
                     return;
                 default:
                     return;
@@ -111,12 +111,12 @@ internal sealed class ArchiveAdmission(MemberContext member, ReplicaHost host, A
         $"it belongs to {ArchiveClaims.Describe(refused.Owner)}, which has another history. If this cluster is a clone, give it another --veche-archive. "
         + $"If it replaces that one, run `veche backup set-owner {member.Options.Archive} {refused.Own.Writer:x16} --cluster-id {member.Identity.ClusterId:x}`";
 
-    private void ReportRivals()
+    private void ReportRivals(ArchiveClaim[] rivals)
     {
-        Rivals = ArchiveOwnership.Rivals(claims.All).Count();
-        foreach (string rival in claims.DescribeRivals().Where(_loggedRivals.Add))
+        Rivals = rivals.Length;
+        foreach (ArchiveClaim rival in rivals.Where(one => _loggedRivals.Add(one.Name)))
         {
-            log.SecondWriter(rival);
+            log.SecondWriter(claims.DescribeRival(rival, member.Options.Archive!));
         }
     }
 }

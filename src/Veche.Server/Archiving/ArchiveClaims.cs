@@ -15,10 +15,20 @@ internal sealed class ArchiveClaims(IArchiveStorage storage, ulong clusterId)
 
     public static string Describe(ArchiveClaim claim) => SafeText.Escape(claim.Description);
 
-    /// <summary>A sentence for each claim of another history than the owner's.</summary>
-    public IEnumerable<string> DescribeRivals() => ArchiveOwnership.Rivals(All).Select(rival =>
-        $"the archive belongs to {Describe(ArchiveOwnership.OwnerOf(All)!)}, and lacks the writes of a second cluster, {Describe(rival)}. "
-        + $"Once that one no longer uses this archive, delete {_prefix}{rival.Name}. See docs/backup.md#one-owner");
+    public static (string Name, Raft.LogPosition Last) EndOf(ArchiveName? end) => (end?.ToString() ?? string.Empty, end?.Last ?? default);
+
+    /// <summary>The claims of other histories than the owner's.</summary>
+    public IEnumerable<ArchiveClaim> Rivals(ArchiveName? end) => ArchiveOwnership.Rivals(All, EndOf(end));
+
+    /// <summary>After a volume was reverted both sides have one name, so their writers are named too.</summary>
+    public string DescribeRival(ArchiveClaim rival, string location)
+    {
+        ArchiveClaim owner = ArchiveOwnership.OwnerOf(All)!;
+        return $"the archive belongs to {Describe(owner)}, writer {owner.Writer:x16}, and lacks the writes of a second cluster, {Describe(rival)}, "
+            + $"writer {rival.Writer:x16}. {(rival.Rank == owner.Rank ? "The owner has not answered its claim. " : null)}"
+            + $"If that one replaces the owner, run `veche backup set-owner {Start.MoveAdvice.Quote(location)} {rival.Writer:x16} --cluster-id {clusterId:x}`. "
+            + $"If it no longer uses this archive, delete {_prefix}{rival.Name}. See docs/backup.md#one-owner";
+    }
 
     /// <summary>Reads those of a listing that are new.</summary>
     public async Task LoadAsync(IEnumerable<string> listing, CancellationToken cancellationToken)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Veche.Archive;
+using Veche.Replica.Forks;
 using Veche.Store;
 
 namespace Veche.Server.Archiving;
@@ -12,6 +13,11 @@ public sealed record RestoredPoint(long Revision, DateTimeOffset Time, long Keys
 {
     /// <summary>What the operator should know about the archive that it came from.</summary>
     internal IReadOnlyList<string> Warnings { get; init; } = [];
+
+    internal string? Timeline { get; init; }
+
+    /// <summary>Its last entry.</summary>
+    internal Raft.LogPosition Applied { get; init; }
 }
 
 /// <summary>The archive of one cluster, for whoever wants something back from it. Not thread-safe.</summary>
@@ -82,8 +88,35 @@ public sealed class ArchiveReader : IDisposable
             ? new RestoredPoint(point.Revision, DateTimeOffset.FromUnixTimeMilliseconds(point.TimeMs), store.Keys)
             {
                 Warnings = [.. RestoreMessages.Warnings(this, target, point, search.Unreadable.Values)],
+                Timeline = point.Timeline,
+                Applied = store.Applied,
             }
             : throw new InvalidDataException(RestoreMessages.Refusal(this, target, result));
+    }
+
+    /// <summary>
+    /// Restores the state for a new cluster. A refused cluster that the owner has not answered may be the live one, and the archive's history abandoned.
+    /// Then the operator must name the timeline, or a point that both have.
+    /// </summary>
+    /// <inheritdoc cref="Restore"/>
+    internal RestoredPoint RestoreChosen(KeyValueStore store, ArchiveTarget target)
+    {
+        RestoredPoint point = Restore(store, target);
+        bool Disputes(ArchiveClaim rival) => rival.Rank == ArchiveOwnership.OwnerOf(_claims.All)!.Rank
+            && (target is { Revision: null, TimeMs: null } || !rival.History.Contains(HistoryOf(point)));
+        return target.Timeline is null && _claims.Rivals(Catalog.Latest?.End).FirstOrDefault(Disputes) is { } live
+            ? throw new InvalidDataException($"revision {point.Revision} may be of an abandoned history: {_claims.DescribeRival(live, Location)}. "
+                + $"To restore it without that cluster's writes, add --timeline {point.Timeline}")
+            : point;
+    }
+
+    /// <summary>Whether a running member's history has a point that <see cref="Restore"/> has returned; null when the lineages do not say.</summary>
+    internal bool? IsPastOf(Api.Members.DescribeReply member, RestoredPoint point)
+    {
+        History live = Membership.MemberHistory.Of(member), archived = HistoryOf(point);
+
+        // A restored cluster and a standby share no entry with their source, but have its revisions.
+        return live.Contains(archived) ? true : live.IsForkOf(archived) && live.SharedIndex(archived) > 0 ? false : null;
     }
 
     /// <summary>A message for each second cluster that was kept out. Claims that cannot be read must not stop a restore.</summary>
@@ -92,7 +125,7 @@ public sealed class ArchiveReader : IDisposable
         try
         {
             _claims.LoadAsync(_names, CancellationToken.None).GetAwaiter().GetResult();
-            return [.. _claims.DescribeRivals()];
+            return [.. _claims.Rivals(Catalog.Latest?.End).Select(rival => _claims.DescribeRival(rival, Location))];
         }
         catch (IOException exception)
         {
@@ -127,6 +160,16 @@ public sealed class ArchiveReader : IDisposable
     /// <summary>A time as people are shown it, and can give it back.</summary>
     internal static string Text(long timeMs) =>
         DateTimeOffset.FromUnixTimeMilliseconds(timeMs).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+
+    /// <summary>The owner's claim describes only the timeline that the owner writes. That of an earlier owner counts if no other has the point's entry.</summary>
+    private History HistoryOf(RestoredPoint point)
+    {
+        ArchiveClaim? owner = ArchiveOwnership.OwnerOf(_claims.All);
+        bool isOfOwner = point.Timeline == Catalog.Latest?.Id && !ArchiveOwnership.EndsWithEarlierOwner(_claims.All, $"{Catalog.Latest?.End}");
+        List<ArchiveClaim> granted = [.. _claims.All.Where(claim => claim.IsGranted && claim.History.Lineage.Has(point.Applied))];
+        ArchiveClaim? writer = isOfOwner ? owner : granted is [var only] && only != owner ? only : null;
+        return new History((writer?.History.Lineage ?? Lineage.Empty).EndingAt(point.Applied), point.Applied.Index);
+    }
 
     /// <summary>Blocks: the command that asks has nothing else to do meanwhile.</summary>
     private static List<string> ClustersIn(IArchiveStorage storage) => [.. storage.ListFoldersAsync(CancellationToken.None)

@@ -66,5 +66,5 @@ internal static class MemberHistory
         return copy.TermRevisions.Read(data).Before(fork) ?? new TermRevisions().Read(member.TermRevisions.Span).Before(fork);
     }
 
-    private static History Of(DescribeReply member) => new(Lineage.TryRead(member.Lineage.Span) ?? Lineage.Empty, member.CommitIndex);
+    public static History Of(DescribeReply member) => new(Lineage.TryRead(member.Lineage.Span) ?? Lineage.Empty, member.CommitIndex);
 }

@@ -63,6 +63,12 @@ internal sealed class EtcdLog
         return log.ClusterId == 0 || log.Self.IsNone ? throw new InvalidDataException($"there is no etcd log in {directory}") : log;
     }
 
+    public static ClusterIdentity.Founder FounderOf(ReadOnlyMemory<byte> json)
+    {
+        using var member = JsonDocument.Parse(json);
+        return FounderOf(member.RootElement);
+    }
+
     private void ReadFile(FileStream file)
     {
         byte[] frame = new byte[FrameBytes];

@@ -42,7 +42,7 @@ internal sealed class EtcdTakeover(ServerOptions options, ServerLog log) : IEtcd
         EtcdLog.Read(EtcdLog.FilesIn(Path.Combine(etcd, "wal")).Length > 0 ? Path.Combine(etcd, "wal") : options.WalDirectory ?? etcd);
 
     public static IReadOnlyList<ClusterIdentity.Founder> MembersOf(EtcdLog log, BackupFile backup) =>
-        log.HasRun ? [.. backup.ReadMembers().Select(FounderOf)] : log.Founders;
+        log.HasRun ? [.. backup.ReadMembers().Select(EtcdLog.FounderOf)] : log.Founders;
 
     /// <summary>A restore as root leaves folders that the member may not look into. They must not pass for empty.</summary>
     private static bool HasSnapFolder(string etcd)
@@ -92,12 +92,6 @@ internal sealed class EtcdTakeover(ServerOptions options, ServerLog log) : IEtcd
         {
             throw Refused(options, database, exception.Message.TrimEnd('.'), exception);
         }
-    }
-
-    private static ClusterIdentity.Founder FounderOf(ReadOnlyMemory<byte> json)
-    {
-        using var member = JsonDocument.Parse(json);
-        return EtcdLog.FounderOf(member.RootElement);
     }
 
     private static ServerStartException Refused(ServerOptions options, string database, string obstacle, Exception? inner) => new(

@@ -40,10 +40,36 @@ public sealed class HistoryTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_backup_lists_what_the_cluster_listed_before_each_compaction()
+    {
+        await using Shop shop = await Shop.OpenAsync(static (options, folder) => options with
+        {
+            Memory = false, DataDirectory = $"{folder}/data", Archive = $"{folder}/archive", ArchiveInterval = TimeSpan.FromMilliseconds(10),
+        });
+        async Task<string[]> ListAsync(string words) =>
+            [.. (await shop.JsonAsync($"history a --prefix {words}")).Select(static one => $"{one["revision"]} {one["type"]} {one["kv"]} {one["previous"]}")];
+        var random = new Random(1);
+        List<string> all = [];
+        for (int round = 0; round < 3; round++)
+        {
+            await shop.DoAsync([.. Enumerable.Range(0, 12).Select(i => i % 4 == 3 ? "del a --prefix" : $"put {"aab"[random.Next(3)]}{random.Next(3)} {i}")]);
+            string[] live = await ListAsync("--limit 0");
+            await shop.DoArchivedAsync("snapshot save @/s.db", "compact current");
+            all.AddRange(live);
+            Assert.NotEmpty(live);
+            Assert.Equal(live, await ListAsync("--snapshot @/s.db"));
+        }
+
+        Assert.Equal(all, await ListAsync("--from @/archive"));
+    }
+
+    [Fact]
     public async Task The_commands_obey_permissions_and_escape_what_users_wrote()
     {
         await using Shop shop = await Shop.OpenAsync();
-        await shop.DoAsync("put a/\e[2J\u202e/k \e[2J", "put b/secret x");
+        await shop.Leases.LeaseGrantAsync(new() { ID = 7, TTL = 60 });
+        await shop.DoAsync("put a/\e[2J\u202e/7 \e[2J --lease 7", "put b/secret x");
         await shop.AddUsersAsync();
         foreach (string line in (string[])["history b/ --prefix", "undo --revision 3 -y", "undo b/ --prefix --to-revision 1 -y", "holders b", "top"])
         {
@@ -51,7 +77,7 @@ public sealed class HistoryTests
             Assert.Equal((line, 5, string.Empty), (line, refused.Code, refused.Output));
         }
 
-        foreach (string line in (string[])["history a/ --prefix", "undo a/ --prefix --revision 2 --dry-run", "holders a", "top"])
+        foreach (string line in (string[])["history a/ --prefix", "undo a/ --prefix --revision 2 --dry-run", "holders a/\e[2J\u202e", "top"])
         {
             string user = line == "top" ? "root:r" : "ann:a";
             string shown = await shop.DoAsync($"{line} --user {user} -o table") + await shop.DoAsync($"{line} --user {user}");

@@ -17,9 +17,10 @@ public sealed class LoadTests
         await cluster.ElectAsync(cluster.Members[0]);
         async Task<string> AtAsync(int member, string line) => (await Run.CommandAsync([.. line.Split(' '), "--endpoints", cluster.Members[member].Endpoint])).Output;
         string lease = (await AtAsync(0, "lease grant 600")).Split(' ')[1];
+        string[] keys = [lease.TrimStart('0'), $"{Convert.ToInt64(lease, 16)}"];
         for (int i = 0; i < 5; i++)
         {
-            await AtAsync(i % 3, $"put job/{9 - i} x --lease {lease}");
+            await AtAsync(i % 3, $"put job/{keys[i % 2]} x --lease {lease}");
         }
 
         Assert.Contains("prefix\tjob/\t1\t", await AtAsync(0, "top"));
@@ -27,7 +28,7 @@ public sealed class LoadTests
         await cluster.Members[0].AdvanceAsync(TimeSpan.FromMilliseconds(30));
         await AtAsync(2, $"lease keep-alive {lease} --once");
         Assert.Matches(
-            $@"^holder\tjob/9\tx\t{lease}\t\d+ of 600 s\t127.0.0.1 port \d+, at {cluster.Members[2].Name}, 0 s ago\nwaiter\tjob/8\t.*\n$",
+            $@"^holder\tjob/{keys[0]}\tx\t{lease}\t\d+ of 600 s\t127.0.0.1 port \d+, at {cluster.Members[2].Name}, 0 s ago\nwaiter\tjob/{keys[1]}\t.*\n$",
             await AtAsync(0, "holders job --limit 2"));
 
         await cluster.StopAsync(cluster.Members[2]);
@@ -42,7 +43,7 @@ public sealed class LoadTests
         await using Shop shop = await Shop.OpenAsync((options, _) => options with { KestrelOnly = kestrelOnly });
         string lease = await shop.GrantAsync();
         await shop.AddUsersAsync();
-        await shop.DoAsync($"put a/lock/1 x --lease {lease} --user root:r", $"lease keep-alive {lease} --once --user ann:a");
+        await shop.DoAsync($"put a/lock/{lease.TrimStart('0')} x --lease {lease} --user root:r", $"lease keep-alive {lease} --once --user ann:a");
         Assert.Contains("user ann, 127.0.0.1 port", await shop.DoAsync("holders a/lock/ --user root:r"));
         Assert.EndsWith("\tunknown\n", await shop.DoAsync("holders a/lock --user ann:a"));
 

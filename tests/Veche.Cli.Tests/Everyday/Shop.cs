@@ -21,6 +21,8 @@ internal sealed class Shop(VecheServer server, ServerOptions options, string fol
 
     public KV.KVClient Keys => new(_channel);
 
+    public Lease.LeaseClient Leases => new(_channel);
+
     public static async Task<Shop> OpenAsync(Func<ServerOptions, string, ServerOptions>? change = null)
     {
         string folder = Directory.CreateTempSubdirectory("veche-shop-").FullName;
@@ -46,6 +48,19 @@ internal sealed class Shop(VecheServer server, ServerOptions options, string fol
         }
 
         return output;
+    }
+
+    /// <summary>Runs the command that was printed after these words, and confirms.</summary>
+    public static Task<Ended> PasteAsync(string said, string lead) =>
+        Run.CommandAsync([.. said.Split($"{lead}: veche ")[1].Split('\n')[0].Trim().Split(' ').Select(static word => word.Trim('\'')), "--yes"]);
+
+    public async Task DoArchivedAsync(params string[] lines)
+    {
+        foreach (string line in lines)
+        {
+            await DoAsync(line);
+            await UntilAsync(() => server.Archive!.Through >= server.Member.Store.AppliedIndex);
+        }
     }
 
     public async Task<JsonNode[]> JsonAsync(string line) =>

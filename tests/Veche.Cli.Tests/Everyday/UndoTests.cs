@@ -42,7 +42,7 @@ public sealed class UndoTests
         Assert.Equal(left, Regex.Matches(done.Output, @"(?m)^leave +(\S+)").Select(static line => line.Groups[1].Value));
         Assert.Contains("Done: 0 written", (await shop.TryAsync(command + " --yes")).Output);
 
-        await shop.DoAsync([.. Regex.Matches(done.Error, "back: veche (.*)").Select(static hint => hint.Groups[1].Value + " --yes")]);
+        Assert.True(done.Output.Contains("Done: 0 written") || (await Shop.PasteAsync(done.Error, "To take this back")).Code == 0);
         Assert.Equal(Text(at[^1]), shop.State());
     }
 
@@ -51,6 +51,7 @@ public sealed class UndoTests
     [InlineData("--revision 2 --yes", 1, "--from ARCHIVE")]
     [InlineData("k --to-revision 1 --yes", 1, "--from ARCHIVE")]
     [InlineData("--revision 4", 1, "only at revision 3")]
+    [InlineData("k --resume @/plan", 2, "leave out")]
     [InlineData("k", 2, "give one of")]
     [InlineData("--to-revision 2", 2, "name the keys")]
     [InlineData("--prefix --revision 3", 2, "need a KEY")]
@@ -97,16 +98,38 @@ public sealed class UndoTests
     {
         await using Shop shop = await Shop.OpenAsync();
         await shop.DoAsync("put a1 x", "put a2 x", "put a3 x", "del a --prefix");
-        string said = await InterfereAsync(shop, "undo a --prefix --to-revision 4 -y", interruptAt: "leave", "put a2 new");
-        Assert.Matches("(?s)Stopped: 1 written.*again with --through-revision 5", said);
-        await shop.TryAsync("undo a --prefix --to-revision 4 -y --through-revision 5");
-        Assert.Equal("a1=x a2=new a3=x", shop.State());
+        string said = await InterfereAsync(shop, "undo a --prefix --to-revision 4 -y", interruptAt: "leave", "put a2 new", "compact current");
+        Assert.Contains("Stopped: 1 written", said);
+        string plan = Regex.Match(said, "--resume '?([^ ']+)").Groups[1].Value;
+        await File.WriteAllBytesAsync($"{shop.Folder}/cut", (await File.ReadAllBytesAsync(plan))[..^1]);
+        Assert.Contains("is damaged", (await shop.TryAsync("undo --resume @/cut")).Error);
+        await using (Shop twin = await Shop.OpenAsync())
+        {
+            await twin.DoAsync([.. Enumerable.Repeat("put b x", 6)]);
+            Assert.Contains("another cluster or history", (await twin.TryAsync($"undo --resume {plan}")).Error);
+        }
+
+        Ended resumed = await Shop.PasteAsync(said, "To continue");
+        Assert.Contains("Done: 2 written, 1 left", resumed.Output);
+        Assert.Equal(("a1=x a2=new a3=x", false), (shop.State(), File.Exists(plan)));
+        await Shop.PasteAsync(resumed.Error, "To take this back");
+        Assert.Equal("a2=new", shop.State());
+    }
+
+    [Fact]
+    public async Task A_narrow_user_is_told_to_name_keys_and_no_password_is_printed()
+    {
+        await using Shop shop = await Shop.OpenAsync();
+        await shop.DoAsync("put a/1 x");
+        await shop.AddUsersAsync();
+        Assert.Contains("such as app/ --prefix", (await shop.TryAsync("undo --revision 2 --user ann:a")).Error);
+        Assert.Contains(" --user ann --prefix a/", (await shop.TryAsync("undo a/ --prefix --revision 2 -y --user ann:a")).Error);
     }
 
     [Theory]
-    [InlineData("a/ --prefix --snapshot @/s.db", "a/1=x a/2=x")]
-    [InlineData("a/ --prefix --snapshot @/s.db --to-revision 2", "a/1=x")]
-    [InlineData("a/ --prefix --snapshot @/s.db --only-deleted", "a/1=x a/2=new")]
+    [InlineData("a/ --prefix --snapshot @/s.db --other-history", "a/1=x a/2=x")]
+    [InlineData("a/ --prefix --snapshot @/s.db --other-history --to-revision 2", "a/1=x")]
+    [InlineData("a/ --prefix --snapshot @/s.db --other-history --only-deleted", "a/1=x a/2=new")]
     [InlineData("--revision 4 --from @/archive", "a/1=x a/2=new")]
     [InlineData("a/ --prefix --to-revision 3 --from @/archive", "a/1=x a/2=x")]
     [Trait("Category", "Slow")]
@@ -119,8 +142,7 @@ public sealed class UndoTests
         await shop.AddUsersAsync();
         foreach (string line in (string[])["put a/1 x", "put a/2 x", "snapshot save @/s.db", "del a/ --prefix", "put a/2 new", "compact current"])
         {
-            await shop.DoAsync($"{line} --user root:r");
-            await UntilAsync(() => shop.Server.Archive!.Through >= shop.Server.Member.Store.AppliedIndex);
+            await shop.DoArchivedAsync($"{line} --user root:r");
         }
 
         Ended ended = await shop.TryAsync($"undo {words} --yes --user root:r");

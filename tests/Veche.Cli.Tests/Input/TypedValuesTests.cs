@@ -15,6 +15,8 @@ public sealed class TypedValuesTests
 
     private static readonly string Home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify);
 
+    private static readonly DateTimeOffset Now = DateTimeOffset.FromUnixTimeMilliseconds(Noon).AddMinutes(10);
+
     /// <summary>Two hours ahead of UTC from the end of March to the end of October, else one.</summary>
     private static readonly TimeZoneInfo Zone = TimeZoneInfo.CreateCustomTimeZone("test", TimeSpan.FromHours(1), "test", "winter", "summer",
     [
@@ -38,15 +40,33 @@ public sealed class TypedValuesTests
     [InlineData("2026-05-04 12:00:00 UTC", 0)]
     [InlineData("2026-05-04 14:00", 0)]
     [InlineData("Mon May  4 12:00:00 UTC 2026", 0)]
+    [InlineData("10 minutes ago", 0)]
+    [InlineData("9m60s ago", 0)]
+    [InlineData("14:00", 0)]
+    [InlineData("today 2:00 pm", 0)]
+    [InlineData("12:00Z", 0)]
+    [InlineData("Mon, 04 May 2026 15:00:00 +0300", 0)]
+    [InlineData("Mon 2026-05-04 14:00:00 summer", 0)]
+    [InlineData("Mon May  4 12:00:00 PM UTC 2026", 0)]
+    [InlineData("Mon 04 May 2026 12:00:00 AM -12", 0)]
+    [InlineData("Mon  4 May 14:00:00 summer 2026", 0)]
+    [InlineData("Mon May 4 15:00:00 2026 +0300", 0)]
+    [InlineData("May 04 14:00:00", 0)]
+    [InlineData("an hour ago", -3_000_000)]
+    [InlineData("yesterday 14:00", -86_400_000)]
     [InlineData("1777896000", 0)]
     [InlineData("@1777896000.75", 750)]
     [InlineData("1777896000007", 7)]
-    public void A_time_is_read(string text, int milliseconds) => Assert.Equal(Noon + milliseconds, Times.Parse(text, "--to-time", Zone));
+    public void A_time_is_read(string text, int milliseconds) => Assert.Equal(Noon + milliseconds, Times.Parse(text, "--to-time", Zone, Now));
 
     [Theory]
     [InlineData("2026-05-04", "lacks the time of day")]
     [InlineData("2026-05-04 12:00 CST", "zone 'CST'")]
-    [InlineData("2026-05-04 2:00 PM", "zone 'PM'")]
+    [InlineData("2026-05-04 14:00 PM", "from 1 to 12")]
+    [InlineData("Tue 14:00", "is a Monday")]
+    [InlineData("04/05/2026 14:00", "no such date")]
+    [InlineData("2 months ago", "none of these forms")]
+    [InlineData("10:30 ago", "zone 'ago'")]
     [InlineData("2026-02-30T12:00Z", "no such date")]
     [InlineData("2026-05-04T12:00+25:00", "no such date")]
     [InlineData("2026-10-25 02:30", "twice or never")]
@@ -54,7 +74,18 @@ public sealed class TypedValuesTests
     [InlineData("20260504", "none of these forms")]
     [InlineData("\u201c2026-05-04 12:00\u201d", "typographic quote")]
     public void A_time_that_is_none_or_could_be_several_is_refused(string text, string cause) =>
-        Assert.Contains(cause, Assert.Throws<OptionException>(() => Times.Parse(text, "--to-time", Zone)).Message, StringComparison.Ordinal);
+        Assert.Contains(cause, Assert.Throws<OptionException>(() => Times.Parse(text, "--to-time", Zone, Now)).Message, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("UTC+3", -180.0)]
+    [InlineData("<+0530>-5:30", 330.0)]
+    [InlineData("CET-1CEST,M3.5.0,M10.5.0/3", null)]
+    [InlineData("Europe/Nowhere", null)]
+    public void The_variable_TZ_is_read_as_date_reads_it_or_not_at_all(string variable, double? minutes)
+    {
+        Platform.NeedsLinux("Windows has no TZ");
+        Assert.Equal(minutes, LocalZone.Of(variable, TimeZoneInfo.Utc)?.BaseUtcOffset.TotalMinutes);
+    }
 
     [Theory]
     [InlineData("del app/a --timeout 10 minutes")]

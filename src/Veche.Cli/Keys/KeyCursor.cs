@@ -1,11 +1,14 @@
 using Google.Protobuf;
 using Veche.Api;
-using Veche.Cli.Keys;
 
-namespace Veche.Cli.Undo;
+namespace Veche.Cli.Keys;
 
 /// <summary>The keys of a cluster or a backup at one revision.</summary>
-internal sealed record KeyState(long Revision, Func<RangeRequest, Task<RangeResponse>> ReadAsync);
+internal sealed record KeyState(long Revision, Func<RangeRequest, Task<RangeResponse>> ReadAsync)
+{
+    public static KeyState Of(Store.KeyValueStore backup, long revision) =>
+        new(revision, request => Task.FromResult(backup.Range(request, new Api.Commands.Caller { IsMember = true })));
+}
 
 /// <summary>Reads a range in order, a page at a time. A page has as many keys as would have made the one before it 4 MiB.</summary>
 internal sealed class KeyCursor(KeyState state, KeyRange keys, bool keysOnly = false)
@@ -31,6 +34,13 @@ internal sealed class KeyCursor(KeyState state, KeyRange keys, bool keysOnly = f
         }
 
         return _page.TryPeek(out KeyValue? next) ? next.Key : null;
+    }
+
+    /// <summary>The next key of either cursor; null at the end of both.</summary>
+    public async ValueTask<ByteString?> PeekLeastAsync(KeyCursor other)
+    {
+        ByteString? own = await PeekAsync().ConfigureAwait(false), theirs = await other.PeekAsync().ConfigureAwait(false);
+        return own is null || (theirs is not null && theirs.Span.SequenceCompareTo(own.Span) < 0) ? theirs : own;
     }
 
     /// <summary>Moves past a key, and returns it if it is there.</summary>

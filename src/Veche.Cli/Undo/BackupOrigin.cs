@@ -1,0 +1,85 @@
+using Veche.Api;
+using Veche.Cli.Client;
+using Veche.Cli.Keys;
+using Veche.Cli.Watches;
+using Veche.Server.Archiving;
+using Veche.Server.Snapshots;
+using Veche.Store;
+using Veche.Store.Backups;
+
+namespace Veche.Cli.Undo;
+
+/// <summary>Finds out whether a backup holds the running cluster's own past. Each method returns why it may not, or null.</summary>
+internal sealed class BackupOrigin(Connection connection, KeyRange keys, CancellationToken cancellationToken)
+{
+    private const string Foreign = "is of another history than this cluster";
+    private const string Unknown = "may be of another history than this cluster";
+
+    public async Task<string?> DoubtAsync(ArchiveReader archive, RestoredPoint point, KeyValueStore restored) =>
+        archive.IsPastOf(await connection.HistoryAsync(cancellationToken).ConfigureAwait(false), point) switch
+        {
+            true => null,
+            false => $"{Foreign}: the two had forked by revision {point.Revision}",
+            null => await CompareKeysAsync(restored).ConfigureAwait(false),
+        };
+
+    /// <summary>A snapshot has no lineage. Clusters that one script has filled share keys, so the members count too.</summary>
+    public async Task<string?> DoubtAsync(string snapshot, KeyValueStore restored)
+    {
+        if (await CompareKeysAsync(restored).ConfigureAwait(false) is { } doubt)
+        {
+            return doubt;
+        }
+
+        using FileStream file = File.OpenRead(snapshot);
+        ulong[] then = [.. BackupFile.Open(file, checkHash: false).ReadMembers().Select(static json => EtcdLog.FounderOf(json).Id.Value)];
+        MemberListResponse now = await connection.ReadAsync(
+            static (member, options) => new Cluster.ClusterClient(member).MemberListAsync(new(), options), Need.Root, cancellationToken).ConfigureAwait(false);
+        return then.Length == 0 || now.Members.Any(member => then.Contains(member.ID)) ? null : $"{Unknown}: they have no member in common";
+    }
+
+    /// <summary>A live key says what it was at an earlier revision: the same, an earlier version, or nothing if it was created later.</summary>
+    private static bool Contradicts(KeyValue live, KeyValue? saved, long revision) => live.ModRevision <= revision
+        ? !live.Equals(saved)
+        : live.CreateRevision <= revision && (saved?.CreateRevision != live.CreateRevision || saved.Version >= live.Version);
+
+    private async Task<string?> CompareKeysAsync(KeyValueStore backup)
+    {
+        try
+        {
+            return await CompareKeysAsync(backup, KeyRange.All).ConfigureAwait(false);
+        }
+        catch (CommandFailedException exception) when (exception.Code == ExitCode.NotAllowed)
+        {
+            return await CompareKeysAsync(backup, keys).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Compares with the cluster at the backup's last revision, or else at the oldest that the cluster has.</summary>
+    private async Task<string?> CompareKeysAsync(KeyValueStore backup, KeyRange range)
+    {
+        long last = backup.CurrentRevision, now = (await connection.HeaderAsync(range, cancellationToken).ConfigureAwait(false)).Revision;
+        if (last > now)
+        {
+            return $"{Foreign}: it has revision {last}, and the cluster is only at {now}";
+        }
+
+        long at = !await connection.IsCompactedAsync(keys, last, cancellationToken).ConfigureAwait(false) ? last
+            : await OldestRevision.FindAsync(connection, keys.Key, cancellationToken).ConfigureAwait(false) is > 0 and long oldest ? oldest
+            : now;
+        KeyCursor saved = new(KeyState.Of(backup, last), range), live = new(new(at, request => connection.RangeAsync(request, cancellationToken)), range);
+        bool hasEvidence = at == last && range == KeyRange.All;
+        while (await saved.PeekLeastAsync(live).ConfigureAwait(false) is { } key)
+        {
+            KeyValue? old = await saved.TakeAsync(key).ConfigureAwait(false), current = await live.TakeAsync(key).ConfigureAwait(false);
+            if (current is null ? at == last : Contradicts(current, old, last))
+            {
+                return $"{Foreign}: they differ in {Texts.Safe(key)} at revision {last}";
+            }
+
+            hasEvidence |= current?.ModRevision <= last;
+        }
+
+        return hasEvidence ? null : $"{Unknown}: no key from revision {last} or before is left to compare";
+    }
+}

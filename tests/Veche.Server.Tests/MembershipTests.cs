@@ -280,7 +280,8 @@ public sealed class MembershipTests : SocketClusterTests
         VecheServer server = await StartAsync("m0", cluster);
         await UntilAsync(() => Task.FromResult(server.IsPublished));
         await StopAsync("m0");
-        foreach (string file in Directory.GetFiles(Path.Combine(DataDirectory, "m0", "member/log")).Where(static file => Path.GetFileName(file) != "incarnation"))
+        foreach (string file in Directory.GetFiles(Path.Combine(DataDirectory, "m0", "member/log"))
+            .Where(static file => Path.GetFileName(file) != "incarnation"))
         {
             File.Delete(file);
         }

@@ -46,7 +46,7 @@ public sealed class DataLayoutTests
                 Assert.True(cut is null or CrashException, $"seed {seed}: {cut}");
                 Assert.False(data.HasTwoStates || data.HasOnlyMarker || data.HasLostMarker, $"seed {seed}: the next start is refused");
                 Assert.All(kept, path => Assert.Equal(path, files.ReadText(path)));
-                Assert.All(state, name => Assert.True(cut is null ? IsIn(movesIn ? "data/member" : "data", name) : IsIn("data", name) ^ IsIn("data/member", name)));
+                Assert.All(state, name => Assert.True(IsIn("data", name) ^ IsIn("data/member", name) && (cut is not null || IsIn("data", name) != movesIn)));
                 Assert.True(files.ReadText(data.Identity) == "data/identity.json" && files.FileExists($"{data.Store}/a") && data.HasLog);
 
                 bool earlierReleaseRefuses = files.Read("data/identity.json") is []

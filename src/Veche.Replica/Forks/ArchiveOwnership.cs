@@ -94,7 +94,7 @@ internal sealed class ArchiveOwnership(ArchiveClaim self)
             ? owner.History with { Index = end.Last.Index }
             : owner.History;
 
-    /// <summary>The owner's lineage may not reach back to a shorter log. But a leader of its own history lacks nothing, or has only just been deposed.</summary>
+    /// <summary>The owner's lineage may not reach back to a shorter log. But a leader of its own history lacks nothing, or was just deposed.</summary>
     private static bool IsOther(History own, History archived, bool isComplete) =>
         own.IsForkOf(archived) || (isComplete && own.Index < archived.Index && archived.Lineage.TermAt(own.Index) == 0);
 

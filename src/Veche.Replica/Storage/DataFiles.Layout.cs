@@ -18,15 +18,14 @@ internal sealed partial class DataFiles
 
     private const string GuardName = "veche-layout-2";
 
-    /// <summary>All but the identity and the damaged stores.</summary>
-    private static readonly string[] StateNames = [LogName, StoreName, CompactionNotesName, AutopilotName, GenerationName, TakeoverRecordName];
+    /// <summary>All but the damaged stores.</summary>
+    private static readonly string[] StateNames = [IdentityName, LogName, StoreName, CompactionNotesName, AutopilotName, GenerationName, TakeoverRecordName];
 
     public string MemberFolder => field ??= In("member");
 
-    /// <summary>Where a new part of the state goes.</summary>
-    public string Home => IsEmbedded || (!files.FileExists(InMember(IdentityName)) && (files.FileExists(MarkerRecord) || HasStateIn(root)))
-        ? root
-        : MemberFolder;
+    /// <summary>Where a new part of the state goes. Like every path here, it does not throw for a directory that this user may not read.</summary>
+    public string Home =>
+        IsEmbedded || (!files.FileExists(InMember(IdentityName)) && StateNames.Select(In).Append(MarkerRecord).Any(files.Exists)) ? root : MemberFolder;
 
     public string EtcdSnapshots => InMember("snap");
 
@@ -140,7 +139,7 @@ internal sealed partial class DataFiles
 
     private bool HasStateIn(string folder) => NamesIn(folder).Any();
 
-    private IEnumerable<string> NamesIn(string folder) => StateNames.Prepend(IdentityName)
+    private IEnumerable<string> NamesIn(string folder) => StateNames
         .Where(name => files.Exists(Path.Combine(folder, name)) && !(folder == root && IsStandIn(name)))
         .Concat(DamagedStoresIn(folder).Select(NameOf));
 

@@ -161,7 +161,7 @@ public sealed class ArchiveReader : IDisposable
     internal static string Text(long timeMs) =>
         DateTimeOffset.FromUnixTimeMilliseconds(timeMs).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 
-    /// <summary>The owner's claim describes only the timeline that the owner writes. That of an earlier owner counts if no other has the point's entry.</summary>
+    /// <summary>The owner's claim describes only its own timeline. An earlier owner's counts if no other has the point's entry.</summary>
     private History HistoryOf(RestoredPoint point)
     {
         ArchiveClaim? owner = ArchiveOwnership.OwnerOf(_claims.All);

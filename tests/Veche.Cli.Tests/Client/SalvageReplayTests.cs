@@ -124,7 +124,8 @@ public sealed class SalvageReplayTests : IAsyncLifetime
     }
 
     private string[] HashesOfLog() =>
-        [.. Directory.GetFiles(Path.Combine(Directories[0], "member/log")).Order().Select(static file => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file))))];
+        [.. Directory.GetFiles(Path.Combine(Directories[0], "member/log")).Order()
+            .Select(static file => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file))))];
 
     private Task<Ended> SalvageAsync(params string[] flags)
     {

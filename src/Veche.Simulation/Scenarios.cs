@@ -31,6 +31,7 @@ public static class Scenarios
         [Embedded.ExceptionScenario.Name] = (
             "an application's handlers throw at all members or at some, and each start verifies its replay", Embedded.ExceptionScenario.Shape),
         [Gray.GrayScenario.Name] = ("some members stay slow or half connected for good, and the others must serve every call in time", Gray.GrayScenario.Shape),
+        [Pages.PageScenario.Name] = ("all members commit to the file under a SQLite database, through power cuts and pauses", Pages.PageScenario.Shape),
         ["membership"] = ("members come and go while leaders change", Membership),
         ["disks"] = ("power losses, failed syncs, full and damaged disks", Disks),
         ["snapshots"] = ("short logs and slow followers, so that many need snapshots", Snapshots),

@@ -53,6 +53,11 @@ public sealed class Simulation
             return AutopilotScenario.Run(plan, trace);
         }
 
+        if (plan.Scenario == Pages.PageScenario.Name)
+        {
+            return Pages.PageScenario.Run(plan, trace);
+        }
+
         if (plan.Scenario == Embedded.ExceptionScenario.Name)
         {
             return Embedded.ExceptionScenario.Run(plan, trace);

@@ -75,6 +75,11 @@ public sealed class SweepTests
         Assert.All(expected, what => Assert.Contains(results, result => result.Counts.GetValueOrDefault(what) > 0));
     }
 
+    [Fact]
+    public void A_replicated_file_keeps_its_commits() => Seeds_show_no_violation_and_reach_what_they_are_for(
+        "pages", 1, 40, "checkpoints interrupted", "page writes interrupted", "commits with an unknown outcome", "turns taken away",
+        "transactions that spilled", "snapshots installed");
+
     /// <summary>A judge that accepts an excuse checks less. A fault that makes an excuse usual must not pass for that reason.</summary>
     [Theory]
     [InlineData(null, 250, Excuses.NoLiveness, 3)]
@@ -104,6 +109,7 @@ public sealed class SweepTests
     [InlineData("standby", 5)]
     [InlineData("embedded", 5)]
     [InlineData("exceptions", 5)]
+    [InlineData("pages", 5)]
     [InlineData("autopilot", 5)]
     [InlineData("mistakes", 5)]
     [InlineData("server-mistakes", 5)]

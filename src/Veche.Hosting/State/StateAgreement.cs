@@ -178,7 +178,7 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
 
     private void EnterIfDamaged(StepContext context)
     {
-        if (stateMachine.Unwrapped is DurableStateMachine { Damage: { } damage })
+        if (stateMachine.Unwrapped is IRepairableState { Damage: { } damage })
         {
             _checks.Driver.Enter(damage, RepairCause.Found, context.NowNs);
         }

@@ -3,6 +3,7 @@ using Veche.Raft;
 using Veche.Replica.Failures;
 using Veche.Replica.Forks;
 using Veche.Replica.Images;
+using Veche.Replica.Integrity;
 using Veche.Replica.Recovery;
 
 namespace Veche.Replica.Start;
@@ -114,7 +115,7 @@ internal sealed class OpenedMember : IDisposable
             throw new InvalidDataException(refusal.Describe());
         }
 
-        settings = stateMachine.Unwrapped is DurableStateMachine { Damage: not null } ? settings with { StateIsLost = true } : settings;
+        settings = stateMachine.Unwrapped is IRepairableState { Damage: not null } ? settings with { StateIsLost = true } : settings;
         long? lostThroughTerm = Repair(disk);
         SnapshotStore snapshots = SnapshotStore.Open(disk, settings.Log.Identity);
         LogRecovery recovery = WriteAheadLog.Open(disk, settings.Log);
@@ -233,7 +234,7 @@ internal sealed class OpenedMember : IDisposable
             case StateAtStart.LogTooShort:
                 throw new StartRefusedException($"the state is at index {stateMachine.Applied.Index}, but the log ends at {Log.Last.Index}: the log has lost entries that were applied. Restore the whole data directory from one backup, or remove the member and add it anew with an empty directory.");
 
-            case StateAtStart.Gap when stateMachine.Unwrapped is DurableStateMachine { IsRepairedAfterGap: true } durable && !IsAlone():
+            case StateAtStart.Gap when stateMachine.Unwrapped is IRepairableState { IsRepairedAfterGap: true } durable && !IsAlone():
                 durable.Damage = $"its state is missing or an older copy: it ends at entry {stateMachine.Applied.Index}, and the log begins after {Log.Base.Index}";
                 return false;
 

@@ -9,7 +9,7 @@ namespace Veche.Replica;
 /// <see cref="Commit"/> ends it together with a checkpoint: the applied position and the results kept for retries. After a crash the store is back at a
 /// checkpoint, and the member applies the log from there.
 /// </summary>
-public abstract class DurableStateMachine : TypedStateMachine
+public abstract class DurableStateMachine : TypedStateMachine, Integrity.IRepairableState
 {
     private const int PositionBytes = 16;
 
@@ -122,6 +122,14 @@ public abstract class DurableStateMachine : TypedStateMachine
 
     /// <summary>A state that ends before the log counts as damaged. Otherwise the member does not start: its state may be on a volume that is not mounted.</summary>
     internal virtual bool IsRepairedAfterGap => false;
+
+    bool Integrity.IRepairableState.IsRepairedAfterGap => IsRepairedAfterGap;
+
+    string? Integrity.IRepairableState.Damage
+    {
+        get => Damage;
+        set => Damage = value;
+    }
 
     /// <summary>What the last <c>Load</c> has found wrong with its image; null for nothing.</summary>
     private protected string? DamageOfLoaded { get; set; }

@@ -77,7 +77,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> source)
         }
     }
 
-    private ReadOnlySpan<byte> Take(int length)
+    public ReadOnlySpan<byte> Take(int length)
     {
         if (Remaining < length)
         {

@@ -1,0 +1,45 @@
+using Veche.Raft;
+
+namespace Veche.Pages;
+
+/// <summary>The times and sizes of a <see cref="WriteDriver"/>. Safety depends on none of them.</summary>
+/// <param name="ElectionTimeoutNs">The member's.</param>
+/// <param name="WaitNs">How long a transaction waits for the turn, and a step for its confirmation.</param>
+internal sealed record WriteOptions(long ElectionTimeoutNs, long WaitNs)
+{
+    /// <summary>How long a holder goes on admitting its own transactions while another member waits.</summary>
+    public long QuantumNs { get; init; } = 20_000_000;
+
+    public int MaxPagesPerStep { get; init; } = 256;
+
+    /// <summary>Of one transaction, and of the group that waits to be sent.</summary>
+    public int MaxPagesInMemory { get; init; } = 1024;
+
+    public int MaxWaiting { get; init; } = 100_000;
+
+    public long KeepAliveNs => ElectionTimeoutNs / 8;
+
+    public long ResendNs => ElectionTimeoutNs / 2;
+
+    /// <summary>After this long without a step, a holder loses the turn. One that is still connected may only be busy.</summary>
+    public long MaxSilenceNs(bool isConnected) => isConnected ? 3 * ElectionTimeoutNs : ElectionTimeoutNs / 2;
+}
+
+/// <summary>What the host knows when it runs the <see cref="WriteDriver"/>.</summary>
+/// <param name="NowNs">The member's clock, for deadlines.</param>
+/// <param name="PaceNs">The clock for resends and the quantum, which goes on when a test stops the other.</param>
+/// <param name="Term">Raft's.</param>
+/// <param name="CanServe">A leader is known, and the state is trusted.</param>
+internal readonly record struct WriteContext(long NowNs, long PaceNs, long Term, bool CanServe);
+
+/// <summary>What a <see cref="WriteDriver"/> needs of its host. No method may call the driver.</summary>
+internal interface IWriteHost
+{
+    /// <summary>Proposes a command. It may be lost, delayed or repeated.</summary>
+    void Send(ReadOnlyMemory<byte> command);
+
+    bool IsConnected(MemberId member);
+
+    /// <summary>For the operator: a writer has kept others waiting too long.</summary>
+    void Warn(string message);
+}

@@ -38,6 +38,7 @@ public sealed partial class ReplicaHost
         _calls.Sweep(nowNs);
         Roster.Sweep(_removal);
         Activator?.Sweep();
+        _failures?.Sweep();
         _agreement?.Sweep();
         if (_agreement?.IsRecordDue == true)
         {

@@ -122,8 +122,8 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         Activator = stateMachine.Unwrapped is TypedStateMachine typed && !options.IsWitness ? new CodeActivator(this, typed, options, _log) : null;
         _agreement = options.IsWitness || stateMachine.HashesItself ? null : new StateAgreement(this, stateMachine, storage, _log, _life);
         peerCalls.Add([Activator?.Peers.ToPeerCall(), _agreement?.ToPeerCall(), options.Autopilot?.ToPeerCall(), .. options.Calls]);
-        _failures = storage.Failures is { } failures ? new FailureIsolation(this, failures, _log, _life) : null;
         RecordExchange? records = storage.Replay is { } replay ? new RecordExchange(this, replay, _log, _life) : null;
+        _failures = storage.Failures is { } failures ? new FailureIsolation(this, failures, records, _log, _life) : null;
         peerCalls.Add(_failures?.ToPeerCall(), records?.ToPeerCall());
         _calls = new CallTable(Id, peerCalls, _links, _life, _sweeps, Clock, options.RequestTimeoutMs, firstNumber);
         _status = new StatusBoard(_replica, Clock, _links, _metrics, _log, observer) { MembersChanged = FollowIdentities };
@@ -140,6 +140,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
             Replay = storage.Replay,
             Records = records,
             Failures = _failures,
+            Crashes = _agreement is null ? null : new Replica.Failures.CrashGuard(storage.Disk, storage.Log.Last.Index, _log.ResultsNotRecorded),
         };
         _saver = new StateSaver(stateMachine, _state, _space.State, storage.Snapshots, storage.Log, _loop, _metrics, _log, _life);
         _exchange = new SnapshotExchange(options, stateMachine, _state, storage.Snapshots, _links, dialer, _loop, _metrics, _log, _life)

@@ -23,7 +23,7 @@ public sealed class AgreementTests : IAsyncDisposable
         await _cluster.RestartAsync(3);
         await _cluster[3].ProposeAsync(new DepositWithBonus(1));
         long applied = _cluster[3].Host.Status.AppliedIndex;
-        await _cluster.AdvanceUntilAsync(() => Enumerable.Range(1, 3).All(id => Agreement(id).AgreedIndex > applied));
+        await _cluster.AdvanceUntilAsync(() => Enumerable.Range(1, 3).All(id => Agreement(id).AgreedIndex > applied && !Agreement(id).IsPending));
         Assert.All([1, 2, 3], id => Assert.Equal(new AgreementStatus(), Agreement(id) with { AgreedIndex = 0 }));
         Assert.True((long)(await _cluster.HealthAsync(3)).Data["agreed"] > applied);
     }

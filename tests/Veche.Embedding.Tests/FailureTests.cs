@@ -194,6 +194,66 @@ public sealed class FailureTests
         await Assert.ThrowsAsync<HostStartException>(() => cluster.RestartAsync(1));
     }
 
+    /// <summary>The handler keeps what a process that ended there would leave. eng/check-database ends real ones.</summary>
+    [Fact]
+    public async Task A_member_stops_before_a_command_that_keeps_ending_its_process()
+    {
+        await using Cluster<Purse> cluster = await StartAsync<Purse>(1);
+        cluster.Options = static options => options with { VerifiesReplay = false };
+        string path = Path.Combine(cluster.DirectoryOf(1), Replica.Failures.CrashGuard.FileName);
+        List<byte[]> left = [];
+        _thrown = _ =>
+        {
+            left.Add(File.Exists(path) ? File.ReadAllBytes(path) : []);
+            return new IOException();
+        };
+        await cluster[1].ProposeAsync(new Deposit(5));
+        _ = cluster[1].ProposeAsync(Bad).AsTask();
+        await UntilAsync(() => cluster[1].Stuck is not null);
+        for (int ends = 1; ends <= 4; ends++)
+        {
+            await cluster.CrashAsync(1);
+            File.WriteAllBytes(path, left[^1]);
+            await cluster.StartAsync(1);
+            await UntilAsync(() => cluster[1].Stuck is not null);
+            Assert.Equal(ends == 4, cluster[1].Stuck!.Exception is Replica.Failures.ProcessEndedException);
+        }
+
+        await cluster[1].SkipAsync(cluster[1].Stuck!.Index);
+        await cluster.RestartAsync(1);
+        await AssertTotalAsync(cluster, 5, 1);
+        Assert.Equal(4, left.Count);
+    }
+
+    [Fact]
+    public async Task A_long_batch_of_short_commands_is_not_stuck()
+    {
+        _thrown = static _ => null;
+        await using Cluster<Purse> cluster = await StartAsync<Purse>(1);
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => cluster[1].ProposeAsync(Bad).AsTask()));
+        await cluster.CrashAsync(1);
+        using SemaphoreSlim begun = new(0), mayEnd = new(0);
+        _thrown = _ =>
+        {
+            begun.Release();
+            mayEnd.Wait();
+            return null;
+        };
+        cluster.Options = static options => options with { VerifiesReplay = false };
+        await cluster.StartAsync(1);
+        List<StuckEntry?> seen = [];
+        for (int command = 0; command < 4; command++)
+        {
+            await begun.WaitAsync();
+            seen.Add(cluster[1].Stuck);
+            await ManualHosts.AdvanceAsync(cluster[1].Host, TimeSpan.FromSeconds(20));
+            seen.Add(cluster[1].Stuck);
+            mayEnd.Release();
+        }
+
+        Assert.All(seen, Assert.Null);
+    }
+
     private static Task AdvanceUntilAsync(IReplicaHost leader, Func<bool> holds) => UntilAsync(async () =>
     {
         // The leader must hear the others between two steps, or it would step down.

@@ -10,7 +10,7 @@ namespace Veche.Hosting;
 /// Runs the <see cref="FailureDriver"/> on threads and connections. A call has an entry's index (8 bytes) and whether the callee is to append a skip (1). One
 /// more byte marks an operator's order. It is answered with a <see cref="FailureReport"/>. Thread-safe.
 /// </summary>
-internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, HostLog log, Lifetime life) : IEngineCalls
+internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, RecordExchange? records, HostLog log, Lifetime life) : IEngineCalls
 {
     private const int MaxPauseMs = 256;
     private const int LongCommandSeconds = 30;
@@ -23,8 +23,12 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
     /// <summary>Set once the members have had the time to skip the entry themselves, so that a bad input fails no health check.</summary>
     private StuckEntry? _shown;
 
-    /// <summary>The batch that the state machine has not returned from.</summary>
+    /// <summary>The batch that the state machine has not returned from, and since when it is seen at <see cref="_runningIndex"/>.</summary>
     private (IStateMachine StateMachine, List<Entry> Entries, long SinceNs)? _running;
+    private long _runningIndex;
+
+    /// <summary>The last command that this member has rejected in doubt, and another for good.</summary>
+    private long _rejectedIndex;
 
     public ReadOnlySpan<byte> Magic => "\0veche.failures.1\0"u8;
 
@@ -43,20 +47,22 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
     }
 
     /// <summary>Applies as much of a batch as can be, and drops the rest from it. When nothing is left, <see cref="Stepped"/> tells when to try again.</summary>
-    public void Apply(IStateMachine stateMachine, List<Entry> entries, ApplyBatch batch)
+    public void Apply(IStateMachine stateMachine, List<Entry> entries, ApplyBatch batch, Action<ApplyBatch> apply)
     {
         lock (_lock)
         {
             driver.Prepare(batch);
             _awaitedIndex = batch.Count == 0 ? entries[0].Index : 0;
             _running = (stateMachine, entries, host.Clock.NowNs);
+            _runningIndex = entries[0].Index;
+            (stateMachine.Unwrapped as TypedStateMachine)?.ConfirmedRejection = _rejectedIndex;
         }
 
         try
         {
             if (batch.Count > 0)
             {
-                stateMachine.Apply(batch);
+                apply(batch);
             }
         }
         catch (StateMachineFailedException failure) when (failure.IsOfHandler)
@@ -76,6 +82,16 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
 
     /// <inheritdoc cref="FailureDriver.Applied"/>
     public string? Applied(List<Entry> entries) => Locked(() => driver.Applied(entries));
+
+    /// <summary>Notes which command is running. A batch of many commands may take long although none of them does.</summary>
+    public void Sweep()
+    {
+        using Lock.Scope locked = _lock.EnterScope();
+        if (_running is { } running && running.StateMachine.Applied.Index + 1 is var index && index != _runningIndex)
+        {
+            (_running, _runningIndex) = (running with { SinceNs = host.Clock.NowNs }, index);
+        }
+    }
 
     public void Installed(long index)
     {
@@ -164,14 +180,14 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
 
     private StuckEntry? DescribeRunning()
     {
-        if (_running is not var (stateMachine, entries, sinceNs) || host.Clock.NowNs - sinceNs < LongCommandSeconds * 1_000_000_000L)
+        Sweep();
+        if (_running is not var (_, entries, sinceNs) || host.Clock.NowNs - sinceNs < LongCommandSeconds * 1_000_000_000L)
         {
             return null;
         }
 
         const string Advice = "It is still running. If it cannot end, skip the entry, then kill and restart each member";
-        long index = stateMachine.Applied.Index + 1;
-        return entries.Find(entry => entry.Index == index) is { Kind: EntryKind.Command, Data.Length: >= CommandHeader.Length } running
+        return entries.Find(entry => entry.Index == _runningIndex) is { Kind: EntryKind.Command, Data.Length: >= CommandHeader.Length } running
             ? Describe(running, new TimeoutException($"No command was answered for {LongCommandSeconds} seconds."), Advice)
             : null;
     }
@@ -200,6 +216,14 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
     {
         MemberId[] others = host.Context.Others;
         FailureReport[] reports = await Task.WhenAll(others.Select(other => ReportOfAsync(other, stuck, isOrdered))).ConfigureAwait(false);
+        if (stuck.Failure.IsRejectionInDoubt && records is not null && Array.IndexOf(reports, new FailureReport(EntryFate.Applied)) is >= 0 and int applied
+            && await records.HasRejectedAsync(others[applied], stuck.Entry.Position).ConfigureAwait(false))
+        {
+            Locked(() => _rejectedIndex = driver.TryRetry(stuck) ? stuck.Entry.Index : _rejectedIndex);
+            host.WakeLoop();
+            return $"Member {others[applied].Value} has rejected it too";
+        }
+
         stuck.OriginHasThisBuild = host.Activator?.Peers.HasThisBuild(stuck.Origin) == true;
         string? obstacle = Locked(() => driver.Obstacle(stuck, others.Zip(reports).ToDictionary(), host.Context, isOrdered));
         if (obstacle is null)

@@ -80,6 +80,11 @@ internal sealed class RecordExchange(ReplicaHost host, ReplayGuard own, HostLog 
         }
     }
 
+    /// <summary>True when that member has recorded a rejection there: a result with a format and without a hash.</summary>
+    public async Task<bool> HasRejectedAsync(MemberId member, LogPosition position) =>
+        await AskAsync(member, [position]).ConfigureAwait(false) is { } record
+        && record.Results[position] is > uint.MaxValue and var result && (uint)result == 0;
+
     private static Record? Read(Stream answer, LogPosition[] positions)
     {
         using var reader = new BinaryReader(answer);
@@ -104,7 +109,7 @@ internal sealed class RecordExchange(ReplicaHost host, ReplayGuard own, HostLog 
         return difference;
     }
 
-    private async Task<Record?> AskAsync(LogPosition[] positions)
+    private Task<Record?> AskAsync(MemberId member, LogPosition[] positions)
     {
         using var request = new MemoryStream();
         using var writer = new BinaryWriter(request);
@@ -114,12 +119,17 @@ internal sealed class RecordExchange(ReplicaHost host, ReplayGuard own, HostLog 
             writer.Write(position.Term);
         }
 
+        return this.TryAskAsync(host, host.Options, member, request.ToArray(), answer => Read(answer, positions));
+    }
+
+    private async Task<Record?> AskAsync(LogPosition[] positions)
+    {
         // The turn that has handed over the batch may not have published its leader yet.
         await host.TakeTurnAsync().ConfigureAwait(false);
         StepContext context = host.Context;
         foreach (MemberId member in context.Others.Prepend(context.Leader).Distinct())
         {
-            if (await this.TryAskAsync(host, host.Options, member, request.ToArray(), answer => Read(answer, positions)).ConfigureAwait(false) is { } record)
+            if (await AskAsync(member, positions).ConfigureAwait(false) is { } record)
             {
                 return record;
             }

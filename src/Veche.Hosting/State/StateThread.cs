@@ -93,16 +93,27 @@ internal sealed class StateThread : IAsyncDisposable
         _isAwaited = commands.Contains;
         _stalls = stalls;
         (stateMachine as IReportsWaits)?.WaitsFor = stalls.WaitsFor;
+        Action<ApplyBatch> apply = batch =>
+        {
+            if (Crashes is null)
+            {
+                stateMachine.Apply(batch);
+            }
+            else
+            {
+                Crashes.Apply(stateMachine, batch);
+            }
+        };
         _applyBatch = () =>
         {
             stalls.Begin(StallCause.Apply);
             if (Failures is null)
             {
-                stateMachine.Apply(_batch);
+                apply(_batch);
             }
             else
             {
-                Failures.Apply(stateMachine, _entries, _batch);
+                Failures.Apply(stateMachine, _entries, _batch, apply);
             }
 
             stalls.End();
@@ -136,6 +147,9 @@ internal sealed class StateThread : IAsyncDisposable
 
     /// <summary>Null when a handler's exception stops the member.</summary>
     public FailureIsolation? Failures { get; init; }
+
+    /// <summary>Null unless the state machine is an application's.</summary>
+    public CrashGuard? Crashes { get; init; }
 
     /// <summary>The last entry that this thread has applied, set before its caller is answered; 0 for none. Any thread may read it.</summary>
     public long AppliedIndex => Volatile.Read(ref _appliedIndex);

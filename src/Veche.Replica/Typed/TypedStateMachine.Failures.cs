@@ -11,6 +11,7 @@ public abstract partial class TypedStateMachine
     private bool _isMigrating;
     private volatile Exception? _migrationFailure;
     private Exception? _rejection;
+    private bool _isRejectionInDoubt;
 
     /// <summary>The index of the entry whose handler or migration is running, negated once that is abandoned; 0 for none.</summary>
     private long _runningIndex;
@@ -23,6 +24,12 @@ public abstract partial class TypedStateMachine
 
     /// <summary>Set by a host that isolates failures.</summary>
     internal bool RollsBack { get; set; }
+
+    /// <summary>
+    /// Code whose version is not active yet may violate a constraint that the previous build keeps. So it rejects only the command at this index, which another
+    /// member has rejected; any other counts as having thrown. Null, as in a replay that is compared with its record: it decides alone.
+    /// </summary>
+    internal long? ConfirmedRejection { get; set; }
 
     /// <summary>A migration of this code has thrown, and would throw again.</summary>
     internal bool HasFailedActivation => _migrationFailure is not null;
@@ -112,6 +119,12 @@ public abstract partial class TypedStateMachine
             }
 
             _rejection = exception;
+            _isRejectionInDoubt = ActiveVersion < CodeVersion && ConfirmedRejection is { } confirmed && confirmed != Applied.Index + 1;
+            if (_isRejectionInDoubt)
+            {
+                throw;
+            }
+
             result = null;
         }
 
@@ -153,10 +166,17 @@ public abstract partial class TypedStateMachine
         bool isOfHandler = _isChanging;
         Volatile.Write(ref _runningIndex, 0);
         _isChanging = false;
-        bool isRolledBack = isOfHandler && TryRollBack(ref thrown) && RollsBack;
+        bool isInDoubt = _isRejectionInDoubt;
+        bool isRolledBack = isInDoubt || (isOfHandler && TryRollBack(ref thrown) && RollsBack);
+        _isRejectionInDoubt = false;
         _migrationFailure = _isMigrating ? thrown : _migrationFailure;
         _isMigrating = false;
-        return new StateMachineFailedException(GetType(), at, thrown) { IsOfHandler = isOfHandler, IsRolledBack = isRolledBack };
+        return new StateMachineFailedException(GetType(), at, thrown)
+        {
+            IsOfHandler = isOfHandler,
+            IsRolledBack = isRolledBack,
+            IsRejectionInDoubt = isInDoubt,
+        };
     }
 
     /// <summary>Its caller is told that it had no effect, so a retry that is in the log already must have none either.</summary>

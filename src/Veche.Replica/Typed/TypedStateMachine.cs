@@ -260,6 +260,24 @@ public abstract partial class TypedStateMachine : IStateMachine
         _ => 0,
     };
 
+    /// <summary>The snapshot of a state that no command has made, and that has been migrated to a version.</summary>
+    internal IStateImage AsOfVersion(int version, IStateImage state) => new StateImage(
+        state.Applied,
+        destination =>
+        {
+            if (version > 1)
+            {
+                destination.Write([.. Magic, 2]);
+                new RetainedResults().Freeze()(destination);
+                destination.Write(new Capabilities(version, Own.Names).ToBytes());
+                new RetainedResults(byArrival: true).Freeze()(destination);
+                destination.Write(new byte[Own.HasContext ? sizeof(long) : 0]);
+            }
+
+            state.WriteTo(destination);
+        },
+        state);
+
     /// <summary>Copies the tables now, and returns what writes the copy.</summary>
     private protected Action<Stream> FreezeTables()
     {

@@ -84,6 +84,33 @@ public sealed class OutageTests : IAsyncDisposable
         Assert.Equal("a", await _shops.Cluster[added].WatchAsync(static shop => shop.Names()).FirstAsync());
     }
 
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(2, 3)]
+    public async Task New_code_that_violates_the_old_schema_loses_no_order(int upgraded, int asked)
+    {
+        _shops.Release = new ShopRelease { Handler = Ordering("done") };
+        await _shops.StartAsync();
+        await _shops.OrderAsync(1, "first");
+        _shops.Release = new ShopRelease(Migration: "SELECT 1")
+        {
+            Handler = static database => $"{new SqliteCommand("INSERT INTO orders DEFAULT VALUES", database).ExecuteNonQuery()}",
+        };
+        await RollAsync([.. Enumerable.Range(1, upgraded)]);
+        await _shops.Cluster.ConnectedAsync();
+
+        // What both builds reject costs no copy of the state.
+        await Assert.ThrowsAsync<CommandFailedException>(() => _shops.OrderAsync(asked, "first"));
+        await _shops.AssertHealthyWithAsync("first");
+        Assert.All(_shops.Host(1).Metrics.Peers, static peer => Assert.Equal(0, peer.SnapshotsReceived.Succeeded));
+
+        Assert.Equal("done", await _shops.ProposeAsync(asked, new Custom()));
+        await _shops.AssertHealthyWithAsync("first", "a");
+        await RollAsync(2, 3);
+        await _shops.ActivateAsync();
+        await _shops.AssertHealthyWithAsync("first", "a");
+    }
+
     [Fact]
     public async Task A_corrected_migration_waits_for_all_members()
     {

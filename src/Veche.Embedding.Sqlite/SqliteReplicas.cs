@@ -8,7 +8,7 @@ public static class SqliteReplicas
 {
     /// <summary>
     /// Starts a new cluster from an ordinary SQLite file. As for a restore, call it at each of the first members with the same file and an empty directory,
-    /// before the application starts. The file is only read. It must have the schema of version 1, and the migrations then run on it.
+    /// before the application starts. The file is only read. It must have the schema of one of the versions, and the later migrations then run on it.
     /// </summary>
     /// <exception cref="InvalidOperationException">The member runs, has data, or is set to join.</exception>
     /// <exception cref="InvalidDataException">The file has another schema, or violates a foreign key.</exception>

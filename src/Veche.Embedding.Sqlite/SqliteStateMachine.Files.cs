@@ -1,12 +1,16 @@
 using Microsoft.Data.Sqlite;
 using Veche.Hosting;
 using Veche.Raft;
+using Veche.Replica;
 
 namespace Veche.Embedding.Sqlite;
 
 /// <summary>The database as a file: its size, its compaction, and plain copies.</summary>
 public abstract partial class SqliteStateMachine
 {
+    /// <summary>"Vech". A file with this <c>application_id</c> has its version as its <c>user_version</c>.</summary>
+    private const long ExportId = 0x5665_6368;
+
     private long _bytes;
     private long _freeBytes;
 
@@ -36,7 +40,8 @@ public abstract partial class SqliteStateMachine
 
     internal void Export(Stream destination, CancellationToken cancellationToken) => ScratchFile.Use(_scratchDirectory, path =>
     {
-        using (var image = (DatabaseImage)WhileCommitted(OpenImage))
+        (IStateImage pinned, int version) = WhileCommitted(() => (OpenImage(), ActiveVersion));
+        using (var image = (DatabaseImage)pinned)
         {
             image.CopyTo(path, cancellationToken.ThrowIfCancellationRequested);
         }
@@ -45,7 +50,15 @@ public abstract partial class SqliteStateMachine
         ScratchFile.Use(_scratchDirectory, plain =>
         {
             LentConnection.With(path, SqliteOpenMode.ReadWrite, Configure, copy =>
-                copy.Run("PRAGMA journal_mode = DELETE; DROP TABLE veche_checkpoint; DROP TABLE veche_counter; VACUUM INTO $1", plain));
+            {
+                // A migration that changes only rows does not show in the schema, and an import must not run it again.
+                if (version > 1 && copy.Run("PRAGMA application_id") is 0L or ExportId)
+                {
+                    copy.Run($"PRAGMA application_id = {ExportId}; PRAGMA user_version = {version}");
+                }
+
+                return copy.Run("PRAGMA journal_mode = DELETE; DROP TABLE veche_checkpoint; DROP TABLE veche_counter; VACUUM INTO $1", plain);
+            });
             using FileStream file = File.OpenRead(plain);
 
             // The body of an HTTP response refuses synchronous writes.
@@ -63,30 +76,64 @@ public abstract partial class SqliteStateMachine
             IntegrityCheck.RequireIntact(original, cancellationToken.ThrowIfCancellationRequested);
             return original.Run($"PRAGMA page_size = {pageBytes}; VACUUM INTO $1", path);
         });
+        int version = 0;
         ulong hash = LentConnection.With(path, SqliteOpenMode.ReadWrite, Configure, copy =>
         {
             // EF Core's Migrate creates this table, and its scripts do not.
             copy.Run($"DROP TABLE IF EXISTS __EFMigrationsLock; {Writer.CreateTable}; {Checkpoints.CreateTable}; DELETE FROM veche_checkpoint");
-            string? flaw = WhileLocked(() => Content.SchemaDifference(copy, _writer.Connection))
+
+            // The statistics of ANALYZE would let members with different versions of SQLite choose different plans.
+            copy.Run(string.Concat(Enumerable.Range(1, 4).Select(static number => $"DROP TABLE IF EXISTS sqlite_stat{number};")));
+            string? flaw = WhileLocked(() => FindVersion(copy, out version))
                 ?? (copy.Run("PRAGMA encoding") is "UTF-8" ? null : "its text is not UTF-8")
                 ?? (copy.Run("PRAGMA foreign_key_check") is { } table ? $"a row of {table} violates a foreign key" : null);
             return flaw is null
                 ? Content.Hash(copy, cancellationToken).Values.Aggregate(static (sum, part) => sum + part)
-                : throw new InvalidDataException($"{foreign} cannot be imported as version 1 of {GetType().Name}: {flaw}.");
+                : throw new InvalidDataException($"{foreign} cannot be imported into {GetType().Name}: {flaw}.");
         });
 
         using var readers = new ReaderPool(path, Configure);
-        using var image = new DatabaseImage(readers, _scratchDirectory, new LogPosition(1, 1));
+        using IStateImage image = AsOfVersion(version, new DatabaseImage(readers, _scratchDirectory, new LogPosition(1, 1)));
         ScratchFile.Use(_scratchDirectory, backupPath =>
         {
             // The hash stands for the cluster of origin, so members that were given different files refuse each other.
             using FileStream backup = File.Create(backupPath);
             var state = new CapturedState(image, new SnapshotPoint(image.Applied, Configuration.Of([new MemberId(1)])));
-            ReplicaBackup.WriteAsync(backup, hash, state, types: [], cancellationToken).GetAwaiter().GetResult();
+            ReplicaBackup.WriteAsync(backup, hash + (ulong)version - 1, state, types: [], cancellationToken).GetAwaiter().GetResult();
             backup.Position = 0;
             use(backup);
         });
     });
+
+    /// <summary>Finds the first version whose schema a file has. Returns how it differs from each when there is none.</summary>
+    private string? FindVersion(LentConnection file, out int version)
+    {
+        const string History = "__EFMigrationsHistory";
+        bool lacksHistory = !Content.SchemaOf(file).ContainsKey($"table {History}");
+        int exported = file.Run("PRAGMA application_id") is ExportId ? (int)(long)file.Run("PRAGMA user_version")! : 1;
+        List<string> differences = [];
+        for (version = Math.Max(exported, OldestCodeVersion); version <= CodeVersion; version++)
+        {
+            using var empty = new Writer(":memory:", Configure);
+            Exception? failure = TryCreateSchemaIn(empty, version, inSteps: true);
+
+            // EnsureCreated makes no history, and the scripts of migrations do.
+            if (lacksHistory && empty.Connection.Run("SELECT sql FROM sqlite_schema WHERE name = $1", History) is string create)
+            {
+                file.Run($"DROP TABLE IF EXISTS {History}; {create}");
+                empty.Connection.Query($"SELECT * FROM {History}", row => file.Run($"INSERT INTO {History} VALUES ($1, $2)", row[0], row[1]));
+            }
+
+            if ((failure?.Message ?? Content.SchemaDifference(file, empty.Connection)) is not { } difference)
+            {
+                return null;
+            }
+
+            differences.Add($"as version {version}, {difference}");
+        }
+
+        return differences.Count > 0 ? string.Join("; ", differences) : $"it was exported at version {exported}. Use a build that has that version";
+    }
 
     /// <summary>Returns the size that is left.</summary>
     private long TruncateWal()

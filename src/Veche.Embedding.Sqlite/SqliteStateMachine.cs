@@ -164,12 +164,18 @@ public abstract partial class SqliteStateMachine : DurableStateMachine, IDisposa
     private string? CompareSchema(bool inSteps)
     {
         const string Advice = "Leave the schema and the migrations of earlier releases as they were, and add a MigrateTo with a new CodeVersion";
-        Writer stored = _writer;
         using var empty = new Writer(":memory:", Configure);
+        Exception? failure = TryCreateSchemaIn(empty, ActiveVersion, inSteps);
+        return failure is null && Content.SchemaDifference(_writer.Connection, empty.Connection) is { } difference ? $"{difference}. {Advice}" : null;
+    }
+
+    private Exception? TryCreateSchemaIn(Writer empty, int version, bool inSteps)
+    {
+        Writer stored = _writer;
         _writer = empty;
-        Exception? failure = TryCreateSchema(ActiveVersion, inSteps, new CommandContext(unixMs: 0, session: 0, index: 0));
+        Exception? failure = TryCreateSchema(version, inSteps, new CommandContext(unixMs: 0, session: 0, index: 0));
         _writer = stored;
-        return failure is null && Content.SchemaDifference(stored.Connection, empty.Connection) is { } difference ? $"{difference}. {Advice}" : null;
+        return failure;
     }
 
     /// <summary>A read that is under way keeps the pages of a replaced database. What it finds says nothing of the new one.</summary>

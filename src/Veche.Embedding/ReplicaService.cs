@@ -23,6 +23,8 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
     private readonly MemberWatcher _watcher;
     private readonly TaskCompletionSource _caughtUp = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ReplicaMeter _meter;
+    private readonly Lock _starting = new();
+    private Task? _started;
     private ReplicaHostOptions _options;
     private volatile ReplicaHost? _host;
     private CommandProposer? _proposer;
@@ -33,6 +35,7 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
     public ReplicaService(string name, TStateMachine stateMachine, ReplicaHostOptions options, ILoggerFactory? loggers)
     {
         _state = new SharedStateMachine<TStateMachine>(stateMachine);
+        StateMachine = stateMachine;
         _options = options;
         _log = loggers?.CreateLogger(name.Length == 0 ? "Veche.Replica" : $"Veche.Replica.{name}") ?? NullLogger.Instance;
         _owned = stateMachine as IDisposable;
@@ -58,6 +61,12 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
 
     /// <summary>For calls that take their own locks.</summary>
     public TypedStateMachine? Typed => _typed;
+
+    /// <inheritdoc cref="Typed"/>
+    public TStateMachine StateMachine { get; }
+
+    /// <summary>The application's.</summary>
+    public IServiceProvider? Services { get; init; }
 
     public Exception? MigrationFailure => _typed?.MigrationFailure;
 
@@ -191,7 +200,14 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
         _options = _options with { ForceNewCluster = true };
     }
 
-    public async Task StartingAsync(CancellationToken cancellationToken)
+    /// <summary>A database's first connection may call this before the application does.</summary>
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        using Lock.Scope locked = _starting.EnterScope();
+        return _started = _started is { IsFaulted: false, IsCanceled: false } ? _started : StartMemberAsync(cancellationToken);
+    }
+
+    private async Task StartMemberAsync(CancellationToken cancellationToken)
     {
         if (Pilot is not null)
         {

@@ -82,6 +82,7 @@ public static class ReplicaServices
             TStateMachine stateMachine = ActivatorUtilities.CreateInstance<TStateMachine>(provider, keepsFiles ? [StateDirectory.Of(bound, provider)] : []);
             return new ReplicaService<TStateMachine>(name, stateMachine, bound.ToOptions(), provider.GetService<ILoggerFactory>())
             {
+                Services = provider,
                 Pilot = bound.Autopilot.IsOn ? new EmbeddedAutopilot(name, bound, provider) : null,
             };
         });

@@ -11,21 +11,23 @@ internal static class Checkpoint
     private const string TemporaryName = "checkpoint.tmp";
     private const int BytesPerPage = 12;
 
-    /// <summary>The state's pages must be durable already.</summary>
-    public static void Write(IDisk disk, PageState state)
+    /// <summary>Writes it under another name.</summary>
+    public static void Prepare(IDisk disk, PageState state)
     {
         int pages = state.Pages.Except(PageMap.Empty).Count() + state.Staged.Except(state.Pages).Count();
         using var bytes = new MemoryStream((pages * BytesPerPage) + (sizeof(long) * (StateCodec.FieldsOf(state).Length + 3)));
         StateCodec.Write(bytes, state, static (writer, _, stored) => writer.Write(stored.Slot));
         using var end = new BinaryWriter(bytes);
         end.Write(Checksum.Crc32C(bytes.GetBuffer().AsSpan(0, (int)bytes.Length)));
-        using (IDiskFile file = disk.Open(TemporaryName))
-        {
-            file.Truncate(0);
-            file.Write(0, bytes.GetBuffer().AsSpan(0, (int)bytes.Length));
-            file.Sync();
-        }
+        using IDiskFile file = disk.Open(TemporaryName);
+        file.Truncate(0);
+        file.Write(0, bytes.GetBuffer().AsSpan(0, (int)bytes.Length));
+        file.Sync();
+    }
 
+    /// <summary>The state's pages must be durable already. After a failure, a start may find either checkpoint.</summary>
+    public static void Publish(IDisk disk)
+    {
         disk.Rename(TemporaryName, Name);
         disk.SyncDirectory();
     }

@@ -138,7 +138,8 @@ internal sealed class PageStore : IStateMachine, IRepairableState, IDisposable
     public void Flush()
     {
         using Lock.Scope locked = _saving.EnterScope();
-        Save(_damage is { } damage ? throw new StateDamagedException(damage) : Pin());
+        using var pinned = (PinnedState)Capture();
+        Save(pinned.State);
     }
 
     public IStateImage Capture() => _damage is { } damage ? throw new StateDamagedException(damage) : Pin();
@@ -158,7 +159,7 @@ internal sealed class PageStore : IStateMachine, IRepairableState, IDisposable
         }
 
         using Lock.Scope saving = _saving.EnterScope();
-        Save(Pin(state));
+        Save(state);
         using Lock.Scope pinning = _pinning.EnterScope();
         (_state, _damage) = (state, null);
     }
@@ -169,11 +170,13 @@ internal sealed class PageStore : IStateMachine, IRepairableState, IDisposable
         _slots.Dispose();
     }
 
-    public bool IsFull(IOException exception) => Volume.IsFull(exception) || _disk.FreeBytes < 16 * Page.Bytes;
+    public static bool IsNoSpace(Exception exception) => Volume.IsFull(exception);
 
-    private void Save(PinnedState pinned)
+    private bool IsFull(IOException exception) => IsNoSpace(exception) || _disk.FreeBytes < 16 * Page.Bytes;
+
+    /// <summary>The caller keeps the state's slots from being collected.</summary>
+    private void Save(PageState state)
     {
-        _checkpoints.Add(pinned);
         ThrowIfSyncFailed();
         try
         {
@@ -187,7 +190,9 @@ internal sealed class PageStore : IStateMachine, IRepairableState, IDisposable
 
         try
         {
-            Checkpoint.Write(_disk, pinned.State);
+            Checkpoint.Prepare(_disk, state);
+            _checkpoints.Add(Pin(state));
+            Checkpoint.Publish(_disk);
         }
         catch (IOException exception) when (IsFull(exception))
         {
@@ -196,7 +201,7 @@ internal sealed class PageStore : IStateMachine, IRepairableState, IDisposable
 
         _checkpoints[..^1].ForEach(static older => older.Dispose());
         _checkpoints.RemoveRange(0, _checkpoints.Count - 1);
-        Volatile.Write(ref _durableIndex, pinned.Applied.Index);
+        Volatile.Write(ref _durableIndex, state.Applied.Index);
     }
 
     /// <summary>A second sync would succeed without the pages that the first has lost.</summary>

@@ -36,7 +36,8 @@ internal sealed class SlotFile(IDiskFile file, int minGarbagePages) : IDisposabl
         }
         catch (IOException exception)
         {
-            throw new StateDamagedException($"the page at offset {stored.Offset} of the file '{PageStore.SlotsName}' is damaged: {exception.Message}", exception);
+            throw new StateDamagedException(
+                $"the page at offset {stored.Offset} of the file '{PageStore.SlotsName}' is damaged: {exception.Message}", exception);
         }
     }
 

@@ -2,7 +2,9 @@ using Veche.Log;
 
 namespace Veche.Pages;
 
-/// <summary>The pages of a large transaction, in a temporary file. They have checksums too, so that a bad disk under the writer reaches no other member.</summary>
+/// <summary>
+/// The pages of a large transaction, in a temporary file. They have checksums too, so that a bad disk under the writer reaches no other member.
+/// </summary>
 internal sealed class SpilledPages(IDisk disk, long number) : IDisposable
 {
     private const string Prefix = "scratch-";

@@ -31,6 +31,8 @@ internal sealed class Cluster<TStateMachine>(int size, int spares = 3) : IAsyncD
 
     public IReplica<TStateMachine> this[int id] => _hosts[id].Services.GetRequiredService<IReplica<TStateMachine>>();
 
+    public IServiceProvider ServicesOf(int id) => _hosts[id].Services;
+
     public string AddressOf(int id) => $"127.0.0.1:{_ports[id - 1]}";
 
     public string DirectoryOf(int id) => Path.Combine(_directory, $"{id}");

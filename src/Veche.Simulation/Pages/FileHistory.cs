@@ -4,7 +4,9 @@ using Veche.Replica.Integrity;
 
 namespace Veche.Simulation.Pages;
 
-/// <summary>Judges the transactions on a replicated file. Each writes its number to the file's start, so any content names the transaction that made it.</summary>
+/// <summary>
+/// Judges the transactions on a replicated file. Each writes its number to the file's start, so any content names the transaction that made it.
+/// </summary>
 internal sealed class FileHistory
 {
     private readonly List<(int Parent, int Depth, ulong Hash)> _transactions = [(0, 0, StateDigest.InOrder([]))];

@@ -5,7 +5,9 @@ using Veche.Simulation.Members;
 
 namespace Veche.Simulation.Pages;
 
-/// <summary>A member with a <see cref="PageStore"/> on its disk. It runs the <see cref="WriteDriver"/> by events, and delays and repeats its commands.</summary>
+/// <summary>
+/// A member with a <see cref="PageStore"/> on its disk. It runs the <see cref="WriteDriver"/> by events, and delays and repeats its commands.
+/// </summary>
 internal sealed class PageMember(PageScenario world, MemberHost host) : Application(host), IWriteHost
 {
     private const long Millisecond = 1_000_000;

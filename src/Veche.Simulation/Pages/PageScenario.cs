@@ -90,7 +90,8 @@ internal sealed class PageScenario : Scenario
         RunUntil(NowNs + (RecoveryMs * 1_000_000L), AllCommit);
         if (!AllCommit())
         {
-            throw new ViolationException("a member cannot commit", string.Join("; ", _members.Select(static member => $"{member.Id} at {member.AppliedIndex}")));
+            throw new ViolationException(
+                "a member cannot commit", string.Join("; ", _members.Select(static member => $"{member.Id} at {member.AppliedIndex}")));
         }
     }
 

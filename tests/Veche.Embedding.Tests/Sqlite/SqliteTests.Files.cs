@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.DependencyInjection;
 using Veche.Embedding.Sqlite;
 using Veche.Hosting;
 
@@ -105,6 +106,61 @@ public sealed partial class SqliteTests
         await RunAsync("INSERT INTO stamps VALUES (3, 3)");
         await _cluster.RestartAsync(1);
         Assert.Equal("2,3", await RunAsync("SELECT group_concat(rowid) FROM stamps"));
+    }
+
+    [Theory]
+    [InlineData("", "a!")]
+    [InlineData("ALTER TABLE orders ADD note", "a")]
+    public async Task An_analyzed_file_without_a_history_is_imported_at_its_version_and_so_is_its_export(string change, string migrated)
+    {
+        string path = Path.Combine(_cluster.DirectoryOf(1), "plain.db");
+        using (var plain = new SqliteConnection($"Data Source={path};Pooling=false"))
+        {
+            plain.Open();
+            new SqliteCommand($"{ShopRelease.First} INSERT INTO orders (name) VALUES ('a'); ANALYZE; {change}", plain).ExecuteNonQuery();
+        }
+
+        _release = new ShopRelease(
+            $"{ShopRelease.First} CREATE TABLE __EFMigrationsHistory (id, version); INSERT INTO __EFMigrationsHistory VALUES (1, 10)",
+            "ALTER TABLE orders ADD note; UPDATE orders SET name = name || '!'; INSERT INTO __EFMigrationsHistory VALUES (2, 10)")
+        {
+            Later = [static shop => shop.Ask("UPDATE orders SET name = name || '?'")],
+        };
+        foreach (int id in new[] { 2, 3 })
+        {
+            await _cluster.CrashAsync(id - 1);
+            (_cluster.Founders, _cluster.BeforeStart) = ([id], replica => replica.ImportDatabaseAsync(path));
+            await _cluster.StartAsync(id);
+            await _cluster[id].ActivateAsync();
+            Assert.Equal("2", await _cluster[id].ProposeAsync(new Sql("SELECT count(*) FROM __EFMigrationsHistory")));
+            await _cluster[id].SnapshotAsync();
+            Assert.Equal($"{migrated}?", await _cluster[id].ReadAsync(static shop => shop.Names()));
+            await using FileStream file = File.Create(path);
+            await _cluster[id].ExportDatabaseAsync(file);
+        }
+    }
+
+    [Fact]
+    public async Task Its_data_moves_to_a_replicated_database()
+    {
+        string path = Path.Combine(_cluster.DirectoryOf(1), "shop.db");
+        IReplica<Shop> old = _cluster[1];
+        await using (FileStream file = File.Create(path))
+        {
+            await old.ExportDatabaseAsync(file);
+        }
+
+        Assert.Throws<IOException>(() => new ReplicatedSqlite(Path.GetDirectoryName(DatabasePath)!));
+        await using var moved = new Cluster<ReplicatedSqlite>(3) { Services = static (id, services) => services.AddReplicatedSqlite($"moved{id}") };
+        await moved.StartAsync(1, 2, 3);
+        await moved[1].ImportDatabaseAsync(path);
+        using var connection = new SqliteConnection("Data Source=moved2;Vfs=veche");
+        connection.Open();
+        using var shop = new Shop.ShopContext(connection);
+        shop.Add(new Shop.Order { Name = "b" });
+        shop.SaveChanges();
+        Assert.Equal(["a", "b"], shop.Orders.OrderBy(static order => order.Id).Select(static order => order.Name));
+        Assert.Equal("red apple", Running("SELECT body FROM notes('apple')")(connection));
     }
 
     [Fact]

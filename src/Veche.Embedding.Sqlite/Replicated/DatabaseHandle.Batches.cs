@@ -1,0 +1,79 @@
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
+
+namespace Veche.Embedding.Sqlite;
+
+/// <summary>A batch is several of a connection's transactions that keep the turn, and commit as one. EF Core needs several for one migration.</summary>
+internal sealed partial class DatabaseHandle
+{
+    private Batch? _batch;
+
+    /// <summary>The batch's last write transaction is open or was rolled back, or a statement has failed since.</summary>
+    public bool IsBatchIncomplete => _batch is { IsIncomplete: true };
+
+    public void NoteFailedStatement() => _batch?.IsIncomplete = true;
+
+    /// <summary>Waits for as long as the member runs: the others may not have started yet, or be in a long batch.</summary>
+    public async Task BeginBatchAsync(CancellationToken cancellationToken)
+    {
+        if (_view is not null || _ticket is not null)
+        {
+            throw new InvalidOperationException("End this connection's transaction and close its readers before a migration.");
+        }
+
+        Ticket ticket;
+        while ((ticket = await AnswerOfAsync(Enter(member.Options.MigrationTimeout), cancellationToken).ConfigureAwait(false)).View is null
+            && member.End is null)
+        {
+            member.Log.KeepsWaiting(ticket.Ended.Result!.Reason);
+        }
+
+        Adopt(ticket);
+        _batch = new Batch();
+    }
+
+    /// <summary>Commits or discards the batch, if there is one.</summary>
+    public void EndBatch(SqliteConnection connection, bool commits)
+    {
+        if (_batch is not { } batch)
+        {
+            return;
+        }
+
+        if (raw.sqlite3_get_autocommit(connection.Handle) == 0)
+        {
+            raw.sqlite3_exec(connection.Handle, "ROLLBACK");
+        }
+
+        using Pages.FileView view = _ticket!.View!;
+        (_batch, _cached) = (null, null);
+        try
+        {
+            if (commits && (batch.Error is not null || _view is not null))
+            {
+                throw batch.Error ?? TransactionFailedException.Because("a reader was still open at the end of the migration. Dispose of it");
+            }
+
+            if (commits)
+            {
+                Publish(isExclusive: true);
+            }
+        }
+        finally
+        {
+            _view = null;
+            Release();
+
+            // The connection has loaded a schema that may never be committed.
+            raw.sqlite3_exec(connection.Handle, "PRAGMA writable_schema = RESET");
+        }
+    }
+
+    private sealed class Batch
+    {
+        public bool IsIncomplete { get; set; }
+
+        /// <summary>After a failed read or write, SQLite may have been unable to roll back.</summary>
+        public SqliteException? Error { get; set; }
+    }
+}

@@ -1,0 +1,19 @@
+using Microsoft.Extensions.Logging;
+
+namespace Veche.Embedding.Sqlite;
+
+/// <summary>Log messages about a replicated database, with stable event ids. None has SQL or data.</summary>
+internal static partial class DatabaseLog
+{
+    [LoggerMessage(EventId = 795, Level = LogLevel.Error, Message = "the database '{Name}' cannot be opened: {Reason}")]
+    public static partial void CannotOpen(this ILogger logger, string name, string reason);
+
+    [LoggerMessage(EventId = 796, Level = LogLevel.Warning, Message = "{Finding}")]
+    public static partial void WriterIsSlow(this ILogger logger, string finding);
+
+    [LoggerMessage(EventId = 797, Level = LogLevel.Warning, Message = "SQLite error {Code}: {Reason}")]
+    public static partial void CallFailed(this ILogger logger, int code, string reason);
+
+    [LoggerMessage(EventId = 798, Level = LogLevel.Warning, Message = "a migration or an import keeps waiting: {Reason}")]
+    public static partial void KeepsWaiting(this ILogger logger, string reason);
+}

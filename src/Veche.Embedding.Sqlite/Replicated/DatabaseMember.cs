@@ -1,0 +1,80 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Logging;
+using Veche.Hosting;
+using Veche.Pages;
+
+namespace Veche.Embedding.Sqlite;
+
+/// <summary>The running member, as connections use it. Thread-safe.</summary>
+internal sealed class DatabaseMember : IDisposable
+{
+    private readonly Meter _meter = new(ReplicaTelemetry.MeterName);
+
+    public DatabaseMember(ReplicaService<ReplicatedSqlite> replica, ReplicatedSqliteOptions options, ILogger log)
+    {
+        (Host, Store, Options, Log) = ((ReplicaHost)replica.Host, replica.StateMachine.Store, options, log);
+        Writes = new WriteRunner(this, () => replica.HasCaughtUp);
+        Gauge("veche.replica.database.size", "By", "The size of the database.", static state => state.Length);
+        Gauge("veche.replica.database.writer", "1", "The member with the write turn; 0 for none.", static state => (long)(state.Holder?.Member.Value ?? 0));
+
+        void Gauge(string name, string unit, string description, Func<PageState, long> value) => _meter.CreateObservableGauge(
+            name, () => new Measurement<long>(value(Store.State), new KeyValuePair<string, object?>("veche.replica", string.Empty)), unit, description);
+    }
+
+    public ReplicaHost Host { get; }
+
+    public PageStore Store { get; }
+
+    public ReplicatedSqliteOptions Options { get; }
+
+    public ILogger Log { get; }
+
+    public WriteRunner Writes { get; }
+
+    /// <summary>Why the member will never serve again; null while it runs.</summary>
+    public string? End => Host.Failure is { } failure ? $"the member has stopped itself: {failure.Message}" : Host.IsStopped ? "the member has stopped" : null;
+
+    /// <summary>Why the state must not be used now; null when it may.</summary>
+    public string? Obstacle => End ?? Store.Damage ?? Host.Agreement.Differs;
+
+    /// <summary>The committed file as this member has it.</summary>
+    public FileView OpenView() => Obstacle is { } obstacle ? throw TransactionFailedException.Because(obstacle) : new FileView(Store, Store.Pin());
+
+    public async ValueTask ReadBarrierAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await Host.ReadBarrierAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException)
+        {
+            throw TransactionFailedException.Because(exception.Message);
+        }
+    }
+
+    /// <summary>The engine's own thread ends this wait. A continuation on the pool would never run when all of its threads are waiting here.</summary>
+    public void ReadBarrier()
+    {
+        SynchronizationContext? outer = SynchronizationContext.Current;
+        var done = new TaskCompletionSource();
+        ValueTask<long> barrier = Host.ReadBarrierAsync();
+        SynchronizationContext.SetSynchronizationContext(InlineContext.Instance);
+        barrier.GetAwaiter().UnsafeOnCompleted(done.SetResult);
+        SynchronizationContext.SetSynchronizationContext(outer);
+        done.Task.Wait();
+        barrier.GetAwaiter().GetResult();
+    }
+
+    public void Dispose()
+    {
+        Writes.Dispose();
+        _meter.Dispose();
+    }
+
+    private sealed class InlineContext : SynchronizationContext
+    {
+        public static InlineContext Instance { get; } = new();
+
+        public override void Post(SendOrPostCallback d, object? state) => d(state);
+    }
+}

@@ -1,0 +1,69 @@
+using Veche.Log;
+using Veche.Pages;
+using Veche.Raft;
+using Veche.Replica;
+
+namespace Veche.Embedding.Sqlite;
+
+/// <summary>
+/// The state machine that <c>AddReplicatedSqlite</c> registers: the pages of a SQLite database. Use the database through connections, and
+/// <c>IReplica&lt;ReplicatedSqlite&gt;</c> for backups, members and leadership.
+/// </summary>
+public sealed class ReplicatedSqlite : IStateMachine, IDisposable
+{
+    private readonly RealDisk _disk;
+    private volatile DatabaseMember? _member;
+
+    /// <summary>Opens or creates the files. The registration calls this.</summary>
+    /// <exception cref="IOException">The directory is in use, or holds the database of a <see cref="SqliteStateMachine"/>.</exception>
+    public ReplicatedSqlite(StateDirectory directory)
+    {
+        ArgumentNullException.ThrowIfNull(directory);
+        _disk = new RealDisk(directory.Path);
+        try
+        {
+            Store = _disk.Exists("state.db")
+                ? throw new IOException($"{directory.Path} belongs to a {nameof(SqliteStateMachine)}. Export its database, and import that into a new cluster.")
+                : new PageStore(_disk);
+        }
+        catch
+        {
+            _disk.Dispose();
+            throw;
+        }
+    }
+
+    LogPosition IStateMachine.Applied => Store.Applied;
+
+    bool IStateMachine.IsDurable => true;
+
+    long IStateMachine.DurableIndex => Store.DurableIndex;
+
+    IStateMachine IStateMachine.Unwrapped => Store;
+
+    internal PageStore Store { get; }
+
+    /// <summary>The member is told of each change, and disposed of with this.</summary>
+    internal DatabaseMember Attach(DatabaseMember member) => _member = member;
+
+    void IStateMachine.Apply(ApplyBatch batch)
+    {
+        Store.Apply(batch);
+        _member?.Writes.Advance();
+    }
+
+    void IStateMachine.Flush() => Store.Flush();
+
+    IStateImage IStateMachine.Capture() => Store.Capture();
+
+    bool IStateMachine.MayUseReserve(ReadOnlyMemory<byte> command) => Store.MayUseReserve(command);
+
+    void IStateMachine.Restore(Stream image, LogPosition applied) => Store.Restore(image, applied);
+
+    void IDisposable.Dispose()
+    {
+        _member?.Dispose();
+        Store.Dispose();
+        _disk.Dispose();
+    }
+}

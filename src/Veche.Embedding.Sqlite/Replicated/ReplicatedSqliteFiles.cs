@@ -1,0 +1,81 @@
+using Microsoft.Data.Sqlite;
+using Veche.Hosting.Threads;
+using Veche.Pages;
+
+namespace Veche.Embedding.Sqlite;
+
+/// <summary>Copies between a replicated database and ordinary SQLite files.</summary>
+public static class ReplicatedSqliteFiles
+{
+    private const int CopyBytes = 64 << 10;
+
+    /// <summary>
+    /// Copies any SQLite file into the empty replicated database, as one transaction. Several members may call it, and the first one imports. It waits until
+    /// a majority runs. The file is only read.
+    /// </summary>
+    /// <param name="replica">The one that <c>AddReplicatedSqlite</c> has registered.</param>
+    /// <param name="path">The file.</param>
+    /// <param name="cancellationToken">Gives up, until the copy has begun.</param>
+    /// <returns>False when the replicated database has tables already. Nothing has changed then.</returns>
+    /// <exception cref="IOException">The file is missing or damaged.</exception>
+    /// <exception cref="SqliteException">The transaction failed, or its outcome is unknown.</exception>
+    public static async Task<bool> ImportDatabaseAsync(this IReplica<ReplicatedSqlite> replica, string path, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(path);
+        DatabaseRegistration database = DatabaseRegistration.Of(replica);
+        bool isImported = false;
+        await LongWork.RunAsync(() => isImported = Import(database, path, cancellationToken)).ConfigureAwait(false);
+        return isImported;
+    }
+
+    /// <summary>
+    /// Writes an ordinary SQLite file with every commit that was acknowledged before the call. Transactions go on. Free pages may hold deleted rows.
+    /// </summary>
+    /// <exception cref="TransactionFailedException">No leader confirmed that this member is up to date, or its state is being replaced.</exception>
+    /// <exception cref="IOException">A page is damaged. The destination then has only a part.</exception>
+    public static async Task ExportDatabaseAsync(this IReplica<ReplicatedSqlite> replica, Stream destination, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        DatabaseMember member = DatabaseRegistration.Of(replica).Member;
+        await member.ReadBarrierAsync(cancellationToken).ConfigureAwait(false);
+        using FileView view = member.OpenView();
+        byte[] buffer = new byte[CopyBytes];
+        for (long offset = 0; offset < view.Length; offset += buffer.Length)
+        {
+            await destination.WriteAsync(buffer.AsMemory(0, view.Read(offset, buffer)), cancellationToken).ConfigureAwait(false);
+        }
+
+        await destination.FlushAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private static bool Import(DatabaseRegistration database, string path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            LentConnection.With(
+                path, SqliteOpenMode.ReadOnly, static _ => { }, file => IntegrityCheck.Require(file, cancellationToken.ThrowIfCancellationRequested));
+        }
+        catch (SqliteException error)
+        {
+            throw new IOException($"{path} cannot be imported: {error.Message} Check the path, and run PRAGMA integrity_check on the file.", error);
+        }
+
+        // Unlike a connection, this says why a member does not start.
+        _ = database.Member;
+        using var source = new SqliteConnection($"{new SqliteConnectionStringBuilder { DataSource = path, Mode = SqliteOpenMode.ReadOnly, Pooling = false }}");
+        using var target = new SqliteConnection($"Data Source={database.Name};Vfs={Vfs.Name};Pooling=False");
+        source.Open();
+        target.Open();
+        DatabaseHandle handle = VfsFiles.DatabaseOf(target)!;
+        handle.BeginBatchAsync(cancellationToken).GetAwaiter().GetResult();
+        using var objects = new SqliteCommand("SELECT count(*) FROM sqlite_schema", target);
+        if (objects.ExecuteScalar() is not 0L)
+        {
+            return false;
+        }
+
+        source.BackupDatabase(target);
+        handle.EndBatch(target, commits: true);
+        return true;
+    }
+}

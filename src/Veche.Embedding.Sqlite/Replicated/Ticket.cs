@@ -1,0 +1,46 @@
+using Microsoft.Data.Sqlite;
+using Veche.Pages;
+
+namespace Veche.Embedding.Sqlite;
+
+/// <summary>A write transaction that a caller waits for. Neither task faults, and a thread that blocks on one is woken without the pool.</summary>
+internal sealed class Ticket(TimeSpan maxHold) : WriteTicket((long)maxHold.TotalNanoseconds)
+{
+    private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<WriteFailure?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>It is admitted, or has ended without that.</summary>
+    public Task Answered => _answered.Task;
+
+    public Task<WriteFailure?> Ended => _ended.Task;
+
+    public FileView? View { get; private set; }
+
+    /// <summary>Null until it has failed.</summary>
+    public SqliteException? Error => (Ended.IsCompleted ? Ended.Result : null) switch
+    {
+        null => null,
+        { IsUnknown: true } failure => new CommitUnknownException($"The commit may or may not take effect: {failure.Reason}. Check before you repeat it."),
+        var failure => TransactionFailedException.Because(failure.Reason),
+    };
+
+    public void ThrowIfFailed()
+    {
+        if (Error is { } error)
+        {
+            throw error;
+        }
+    }
+
+    public override void Admit(FileView view)
+    {
+        View = view;
+        _answered.SetResult();
+    }
+
+    public override void End(WriteFailure? failure)
+    {
+        _ended.SetResult(failure);
+        _answered.TrySetResult();
+    }
+}

@@ -143,6 +143,7 @@ stage_fresh_seeds() {
     check "an operator's mistakes show none in 5000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 5000 --scenario mistakes
     check "those on servers show none in 5000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 5000 --scenario server-mistakes
     check "both together show none in 500 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 500 --scenario combined
+    check "a replicated file keeps its commits in 2000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 2000 --scenario pages
     check "logs stay bounded in 300 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 300 --scenario restarts
 }
 
@@ -322,6 +323,16 @@ stage_tutorials() { check_sum "tutorials" eng/check-tutorials --no-build; }
 
 stage tutorial-sqlite root "build" "the template with SQLite does what its tutorial shows"
 stage_tutorial_sqlite() { check_sum "tutorial of SQLite" eng/check-tutorials --no-build --only sqlite; }
+
+stage database root "build" "a replicated SQLite database under generated SQL, faults, full disks and crowds"
+stage_database() {
+    local tests=Veche.Embedding.EntityFrameworkCore.Tests
+    check "generated SQL" env VECHE_SQL_SEEDS=100 "tests/$tests/bin/Release/net10.0/$tests" --filter-class '*GeneratedSqlTests'
+    check_sum "real processes" eng/check-database --no-build faults full pauses overflow large
+}
+
+stage efcore any "build" "EF Core's own tests pass on a replicated database as on plain SQLite"
+stage_efcore() { check_sum "EF Core's specification tests" eng/check-efcore; }
 
 stage api-reference any "build" "the API reference renders without a warning or a broken link"
 stage_api_reference() { check "the API reference" eng/api-reference "$results/api"; }

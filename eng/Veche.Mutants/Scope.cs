@@ -31,7 +31,7 @@ internal static class Scope
     private static readonly string[] Paths =
     [
         .. Searched,
-        "src/Veche.Hosting/", "src/Veche.Embedding/", "src/Veche.Embedding.Sqlite/",
+        "src/Veche.Hosting/", "src/Veche.Embedding/", "src/Veche.Embedding.Sqlite/", "src/Veche.Pages/",
         "src/Shared/Network/", "src/Veche.Server.Transport/Tls/", "src/Veche.Server/Tls/",
         "src/Veche.Server/Start/", "src/Veche.Server/Recovery/", "src/Veche.Server/Snapshots/", "src/Veche.Server/Archiving/", "src/Veche.Server/Standby/",
         "src/Veche.Server/Integrity/", "src/Veche.Server/Audit/", "src/Veche.Server/Upkeep/", "src/Veche.Server/Leases/", "src/Veche.Server/Writes/",
@@ -43,7 +43,7 @@ internal static class Scope
     [
         "Veche.Server.Tests", "Veche.Cli.Tests", "Veche.Simulation.Tests", "Veche.Store.Tests", "Veche.Embedding.Tests", "Veche.Hosting.Tests",
         "Veche.Embedding.Testing.Tests", "Veche.Exploration.Tests", "Veche.Replica.Tests", "Veche.Raft.Tests", "Veche.Log.Tests", "Veche.Archive.Tests",
-        "Veche.Checking.Tests", "Veche.Client.Tests", "Veche.Proxy.Tests",
+        "Veche.Checking.Tests", "Veche.Client.Tests", "Veche.Proxy.Tests", "Veche.Embedding.EntityFrameworkCore.Tests",
     ];
 
     public static bool Contains(string path) => path.EndsWith(".cs", StringComparison.Ordinal) && IsIn(Paths, path);

@@ -10,7 +10,7 @@ from suites import inventory_cluster
 
 SAMPLES = ROOT / "samples"
 SERVICE, TESTS = SAMPLES / "Veche.Samples.Inventory", SAMPLES / "Veche.Samples.Inventory.Tests"
-PACKAGES = ("Raft", "Log", "Replica", "Hosting", "Embedding", "Embedding.AspNetCore", "Embedding.Sqlite", "Simulation.Core", "Embedding.Testing")
+PACKAGES = ("Raft", "Log", "Replica", "Pages", "Hosting", "Embedding", "Embedding.AspNetCore", "Embedding.Sqlite", "Simulation.Core", "Embedding.Testing")
 MAX_LINES, MAX_WIDTH = 149, 140
 PROJECT = """<Project Sdk="Microsoft.NET.Sdk{kind}">
   <PropertyGroup>

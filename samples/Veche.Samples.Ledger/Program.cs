@@ -1,4 +1,4 @@
-// Accounts whose state is in SQLite, so that it need not fit into memory. docs/embedding-sqlite.md explains it.
+// Accounts whose state is in SQLite, so that it need not fit into memory. docs/sqlite-state-machine.md explains it.
 //     dotnet run -c Release --project samples/Veche.Samples.Ledger
 using System.Security.Cryptography;
 using System.Text;

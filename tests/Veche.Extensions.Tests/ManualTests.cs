@@ -8,7 +8,8 @@ public sealed class ManualTests
     [InlineData("client.md", 5)]
     [InlineData("client-integrations.md", 5)]
     [InlineData("embedding-operations.md", 1)]
-    [InlineData("embedding-sqlite.md", 3)]
+    [InlineData("embedding-sqlite.md", 0)]
+    [InlineData("sqlite-state-machine.md", 1)]
     [InlineData("embedding.md", 5)]
     public void Each_piece_of_code_is_in_a_sample_or_a_test(string page, int atLeast)
     {

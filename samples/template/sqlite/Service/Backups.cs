@@ -1,6 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using Microsoft.Extensions.Options;
 using Veche.Embedding;
+using Veche.Embedding.Sqlite;
 using Veche.Hosting;
 
 namespace VecheApp;
@@ -18,8 +19,8 @@ public sealed class BackupSettings
 }
 
 // The leader writes a backup, reads it back, and only then deletes the oldest. A failure is logged, and tried again after a minute.
-public sealed class Backups(IReplica<ShopMachine> replica, IOptions<BackupSettings> backup, IOptions<ReplicaSettings> member, ILogger<Backups> log)
-    : LeaderService<ShopMachine>(replica, log)
+public sealed class Backups(IReplica<ReplicatedSqlite> replica, IOptions<BackupSettings> backup, IOptions<ReplicaSettings> member, ILogger<Backups> log)
+    : LeaderService<ReplicatedSqlite>(replica, log)
 {
     protected override TimeSpan RestartDelay => TimeSpan.FromMinutes(1);
 

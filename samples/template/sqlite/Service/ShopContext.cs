@@ -1,6 +1,4 @@
-using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Design;
 
 namespace VecheApp;
 
@@ -13,16 +11,10 @@ public sealed class Order
     public DateTimeOffset PlacedAt { get; set; }
 }
 
-public sealed class ShopContext(SqliteConnection database) : DbContext(new DbContextOptionsBuilder().UseSqlite(database).Options)
+public sealed class ShopContext(DbContextOptions<ShopContext> options) : DbContext(options)
 {
     public DbSet<Order> Orders => Set<Order>();
 
     protected override void OnModelCreating(ModelBuilder modelBuilder) =>
         modelBuilder.Entity<Order>().ToTable(table => table.HasCheckConstraint("CK_Orders_Cents", "Cents > 0"));
-}
-
-// For dotnet ef, which only writes scripts here.
-public sealed class ShopContextFactory : IDesignTimeDbContextFactory<ShopContext>
-{
-    public ShopContext CreateDbContext(string[] args) => new(new SqliteConnection("Data Source=:memory:"));
 }

@@ -1,4 +1,6 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Veche.Embedding.Sqlite;
 using Veche.Embedding.Testing;
 using Xunit;
 
@@ -7,10 +9,25 @@ namespace VecheApp.Tests;
 public sealed class ShopTests
 {
     [Fact]
-    public void Every_member_has_each_order_under_the_id_that_its_caller_got() => Simulator.For(member => new ShopMachine(member.Directory))
-        .Commands(client => new PlaceOrder($"A{client.Random.Next(40)}", client.Random.Next(-10, 100)))
-        .AllowFailure<DbUpdateException>()
-        .Invariant("the orders are there", (shop, history) =>
-            history.All(applied => Equals(shop.Find(((PlaceOrder)applied.Command).Number)?.Id, applied.Result)))
-        .Run(seeds: 2, cancellationToken: TestContext.Current.CancellationToken);
+    public async Task An_order_survives_the_member_that_took_it()
+    {
+        var options = new ReplicaClusterOptions
+        {
+            Configure = builder =>
+            {
+                // Members in one process need different names.
+                string name = $"shop{builder.Configuration["Replica:Id"]}";
+                builder.Services.AddReplicatedSqlite<ShopContext>(name).AddSqlite<ShopContext>($"Data Source={name};Vfs=veche");
+            },
+        };
+        await using var cluster = await ReplicaCluster.StartAsync<ReplicatedSqlite>(options, TestContext.Current.CancellationToken);
+        ShopContext first = cluster.Members[0].Services.GetRequiredService<ShopContext>();
+        first.Database.Migrate();
+        Order order = first.Add(new Order { Number = "A1", Cents = 950 }).Entity;
+        first.SaveChanges();
+
+        await cluster.Members[0].KillAsync();
+        await cluster.WaitForLeaderAsync(TestContext.Current.CancellationToken);
+        Assert.Equal(order.Id, cluster.Members[1].Services.GetRequiredService<ShopContext>().Orders.Single().Id);
+    }
 }

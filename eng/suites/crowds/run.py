@@ -21,7 +21,6 @@ MAX_MODEST_SECONDS = 15
 FLAGS = ["--election-timeout=5000", "--heartbeat-interval=100", "--quota-backend-bytes=8000000000"]
 CONNECTION_BYTES = 40 << 10
 USED = "veche_memory_bytes{"
-OF_CLIENTS = [f'{USED}use="{use}"}}' for use in ("requests", "responses", "writes", "events", "watches")]
 
 
 def program() -> Path:
@@ -115,7 +114,7 @@ def _load(checks: Checks, name: str, crowd: Crowd, store: Store, asked: list[str
     with _start_clients(store, asked, groups[:1], crowd.seconds) as modest, _start_clients(store, asked, crowd.groups, crowd.seconds) as clients:
         while not wait_until(lambda: clients.poll() is not None or _exited(store), 0.5)[0]:
             for member in store.names:
-                metrics = _metrics(store, member)
+                metrics = _metrics(store.client[member])
                 counted[member] = max(counted[member], _counted(metrics))
                 live[member] = max(live[member], metrics.get("veche_heap_live_bytes", 0))
         if _exited(store):
@@ -134,7 +133,10 @@ def _load(checks: Checks, name: str, crowd: Crowd, store: Store, asked: list[str
     worst = max(store.names, key=lambda member: live[member] - counted[member])
     checks.that(f"{name}: the live heap stays within {margin_bytes(crowd) // MIB} MiB of the count", counted[worst] > 0
                 and live[worst] <= counted[worst] + margin_bytes(crowd), f"peaks of {live[worst] / MIB:.0f} and {counted[worst] / MIB:.0f} MiB")
-    checks.that(f"{name}: what the clients held is freed", wait_until(lambda: all(_is_idle(_metrics(store, member)) for member in store.names), 30)[0])
+    if crowd.through_proxy:
+        store.stop("proxy")
+    checks.that(f"{name}: what the clients held is freed",
+                wait_until(lambda: not any(held_by_clients(store.client[member]) for member in store.names), 30)[0])
     return refused
 
 
@@ -142,15 +144,17 @@ def _counted(metrics: dict[str, float]) -> float:
     return sum(value for series, value in metrics.items() if series.startswith(USED))
 
 
-def _is_idle(metrics: dict[str, float]) -> bool:
-    """The call that asks is counted too."""
-    return bool(metrics) and sum(metrics[series] for series in OF_CLIENTS) < 32 << 10
+def held_by_clients(url: str) -> str:
+    """The accounts of a member that have not returned to zero. The connection that asks is counted too."""
+    metrics = _metrics(url)
+    held = {use: metrics.get(f'{USED}use="{use}"}}', 0) for use in ("connections", "requests", "responses", "writes", "events", "watches")}
+    return "no answer" if not metrics else str(held) if sum(held.values()) > CONNECTION_BYTES else ""
 
 
-def _metrics(store: Store, member: str) -> dict[str, float]:
+def _metrics(url: str) -> dict[str, float]:
     """Empty when the member does not answer."""
     try:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"{store.client[member]}/metrics", timeout=10) as response:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"{url}/metrics", timeout=10) as response:
             lines = [line.rsplit(" ", 1) for line in response.read().decode().splitlines() if line.startswith("veche_")]
     except BROKEN:
         return {}

@@ -44,7 +44,7 @@ int main(int count, char **arguments) {
     pid_t child = fork();
     if (child < 0) err(1, "fork");
     if (child > 0) {
-        execv(arguments[2], arguments + 2);
+        execvp(arguments[2], arguments + 2);
         err(1, "%s", arguments[2]);
     }
 

@@ -33,12 +33,19 @@ def java_class_path() -> str:
     return ":".join([str(JAVA_CLASSES), *(str(jar) for pattern in patterns for jar in sorted(jars.glob(pattern)))])
 
 
+def unpack_proxy(proxy: str) -> None:
+    harness.install(*DEBIAN[proxy])
+    if not (UNPACKED / "usr/sbin" / proxy).exists():
+        CACHE.mkdir(parents=True, exist_ok=True)
+        own_release(CACHE / "apt").unpack([proxy], UNPACKED)
+
+
 def install(parts: Sequence[str]) -> None:
     CACHE.mkdir(parents=True, exist_ok=True)
     harness.install(*sorted({package for part in parts for package in DEBIAN.get(part, [])}))
     proxies = [proxy for proxy in ("nginx", "haproxy") if proxy in parts]
-    if missing := [proxy for proxy in proxies if not (UNPACKED / "usr/sbin" / proxy).exists()]:
-        own_release(CACHE / "apt").unpack(missing, UNPACKED)
+    for proxy in proxies:
+        unpack_proxy(proxy)
     if "conda-grpcio" in parts or proxies:
         harness.conda_environment(CONDA_PYTHON.parents[1], f"grpcio={GRPCIO}")
     if "grpc-js" in parts:

@@ -1,0 +1,1 @@
+"""The same day on Veche and on etcd: see eng/check-twins."""

@@ -1,0 +1,101 @@
+"""One day on one system, in namespaces of its own, with which all its processes end."""
+import json
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Sequence
+from contextlib import ExitStack
+from dataclasses import asdict
+from pathlib import Path
+
+from harness import ROOT, Stuck, figures, wait_for, wait_until
+from harness.cgroups import memory_limit
+from harness.namespaces import INIT, ISOLATED
+from suites.crowds.run import held_by_clients
+from suites.gray.tools import tool
+
+from .days import ALL, NGINX, Group, find
+from .site import NGINX_GRPC, NGINX_JSON, Site
+from .verdict import Failure, Outcome
+
+MIN_SECONDS = 5
+PATIENCE_SECONDS = 120
+
+
+def run(name: str, command: Sequence[str], logs: Path) -> Outcome:
+    logs.mkdir(parents=True, exist_ok=True)
+    with ExitStack() as stack:
+        mib = find(name).mib
+        containers = [stack.enter_context(memory_limit(mib << 20)) if mib else [] for _ in range(3)]
+        # On a disk: files in memory would count against the containers.
+        home = stack.enter_context(tempfile.TemporaryDirectory(prefix="veche-twins-"))
+        ended = subprocess.run([*ISOLATED, *INIT, sys.executable, "-B", "-m", __name__, json.dumps([name, home, str(logs), command, containers])],
+                               capture_output=True, text=True, cwd=ROOT / "eng", check=False)
+    (logs / "run.log").write_text(ended.stderr + ended.stdout)
+    if ended.returncode:
+        return Outcome(abort=f"the run failed: {ended.stderr.strip()[-500:]}")
+    found = json.loads(ended.stdout)
+    return Outcome(**found | {"failures": [Failure(**failure) for failure in found["failures"]]})
+
+
+def _start_group(site: Site, number: int, group: Group) -> subprocess.Popen[bytes]:
+    """Each has a process, so that a modest client does not wait for a crowd's threads."""
+    routes = site.client | {ALL: site.endpoints, NGINX: NGINX_JSON if group.json else NGINX_GRPC}
+    plan = asdict(group) | {"number": number, "endpoints": routes[group.route].split(","), "home": site.client["m3"], "identity": site.identity,
+                            "users": site.day.users}
+    with open(f"{site.logs}/group-{number}.jsonl", "wb") as output:
+        return subprocess.Popen([tool("day"), json.dumps(plan)], stdin=subprocess.PIPE, stdout=output, bufsize=0)
+
+
+def _exits(site: Site) -> str:
+    return ", ".join(f"{name} exited with status {process.returncode}" for name, process in site.processes.items() if process.poll() is not None)
+
+
+def _live(site: Site) -> Outcome:
+    def wait_for_clients(word: str) -> None:
+        wait_for(f"the clients to be {word}", lambda: _exits(site) or any(client.poll() for client in clients)
+                 or all(f"{word}\n" in output.read_text() for output in outputs), PATIENCE_SECONDS)
+        if _exits(site) or any(client.returncode for client in clients):
+            raise Stuck("a client could not prepare its keys")
+
+    def advance_clients() -> None:
+        for client in clients:
+            assert client.stdin
+            client.stdin.write(b"\n")
+
+    clients = [_start_group(site, number, group) for number, group in enumerate(site.day.groups)]
+    outputs = [Path(site.logs, f"group-{number}.jsonl") for number in range(len(clients))]
+    wait_for_clients("ready")
+    advance_clients()
+    began = time.time()
+    for event in site.day.events:
+        time.sleep(1)
+        if _exits(site):
+            raise Stuck("a member has exited")
+        print(f"{time.time():.2f} {time.strftime('%T')} {event}", file=sys.stderr)
+        site.strike(event)
+    time.sleep(max(3, began + MIN_SECONDS - time.time()))
+    advance_clients()
+    wait_for_clients("done")
+    lines = [json.loads(line) for output in outputs for line in output.read_text().splitlines() if line not in ("ready", "done")]
+    outcome = Outcome(sum(line for line in lines if isinstance(line, int)), [Failure(**line) for line in lines if isinstance(line, dict)], site.downtimes)
+    outcome.peak_mib = round(max(figures.resident_mib(process, "VmHWM") for process in site.processes.values()))
+    if "serve" in site.command and not wait_until(lambda: not any(map(held_by_clients, site.monitor.values())), 30)[0]:
+        outcome.leak = str(list(map(held_by_clients, site.monitor.values())))
+    return outcome
+
+
+def _inside(name: str, home: str, logs: str, command: list[str], containers: list[list[str]]) -> None:
+    site = Site(find(name), home, logs, command, containers)
+    site.open()
+    try:
+        outcome = _live(site)
+    except Stuck as stuck:
+        outcome = Outcome(abort=str(stuck))
+    outcome.abort = _exits(site) or outcome.abort
+    print(json.dumps(asdict(outcome)))
+
+
+if __name__ == "__main__":
+    _inside(*json.loads(sys.argv[1]))

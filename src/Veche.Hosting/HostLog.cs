@@ -96,9 +96,6 @@ internal sealed partial class HostLog(ILogger? logger, MemberId self) : IPeerLog
     [LoggerMessage(EventId = 870, Level = LogLevel.Warning, Message = "this member cannot serve writes and linearizable reads: {Reason}")]
     public partial void CannotServe(string reason);
 
-    [LoggerMessage(EventId = 871, Level = LogLevel.Information, Message = "this member accepts writes and linearizable reads again")]
-    public partial void AcceptsCallsAgain();
-
     [LoggerMessage(EventId = 109, Level = LogLevel.Information, Message = "this member is healthy again")]
     private partial void IsWellAgain();
 

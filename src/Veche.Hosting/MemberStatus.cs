@@ -39,6 +39,12 @@ public sealed record MemberStatus
 
     internal Availability Availability { get; init; }
 
+    /// <summary>Null while this member knows a leader.</summary>
+    internal long? LeaderlessSinceNs { get; init; }
+
+    /// <summary>At any time since this member started.</summary>
+    internal bool HasKnownLeader { get; init; }
+
     /// <summary>Clients that can ask another member are told to.</summary>
     internal bool SendsClientsAway => Availability != Availability.Serving;
 

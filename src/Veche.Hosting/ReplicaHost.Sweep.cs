@@ -32,7 +32,7 @@ public sealed partial class ReplicaHost
             _logThread.NoteApplied(applied);
         }
 
-        _commands.Sweep(_status.LeaderlessSinceNs);
+        _commands.Sweep(_status.Current.LeaderlessSinceNs);
         long nowNs = Clock.NowNs - CommandLedger.RefusalGraceNs;
         _reads.Sweep(nowNs, knowsLeader: !_status.Current.Leader.IsNone);
         _calls.Sweep(nowNs);

@@ -44,13 +44,7 @@ public sealed partial class ReplicaHost
             }
 
             _reads.Begin(_replica, _output);
-            bool givesUp = _options.CallersCanFailOver && _status.Current.CanServe && !_replica.CanServe;
             CarryOut();
-            if (givesUp)
-            {
-                GiveUpCalls();
-            }
-
             return true;
         }
 #pragma warning disable CA1031 // A violated invariant must stop the member, whatever its type.
@@ -60,15 +54,6 @@ public sealed partial class ReplicaHost
             _life.Fail(exception);
             return false;
         }
-    }
-
-    /// <summary>The status says already that this member cannot serve, so the callers' retries go elsewhere.</summary>
-    private void GiveUpCalls()
-    {
-        _replica.RefuseWaiting(_output);
-        CarryOut();
-        _commands.FailDispatched();
-        _reads.FailAll(new RefusedException(RefusalReason.NoLeader, "this member is cut off or far behind"));
     }
 
     private void CarryOut()

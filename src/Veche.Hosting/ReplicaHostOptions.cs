@@ -77,7 +77,7 @@ public sealed record ReplicaHostOptions
     /// </summary>
     public bool FailFastOnLeaderChange { get; init; } = true;
 
-    /// <summary>Commands and reads stop waiting when this member finds that it cannot answer them.</summary>
+    /// <summary>A command that an earlier leader has lost ends before its deadline, even without <see cref="FailFastOnLeaderChange"/>.</summary>
     internal bool CallersCanFailOver { get; init; }
 
     /// <summary>Called by the loop with each write of a leader, before it is sent.</summary>

@@ -124,13 +124,4 @@ public sealed partial class Replica
                 return false;
         }
     }
-
-    /// <summary>Refuses the commands that have not left this member. For a host whose callers can ask another one.</summary>
-    internal void RefuseWaiting(ReplicaOutput output)
-    {
-        while (_waiting.Count > 0)
-        {
-            _forwarder.Refuse(_waiting.Take(), tooBusy: false, output);
-        }
-    }
 }

@@ -77,8 +77,6 @@ public sealed partial class Replica
 
     internal Availability Availability => _health.Availability;
 
-    internal bool CanServe => Availability is not (Availability.CutOff or Availability.Behind);
-
     private MemberId Id => _core.Id;
 
     private bool Leads => _core.Role == Role.Leader;

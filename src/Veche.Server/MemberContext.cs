@@ -35,6 +35,8 @@ internal sealed class MemberContext(ServerOptions options, ClusterIdentity ident
     /// <summary>The cluster's role, and a standby's lag.</summary>
     public StandbyMonitor Standby { get; } = new(store, identity.ClusterId, options.Clock);
 
+    public Membership.MemberHealth Health => new(this, Host.Status);
+
     public GatewayPolls Gateways { get; } = new(options.Clock);
 
     public WatchHub Watches => watches;

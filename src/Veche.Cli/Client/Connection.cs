@@ -99,8 +99,8 @@ internal sealed class Connection : IDisposable
     /// <summary>Whether a member knows a leader, asked without a login; null when it does not say.</summary>
     public async Task<bool?> HasLeaderAsync(string endpoint, CancellationToken cancellationToken)
     {
-        // With this header a member without a leader refuses at once. Status needs a user while authentication is on; AuthStatus does not.
-        var options = new CallOptions([new("hasleader", "true")], DateTime.UtcNow + LastQuestion, cancellationToken);
+        // With these headers a member without a leader refuses at once. Status needs a user while authentication is on; AuthStatus does not.
+        var options = new CallOptions([new("hasleader", "true"), new(MetadataNames.CanFailOver, "true")], DateTime.UtcNow + LastQuestion, cancellationToken);
         CallInvoker member = MemberAt(endpoint).Invoker;
         try
         {
@@ -125,7 +125,7 @@ internal sealed class Connection : IDisposable
     public async Task<(CallInvoker Member, CallOptions Options)> StreamAsync(CancellationToken cancellationToken)
     {
         // With "hasleader" the member ends the stream when it knows no leader any more, rather than fall silent.
-        Metadata headers = LogsInLocally ? [.. _said] : [.. _said, new("hasleader", "true")];
+        Metadata headers = LogsInLocally ? [.. _said] : [.. _said, new("hasleader", "true"), new(MetadataNames.CanFailOver, "true")];
         await LoginAt(_cluster.Value.Current, Settings.Timeout).AddTokenAsync(headers, cancellationToken).ConfigureAwait(false);
         return (_cluster.Value.Current.Invoker, new CallOptions(headers, cancellationToken: cancellationToken));
     }

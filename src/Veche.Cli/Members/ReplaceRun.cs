@@ -80,7 +80,7 @@ internal sealed class ReplaceRun(ClientContext context, string oldName, bool was
     {
         MemberListResponse list = await MemberFinder.ListAsync(_connection, cancellationToken).ConfigureAwait(false);
         Dictionary<ulong, StatusResponse> statuses = await ProbeAsync(list.Members, cancellationToken).ConfigureAwait(false);
-        bool IsHealthy(ulong id) => statuses.GetValueOrDefault(id) is { Leader: not 0 };
+        bool IsHealthy(ulong id) => statuses.GetValueOrDefault(id) is { } status && IsFit(status.Leader, status.Errors, id == _wanted.OldId);
         ReplaceStep step = Next(_wanted, list.Members, IsHealthy, oldLeads: statuses.GetValueOrDefault(_wanted.OldId)?.Leader == _wanted.OldId);
         _stands = Describe(step.Old, step.New);
         UseOthers(list.Members, step.Old, statuses);

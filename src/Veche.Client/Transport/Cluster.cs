@@ -169,7 +169,7 @@ internal sealed class Cluster : IDisposable
     public async Task<(Endpoint Member, CallOptions Options)> StreamAsync(CancellationToken cancellationToken)
     {
         // The member ends the stream when it knows no leader any more, rather than fall silent.
-        var headers = new Metadata { { "hasleader", "true" } };
+        var headers = new Metadata { { "hasleader", "true" }, { MetadataNames.CanFailOver, "true" } };
         await Login.AddTokenAsync(headers, cancellationToken).ConfigureAwait(false);
         return (Next(prefersLeader: false), new CallOptions(headers, cancellationToken: cancellationToken));
     }

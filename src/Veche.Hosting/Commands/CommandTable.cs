@@ -78,8 +78,6 @@ internal sealed class CommandTable(CommandLedger ledger, long firstNumber, Repli
         }
     }
 
-    public void FailDispatched() => Complete(Locked(ledger.EndDispatched));
-
     public void Sweep(long? leaderlessSinceNs) => Complete(Locked(() => ledger.Sweep(clock.NowNs, leaderlessSinceNs)));
 
     /// <summary>Ends the wait for a command when the token is cancelled. The command itself goes on.</summary>

@@ -22,14 +22,10 @@ internal sealed class StatusBoard
     /// <summary>The last result of <see cref="Including"/>, which all answers of a batch share, and the status that it was made of.</summary>
     private volatile Tuple<MemberStatus, MemberStatus>? _included;
 
-    /// <summary>Since when this member has known no leader; 0 while it knows one.</summary>
-    private long _leaderlessSinceNs;
-
     public StatusBoard(Veche.Replica.Replica replica, MemberClock clock, PeerLinks links, ReplicaMetrics metrics, HostLog log, IReplicaObserver? observer)
     {
         _replica = replica;
         _clock = clock;
-        _leaderlessSinceNs = clock.NowNs;
         _links = links;
         _metrics = metrics;
         _log = log;
@@ -41,9 +37,6 @@ internal sealed class StatusBoard
 
     /// <summary>Called when the configuration has changed or was committed.</summary>
     public Action? MembersChanged { get; init; }
-
-    /// <summary>Since when this member has known no leader; null while it knows one.</summary>
-    public long? LeaderlessSinceNs => Interlocked.Read(ref _leaderlessSinceNs) is not 0 and var since ? since : null;
 
     /// <summary>The status with an entry applied. A caller may have its answer before the loop hears of that, and must find its command in the status.</summary>
     public MemberStatus Including(long appliedIndex)
@@ -70,7 +63,7 @@ internal sealed class StatusBoard
     }
 
     /// <summary>True when no leader has been known for so long.</summary>
-    public bool IsLeaderlessFor(long nanoseconds) => LeaderlessSinceNs is { } since && _clock.NowNs - since >= nanoseconds;
+    public bool IsLeaderlessFor(long nanoseconds) => _clock.NowNs - _current.LeaderlessSinceNs >= nanoseconds;
 
     /// <summary>Shows what a turn has changed. Called by the loop.</summary>
     public void Update(ReplicaOutput output)
@@ -103,7 +96,7 @@ internal sealed class StatusBoard
             _observer?.TrustChanged(_current.Trust);
         }
 
-        if (old.Ailments != core.Ailments)
+        if (core.Ailments == Ailments.None ? _current.CanServe && (old.Ailments != Ailments.None || !old.CanServe) : old.Ailments != core.Ailments)
         {
             _log.HealthChanged(core.Ailments);
         }
@@ -111,10 +104,6 @@ internal sealed class StatusBoard
         if (old.CanServe && !_current.CanServe)
         {
             _log.CannotServe(_current.Availability == Veche.Replica.Health.Availability.Behind ? "it is far behind the others" : "it reaches no leader");
-        }
-        else if (!old.CanServe && _current.CanServe)
-        {
-            _log.AcceptsCallsAgain();
         }
 
         if (output.LeadershipChanged)
@@ -124,7 +113,6 @@ internal sealed class StatusBoard
                 _metrics.LeaderChanged();
             }
 
-            WatchLeader();
             _log.LeadershipChanged(_current);
             _observer?.LeadershipChanged(_current);
         }
@@ -161,18 +149,6 @@ internal sealed class StatusBoard
         return old.Followers.Count > 0 && old.Followers.Min(static follower => follower.Match) < old.LastIndex;
     }
 
-    private void WatchLeader()
-    {
-        if (!_current.Leader.IsNone)
-        {
-            Interlocked.Exchange(ref _leaderlessSinceNs, 0);
-        }
-        else if (Interlocked.Read(ref _leaderlessSinceNs) == 0)
-        {
-            Interlocked.Exchange(ref _leaderlessSinceNs, _clock.NowNs);
-        }
-    }
-
     private MemberStatus Build(MemberStatus? old)
     {
         RaftCore core = _replica.Core;
@@ -184,6 +160,8 @@ internal sealed class StatusBoard
             ShortestPeerTimeoutMs = _replica.Core.PeerTimeouts.ShortestMs,
             UncommittedSinceNs = Since(core.LastPosition.Index > core.CommitIndex, old?.CommitIndex == core.CommitIndex ? old.UncommittedSinceNs : null),
             UnappliedSinceNs = Since(core.CommitIndex > appliedIndex, old?.AppliedIndex == appliedIndex ? old.UnappliedSinceNs : null),
+            LeaderlessSinceNs = Since(core.Leader.IsNone, old?.LeaderlessSinceNs),
+            HasKnownLeader = !core.Leader.IsNone || old?.HasKnownLeader == true,
             Role = core.Role,
             Term = core.Term,
             Leader = core.Leader,

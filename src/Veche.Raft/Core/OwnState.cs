@@ -81,4 +81,7 @@ internal struct OwnState(ulong seed, long nowNs)
 
     /// <summary>Elections that an unhealthy member has left to the others.</summary>
     public int TimeoutsSatOut;
+
+    /// <summary>The last term in which this member, as leader, found a preferred member unhealthy; how many such terms there were; and the time.</summary>
+    public (long Term, int Terms, long AtNs) PreferredUnhealthy;
 }

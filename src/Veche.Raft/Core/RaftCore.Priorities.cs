@@ -10,6 +10,10 @@ public sealed partial class RaftCore
     /// </summary>
     private const int LooksBetweenOffers = 10;
 
+    /// <summary>Election timeouts for which a preferred member must be healthy again before it leads. They double with each relapse.</summary>
+    private const int MinProbationTimeouts = 60;
+    private const int MaxProbationTerms = 7;
+
     /// <summary>More than an ill member that may lead sits out, so that one is not taken for a member that cannot know that it may.</summary>
     private const int TimeoutsBeforeAsking = TimeoutsToSitOut + 2;
 
@@ -26,6 +30,7 @@ public sealed partial class RaftCore
     {
         long heldAtLastLook = leader.LastIndexAtLook;
         leader.LastIndexAtLook = LastPosition.Index;
+        bool isOnProbation = IsPreferredOnProbation(leader);
         if (leader.LooksToPass > 0)
         {
             leader.LooksToPass--;
@@ -33,13 +38,28 @@ public sealed partial class RaftCore
         }
 
         bool isSettled = leader.TransferTarget.IsNone && !Configuration.IsJoint && ConfigurationIndex <= CommitIndex && CommitIndex >= leader.TermStartIndex;
-        if (!isSettled || Preferred(leader, heldAtLastLook) is not { } preferred)
+        if (!isSettled || (isOnProbation && Configuration.PriorityOf(Id) > 0) || Preferred(leader, heldAtLastLook) is not { } preferred)
         {
             return;
         }
 
         leader.LooksToPass = LooksBetweenOffers;
         BeginTransfer(leader, preferred);
+    }
+
+    /// <summary>Without a probation, a member that is unhealthy only at times would get and lose the leadership every few seconds.</summary>
+    private bool IsPreferredOnProbation(LeaderState leader)
+    {
+        (long term, int terms, long atNs) = _own.PreferredUnhealthy;
+        long probations = (_own.NowNs - atNs) / (MinProbationTimeouts * ElectionTimeoutNs);
+        if (leader.Followers.Any(one => one is { IsIll: true, RecentlyActive: true } && Configuration.PriorityOf(one.Member) > Configuration.PriorityOf(Id)))
+        {
+            terms = probations >= 1 << MaxProbationTerms ? 1 : Math.Min(terms + (term == Term ? 0 : 1), MaxProbationTerms);
+            _own.PreferredUnhealthy = (Term, terms, _own.NowNs);
+            return true;
+        }
+
+        return terms > 0 && probations < 1 << (terms - 1);
     }
 
     /// <summary>

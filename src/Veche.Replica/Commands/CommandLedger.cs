@@ -99,9 +99,6 @@ internal sealed class CommandLedger(long electionTimeoutNs, bool failsFast)
         return EndEarlierTerms(nowNs);
     }
 
-    /// <summary>This member cannot serve, so it gives up all commands that have gone to a leader.</summary>
-    public List<EndedCommand> EndDispatched() => EndLost(static command => command.Dispatch is not null, []);
-
     /// <summary>Ends the commands whose time is up.</summary>
     /// <param name="nowNs">The time.</param>
     /// <param name="leaderlessSinceNs">Null while a leader is known. It may be out of date: later commands have gone to a new leader.</param>

@@ -5,7 +5,7 @@ internal enum Availability
 {
     Serving = 0,
 
-    /// <summary>It answers, but other members answer much sooner.</summary>
+    /// <summary>It takes half an election timeout to answer, and other members are much faster.</summary>
     Slow,
 
     /// <summary>It reaches no leader, and may be cut off.</summary>

@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Replica.Health;
 
 /// <summary>Decides a member's <see cref="Availability"/>. The limits are in election timeouts.</summary>
-internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, long timeoutNs)
+internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, HealthMonitor health, long timeoutNs)
 {
     /// <summary>An election, and some time to hear of it.</summary>
     private const int SearchingAfter = 3;
@@ -35,10 +35,9 @@ internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, long t
     public bool ReachesLeader { get; private set; }
 
     /// <param name="appliedIndex">Of this member.</param>
-    /// <param name="stalledNs">How long its present sync or batch has taken.</param>
     /// <param name="elapsedNs">How long the process has run since the last call.</param>
     /// <param name="nowNs">The time.</param>
-    public Availability Judge(long appliedIndex, long stalledNs, long elapsedNs, long nowNs)
+    public Availability Judge(long appliedIndex, long elapsedNs, long nowNs)
     {
         _runNs += elapsedNs;
         LagNs = MeasureLagNs(appliedIndex, nowNs);
@@ -59,12 +58,14 @@ internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, long t
             return _leaderlessNs >= CutOffAfter * electionTimeoutNs ? Availability.CutOff : Availability.Searching;
         }
 
+        long stalledNs = Math.Max(health.Disk.AgeNs(nowNs), health.Apply.AgeNs(nowNs));
         if (LagNs >= BehindAfter * timeoutNs || (LagNs >= timeoutNs && stalledNs >= StalledAfter * timeoutNs))
         {
             return Availability.Behind;
         }
 
-        return CatchesUp(appliedIndex, nowNs) || LagNs >= timeoutNs / 2 || core.Comparison.Slower != Ailments.None ? Availability.Slow : Availability.Serving;
+        long delayNs = Math.Max(LagNs, core.Comparison.Slower == Ailments.None ? 0 : health.LatencyNs(nowNs));
+        return CatchesUp(appliedIndex, nowNs) || delayNs >= timeoutNs / 2 ? Availability.Slow : Availability.Serving;
     }
 
     private bool OthersReachLeader(long nowNs) =>

@@ -21,7 +21,7 @@ internal sealed class HealthExchange
         _state = state;
         _peers = new PeerTable(Id, options.HealthTimeoutNs, nowNs);
         _health = new HealthMonitor(core, _peers, options.HealthTimeoutNs);
-        _availability = new AvailabilityMonitor(core, _peers, options.HealthTimeoutNs);
+        _availability = new AvailabilityMonitor(core, _peers, _health, options.HealthTimeoutNs);
         _comparedNs = _reportDueNs = nowNs;
     }
 
@@ -68,8 +68,7 @@ internal sealed class HealthExchange
         // A member that can serve again does so at once.
         if (isReportDue || elapsedNs > 0 || Availability != Availability.Serving)
         {
-            long stalledNs = Math.Max(_health.Disk.AgeNs(nowNs), _health.Apply.AgeNs(nowNs));
-            Availability = _availability.Judge(_state.Applied.Index, stalledNs, elapsedNs, nowNs);
+            Availability = _availability.Judge(_state.Applied.Index, elapsedNs, nowNs);
         }
 
         if (isReportDue)

@@ -46,6 +46,10 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
 
     private long Delays => OfQuorum(member => peers.DelaysOf(member));
 
+    /// <summary>About how long a write takes at this member.</summary>
+    public long LatencyNs(long nowNs) =>
+        Disk.WorstNs(nowNs) + Apply.WorstNs(nowNs) + _pauses.WorstNs(nowNs) + Math.Min(timeoutNs, OfQuorum(member => peers.WorstRoundTripNs(member, nowNs)));
+
     public HealthReport Report(long nowNs)
     {
         _nowNs = nowNs;

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Veche.Api.Members;
 using Veche.Hosting;
-using Veche.Raft;
 using Veche.Server.Admission;
 using Veche.Server.Archiving;
 using Veche.Server.Http;
@@ -87,7 +86,8 @@ internal sealed class MemberSamples(MemberContext member, ArchiveWriter? archive
                 Committed = status.CommitIndex,
                 Applied = status.AppliedIndex,
                 BehindWitnesses = { status.BehindWitnesses.Select(static voter => voter.Value) },
-                Trouble = TroubleOf(status) ?? string.Empty,
+                Trouble = member.Health.WhyFails(HealthCheck.Dashboard) ?? string.Empty,
+                Errors = { member.Health.Failures(HealthCheck.Status) },
                 Warnings = { _warnings.Of(Measure() with { OpenFilesShare = ProcessMetrics.OpenFilesShare() }), MemberWarnings.Of(member.ReadStandbyStatus()) },
                 Version = MemberVersion.Own.Veche,
                 EtcdVersion = member.Options.ReportedEtcdVersion,
@@ -145,13 +145,4 @@ internal sealed class MemberSamples(MemberContext member, ArchiveWriter? archive
             LaterTimelineAge = archive is { Timelines: > 1, Timeline: { } latest } ? TimeSpan.FromMilliseconds(NowMs() - latest.BeganMs) : null,
         };
     }
-
-    private string? TroubleOf(MemberStatus status) =>
-        member.Guard.Reason is { } reason ? $"in quarantine while its data is replaced: {reason}"
-        : status.IsRecovering ? "its log was damaged, and is being repaired from the other members"
-        : !member.Host.HasRoom ? "its disk is full, so it refuses writes"
-        : (status.Ailments.WhatIsSlow() ?? LeaderCondition.Of(member)) is { } condition ? condition
-        : !status.CanServe ? "it is far behind or cut off, and sends clients to the other members"
-        : status.Ailments.HasFlag(Ailments.Loop) ? "it gets too little CPU time"
-        : null;
 }

@@ -30,7 +30,8 @@ internal sealed class Replacement(MemberContext member, MembershipChanges change
             members.Select(known => reports.AskAsync(new MemberId(known.ID), long.MaxValue, cancellationToken))).ConfigureAwait(false);
 
         // A member of an older version is connected, and sends no measurements.
-        bool IsHealthy(ulong id) => answers.Any(one => one.Id == id && !one.IsUnreachable && one.Now?.Leader != 0);
+        bool IsHealthy(ulong id) =>
+            answers.Any(one => one.Id == id && !one.IsUnreachable && (one.Now is null || IsFit(one.Now.Leader, one.Now.Errors, id == wanted.OldId)));
         ReplaceStep step = Next(wanted, members, IsHealthy, oldLeads: member.Host.Status.Leader.Value == wanted.OldId);
         var reply = new ReplaceReply
         {

@@ -102,12 +102,8 @@ internal static class ClientWeb
         web.MapGrpcService<GatewaysService>();
         web.MapGrpcService<HealthService>();
         web.MapJsonGateway(options);
-        web.MapHttpEndpoints(
-            member,
-            web.Services.GetRequiredService<MemberDirectory>(),
-            web.Services.GetRequiredService<ClusterVersion>(),
-            web.Services.GetRequiredService<ReadConfirmation>(),
-            metrics);
+        var probes = new Probes(member, web.Services.GetRequiredService<ReadConfirmation>());
+        web.MapHttpEndpoints(member, web.Services.GetRequiredService<ClusterVersion>(), probes, metrics);
         if (options.ServesDashboard)
         {
             web.MapDashboard();

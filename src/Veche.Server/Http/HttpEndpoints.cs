@@ -2,13 +2,10 @@ using System.Buffers;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Veche.Server.Membership;
-using Veche.Server.Reads;
-using Veche.Server.Standby;
 
 namespace Veche.Server.Http;
 
@@ -17,17 +14,11 @@ internal static class HttpEndpoints
 {
     private static readonly JsonWriterOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static void MapHttpEndpoints(
-        this IEndpointRouteBuilder routes,
-        MemberContext member,
-        MemberDirectory directory,
-        ClusterVersion versions,
-        ReadConfirmation confirmation,
-        ServerMetrics metrics)
+    public static void MapHttpEndpoints(this IEndpointRouteBuilder routes, MemberContext member, ClusterVersion versions, Probes probes, ServerMetrics metrics)
     {
         routes.MapGet("/version", context => VersionAsync(context, versions));
-        routes.MapGet("/health", context => HealthAsync(context, member, confirmation));
-        routes.MapProbes(member, directory, confirmation);
+        routes.MapGet("/health", context => HealthAsync(context, member, probes));
+        probes.Map(routes);
         routes.MapGet("/metrics", context => metrics.WriteAsync(context));
     }
 
@@ -40,12 +31,16 @@ internal static class HttpEndpoints
     }
 
     /// <summary>Body, status and type are etcd's to the letter: scripts compare them.</summary>
-    private static async Task HealthAsync(HttpContext context, MemberContext member, ReadConfirmation confirmation)
+    private static async Task HealthAsync(HttpContext context, MemberContext member, Probes probes)
     {
-        string? reason = member.Guard.Reason is { } quarantine
-            ? "QUARANTINE: " + quarantine
-            : WhichAlarm(context, member)
-                ?? await WhyUnhealthyAsync(context, member, confirmation, context.Request.Query["serializable"] != "true").ConfigureAwait(false);
+        string? reason = member.Health.WhyFails(HealthCheck.SerializableHealth) ?? WhichAlarm(context, member);
+        if (context.Request.Query["serializable"] != "true")
+        {
+            reason ??= member.Health.WhyFails(HealthCheck.Health)
+                ?? (await probes.ReadConfirmedAsync(context.RequestAborted).ConfigureAwait(false))?.Insert(0, "RANGE ERROR:")
+                ?? (context.Request.Query["exclude"].Contains("STANDBY") ? null : member.Health.WhyFails(HealthCheck.Following));
+        }
+
         (reason is null ? member.Meters.HealthSuccess : member.Meters.HealthFailures).Inc();
         context.Response.ContentType = "text/plain; charset=utf-8";
         if (reason is not null)
@@ -87,35 +82,5 @@ internal static class HttpEndpoints
         }
 
         return null;
-    }
-
-    private static async Task<string?> WhyUnhealthyAsync(HttpContext context, MemberContext member, ReadConfirmation confirmation, bool needsLeader)
-    {
-        if (!needsLeader)
-        {
-            return null;
-        }
-
-        if (member.Host.Status.Leader.IsNone)
-        {
-            return "RAFT NO LEADER";
-        }
-
-        if (LeaderCondition.WhyNoProgress(member) is { } condition)
-        {
-            // A read needs no more than heartbeats, and those wait for no disk.
-            return condition;
-        }
-
-        try
-        {
-            await confirmation.ConfirmAsync(context.RequestAborted).ConfigureAwait(false);
-            return member.Standby.Status().WhyUnhealthy() is { } problem && !context.Request.Query["exclude"].Contains("STANDBY")
-                ? "STANDBY: " + problem : null;
-        }
-        catch (RpcException exception)
-        {
-            return "RANGE ERROR:" + exception.Status.Detail;
-        }
     }
 }

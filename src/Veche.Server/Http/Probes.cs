@@ -5,7 +5,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Veche.Server.Membership;
 using Veche.Server.Reads;
-using Veche.Server.Standby;
 using Veche.Store;
 using Veche.Store.Standby;
 
@@ -15,61 +14,52 @@ namespace Veche.Server.Http;
 /// <c>/livez</c> and <c>/readyz</c>, with etcd's checks and answers: together or one by one (<c>/readyz/NAME</c>), some left out (<c>?exclude=NAME</c>),
 /// each told (<c>?verbose</c>).
 /// </summary>
-internal static class Probes
+internal sealed class Probes(MemberContext member, ReadConfirmation confirmation)
 {
-    private delegate Task<string?> Check(MemberContext member, MemberDirectory directory, ReadConfirmation confirmation, CancellationToken cancellationToken);
-
-    private static readonly (string Name, Check Run)[] Live = [("serializable_read", ReadHereAsync)];
-
-    private static readonly (string Name, Check Run)[] Ready =
-    [
-        ("data_corruption", static (member, _, _, _) => Task.FromResult(WhatIsDamaged(member))),
-        ("serializable_read", ServesKeysAsync),
-        ("linearizable_read", ReadConfirmedAsync),
-        ("non_learner", static (_, directory, _, _) => Task.FromResult(directory.IsLearner ? "not supported for learner" : null)),
-    ];
-
-    /// <summary>Part of <c>linearizable_read</c>, and not in the list of all: etcd has no such check.</summary>
-    private static readonly (string Name, Check Run) Progress =
-        ("progress", static (member, _, _, _) => Task.FromResult(LeaderCondition.WhyNoProgress(member)));
-
-    /// <summary>Not in the list of all, because a standby is ready. For a load balancer in front of two sites.</summary>
-    private static readonly (string Name, Check Run) Primary = ("primary", IsPrimaryAsync);
-
-    public static void MapProbes(this IEndpointRouteBuilder routes, MemberContext member, MemberDirectory directory, ReadConfirmation confirmation)
+    public void Map(IEndpointRouteBuilder routes)
     {
-        Map(routes, "livez", Live, member, directory, confirmation);
-        Map(routes, "readyz", Ready, member, directory, confirmation);
-        foreach ((string Name, Check Run) check in (ReadOnlySpan<(string, Check)>)[Progress, Primary])
+        Map(routes, "livez", new Probe("serializable_read", new HealthCheck(), ReadHereAsync));
+        Map(
+            routes,
+            "readyz",
+            new("data_corruption", HealthCheck.DataCorruption),
+            new("serializable_read", HealthCheck.SerializableRead, ReadHereAsync),
+            new("linearizable_read", HealthCheck.LinearizableRead, ReadConfirmedAsync),
+            new("non_learner", HealthCheck.NonLearner),
+            new("progress", HealthCheck.Progress, IsOfEtcd: false),
+            new("primary", HealthCheck.Primary, ReadConfirmedAsync, IsOfEtcd: false));
+    }
+
+    /// <summary>Why a linearizable read fails; null when it succeeds.</summary>
+    public async Task<string?> ReadConfirmedAsync(CancellationToken cancellationToken)
+    {
+        try
         {
-            routes.MapGet($"/readyz/{check.Name}", context => AnswerAsync(context, member, directory, confirmation, "readyz", [check]));
+            await confirmation.ConfirmAsync(cancellationToken).ConfigureAwait(false);
+            return null;
+        }
+        catch (RpcException exception)
+        {
+            return exception.Status.Detail;
         }
     }
 
-    private static void Map(
-        IEndpointRouteBuilder routes,
-        string type,
-        (string Name, Check Run)[] checks,
-        MemberContext member,
-        MemberDirectory directory,
-        ReadConfirmation confirmation)
+    private void Map(IEndpointRouteBuilder routes, string type, params Probe[] probes)
     {
         routes.MapGet("/" + type, context =>
-            AnswerAsync(context, member, directory, confirmation, type, [.. checks.Where(check => !context.Request.Query["exclude"].Contains(check.Name))]));
-        foreach ((string Name, Check Run) check in checks)
-        {
-            routes.MapGet($"/{type}/{check.Name}", context => AnswerAsync(context, member, directory, confirmation, type, [check]));
-        }
+            AnswerAsync(context, type, probes.Where(probe => probe.IsOfEtcd && !context.Request.Query["exclude"].Contains(probe.Name))));
+        Array.ForEach(probes, probe => routes.MapGet($"/{type}/{probe.Name}", context => AnswerAsync(context, type, [probe])));
     }
 
-    private static async Task AnswerAsync(
-        HttpContext context, MemberContext member, MemberDirectory directory, ReadConfirmation confirmation, string type, (string Name, Check Run)[] checks)
+    private async Task AnswerAsync(HttpContext context, string type, IEnumerable<Probe> probes)
     {
         var text = new StringBuilder();
         bool passed = true;
-        foreach ((string name, Check run) in checks)
+        foreach ((string name, HealthCheck check, Func<CancellationToken, Task<string?>>? read, _) in probes)
         {
-            string? reason = await run(member, directory, confirmation, context.RequestAborted).ConfigureAwait(false);
+            // The read may bring news, such as a demotion.
+            string? reason = member.Health.WhyFails(check)
+                ?? (read is null ? null : await read(context.RequestAborted).ConfigureAwait(false) ?? member.Health.WhyFails(check));
             member.Meters.Checked(type, name, reason is null);
             passed &= reason is null;
             text.Append(reason is null ? $"[+]{name} ok\n" : $"[-]{name} failed: {reason}\n");
@@ -85,24 +75,7 @@ internal static class Probes
             context.RequestAborted).ConfigureAwait(false);
     }
 
-    private static string? WhatIsDamaged(MemberContext member) =>
-        member.Guard.Reason is { } reason ? $"alarm activated: CORRUPT (in quarantine: {reason})"
-        : member.Store.IsCorrupt ? "alarm activated: CORRUPT"
-        : member.Host.Status.IsRecovering ? "the log was damaged and is being copied from the other members"
-        : null;
-
-    private static async Task<string?> IsPrimaryAsync(
-        MemberContext member, MemberDirectory directory, ReadConfirmation confirmation, CancellationToken cancellationToken) =>
-        member.IsWitness ? "a witness serves no clients"
-        : await ReadConfirmedAsync(member, directory, confirmation, cancellationToken).ConfigureAwait(false)
-            ?? (member.Standby.IsPrimary ? null : $"the cluster's role is {member.Standby.Status().RoleName()}");
-
-    private static Task<string?> ServesKeysAsync(
-        MemberContext member, MemberDirectory directory, ReadConfirmation confirmation, CancellationToken cancellationToken) =>
-        member.Standby.WhyNoKeys is { } hidden ? Task.FromResult<string?>(hidden.Message) : ReadHereAsync(member, directory, confirmation, cancellationToken);
-
-    private static Task<string?> ReadHereAsync(
-        MemberContext member, MemberDirectory directory, ReadConfirmation confirmation, CancellationToken cancellationToken)
+    private Task<string?> ReadHereAsync(CancellationToken cancellationToken)
     {
         if (member.Guard.Reason is not null)
         {
@@ -128,23 +101,6 @@ internal static class Probes
         }
     }
 
-    /// <summary>A leader whose disk makes no progress still confirms reads: heartbeats wait for no disk.</summary>
-    private static async Task<string?> ReadConfirmedAsync(
-        MemberContext member, MemberDirectory directory, ReadConfirmation confirmation, CancellationToken cancellationToken)
-    {
-        if (!member.Host.Status.Leader.IsNone && LeaderCondition.WhyNoProgress(member) is { } condition)
-        {
-            return condition;
-        }
-
-        try
-        {
-            await confirmation.ConfirmAsync(cancellationToken).ConfigureAwait(false);
-            return null;
-        }
-        catch (RpcException exception)
-        {
-            return exception.Status.Detail;
-        }
-    }
+    /// <summary>A probe that etcd does not have runs only when it is asked for by name.</summary>
+    private sealed record Probe(string Name, HealthCheck Check, Func<CancellationToken, Task<string?>>? Read = null, bool IsOfEtcd = true);
 }

@@ -8,12 +8,8 @@ namespace Veche.Server.Membership;
 internal static class LeaderCondition
 {
     /// <summary>Why nobody leads, or why it does not help that somebody does, as far as this member can tell; null when there is nothing to say.</summary>
-    public static string? Of(MemberContext member) =>
-        Of(
-            member.Host.Status,
-            member.Identity.Self,
-            member.Options.LeaderStallMs is > 0 and int bound ? bound : 4 * member.Options.ElectionTimeoutMs,
-            member.Clock.NowNs);
+    public static string? Of(MemberContext member, MemberStatus status) =>
+        Of(status, member.Identity.Self, member.Options.LeaderStallMs is > 0 and int bound ? bound : 4 * member.Options.ElectionTimeoutMs, member.Clock.NowNs);
 
     /// <summary>A follower that is slow itself cannot judge its leader.</summary>
     public static string? Of(MemberStatus status, MemberId self, int boundMs, long nowNs) =>
@@ -23,10 +19,6 @@ internal static class LeaderCondition
         : Seconds(status.UnappliedSinceNs, boundMs, nowNs) is { } unapplied
             ? $"nothing has been applied for {unapplied} s: {status.CommitIndex - status.AppliedIndex} committed entries wait for the state machine"
         : null;
-
-    /// <summary>For health checks: what is slow at this member, or else the leader's condition.</summary>
-    public static string? WhyNoProgress(MemberContext member) =>
-        member.Host.Status.Ailments.WhatIsSlow() is { } slow ? $"member {member.Identity.Self} is unhealthy: {slow}" : Of(member);
 
     private static string Uncommitted(MemberStatus status, MemberId self, string seconds) => status.Leader == self
         ? $"member {self} leads, but has committed nothing for {seconds} s: {status.LastIndex - status.CommitIndex} entries wait for the disks of a quorum"

@@ -52,6 +52,10 @@ internal sealed record ReplaceStep(Member? Old, Member? New, MembershipRequest? 
         return new(members.FirstOrDefault(member => member.ID == wanted.OldId), added, request, step.Action == MembershipAction.TransferLeadership);
     }
 
+    /// <summary>By <see cref="HealthCheck.Status"/>. The old member only has to vote: its errors may be why it is replaced.</summary>
+    public static bool IsFit(ulong leader, IEnumerable<string> errors, bool isOld) =>
+        leader != 0 && (isOld || !errors.Any(static error => error.StartsWith("veche:", StringComparison.Ordinal)));
+
     public static string Display(Member member) => member.Name.Length > 0 ? member.Name : $"{member.ID:x}";
 
     public static RpcException Refuse(string message, StatusCode code = StatusCode.FailedPrecondition) => new(new Status(code, message));
@@ -67,7 +71,7 @@ internal sealed record ReplaceStep(Member? Old, Member? New, MembershipRequest? 
             MembershipRule.ReplacesLearner => $"{name} is a learner, and has no vote to hand over: remove it (`veche member remove {member.ID:x}`) and add another",
             MembershipRule.TooManyLearners => $"there is a learner already ({name}, {urls}): promote or remove it first",
             MembershipRule.Unhealthy => $"{name} does not answer at {string.Join(',', member.ClientURLs.DefaultIfEmpty("any client URL"))}, or knows no leader. "
-                + "All members except the replaced one must be healthy: see `veche status`",
+                + "A full disk or a quarantine counts too. All members except the replaced one must be healthy: see `veche status`",
             MembershipRule.NoQuorum => $"{members.Count - 1} of {members.Count} members are healthy, which is no quorum, so nothing can be changed. "
                 + "docs/runbooks.md says how to recover a cluster that has lost its majority",
             MembershipRule.AddressInUse => $"{name} is at {refusal.Detail}, and the new member cannot be there at the same time: give it another peer URL"

@@ -48,12 +48,6 @@ internal sealed class ReadConfirmation(IReplicaHost host, Meters meters, TimePro
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<long> ConfirmAsync(ReadBarrier barrier, CancellationToken cancellationToken)
     {
-        if (host.Status is { CanServe: false } status && barrier.MaxEntriesBehind == 0)
-        {
-            meters.ReadIndexesFailed.Inc();
-            throw Errors.AskAnother(status);
-        }
-
         long started = Stopwatch.GetTimestamp();
         long applied;
         try
@@ -65,7 +59,7 @@ internal sealed class ReadConfirmation(IReplicaHost host, Meters meters, TimePro
         catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException)
         {
             meters.ReadIndexesFailed.Inc();
-            throw host.Status is { CanServe: false } now ? Errors.AskAnother(now) : Errors.Of(exception);
+            throw Errors.Of(exception);
         }
 
         if (Stopwatch.GetElapsedTime(started) > SlowRead)

@@ -2,51 +2,43 @@ using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Veche.Api;
 using Veche.Hosting;
-using Veche.Replica.Health;
 using Veche.Server.Reads;
 using Veche.Server.Semantics;
 using Veche.Store;
 
 namespace Veche.Server.Services;
 
-/// <summary>
-/// Sends calls that need the cluster to another member, before they have an effect. A slow member still serves the clients that know no other. Status, stale
-/// reads and repairs always pass.
-/// </summary>
+/// <summary>A slow or cut-off member sends a new call elsewhere, if its client is sure to retry. Every other call waits here.</summary>
 internal sealed class AvailabilityGate(MemberContext member) : Interceptor
 {
-    /// <summary>Null while this member serves: a client that came back during one outage may find another member in the next.</summary>
-    private ReturningClients? _returning;
+    private readonly RedirectedCalls _redirected = new();
 
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
     {
         MemberStatus status = member.Host.Status;
-        if (status.Availability == Availability.Serving)
+        if (status.SendsClientsAway && NeedsCluster(request, context) && !member.IsWitness && !status.Configuration.IsLearner(member.Identity.Self)
+            && LeaderWatch.RedirectOf(status, context) is { } redirect
+            && (!GoClient.Retries(context) || _redirected.TryRedirect(request, context.Deadline, DateTime.UtcNow)))
         {
-            _returning = null;
-        }
-        else if (NeedsCluster(request, context) && !member.IsWitness && !status.Configuration.IsLearner(member.Identity.Self))
-        {
-            if (GoClient.Retries(context) && !(_returning ??= new()).KeepsReturning(context.Peer, request, context.Deadline, member.Clock.NowNs))
-            {
-                throw new RpcException(GoClient.TryElsewhere);
-            }
-
-            if (!status.CanServe || context.Asked(MetadataNames.CanFailOver) is not null)
-            {
-                throw Errors.AskAnother(status);
-            }
+            throw redirect;
         }
 
-        return continuation(request, context);
+        return status.Leader.IsNone ? AfterElectionAsync(request, context, continuation) : continuation(request, context);
+    }
+
+    private async Task<TResponse> AfterElectionAsync<TRequest, TResponse>(
+        TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
+        where TRequest : class
+        where TResponse : class
+    {
+        await LeaderWatch.AwaitLeaderAsync(member, context).ConfigureAwait(false);
+        return await continuation(request, context).ConfigureAwait(false);
     }
 
     private bool NeedsCluster(object request, ServerCallContext context) => request switch
     {
         TxnRequest transaction when !RequestValidator.IsReadOnly(transaction) => true,
-
-        // Any other read is refused only when it turns out to need the leader.
         RangeRequest or TxnRequest => ReadGate.ConcernOf(member, request, context).Level is ReadLevel.Linearizable or ReadLevel.Lease,
         AuthenticateRequest => !Auth.LocalTokens.IsAskedFor(context),
         PutRequest or DeleteRangeRequest or CompactionRequest or Api.V1.OpenSessionRequest => true,

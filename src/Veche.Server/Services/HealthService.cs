@@ -1,24 +1,27 @@
 using Grpc.Core;
 using Grpc.Health.V1;
 using Veche.Hosting;
+using Veche.Server.Membership;
+using static Grpc.Health.V1.HealthCheckResponse.Types;
 
 namespace Veche.Server.Services;
 
-/// <summary>grpc.health.v1: the member as a whole (service "") serves while it knows a leader, and is neither cut off nor far behind.</summary>
+/// <summary>grpc.health.v1. As in etcd, the service "" needs no leader; the service "readyz" does.</summary>
 internal sealed class HealthService(MemberContext member) : Health.HealthBase
 {
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
 
-    public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) => request.Service.Length == 0
-        ? Task.FromResult(new HealthCheckResponse { Status = Now() })
-        : throw new RpcException(new Status(StatusCode.NotFound, "unknown service"));
+    public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) =>
+        StatusOf(request.Service) is var status and not ServingStatus.ServiceUnknown
+            ? Task.FromResult(new HealthCheckResponse { Status = status })
+            : throw new RpcException(new Status(StatusCode.NotFound, "unknown service"));
 
     public override async Task Watch(HealthCheckRequest request, IServerStreamWriter<HealthCheckResponse> responseStream, ServerCallContext context)
     {
-        HealthCheckResponse.Types.ServingStatus? told = null;
+        ServingStatus? told = null;
         while (true)
         {
-            HealthCheckResponse.Types.ServingStatus now = request.Service.Length == 0 ? Now() : HealthCheckResponse.Types.ServingStatus.ServiceUnknown;
+            ServingStatus now = StatusOf(request.Service);
             if (now != told)
             {
                 told = now;
@@ -47,15 +50,8 @@ internal sealed class HealthService(MemberContext member) : Health.HealthBase
         }
     }
 
-    /// <summary>
-    /// While the store's files are put in order, clients that look at this go to another member, if that was asked for
-    /// (<c>--stop-grpc-service-on-defrag</c>).
-    /// </summary>
-    private bool IsDefragmenting => member.Options.StopGrpcServiceOnDefrag && member.Meters.DefragmentsInFlight.Value > 0;
-
-    private HealthCheckResponse.Types.ServingStatus Now() =>
-        member.Host.Status is { Leader.IsNone: true } or { CanServe: false }
-        || member.Guard.Reason is not null || member.Standby.WhyNoKeys is not null || IsDefragmenting
-        ? HealthCheckResponse.Types.ServingStatus.NotServing
-        : HealthCheckResponse.Types.ServingStatus.Serving;
+    private ServingStatus StatusOf(string service) =>
+        service is not ("" or "readyz") ? ServingStatus.ServiceUnknown
+        : member.Health.WhyFails(service.Length == 0 ? HealthCheck.Grpc : HealthCheck.GrpcReady) is null ? ServingStatus.Serving
+        : ServingStatus.NotServing;
 }

@@ -1,99 +1,82 @@
 using Grpc.Core;
+using Veche.Api;
 using Veche.Hosting;
 using Veche.Replica.Health;
 
 namespace Veche.Server.Services;
 
-/// <summary>
-/// Ends a stream that this member cannot serve. A client that requires a leader hears that there is none, at the latest after three election timeouts, as in
-/// etcd. etcd's Go client is also sent on where it would otherwise wait in silence: it reopens its streams by itself.
-/// </summary>
+/// <summary>Tells a client that requires a leader when there is none, and moves streams that this member cannot serve. docs/members.md has the rules.</summary>
 internal sealed class LeaderWatch : IDisposable
 {
-    private const int Patience = 3;
+    /// <summary>Election timeouts without a leader, as in etcd.</summary>
+    private const int NoLeaderAfter = 3;
 
-    /// <summary>A lease may have only a few election timeouts left.</summary>
-    private const int KeepAliveLooksPerTimeout = 4;
+    /// <summary>Election timeouts. A watch that moves may meet a compaction, so it sits out any shorter stall.</summary>
+    private const int WatchMovesAfter = 30;
 
-    private readonly MemberContext _member;
-    private readonly CancellationTokenSource _stream;
+    private readonly TaskCompletionSource<RpcException> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ITimer? _timer;
-    private readonly bool _isKeepAlive;
-    private readonly bool _requiresLeader;
-    private readonly bool _reopens;
-    private int _without;
-    private volatile RpcException? _end;
 
-    public LeaderWatch(MemberContext member, ServerCallContext context, CancellationTokenSource stream, bool isKeepAlive = false)
+    public LeaderWatch(MemberContext member, ServerCallContext context, bool isKeepAlive = false)
     {
-        _member = member;
-        _stream = stream;
-        _isKeepAlive = isKeepAlive;
-        _requiresLeader = context.RequestHeaders.GetValue("hasleader") == "true";
-        _reopens = GoClient.Retries(context);
-        if (_requiresLeader && member.Host.Status.Leader.IsNone)
+        bool requiresLeader = RequiresLeader(context), isGo = GoClient.Retries(context);
+        bool reopens = isGo || context.Asked(MetadataNames.CanFailOver) is not null;
+        int stuckChecks = 0;
+        if (requiresLeader || (reopens && isKeepAlive))
         {
-            throw Errors.NoLeader();
+            // A lease may have only a few election timeouts left.
+            TimeSpan interval = TimeSpan.FromMilliseconds(member.Options.ElectionTimeoutMs) / (isKeepAlive ? 4 : 1);
+            _timer = member.Clock.Time.CreateTimer(_ => Check(member.Host.Status), null, interval, interval);
         }
 
-        if (_requiresLeader || _reopens)
+        void Check(MemberStatus status)
         {
-            TimeSpan interval = TimeSpan.FromMilliseconds(member.Options.ElectionTimeoutMs) / LooksPerTimeout;
-            _timer = member.Clock.Time.CreateTimer(_ => Look(), null, interval, interval);
+            stuckChecks = status.CanServe ? 0 : stuckChecks + 1;
+            if (requiresLeader && IsElectionOverdue(member, status))
+            {
+                _end.TrySetResult(Errors.NoLeader());
+            }
+            else if (reopens && (isKeepAlive ? status.Availability is Availability.Searching or Availability.CutOff : stuckChecks >= WatchMovesAfter))
+            {
+                Moves = true;
+                _end.TrySetResult(isGo ? new RpcException(GoClient.TryElsewhere) : Errors.AskAnother(status));
+            }
         }
     }
 
-    private int LooksPerTimeout => _isKeepAlive ? KeepAliveLooksPerTimeout : 1;
+    /// <summary>Completes with the error that the stream must end with.</summary>
+    public Task<RpcException> End => _end.Task;
 
-    public void ThrowIfLost()
+    /// <summary>The client will reopen the stream.</summary>
+    public bool Moves { get; private set; }
+
+    /// <summary>The error after which the caller retries at its next endpoint; null when it would give up.</summary>
+    public static RpcException? RedirectOf(MemberStatus status, ServerCallContext context) =>
+        GoClient.Retries(context) ? new RpcException(GoClient.TryElsewhere)
+        : context.Asked(MetadataNames.CanFailOver) is not null ? Errors.AskAnother(status)
+        : null;
+
+    /// <summary>Holds a new call that requires a leader through an election, unless its client says that it retries.</summary>
+    /// <exception cref="RpcException">The election is overdue.</exception>
+    public static async Task AwaitLeaderAsync(MemberContext member, ServerCallContext context)
     {
-        if (_end is { } end)
+        while (member.Host.Status is { Leader.IsNone: true } status && RequiresLeader(context))
         {
-            throw end;
+            member.ThrowIfStopping();
+            if (IsElectionOverdue(member, status) || context.Asked(MetadataNames.CanFailOver) is not null)
+            {
+                // etcd does not listen before its first leader, so a member that starts ends no client's watch.
+                throw (status.HasKnownLeader ? null : RedirectOf(status, context)) ?? Errors.NoLeader();
+            }
+
+            await Pause.ForAsync(TimeSpan.FromMilliseconds(20), context.CancellationToken).ConfigureAwait(false);
         }
     }
 
     public void Dispose() => _timer?.Dispose();
 
-    private RpcException? WhyEnd(MemberStatus status)
-    {
-        if (_requiresLeader && (_without >= Patience * LooksPerTimeout || status.Availability == Availability.CutOff))
-        {
-            return Errors.NoLeader();
-        }
+    private static bool RequiresLeader(ServerCallContext context) => context.Asked("hasleader") == "true";
 
-        // A keep-alive needs only the way to the leader, and a watch only this member's state.
-        bool isStuck = _isKeepAlive ? status.Availability is Availability.Searching or Availability.CutOff : status.Availability == Availability.Behind;
-        if (!isStuck)
-        {
-            return null;
-        }
-
-        // With a quorum down, no other member does better.
-        if (_requiresLeader && !status.Configuration.HasCommitQuorum(voter => voter == _member.Identity.Self || _member.Host.IsConnected(voter)))
-        {
-            return Errors.NoLeader();
-        }
-
-        return _reopens ? new RpcException(GoClient.TryElsewhere) : Errors.AskAnother(status);
-    }
-
-    private void Look()
-    {
-        MemberStatus status = _member.Host.Status;
-        _without = status.Leader.IsNone ? _without + 1 : 0;
-        if (_end is null && WhyEnd(status) is { } end)
-        {
-            _end = end;
-            try
-            {
-                _stream.Cancel();
-            }
-            catch (ObjectDisposedException)
-            {
-                // The stream ended in this very moment.
-                _end = null;
-            }
-        }
-    }
+    private static bool IsElectionOverdue(MemberContext member, MemberStatus status) =>
+        member.Clock.NowNs - status.LeaderlessSinceNs >= NoLeaderAfter * 1_000_000L * member.Options.ElectionTimeoutMs;
 }

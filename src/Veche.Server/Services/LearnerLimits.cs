@@ -9,7 +9,6 @@ namespace Veche.Server.Services;
 
 /// <summary>
 /// What a learner does not serve: everything but its status, reads that may be old, snapshots, and the local login for these.
-/// And for clients that ask for it: nothing without a leader.
 /// </summary>
 internal sealed class LearnerLimits(MemberContext member, MemberDirectory directory) : Interceptor
 {
@@ -28,11 +27,6 @@ internal sealed class LearnerLimits(MemberContext member, MemberDirectory direct
             }
 
             Refuse(context.Asked("client-api-version"));
-        }
-
-        if (context.RequestHeaders.GetValue("hasleader") == "true" && member.Host.Status.Leader.IsNone)
-        {
-            throw Errors.NoLeader();
         }
 
         return continuation(request, context);

@@ -64,8 +64,9 @@ internal sealed class LeaseService(MemberContext member, LeaseKeeper keeper, Aut
     public override async Task LeaseKeepAlive(
         IAsyncStreamReader<LeaseKeepAliveRequest> requestStream, IServerStreamWriter<LeaseKeepAliveResponse> responseStream, ServerCallContext context)
     {
+        await LeaderWatch.AwaitLeaderAsync(member, context).ConfigureAwait(false);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
-        using var leader = new LeaderWatch(member, context, ended, isKeepAlive: true);
+        using var leader = new LeaderWatch(member, context, isKeepAlive: true);
 
         // Each waits until the leader has made sure that it leads, and all that come meanwhile may share one wait. One after the other, a stream with many
         // leases would fall behind, and lose them, as soon as a busy cluster takes longer for one than the next is away.
@@ -75,24 +76,34 @@ internal sealed class LeaseService(MemberContext member, LeaseKeeper keeper, Aut
             SingleWriter = true
         });
         Task asking = AskAsync(requestStream, asked.Writer, context, ended.Token);
+        Task answering = AnswerAsync();
         try
         {
-            await foreach ((LeaseKeepAliveResponse answer, Task<long> renewing) in asked.Reader.ReadAllAsync(ended.Token).ConfigureAwait(false))
+            if (await Task.WhenAny(answering, leader.End).ConfigureAwait(false) != answering)
             {
-                answer.TTL = await renewing.ConfigureAwait(false);
-                await responseStream.WriteAsync(answer, ended.Token).ConfigureAwait(false);
+                throw await leader.End.ConfigureAwait(false);
             }
+
+            await answering.ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is OperationCanceledException or IOException)
         {
-            leader.ThrowIfLost();
             member.ThrowIfStopping();
             context.Status = new Status(StatusCode.Cancelled, "the client disconnected");
         }
         finally
         {
             await ended.CancelAsync().ConfigureAwait(false);
-            await asking.ConfigureAwait(false);
+            await Task.WhenAll(asking, answering).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        async Task AnswerAsync()
+        {
+            await foreach ((LeaseKeepAliveResponse answer, Task<long> renewing) in asked.Reader.ReadAllAsync(ended.Token).ConfigureAwait(false))
+            {
+                answer.TTL = await renewing.ConfigureAwait(false);
+                await responseStream.WriteAsync(answer, ended.Token).ConfigureAwait(false);
+            }
         }
     }
 

@@ -43,21 +43,8 @@ internal sealed class MaintenanceService(
             RaftTerm = (ulong)status.Term,
             RaftAppliedIndex = (ulong)status.AppliedIndex,
             IsLearner = directory.IsLearner,
+            Errors = { new MemberHealth(member, status).Failures(HealthCheck.Status) },
         };
-        if (status.Leader.IsNone)
-        {
-            response.Errors.Add("etcdserver: no leader");
-        }
-
-        if (member.Guard.Reason is { } quarantine)
-        {
-            response.Errors.Add($"veche: in quarantine: {quarantine}");
-        }
-
-        if (!member.Host.HasRoom)
-        {
-            response.Errors.Add("veche: the disk is full: writes are refused here until space is freed");
-        }
 
         // In the form of etcd, down to the space at the end: its tools show it as it is.
         response.Errors.AddRange(member.Store.Alarms.Select(static alarm => $"memberID:{alarm.MemberID} alarm:{alarm.Alarm.ToString().ToUpperInvariant()} "));

@@ -37,6 +37,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         Task hidden = member.Standby.Hidden;
         reads.ThrowIfKeysAreHidden();
         ThrowIfStandbyHasStopped();
+        await LeaderWatch.AwaitLeaderAsync(member, context).ConfigureAwait(false);
         await reads.AwaitTokenAsync(context).ConfigureAwait(false);
         Channel<byte> signal = Channel.CreateBounded<byte>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
         using WatchStream stream = member.Watches.OpenStream(() => signal.Writer.TryWrite(0), member.Options.MaxRequestBytes + ResponseOverheadBytes);
@@ -44,7 +45,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
         TimeSpan interval = member.Options.WatchProgressInterval;
         await using ITimer idle = member.Clock.Time.CreateTimer(_ => stream.NotifyIdle(), null, interval, interval);
-        using var leader = new LeaderWatch(member, context, ended);
+        using var leader = new LeaderWatch(member, context);
         CallMemory? call = CallMemory.Of(context);
         using Deadline lastWrite = member.Clock.Limit(Timeout.InfiniteTimeSpan, context.CancellationToken);
         var access = new WatchAccess(member.Store, stream, isShared: context.RequestHeaders.Get(SharedWatches.Header) is not null);
@@ -53,12 +54,19 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         Task receiving = ReceiveAsync(access, memory, requestStream, context, ended.Token);
 
         // Neither ends before the call does, unless it fails; the other must not go on without it then.
-        await Task.WhenAny(sending, receiving, hidden).ConfigureAwait(false);
+        await Task.WhenAny(sending, receiving, hidden, leader.End).ConfigureAwait(false);
         bool isOver = ended.IsCancellationRequested;
-        await ended.CancelAsync().ConfigureAwait(false);
         lastWrite.Restart(LastWriteLimit);
+        if (leader.Moves)
+        {
+            // The client resumes from the last revision that it has heard of, and an old one may be compacted.
+            stream.NotifyProgress(onlyIdle: false);
+            signal.Writer.Complete();
+            await sending.WaitAsync(lastWrite.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await ended.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(sending, receiving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        leader.ThrowIfLost();
         member.ThrowIfStopping();
         if (hidden.IsCompleted)
         {
@@ -66,6 +74,11 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
 
             // The revisions that it has sent may be replaced.
             throw Errors.Of(member.Standby.WhyNoKeys ?? StandbyErrors.Copying);
+        }
+
+        if (leader.End.IsCompleted)
+        {
+            throw await leader.End.ConfigureAwait(false);
         }
 
         if (!isOver && sending.Exception is { } failure)

@@ -53,14 +53,10 @@ internal sealed class Readiness(MemberContext member, Sources sources)
         }
 
         RemoteCluster remote = RemoteCluster.Parser.ParseFrom(question.Span[1..]);
-        long usedBytes = member.Store.UsedBytes;
         return new MemberReadiness
         {
             CallProblem = (await sources.ProbeAsync(remote, then: null, cancellationToken).ConfigureAwait(false)).Problem,
-            WriteProblem = !member.Host.HasRoom ? "its disk is full; free space there, or stop it"
-                : usedBytes >= member.QuotaBytes ? $"the data ({usedBytes} bytes) exceeds this cluster's quota; raise --quota-backend-bytes"
-                : member.Host.Status.Ailments.HasFlag(Ailments.Disk) ? "its disk is slow or stalled; repair that, or stop it"
-                : string.Empty,
+            WriteProblem = member.Health.WhyFails(HealthCheck.Promotion) ?? string.Empty,
             Gateways = { member.Gateways.Current() },
         }.ToByteArray();
     }

@@ -11,7 +11,6 @@ using Veche.Server.Direct;
 using Veche.Server.ExactlyOnce;
 using Veche.Server.Locks;
 using Veche.Server.Semantics;
-using Veche.Server.Services;
 using Veche.Store;
 using Veche.Store.Writing;
 
@@ -111,11 +110,6 @@ internal sealed class Proposals
         {
             _admission.CountRefusalForBacklog();
             throw;
-        }
-        catch (RpcException exception) when (exception.Status.Detail == Errors.NoLeaderText && !_host.Status.CanServe && GoClient.Retries(call))
-        {
-            // It was waiting when this member gave up, and has gone to no leader.
-            throw new RpcException(GoClient.TryElsewhere);
         }
         finally
         {

@@ -24,7 +24,6 @@ internal sealed partial class MemberHost
             return;
         }
 
-        bool couldServe = Replica.CanServe;
         Application.Stepping();
         try
         {
@@ -47,22 +46,11 @@ internal sealed partial class MemberHost
             throw new ViolationException("a log has lost what it acknowledged", $"{Id} ends at {Core.LastPosition}");
         }
 
-        bool givesUp = Application.IsServer && couldServe && !Replica.CanServe;
-        if (givesUp)
-        {
-            Replica.RefuseWaiting(_output);
-        }
-
         Application.Stepped(input, _output);
         Supervisor?.Stepped(_output);
         TraceStanding();
         CarryOut();
         Answer();
-        if (givesUp && _ledger is not null)
-        {
-            Complete(_ledger.EndDispatched());
-        }
-
         long deadlineNs = _output.DeadlineNs;
         _output.Clear();
         LogThread.Begin();

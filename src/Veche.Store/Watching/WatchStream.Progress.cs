@@ -28,13 +28,15 @@ public sealed partial class WatchStream
     }
 
     /// <summary>Time for idle watches that asked for it to hear how far they are.</summary>
-    public void NotifyIdle()
+    public void NotifyIdle() => NotifyProgress(onlyIdle: true);
+
+    internal void NotifyProgress(bool onlyIdle)
     {
         lock (_hub.Lock)
         {
             foreach (Watcher watcher in _watchers.Values)
             {
-                if (watcher.WantsProgress && HasBegunAndIsSynced(watcher) && !watcher.WasTold && _queue.Count == 0)
+                if ((!onlyIdle || (watcher.WantsProgress && !watcher.WasTold)) && HasBegunAndIsSynced(watcher) && _queue.Count == 0)
                 {
                     _control.Enqueue(new WatchResponse { Header = Header(_hub.Published), WatchId = watcher.Id });
                     Wake();

@@ -151,7 +151,7 @@ internal sealed partial class BrokenCluster
         Task stuck = Task.WhenAll(Enumerable.Range(0, Mib).Select(_ => this[0].Member.Host.ProposeAsync(put.ToBuffer()).AsTask()));
         await UntilAsync(() => this[0].Status is var status && status.LastIndex - status.CommitIndex >= Mib);
         await Members[0].AdvanceAsync(TimeSpan.FromSeconds(5));
-        Assert.NotNull(LeaderCondition.Of(this[0].Member));
+        Assert.NotNull(LeaderCondition.Of(this[0].Member, this[0].Status));
         Assert.False(stuck.IsCompletedSuccessfully);
     }
 

@@ -288,6 +288,12 @@ stage_few_crowds() { check_sum "crowds" eng/check-crowds --binary "$native" --lo
 stage crowds root "native-build" "generated crowds of clients against members with little memory"
 stage_crowds() { check_sum "crowds" eng/check-crowds --binary "$native" --logs "$results/crowds"; }
 
+stage few-twins root "native-build" "four days on Veche and on etcd: what etcd serves, Veche serves"
+stage_few_twins() { check_sum "twins" eng/check-twins --binary "$native" --logs "$results/twins" killed-leader stalled-disk waiting-locks 3; }
+
+stage twins root "native-build" "generated days on Veche and on etcd"
+stage_twins() { check_sum "twins" eng/check-twins --binary "$native" --logs "$results/twins"; }
+
 stage drill root "native-build etcd-tools" "veche drill finds what weak concerns lose, and nothing with the defaults, on Veche and etcd"
 stage_drill() { check_sum "drills" eng/check-drill --binary "$native" --logs "$results/drill"; }
 
@@ -361,7 +367,7 @@ stage_release() {
 }
 
 group quick lint scripts build core-tests smoke
-group gate lint scripts build tests slow-tests smoke seeds conformance native counts few-crowds chaos tutorials
+group gate lint scripts build tests slow-tests smoke seeds conformance native counts few-crowds few-twins chaos tutorials
 # Every stage but core-tests, which is a part of tests.
 read -ra every_stage <<<"${stages[*]/#core-tests/}"
 group all "${every_stage[@]}"

@@ -43,7 +43,8 @@ internal sealed class MemberContext(ServerOptions options, ClusterIdentity ident
 
     public Lessor Lessor => lessor;
 
-    public RequestLimits Limits { get; } = new() { MaxRequestBytes = options.MaxRequestBytes, MaxTransactionOperations = options.MaxTransactionOperations };
+    public RequestLimits Limits { get; } =
+        new() { MaxRequestBytes = new MemoryBudget(options).MaxRequestBytes, MaxTransactionOperations = options.MaxTransactionOperations };
 
     /// <summary>
     /// What etcd calls the size of the database: what the files take, or the data in them when compression makes those smaller. Never less than what is in use.
@@ -58,14 +59,14 @@ internal sealed class MemberContext(ServerOptions options, ClusterIdentity ident
         long bytes => bytes,
     };
 
-    public MemoryBudget Budget { get; } = MemoryBudget.Of(options);
+    public MemoryBudget Budget { get; } = new(options);
 
-    public WriteMemory WriteMemory { get; } = new(MemoryBudget.Of(options).WriteBytes, options);
+    public WriteMemory WriteMemory { get; } = new(new MemoryBudget(options).WriteBytes, options);
 
     /// <summary>For writes that may wait for a member outside the majority. One that is down must not hold up the other writes.</summary>
-    public WriteMemory WideWriteMemory { get; } = new(MemoryBudget.Of(options).WriteBytes / 2, options);
+    public WriteMemory WideWriteMemory { get; } = new(new MemoryBudget(options).WriteBytes / 2, options);
 
-    public StateMemory StateMemory { get; } = new(MemoryBudget.Of(options), store);
+    public StateMemory StateMemory { get; } = new(new MemoryBudget(options), store);
 
     public Meters Meters { get; } = new();
 

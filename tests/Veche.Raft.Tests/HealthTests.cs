@@ -155,6 +155,19 @@ public sealed class HealthTests
     }
 
     [Fact]
+    public void A_preferred_member_leads_again_only_after_it_has_been_healthy_for_sixty_timeouts()
+    {
+        CoreHarness node = Leading(illFollowers: [M(2)], configuration: Voters(3).WithPriority(M(2), 9));
+        int timeouts = 0;
+        for (; node.Core.TransferTarget.IsNone && timeouts < 200; timeouts++)
+        {
+            AfterHeartbeats(node, ElectionTimeoutMs, timeouts is < 2 or 40 or 41 ? [M(2)] : []);
+        }
+
+        Assert.InRange(timeouts, 101, 104);
+    }
+
+    [Fact]
     public void Who_is_ill_is_not_given_leadership_for_its_priority()
     {
         CoreHarness node = Leading(illFollowers: [M(2)], configuration: Voters(3).WithPriority(M(2), 9));

@@ -3,6 +3,7 @@ using Grpc.Health.V1;
 using Grpc.Net.Client;
 using Veche.Api;
 using Veche.Client;
+using static Grpc.Health.V1.HealthCheckResponse.Types;
 
 namespace Veche.Server.Tests;
 
@@ -24,7 +25,7 @@ public sealed class SickMemberTests
     }
 
     [Fact]
-    public async Task A_leader_whose_disk_hangs_hands_over_and_refuses_only_what_needs_its_disk()
+    public async Task A_leader_whose_disk_hangs_hands_over_and_keeps_its_calls_and_watches()
     {
         using var directory = new SyncedDirectory();
         await using TestCluster cluster = await TestCluster.StartAsync(new TestClusterOptions
@@ -41,26 +42,31 @@ public sealed class SickMemberTests
         var leases = new Api.Lease.LeaseClient(channel);
         long lease = (await leases.LeaseGrantAsync(new LeaseGrantRequest { TTL = 600 })).ID;
         using var watch = new Api.Watch.WatchClient(channel).Watch(new Metadata { { "hasleader", "true" } });
+        await watch.RequestStream.WriteAsync(new WatchRequest { CreateRequest = new() { Key = Put.Key } });
+        Assert.True(await watch.ResponseStream.MoveNext());
         Task held = directory.HoldAsync(path => path.Contains($"of-{sick.Name}", StringComparison.Ordinal));
+        Task first = kv.PutAsync(Put).ResponseAsync;
+        Task put;
+        Task<RangeResponse> read;
         try
         {
-            await Assert.ThrowsAsync<RpcException>(async () => await kv.PutAsync(Put));
             await held;
             await UntilAsync(() => !sick.Status!.CanServe && cluster.Leader is { } leader && leader != sick);
 
-            await AssertRefusedAsync("far behind", kv.PutAsync(Put).ResponseAsync);
-            await AssertRefusedAsync("far behind", kv.RangeAsync(new RangeRequest { Key = Put.Key }).ResponseAsync);
-            Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => watch.ResponseStream.MoveNext())).StatusCode);
+            await AssertRefusedAsync("far behind", kv.PutAsync(Put, [new(MetadataNames.CanFailOver, "true")]).ResponseAsync);
             Assert.Empty((await kv.RangeAsync(new RangeRequest { Key = Put.Key, Serializable = true })).Kvs);
             using var keepAlive = leases.LeaseKeepAlive();
             await keepAlive.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease });
             Assert.True(await keepAlive.ResponseStream.MoveNext());
             Assert.InRange(keepAlive.ResponseStream.Current.TTL, 1, 600);
-            await client.PutAsync("k", "elsewhere");
+            await client.PutAsync("other", "elsewhere");
+            put = kv.PutAsync(Put).ResponseAsync;
+            read = kv.RangeAsync(new RangeRequest { Key = B("other") }).ResponseAsync;
 
-            Assert.Equal(HealthCheckResponse.Types.ServingStatus.NotServing, (await new Health.HealthClient(channel).CheckAsync(new())).Status);
+            Assert.Equal(ServingStatus.NotServing, (await new Health.HealthClient(channel).CheckAsync(new() { Service = "readyz" })).Status);
+            Assert.Equal(ServingStatus.Serving, (await new Health.HealthClient(channel).CheckAsync(new())).Status);
             using var http = new HttpClient();
-            using HttpResponseMessage health = await http.GetAsync(new Uri($"{sick.Endpoint}/health"));
+            using HttpResponseMessage health = await http.GetAsync(new Uri($"{sick.Endpoint}/readyz/progress"));
             Assert.Contains("its disk is slow or stalled", await health.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         }
         finally
@@ -68,12 +74,16 @@ public sealed class SickMemberTests
             directory.Release();
         }
 
-        await UntilAsync(() => sick.Status!.CanServe);
-        Assert.Equal(B("elsewhere"), (await kv.RangeAsync(new RangeRequest { Key = Put.Key })).Kvs[0].Value);
+        // On a slow machine the first put reaches the request timeout.
+        Assert.Contains((await Record.ExceptionAsync(() => first) as RpcException)?.Status.Detail, (string?[])[null, Errors.TimedOut().Status.Detail]);
+        await put;
+        Assert.Equal(B("elsewhere"), (await read).Kvs[0].Value);
+        Assert.True(await watch.ResponseStream.MoveNext());
+        Assert.Equal(Put.Value, watch.ResponseStream.Current.Events[0].Kv.Value);
     }
 
     [Fact]
-    public async Task A_member_that_is_cut_off_refuses_writes_and_still_serves_reads_that_may_be_old()
+    public async Task A_member_that_is_cut_off_redirects_writes_and_still_serves_reads_that_may_be_old()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(3);
         TestMember sick = cluster.Members[0];
@@ -84,7 +94,7 @@ public sealed class SickMemberTests
         sick.CutOff();
         await UntilAsync(() => !sick.Status!.CanServe);
 
-        await AssertRefusedAsync("no leader", kv.PutAsync(Put).ResponseAsync);
+        await AssertRefusedAsync("no leader", kv.PutAsync(Put, [new(MetadataNames.CanFailOver, "true")]).ResponseAsync);
         var go = new Metadata { { "user-agent", "grpc-go/1.59.0" }, { "client-api-version", "3.5" } };
         await AssertRefusedAsync("there is no connection available", kv.PutAsync(Put, go).ResponseAsync);
         Assert.Single((await kv.RangeAsync(new RangeRequest { Key = Put.Key }, new Metadata { { "veche-read-concern", "bounded:ms=600000" } })).Kvs);

@@ -25,7 +25,8 @@ FALLBACK = "application/grpc+proto"
 SERIALIZABLE, COUNT_ONLY, FROM_REVISION_1 = b"\x38\x01", b"\x48\x01", b"\x18\x01"
 LARGE_KEYS = field(1, b"large/") + field(2, b"large0")
 MANY_KEYS = field(1, b"many/") + field(2, b"many0")
-UNFINISHED_PUT = (500_000).to_bytes(5, "big") + bytes(490_000)
+# Within the default window of a stream.
+UNFINISHED_PUT = (500_000).to_bytes(5, "big") + bytes(60_000)
 
 
 @dataclass(frozen=True)
@@ -56,9 +57,9 @@ FLOODS = [
     Flood("unread watches", 20, 200, lambda stream: call(stream, "Watch/Watch", field(1, LARGE_KEYS + FROM_REVISION_1), is_last=False)),
     Flood("unread pages", 10, 20_000, lambda stream: frames.headers(stream, "GET", "/version", flags=END_HEADERS | END_STREAM)),
     Flood("streams without a request", 10, 50_000, lambda stream: frames.headers(stream, "POST", "/etcdserverpb.KV/Put", "application/grpc")),
-    Flood("unfinished requests", 20, 80, unfinished("/etcdserverpb.KV/Put", "application/grpc", UNFINISHED_PUT)),
-    Flood("the same through Kestrel", 20, 80, unfinished("/etcdserverpb.KV/Put", FALLBACK, UNFINISHED_PUT)),
-    Flood("the same as JSON", 20, 80, unfinished("/v3/kv/put", "application/json", b'{"key":"' + b"A" * 490_000)),
+    Flood("unfinished requests", 20, 300, unfinished("/etcdserverpb.KV/Put", "application/grpc", UNFINISHED_PUT)),
+    Flood("the same through Kestrel", 20, 300, unfinished("/etcdserverpb.KV/Put", FALLBACK, UNFINISHED_PUT)),
+    Flood("the same as JSON", 20, 300, unfinished("/v3/kv/put", "application/json", b'{"key":"' + b"A" * 60_000)),
     Flood("unfinished headers", 100, 500, lambda stream: frames.frame(frames.HEADERS if stream == 1 else frames.CONTINUATION, 0, 1, bytes(frames.MAX_PAYLOAD))),
     Flood("cancelled counts of many keys", 2, 50_000, lambda stream: call(stream, "KV/Range", MANY_KEYS + SERIALIZABLE + COUNT_ONLY) + frames.reset(stream)),
     Flood("counts of many keys", 2, 5000, lambda stream: call(stream, "KV/Range", MANY_KEYS + COUNT_ONLY), window=65_535),

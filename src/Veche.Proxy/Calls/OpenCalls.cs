@@ -18,7 +18,7 @@ internal sealed class OpenCalls(long maxCalls)
     /// <summary>Middleware that gives calls a third of the heap.</summary>
     public static RequestDelegate Limit(RequestDelegate next)
     {
-        var calls = new OpenCalls(RelayMemory.HeapBytes / 3 / CallBytes);
+        var calls = new OpenCalls(ProxyBudget.OfProcess.CallBytes / CallBytes);
         return context => calls.InvokeAsync(context, next);
     }
 

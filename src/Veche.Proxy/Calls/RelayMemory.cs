@@ -13,15 +13,13 @@ internal sealed class RelayMemory(long maxBytes, TimeProvider time)
 
     public static readonly Status TooManyRequests = new(StatusCode.ResourceExhausted, "etcdserver: too many requests");
 
-    public static readonly long HeapBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-
     private long _bytes;
     private long _refusals;
 
     /// <summary>The HTTP/2 window of a stream, on both sides. Its content is in memory before any limit sees it.</summary>
-    public static int WindowBytes { get; } = (int)Math.Clamp(HeapBytes / 8192, 64 << 10, 1 << 20);
+    public static int WindowBytes { get; } = (int)Math.Clamp(ProxyBudget.OfProcess.HeapBytes / 8192, 64 << 10, 1 << 20);
 
-    public static RelayMemory OfProcess { get; } = new(HeapBytes / 6, TimeProvider.System);
+    public static RelayMemory OfProcess { get; } = new(ProxyBudget.OfProcess.MessageBytes, TimeProvider.System);
 
     /// <param name="abort">Resets the call.</param>
     public Claim Begin(Action abort) => new(this, time, abort);

@@ -21,7 +21,7 @@ internal sealed partial class WatchHub(MemberPool members, KeySpace keys, TimePr
     private long _watchers;
 
     /// <summary>Watches of all streams together: a third of the heap, at about 1 KiB each. A stream always gets its first.</summary>
-    public long MaxWatchers { get; init; } = RelayMemory.HeapBytes / 3 / 1024;
+    public long MaxWatchers { get; init; } = ProxyBudget.OfProcess.WatchBytes / 1024;
 
     /// <summary>Events that clients were given without the cluster having to send them again.</summary>
     public long EventsShared { get; private set; }

@@ -12,7 +12,7 @@ internal sealed class WatchProxy(WatchHub hub, ProxyLife life) : Watch.WatchBase
 
     private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
 
-    private readonly QueueMemory _memory = new(RelayMemory.HeapBytes / 6);
+    private readonly QueueMemory _memory = new(ProxyBudget.OfProcess.EventBytes);
 
     public override async Task Watch(
         IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)

@@ -1,7 +1,7 @@
 namespace Veche.Server.Admission;
 
 /// <summary>
-/// Whether writes wait longer than they should: even the quickest of a whole second did. A burst that is soon over, and what an election held up, does not count
+/// Whether writes wait longer than they should: even the quickest of three seconds did. A burst that is soon over, and what an election held up, does not count
 /// for one: there the quickest of a second is quick. Once they wait, it goes on until one took less than a quarter of that, since those that are let in by the
 /// bound wait about so long. Safe to use from any thread.
 /// </summary>
@@ -10,6 +10,9 @@ internal sealed class Backlog(int boundMs)
 {
     private const long Nothing = long.MaxValue;
 
+    private const int MinSlowSeconds = 3;
+
+    private int _slowSeconds;
     private long _second;
     private long _quickestMs = Nothing;
     private int _isThere;
@@ -39,7 +42,8 @@ internal sealed class Backlog(int boundMs)
 
     private void Judge(long quickestMs)
     {
-        if (quickestMs != Nothing && quickestMs > boundMs)
+        _slowSeconds = quickestMs != Nothing && quickestMs > boundMs ? _slowSeconds + 1 : 0;
+        if (_slowSeconds >= MinSlowSeconds)
         {
             Volatile.Write(ref _isThere, 1);
         }

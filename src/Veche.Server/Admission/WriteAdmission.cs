@@ -9,8 +9,8 @@ namespace Veche.Server.Admission;
 /// <param name="delayBoundMs">Longest expected wait, in milliseconds; 0 refuses nothing.</param>
 internal sealed class WriteAdmission(int delayBoundMs)
 {
-    /// <summary>So many are let in before anything is known of how fast the cluster is, and in an election, which passes sooner than clients could try again.</summary>
-    public const int LeastRoom = 2048;
+    /// <summary>So many are admitted until an overload has lasted: a burst, an election or a stall passes by itself.</summary>
+    public const int LeastRoom = 20_000;
 
     /// <summary>So many are let in where those before them wait longer than the bound, however slow the cluster is.</summary>
     public const int LeastRoomBehind = 64;

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Net;
@@ -35,6 +36,7 @@ internal sealed class DirectCall : ServerCallContext
     private CancellationTokenSource? _cancel;
     private DirectBody? _answer;
     private volatile bool _isCancelled;
+    private bool _hasAskedForMemory;
     private int _hasEnded;
 
     public DirectCall(ConnectionContext connection, ClientStreams streams, ClientStream stream, RequestHead head, DirectCalls calls, RunningCalls running)
@@ -78,8 +80,9 @@ internal sealed class DirectCall : ServerCallContext
     /// <summary>Something is to be found out before it can be answered, and others on its connection should not wait for that.</summary>
     public bool HasToWait { get; }
 
-    /// <summary>For an answer that is sent as it is made.</summary>
-    public PipeWriter Answering => _answer ??= new DirectBody(_streams, _stream);
+    /// <summary>For an answer that is sent as it is made. A stream gets a new writer for each, and so keeps no buffer.</summary>
+    public PipeWriter Answering =>
+        _answer is { HasBegun: true } ? new DirectBody(_streams, _stream, hasBegun: true) : _answer ??= new DirectBody(_streams, _stream);
 
     protected override string MethodCore => Head.Method!.Path;
 
@@ -114,6 +117,16 @@ internal sealed class DirectCall : ServerCallContext
 
     protected override IDictionary<object, object> UserStateCore => _state ??= [];
 
+    private int WindowBytes => Memory.Connection.Budget.WindowBytes;
+
+    /// <summary>The length of the message that begins so, with its prefix.</summary>
+    public static long FramedLengthOf(ReadOnlySequence<byte> start)
+    {
+        Span<byte> prefix = stackalloc byte[PrefixBytes];
+        start.Slice(0, PrefixBytes).CopyTo(prefix);
+        return PrefixBytes + (long)LengthOf(prefix);
+    }
+
     /// <summary>Takes a piece of the body, and has the call answered when it was the last. False when it is not a usual one; then nothing has happened.</summary>
     public bool Take(ReadOnlySpan<byte> data, bool isLast)
     {
@@ -127,9 +140,16 @@ internal sealed class DirectCall : ServerCallContext
             return true;
         }
 
+        Memory.Arrived(data.Length, isLast);
         ReadOnlySpan<byte> all = _body is null && isLast ? data : Keep(data);
         if (isLast ? IsWhole(all) && Head.Method!.TryAnswer(all[PrefixBytes..], _body, this) : all.Length < PrefixBytes || IsPlain(all))
         {
+            if (!isLast && !_hasAskedForMemory && all.Length >= WindowBytes / 2 && Memory.TryShare())
+            {
+                _hasAskedForMemory = true;
+                _ = ReserveAsync(PrefixBytes + LengthOf(all));
+            }
+
             return true;
         }
 
@@ -194,8 +214,13 @@ internal sealed class DirectCall : ServerCallContext
         _ = _cancel?.CancelAsync();
     }
 
-    protected override Task WriteResponseHeadersAsyncCore(Metadata responseHeaders) =>
-        throw new NotSupportedException("No method that is called directly sends headers of its own.");
+    protected override Task WriteResponseHeadersAsyncCore(Metadata responseHeaders)
+    {
+        ArgumentOutOfRangeException.ThrowIfNotEqual(responseHeaders.Count, 0);
+        _answer = new DirectBody(_streams, _stream, hasBegun: true);
+        _streams.SendHeaders(_stream, DirectAnswer.First, isLast: false);
+        return Task.CompletedTask;
+    }
 
     protected override ContextPropagationToken CreatePropagationTokenCore(ContextPropagationOptions? options) =>
         throw new NotSupportedException("Calls are not passed on.");
@@ -216,7 +241,20 @@ internal sealed class DirectCall : ServerCallContext
 
         ReadOnlySpan<byte> start = Body.IsEmpty ? data : Body;
         int announced = start.Length >= PrefixBytes && IsPlain(start) ? PrefixBytes + (int)LengthOf(start) : 0;
-        return Math.Clamp(announced, needed, (Body.IsEmpty ? 4 : 8) * needed);
+        long allowed = Math.Max(Memory.ReservedRequestBytes, Math.Min((Body.IsEmpty ? 4 : 8) * needed, needed > WindowBytes ? ushort.MaxValue : WindowBytes));
+        return (int)Math.Max(needed, Math.Min(announced, allowed));
+    }
+
+    /// <summary>The client gets the window for the rest of its request when there is memory for it.</summary>
+    private async Task ReserveAsync(long bytes)
+    {
+        using CallMemory memory = Memory;
+        Task reserved = memory.ReserveRequestAsync(bytes, CancellationToken);
+        await reserved.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (reserved.IsCompletedSuccessfully)
+        {
+            _streams.OpenWindow(_stream, bytes + WindowBytes);
+        }
     }
 
     private void EndHandler()

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using Google.Protobuf;
+using Grpc.Core;
 using Veche.Api;
 using Veche.Server.Admission;
 using Veche.Server.Services;
@@ -11,7 +13,8 @@ namespace Veche.Server.Direct;
 /// pass the same guards. A call that is unusual in any way goes to gRPC, and so does what cannot be read: nobody has acted on it yet.
 /// </summary>
 internal sealed class DirectCalls(
-    MemberContext member, CallGuards guards, KeyValueService keys, EarlyRefusal refusal, ActivitySource activities, DiagnosticListener listener)
+    MemberContext member, CallGuards guards, KeyValueService keys, WatchService watches, LeaseService leases, AuthService auth, EarlyRefusal refusal,
+    ActivitySource activities, DiagnosticListener listener)
 {
     private readonly DirectMethod _put = new DirectMethod<PutRequest, PutResponse>(
         EarlyRefusal.Put, guards.Before<PutRequest, PutResponse>(keys.Put), UsualMessages.ParsePut, static _ => true);
@@ -28,8 +31,21 @@ internal sealed class DirectCalls(
     private readonly DirectMethod _txn = new DirectMethod<TxnRequest, TxnResponse>(
         "/etcdserverpb.KV/Txn", guards.Before<TxnRequest, TxnResponse>(keys.Txn), UsualMessages.ParseTxn, static txn => !RequestValidator.IsReadOnly(txn));
 
-    /// <summary>A longer request falls back to Kestrel. It is less than the stream's window, so a direct call needs no WINDOW_UPDATE.</summary>
-    public int MaxMessageBytes { get; } = Math.Min(member.Options.MaxRequestBytes, Http2.ConnectionLimits.StreamWindow / 4 * 3);
+    private readonly DirectMethod[] _ofIdleClients =
+    [
+        new DirectStream("/etcdserverpb.Watch/Watch", WatchRequest.Parser, guards.Before<object, object>(
+            (IAsyncStreamReader<object> requests, IServerStreamWriter<object> responses, ServerCallContext call) =>
+                watches.Watch(new GuardedBinder.Requests<WatchRequest>(requests), responses, call))),
+        new DirectStream("/etcdserverpb.Lease/LeaseKeepAlive", LeaseKeepAliveRequest.Parser, guards.Before<object, object>(
+            (IAsyncStreamReader<object> requests, IServerStreamWriter<object> responses, ServerCallContext call) =>
+                leases.LeaseKeepAlive(new GuardedBinder.Requests<LeaseKeepAliveRequest>(requests), responses, call))),
+        Unary("/etcdserverpb.Lease/LeaseGrant", LeaseGrantRequest.Parser, guards, (request, call) => leases.LeaseGrant(request, call)),
+        Unary("/etcdserverpb.Lease/LeaseRevoke", LeaseRevokeRequest.Parser, guards, (request, call) => leases.LeaseRevoke(request, call)),
+        Unary("/etcdserverpb.Auth/Authenticate", AuthenticateRequest.Parser, guards, (request, call) => auth.Authenticate(request, call)),
+    ];
+
+    /// <summary>A longer request falls back to Kestrel.</summary>
+    public int MaxMessageBytes { get; } = member.Budget.MaxRequestBytes;
 
     /// <summary>Somebody follows calls through the program (OpenTelemetry does): gRPC says there what became of each.</summary>
     public bool AreFollowed => activities.HasListeners() || listener.IsEnabled();
@@ -39,8 +55,16 @@ internal sealed class DirectCalls(
 
     /// <summary>The method of a path, or null.</summary>
     public DirectMethod? Find(string path) =>
-        path == _put.Path ? _put : path == _range.Path ? _range : path == _txn.Path ? _txn : path == _deleteRange.Path ? _deleteRange : null;
+        path == _put.Path ? _put : path == _range.Path ? _range : path == _txn.Path ? _txn : path == _deleteRange.Path ? _deleteRange : FindOther(path);
 
     /// <summary>Whether there is no room for a call, whatever it says.</summary>
     public bool RefusesAtOnce(DirectMethod method, ClientShare? client) => refusal.Refuses(method.Path, client);
+
+    private static DirectMethod<TRequest, TResponse> Unary<TRequest, TResponse>(
+        string path, MessageParser<TRequest> parser, CallGuards guards, UnaryServerMethod<TRequest, TResponse> method)
+        where TRequest : class, IMessage<TRequest>
+        where TResponse : class, IMessage<TResponse> =>
+        new(path, guards.Before(method), (message, _) => parser.ParseFrom(message), static _ => false);
+
+    private DirectMethod? FindOther(string path) => Array.Find(_ofIdleClients, method => method.Path == path);
 }

@@ -6,13 +6,16 @@ namespace Veche.Server.Direct;
 /// <summary>A method that is called directly.</summary>
 internal abstract class DirectMethod(string path)
 {
+    /// <summary>What a client hears of an exception that is no refusal.</summary>
+    protected static readonly RpcException Failed = new(new Status(StatusCode.Unknown, "Exception was thrown by handler."));
+
     public string Path => path;
 
     /// <summary>Has a call answered. False when the message cannot be read; then nothing has happened.</summary>
     /// <param name="message">The request.</param>
     /// <param name="owner">The call's own buffer, if the message is in it: large values are then not copied. Otherwise empty.</param>
     /// <param name="call">The call.</param>
-    public abstract bool TryAnswer(ReadOnlySpan<byte> message, ReadOnlyMemory<byte> owner, DirectCall call);
+    public virtual bool TryAnswer(ReadOnlySpan<byte> message, ReadOnlyMemory<byte> owner, DirectCall call) => false;
 }
 
 /// <param name="path">Its name.</param>
@@ -25,9 +28,6 @@ internal sealed class DirectMethod<TRequest, TResponse>(
     where TRequest : class, IMessage<TRequest>
     where TResponse : class, IMessage<TResponse>
 {
-    /// <summary>What a client hears of an exception that is no refusal.</summary>
-    private static readonly RpcException Failed = new(new Status(StatusCode.Unknown, "Exception was thrown by handler."));
-
     public override bool TryAnswer(ReadOnlySpan<byte> message, ReadOnlyMemory<byte> owner, DirectCall call)
     {
         TRequest request;

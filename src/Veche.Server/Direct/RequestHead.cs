@@ -1,6 +1,7 @@
 using System.Globalization;
 using Grpc.Core;
 using Veche.Server.Http2;
+using Veche.Server.Limits;
 
 namespace Veche.Server.Direct;
 
@@ -30,9 +31,15 @@ internal sealed class RequestHead
         Malformed = FieldRules.CheckHeaders(fields);
         if (Malformed is null && fields.Length <= MaxDirectFields && ListBytes <= MaxDirectBytes && IsUsual(out string? path))
         {
+            // A stream cannot be handed over once it has begun.
             Method = calls?.Find(path!);
+            Method = Method is DirectStream && Array.Exists(fields, static field => field is { NameText: "grpc-encoding", ValueText: not "identity" })
+                ? null
+                : Method;
         }
 
+        ReadOnlySpan<char> target = Method?.Path ?? Array.Find(fields, static field => field.NameText == ":path")?.ValueText;
+        Precedence = CallMemory.PrecedenceOf(target.IndexOf('?') is >= 0 and int query ? target[..query] : target);
         IsGrpc = Method is not null || Array.Exists(fields, static field =>
             field.NameText == "content-type" && field.ValueText.StartsWith(DirectAnswer.ContentType, StringComparison.OrdinalIgnoreCase));
     }
@@ -40,6 +47,8 @@ internal sealed class RequestHead
     public HeaderField[] Fields { get; }
 
     public bool IsTooLarge { get; }
+
+    public Precedence Precedence { get; }
 
     /// <summary>The size as SETTINGS_MAX_HEADER_LIST_SIZE counts it.</summary>
     public int ListBytes { get; }

@@ -11,7 +11,7 @@ using Veche.Server.Services;
 namespace Veche.Server.Gateway;
 
 /// <summary>The methods of the services as handlers of HTTP requests, behind the same guards as over gRPC.</summary>
-internal sealed class GatewayMethods(CallGuards guards, GatewayLimits limits) : GuardedBinder(guards)
+internal sealed class GatewayMethods(CallGuards guards, int maxBodyBytes) : GuardedBinder(guards)
 {
     /// <summary>Who posts one request to watch goes on listening: the end of the body is not the end of the watch.</summary>
     private const string WatchMethod = "/etcdserverpb.Watch/Watch";
@@ -26,7 +26,7 @@ internal sealed class GatewayMethods(CallGuards guards, GatewayLimits limits) : 
     {
         if (http.WebSockets.IsWebSocketRequest)
         {
-            return SocketWire.RunAsync(http, limits, _calls[fullName]);
+            return SocketWire.RunAsync(http, maxBodyBytes, _calls[fullName]);
         }
 
         http.Response.StatusCode = StatusCodes.Status405MethodNotAllowed;
@@ -77,14 +77,13 @@ internal sealed class GatewayMethods(CallGuards guards, GatewayLimits limits) : 
     {
         http.Response.ContentType = "application/json";
         http.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
-        return call(new HttpWire(http, limits));
+        return call(new HttpWire(http, maxBodyBytes));
     }
 
-    private async Task RunAsync(GatewayWire wire, bool isStream, Func<Task> call)
+    private static async Task RunAsync(GatewayWire wire, bool isStream, Func<Task> call)
     {
         try
         {
-            using IDisposable place = await limits.EnterAsync(wire.Aborted).ConfigureAwait(false);
             await call().ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is OperationCanceledException or IOException or WebSocketException && wire.Aborted.IsCancellationRequested)

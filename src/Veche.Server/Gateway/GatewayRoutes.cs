@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Veche.Api;
 using Veche.Api.Members;
-using Veche.Server.Options;
 using Veche.Server.Services;
 
 namespace Veche.Server.Gateway;
@@ -79,10 +78,10 @@ internal static class GatewayRoutes
     ];
 
     /// <summary>Maps every path whose method is served. Every call passes the same guards as over gRPC.</summary>
-    public static void MapJsonGateway(this WebApplication web, ServerOptions options)
+    public static void MapJsonGateway(this WebApplication web, int maxBodyBytes)
     {
         IServiceProvider services = web.Services;
-        var methods = new GatewayMethods(services.GetRequiredService<CallGuards>(), new GatewayLimits(options));
+        var methods = new GatewayMethods(services.GetRequiredService<CallGuards>(), maxBodyBytes);
         KV.BindService(methods, services.GetRequiredService<KeyValueService>());
         Watch.BindService(methods, services.GetRequiredService<WatchService>());
         Lease.BindService(methods, services.GetRequiredService<LeaseService>());

@@ -27,14 +27,14 @@ internal abstract class GatewayWire(HttpContext http, JsonMessages requests, Can
         // It is sent in slices, and those are all that the connection would be charged for.
         ConnectionMemory connection = http.Features.GetRequiredFeature<CallMemory>().Connection;
         long chargedBytes = text.Written.Length > SliceBytes ? text.Written.Length : 0;
-        connection.AddResponseBytes(chargedBytes);
+        connection.Add(0, unreadBytes: chargedBytes);
         try
         {
             await SendWholeAsync(text.Written).ConfigureAwait(false);
         }
         finally
         {
-            connection.AddResponseBytes(-chargedBytes);
+            connection.Add(0, unreadBytes: -chargedBytes);
         }
     }
 

@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Http;
 namespace Veche.Server.Gateway;
 
 /// <summary>A call whose requests are in the body of an HTTP request; its answers are in the body of the response, one a line.</summary>
-internal sealed class HttpWire(HttpContext http, GatewayLimits limits)
-    : GatewayWire(http, new JsonMessages(http.Request.BodyReader, limits.MaxBodyBytes), http.RequestAborted)
+internal sealed class HttpWire(HttpContext http, int maxBodyBytes)
+    : GatewayWire(http, new JsonMessages(http.Request.BodyReader, maxBodyBytes), http.RequestAborted)
 {
     protected override async Task SendWholeAsync(ReadOnlyMemory<byte> text)
     {

@@ -18,19 +18,19 @@ internal sealed class SocketWire : GatewayWire
     private static readonly TimeSpan LastSendLimit = TimeSpan.FromSeconds(2);
     private readonly WebSocket _socket;
 
-    private SocketWire(HttpContext http, WebSocket socket, PipeReader received, GatewayLimits limits, CancellationToken aborted)
-        : base(http, new JsonMessages(received, limits.MaxBodyBytes), aborted) => _socket = socket;
+    private SocketWire(HttpContext http, WebSocket socket, PipeReader received, int maxBodyBytes, CancellationToken aborted)
+        : base(http, new JsonMessages(received, maxBodyBytes), aborted) => _socket = socket;
 
     /// <summary>Takes the socket, and runs a call over it until the call or the client ends it.</summary>
-    public static async Task RunAsync(HttpContext http, GatewayLimits limits, Func<GatewayWire, Task> call)
+    public static async Task RunAsync(HttpContext http, int maxBodyBytes, Func<GatewayWire, Task> call)
     {
         string? protocol = Authorize(http.Request);
         using WebSocket socket = await http.WebSockets.AcceptWebSocketAsync(new WebSocketAcceptContext { SubProtocol = protocol }).ConfigureAwait(false);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
         var received = new Pipe(new PipeOptions(useSynchronizationContext: false));
         Task receiving = ReceiveAsync(socket, received.Writer, ended);
-        var requests = new MeteredRequestBody(received.Reader, http.Features.GetRequiredFeature<CallMemory>(), isChargedOnArrival: false);
-        await call(new SocketWire(http, socket, requests, limits, ended.Token)).ConfigureAwait(false);
+        var requests = new MeteredRequestBody(received.Reader, http.Features.GetRequiredFeature<CallMemory>());
+        await call(new SocketWire(http, socket, requests, maxBodyBytes, ended.Token)).ConfigureAwait(false);
         if (socket.State is WebSocketState.Open or WebSocketState.CloseReceived)
         {
             // Before the receiving is given up, which would cut the connection off without a word.

@@ -30,7 +30,7 @@ internal static class ClientSockets
             // Kestrel would wake another thread for each read and each send. PacedInput and FrameSender do so only while other work waits.
             // All of it runs on the pool, never on the thread that watches the sockets.
             sockets.UnsafePreferInlineScheduling = true;
-            sockets.MaxReadBufferSize = MemoryBudget.Of(options).Clients.ReadAheadBytes;
+            sockets.MaxReadBufferSize = new MemoryBudget(options).ReadAheadBytes;
         });
 
     /// <summary>Has the system watch over connections.</summary>

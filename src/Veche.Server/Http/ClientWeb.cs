@@ -39,7 +39,10 @@ internal static class ClientWeb
         var closing = new ClientsClosing(metrics.Calls);
         var rejected = new RejectedConnections(log);
         rejected.Listen(builder.Logging);
-        ClientMemory memory = ClientLimitsMiddleware.CreateMemory(member, log);
+        var memory = new ClientMemory(
+            member.Budget, () => member.StateMemory.LeaseBytes + member.StateMemory.UserBytes, new LimitReport(member.Meters.Registry, log), member.Clock.Time);
+        MemoryMetrics.Add(member, memory);
+        member.Budget.Lowered.ToList().ForEach(log.SettingLowered);
         builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, memory, closing, rejected, member.Certificates.Client));
         builder.Services.AddClientSockets(options);
         builder.Services.AddRoutingCore();
@@ -63,7 +66,7 @@ internal static class ClientWeb
         builder.Services.AddSingleton<OutcomesService>();
         builder.Services.AddGrpc(grpc =>
         {
-            grpc.MaxReceiveMessageSize = MaxMessageBytes(options);
+            grpc.MaxReceiveMessageSize = member.Budget.MaxMessageBytes;
             grpc.MaxSendMessageSize = int.MaxValue;
         });
         builder.Services.AddSingleton<CallCounter>();
@@ -101,7 +104,7 @@ internal static class ClientWeb
         web.MapGrpcService<StandbyService>();
         web.MapGrpcService<GatewaysService>();
         web.MapGrpcService<HealthService>();
-        web.MapJsonGateway(options);
+        web.MapJsonGateway(member.Budget.MaxJsonBytes);
         var probes = new Probes(member, web.Services.GetRequiredService<ReadConfirmation>());
         web.MapHttpEndpoints(member, web.Services.GetRequiredService<ClusterVersion>(), probes, metrics);
         if (options.ServesDashboard)
@@ -111,9 +114,6 @@ internal static class ClientWeb
 
         return web;
     }
-
-    /// <summary>Some room for what is around the payload, as etcd leaves; what is over its own limit gets etcd's text.</summary>
-    private static int MaxMessageBytes(ServerOptions options) => options.MaxRequestBytes + (512 << 10);
 
     private static void Configure(
         KestrelServerOptions kestrel, ServerOptions options, ClientMemory memory, ClientsClosing closing, RejectedConnections rejected, TlsSource? source)
@@ -125,12 +125,11 @@ internal static class ClientWeb
         kestrel.AllowResponseHeaderCompression = false;
         kestrel.AllowHostHeaderOverride = true;
         kestrel.RequestHeaderEncodingSelector = HostText.Select;
-        kestrel.Limits.MaxConcurrentConnections =
-            Math.Min(ProcessMetrics.MostConnections() ?? long.MaxValue, memory.Limits.MaxConnections(hasTls: source is not null));
+        kestrel.Limits.MaxConcurrentConnections = ProcessMetrics.MostConnections();
         kestrel.Limits.MaxRequestBodySize = null;
         kestrel.Limits.MinRequestBodyDataRate = null;
         kestrel.Limits.MinResponseDataRate = null;
-        kestrel.Limits.SetHttp2Limits(options, memory.Limits);
+        kestrel.Limits.SetHttp2Limits(options, memory);
         kestrel.Limits.Http2.UsePings(options);
         TlsHandshakeCallbackOptions? tls = source is null ? null : TlsSetup.ForClients(source);
         foreach (var place in ListenCheck.ForClients(options)
@@ -146,6 +145,8 @@ internal static class ClientWeb
                 listen.UseOffer(offer);
                 bool secured = place.Any(Urls.IsSecured);
                 bool plain = !place.All(Urls.IsSecured);
+                int tlsBytes = !secured ? 0 : MemoryCosts.Tls + (source!.Files.RequireClientCertificate ? MemoryCosts.ClientCertificate : 0);
+                listen.UseConnectionMemory(memory, tlsBytes + (secured && options.KestrelOnly ? MemoryCosts.LargeTlsWrites : 0));
                 if (secured && plain)
                 {
                     listen.UseHttpsWhenAsked(() => rejected.UseHttps(listen, tls!));
@@ -158,7 +159,6 @@ internal static class ClientWeb
                 listen.UseHttpTwoSniffer();
                 listen.UsePacedInput();
                 listen.UseConnectionShares();
-                listen.UseConnectionMemory(memory);
                 if (!options.KestrelOnly)
                 {
                     listen.UseHttp2Front(options, servesGrpc: offer is Offer.Everything or Offer.Grpc);

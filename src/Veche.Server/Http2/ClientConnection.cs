@@ -69,6 +69,12 @@ internal sealed class ClientConnection
     /// <summary>Serves the client until either side ends the connection. Returns when no handler runs for it any more.</summary>
     public async Task ServeAsync()
     {
+        if (!_memory.TryHold(0, Precedence.Lasting))
+        {
+            // Before the preface, so that gRPC's clients back off and use their other endpoints.
+            return;
+        }
+
         CancellationToken stopping = _connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
         _connection.Features.Get<IConnectionHeartbeatFeature>()?.OnHeartbeat(static state => ((ClientConnection)state).Tick(), this);
         SendPreface();
@@ -96,7 +102,7 @@ internal sealed class ClientConnection
     {
         Span<byte> settings = stackalloc byte[3 * Settings.EntryBytes];
         Settings.Write(settings, Setting.MaxConcurrentStreams, _limits.MaxStreams);
-        Settings.Write(settings[Settings.EntryBytes..], Setting.InitialWindowSize, ConnectionLimits.StreamWindow);
+        Settings.Write(settings[Settings.EntryBytes..], Setting.InitialWindowSize, _memory.Budget.WindowBytes);
         Settings.Write(settings[(2 * Settings.EntryBytes)..], Setting.MaxHeaderListSize, HeaderDecoder.MaxListBytes);
         _streams.Write(FrameType.Settings, 0, 0, settings);
         _streams.Write(FrameType.WindowUpdate, 0, ConnectionLimits.ConnectionWindow - ClientStreams.DefaultWindow);
@@ -294,7 +300,7 @@ internal sealed class ClientConnection
             Abort("The client does not respond.");
         }
 
-        if (_memory.Waiters > 0 || (_memory.IsFull && _memory.Member.Reservations.Waiters > 0))
+        if (_memory.Responses.Waiters > 0 || (_memory.IsFull && _memory.Member.Responses.Waiters > 0))
         {
             _streams.ResetStalledWatches();
         }

@@ -6,7 +6,7 @@ namespace Veche.Server.Http2;
 /// <summary>One stream of a client's connection (RFC 9113, 5.1). What concerns sending belongs to <see cref="ClientStreams"/>, under its lock.</summary>
 internal sealed class ClientStream(int id, CallMemory memory)
 {
-    private int _receiveWindow = ConnectionLimits.StreamWindow;
+    private int _receiveWindow = memory.Connection.Budget.WindowBytes;
 
     public int Id => id;
 
@@ -18,6 +18,9 @@ internal sealed class ClientStream(int id, CallMemory memory)
 
     /// <summary>The call, when it is answered directly; null when Kestrel has it.</summary>
     public DirectCall? Call { get; set; }
+
+    /// <summary>Takes the DATA of a direct call that streams.</summary>
+    public DirectRequests? Requests { get; set; }
 
     /// <summary>The stream's identifier on the fallback connection; 0 when it is not there.</summary>
     public int FallbackId { get; set; }

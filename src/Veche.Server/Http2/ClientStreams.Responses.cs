@@ -82,7 +82,6 @@ internal sealed partial class ClientStreams
             }
 
             stream.HasResponseHeaders = true;
-            stream.Memory.IsStreaming = true;
             stream.IsResponseComplete = isLast;
             stream.HeadersSent?.TrySetResult();
             if (stream.HasQueued)
@@ -415,7 +414,7 @@ internal sealed partial class ClientStreams
         long bytes = _queuedBytes + (_sender.UnsentBytes / ChargeStepBytes * ChargeStepBytes);
         if (bytes != _chargedBytes)
         {
-            _memory.AddResponseBytes(bytes - _chargedBytes);
+            _memory.Add(0, unreadBytes: bytes - _chargedBytes);
             _chargedBytes = bytes;
         }
     }

@@ -27,7 +27,7 @@ internal sealed partial class ClientStreams
     public ClientStreams(PipeWriter transport, ConnectionMemory memory)
     {
         _memory = memory;
-        _sender = new FrameSender(transport, _lock, OnSent, memory.Reading);
+        _sender = new FrameSender(transport, _lock, OnSent, memory);
     }
 
     /// <summary>The connection to Kestrel; null until a call needs it.</summary>
@@ -188,6 +188,17 @@ internal sealed partial class ClientStreams
                 stream.AddReceiveWindow(increment);
                 Write(FrameType.WindowUpdate, stream.Id, increment);
             }
+        }
+    }
+
+    /// <summary>Raises a stream's window for requests to so many bytes, unless the step would be small.</summary>
+    public void OpenWindow(ClientStream stream, long bytes)
+    {
+        long increment = bytes - stream.AddReceiveWindow(0);
+        if (increment >= _memory.Budget.WindowBytes / 2 && !stream.HasReceivedEnd)
+        {
+            SendWindowUpdate(stream, (int)increment);
+            Flush();
         }
     }
 

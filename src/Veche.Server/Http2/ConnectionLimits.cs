@@ -9,9 +9,6 @@ internal sealed record ConnectionLimits(int MaxStreams, TimeSpan PingAfter, Time
     /// <summary>The flow-control window for requests on a connection. It is returned at once, so that one stream cannot stall the others.</summary>
     public const int ConnectionWindow = 4 << 20;
 
-    /// <summary>The flow-control window for requests on a stream.</summary>
-    public const int StreamWindow = 2 << 20;
-
     /// <summary>Calls that are open, or reset and still running. The margin is for handlers that end a moment after their response.</summary>
     public long MaxCalls => (long)MaxStreams + Math.Max(MaxStreams, 16);
 }

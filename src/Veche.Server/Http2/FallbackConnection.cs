@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Connections;
 namespace Veche.Server.Http2;
 
 /// <summary>
-/// An HTTP/2 connection in memory to Kestrel, for the calls of a client that are not answered directly. The front is the client on it. Stream windows pass through
-/// in both directions; the connection's windows, settings and pings do not. Its lock is taken after that of <see cref="ClientStreams"/>.
+/// An HTTP/2 connection in memory to Kestrel, for the calls of a client that are not answered directly. The front is the client on it. The stream windows for
+/// responses pass through; all other windows, settings and pings do not. Its lock is taken after that of <see cref="ClientStreams"/>.
 /// </summary>
 internal sealed class FallbackConnection : IAsyncDisposable
 {
@@ -308,9 +308,6 @@ internal sealed class FallbackConnection : IAsyncDisposable
             case FrameType.RstStream when Find(frame.StreamId) is { } stream:
                 Close(stream, isCancelled: false);
                 _client.ResetAfterResponse(stream, (Http2Error)BinaryPrimitives.ReadInt32BigEndian(payload));
-                break;
-            case FrameType.WindowUpdate when Find(frame.StreamId) is { } stream:
-                _client.SendWindowUpdate(stream, Frame.Read31Bits(payload));
                 break;
             case FrameType.Settings or FrameType.Ping when !frame.IsAck:
                 lock (_lock)

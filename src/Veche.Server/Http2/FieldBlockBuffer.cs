@@ -30,7 +30,7 @@ internal sealed class FieldBlockBuffer(ConnectionMemory memory)
 
     public void Clear()
     {
-        memory.Release(_buffer.Length);
+        memory.Add(-_buffer.Length);
         _buffer = [];
         _length = 0;
     }

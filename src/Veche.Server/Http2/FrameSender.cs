@@ -9,8 +9,8 @@ namespace Veche.Server.Http2;
 /// <param name="transport">The connection.</param>
 /// <param name="shared">The lock under which frames are written.</param>
 /// <param name="progressed">Called, under the lock, when <see cref="UnsentBytes"/> or <see cref="IsBehind"/> may have fallen.</param>
-/// <param name="reading">Moves whenever the transport has taken a piece of a long send.</param>
-internal sealed class FrameSender(PipeWriter transport, Lock shared, Action progressed, IdleClock reading) : IThreadPoolWorkItem
+/// <param name="memory">The connection's account.</param>
+internal sealed class FrameSender(PipeWriter transport, Lock shared, Action progressed, ConnectionMemory memory) : IThreadPoolWorkItem
 {
     /// <summary>With more than this behind the send in progress, nothing should be made that can wait.</summary>
     private const int MaxWaitingBytes = 256 << 10;
@@ -102,15 +102,16 @@ internal sealed class FrameSender(PipeWriter transport, Lock shared, Action prog
             try
             {
                 // In large buffers, which the transport takes from the shared pool: it would cut the frames into blocks of 4 KiB, and pay for each.
-                for (int at = 0; at < length && !_isBroken; at += ResponseBuffers.MaxSharedBytes)
+                int pieceBytes = length > InitialBytes && memory.TakesLargeWrites() ? ResponseBuffers.MaxSharedBytes : InitialBytes;
+                for (int at = 0; at < length && !_isBroken; at += pieceBytes)
                 {
-                    int bytes = Math.Min(length - at, ResponseBuffers.MaxSharedBytes);
+                    int bytes = Math.Min(length - at, pieceBytes);
                     frames.AsSpan(at, bytes).CopyTo(transport.GetSpan(bytes));
                     transport.Advance(bytes);
                     _isBroken = (await transport.FlushAsync().ConfigureAwait(false)).IsCompleted;
                     if (bytes < length)
                     {
-                        reading.Moved();
+                        memory.Reading.Moved();
                     }
                 }
             }

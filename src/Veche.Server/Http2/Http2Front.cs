@@ -16,19 +16,19 @@ internal static class Http2Front
     /// <summary>The front enforces the limits of a connection. Kestrel must not reach its own, because it would close the connection.</summary>
     private const int FallbackStreams = 1 << 28;
 
-    private const int FallbackConnectionWindow = 1 << 30;
+    private const int FallbackWindow = 1 << 30;
 
-    public static void SetHttp2Limits(this KestrelServerLimits limits, ServerOptions options, ClientLimits memory)
+    public static void SetHttp2Limits(this KestrelServerLimits limits, ServerOptions options, ClientMemory memory)
     {
         limits.MaxRequestHeadersTotalSize = HeaderDecoder.MaxListBytes;
         limits.MaxRequestHeaderCount = MaxFields;
         limits.Http2.MaxRequestHeaderFieldSize = HeaderDecoder.MaxListBytes;
-        limits.Http2.InitialConnectionWindowSize = options.KestrelOnly ? ConnectionLimits.ConnectionWindow : FallbackConnectionWindow;
-        limits.Http2.InitialStreamWindowSize = ConnectionLimits.StreamWindow;
+        limits.Http2.InitialConnectionWindowSize = FallbackWindow;
+        limits.Http2.InitialStreamWindowSize = options.KestrelOnly ? Math.Max(memory.Budget.WindowBytes, ClientStreams.DefaultWindow) : FallbackWindow;
 
         // Kestrel alone does not tell when a short response has left, so there the number of streams has to bound their memory.
         limits.Http2.MaxStreamsPerConnection = options.KestrelOnly
-            ? (int)Math.Min(options.MaxConcurrentStreams, memory.ConnectionBytes / ClientLimits.KestrelCallBytes)
+            ? (int)Math.Min(options.MaxConcurrentStreams, memory.MaxHeldBytes / 4 / MemoryCosts.KestrelCall)
             : FallbackStreams;
     }
 

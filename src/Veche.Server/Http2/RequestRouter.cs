@@ -26,7 +26,7 @@ internal sealed class RequestRouter(
     /// <summary>The highest stream that the client has opened.</summary>
     public int LastStreamId { get; private set; }
 
-    private FallbackConnection Fallback => streams.Fallback ??= openFallback();
+    private FallbackConnection Fallback => streams.Fallback ??= OpenFallback();
 
     /// <summary>The member opens no streams, so the even ones are always idle.</summary>
     public bool IsIdle(int streamId) => streamId > LastStreamId || int.IsEvenInteger(streamId);
@@ -69,8 +69,9 @@ internal sealed class RequestRouter(
         {
             FailStream(frame.StreamId, Violation.FrameAfterEndStream);
         }
-        else if (stream.AddReceiveWindow(-frame.Length) < 0)
+        else if (stream.AddReceiveWindow(-frame.Length) < Math.Min(0, _memory.Budget.WindowBytes - ClientStreams.DefaultWindow))
         {
+            // A client goes by the default window until it has the member's settings.
             FailStream(frame.StreamId, Violation.StreamWindowExceeded);
         }
         else
@@ -118,6 +119,12 @@ internal sealed class RequestRouter(
         await _running.EndedAsync().ConfigureAwait(false);
     }
 
+    private FallbackConnection OpenFallback()
+    {
+        _memory.Add(MemoryCosts.FallbackConnection);
+        return openFallback();
+    }
+
     private void OnRequest(Frame frame, RequestHead head, Violation? selfDependency)
     {
         if (head.IsTooLarge)
@@ -134,7 +141,8 @@ internal sealed class RequestRouter(
         }
 
         bool isDirect = head.Method is not null && !frame.EndsStream && !calls!.AreFollowed;
-        if (_memory.TryBeginCall((isDirect ? ClientLimits.DirectCallBytes : ClientLimits.KestrelCallBytes) + head.MemoryBytes) is not { } memory)
+        int bytes = !isDirect ? MemoryCosts.KestrelCall : head.Method is DirectStream ? MemoryCosts.DirectStream : MemoryCosts.DirectCall;
+        if (_memory.TryBeginCall(bytes + head.MemoryBytes, head.Precedence) is not { } memory)
         {
             Refuse(frame, head.IsGrpc ? DirectAnswer.TooManyRequests : DirectAnswer.HttpStatus(StatusCodes.Status429TooManyRequests));
             return;
@@ -145,6 +153,7 @@ internal sealed class RequestRouter(
         if (isDirect)
         {
             stream.Call = new DirectCall(connection, streams, stream, head, calls!, _running);
+            stream.Requests = (head.Method as DirectStream)?.Begin(stream.Call, streams, stream);
             return;
         }
 
@@ -207,13 +216,21 @@ internal sealed class RequestRouter(
 
     private void OnBody(ClientStream stream, ReadOnlySpan<byte> data, bool isLast)
     {
-        if (stream.Call is { } call)
+        if (stream is { Call: { } call, Requests: null })
         {
             OnDirectBody(stream, call, data, isLast);
         }
         else if (stream.Memory.TryReceive(data.Length))
         {
-            Fallback.SendData(stream, data, isLast);
+            if (stream.Requests is { } requests)
+            {
+                requests.Receive(data, isLast);
+            }
+            else
+            {
+                Fallback.SendData(stream, data, isLast);
+            }
+
             if (isLast)
             {
                 streams.EndReceiving(stream);
@@ -249,7 +266,7 @@ internal sealed class RequestRouter(
     private void HandOver(ClientStream stream, DirectCall call, bool isLast)
     {
         stream.Call = null;
-        if (!stream.Memory.TryReceive(ClientLimits.KestrelCallBytes + call.Body.Length))
+        if (!stream.Memory.TryReceive(MemoryCosts.KestrelCall + call.Body.Length))
         {
             RefuseBody(stream);
             return;

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
@@ -15,30 +16,33 @@ namespace Veche.Server.Limits;
 /// <summary>Applies the memory limits to each connection, and to each request that Kestrel serves.</summary>
 internal static class ClientLimitsMiddleware
 {
-    /// <summary>The accounts of a member, with their metrics.</summary>
-    public static ClientMemory CreateMemory(MemberContext member, ServerLog log)
-    {
-        var memory = new ClientMemory(member.Budget.Clients, new LimitReport(member.Meters.Registry, log), member.Clock.Time)
-        {
-            IsStateLarge = () => member.StateMemory.IsLarge,
-        };
-        MemoryMetrics.Add(member, memory);
-        return memory;
-    }
+    /// <summary>A connection that there is no lasting memory for gets this long, for a probe or a revocation.</summary>
+    public static readonly TimeSpan SpareConnectionTime = TimeSpan.FromSeconds(5);
 
-    public static void UseConnectionMemory(this ListenOptions listen, ClientMemory member) => listen.Use(next => async connection =>
+    public static void UseConnectionMemory(this ListenOptions listen, ClientMemory member, int tlsBytes) => listen.Use(next => async connection =>
     {
-        using ConnectionMemory memory = member.Open(
-            connection.RemoteEndPoint, () => connection.Abort(new ConnectionAbortedException("The connection holds too much memory.")));
-        connection.Features.Set(memory);
-        await next(connection).ConfigureAwait(false);
+        void Abort() => connection.Abort(new ConnectionAbortedException("The member has no memory for the connection."));
+        using ConnectionMemory memory = member.Open(connection.RemoteEndPoint, Abort, tlsBytes);
+        using ITimer? spare = member.TryMakeRoom(0, Precedence.Connection)
+            ? null
+            : member.Time.CreateTimer(_ => memory.Evict(), null, SpareConnectionTime, Timeout.InfiniteTimeSpan);
+        if (memory.TryHold(MemoryCosts.Connection, Precedence.Urgent))
+        {
+            connection.Features.Set(memory);
+            await next(connection).ConfigureAwait(false);
+        }
     });
 
     public static void UseCallMemory(this IApplicationBuilder web) => web.Use(next => async context =>
     {
         ConnectionMemory connection = context.Features.GetRequiredFeature<ConnectionMemory>();
         FallbackConnection? fallback = context.Features.Get<FallbackConnection>();
-        CallMemory? call = fallback is null ? connection.TryBeginCall(ClientLimits.KestrelCallBytes + HeaderBytes(context.Request)) : Share(fallback, context);
+        ClientStream? stream = fallback?.Find(context.Features.GetRequiredFeature<IHttp2StreamIdFeature>().StreamId);
+        Precedence precedence = CallMemory.PrecedenceOf(context.Request.Path.Value);
+
+        // The front has admitted its calls. Their stream may have been reset since.
+        CallMemory? call = fallback is null ? connection.TryBeginCall(MemoryCosts.KestrelCall + HeaderBytes(context.Request), precedence)
+            : stream?.Memory.TryShare() == true ? stream.Memory : null;
         if (call is null)
         {
             Refuse(context);
@@ -50,14 +54,17 @@ internal static class ClientLimitsMiddleware
         context.Response.RegisterForDispose(response);
         context.Features.Set(call);
         context.Features.Set<IHttpResponseBodyFeature>(response);
-        context.Features.Set<IRequestBodyPipeFeature>(new MeteredRequestBody(context.Request.BodyReader, call, isChargedOnArrival: fallback is not null));
+        long LengthOf(ReadOnlySequence<byte> start) =>
+            GrpcRequests.IsGrpc(context.Request) ? DirectCall.FramedLengthOf(start) : context.Request.ContentLength ?? long.MaxValue;
+        Action<long>? openWindow = stream is null ? null : bytes => fallback!.Client.OpenWindow(stream, bytes);
+        context.Features.Set<IRequestBodyPipeFeature>(
+            new MeteredRequestBody(context.Request.BodyReader, call, openWindow, precedence == Precedence.Brief ? LengthOf : null)
+            {
+                Aborted = context.RequestAborted,
+            });
         await next(context).ConfigureAwait(false);
         await response.DrainAsync().ConfigureAwait(false);
     });
-
-    /// <summary>The front has admitted the call. Null when its stream was reset before the handler began.</summary>
-    private static CallMemory? Share(FallbackConnection fallback, HttpContext context) =>
-        fallback.Find(context.Features.GetRequiredFeature<IHttp2StreamIdFeature>().StreamId)?.Memory is { } call && call.TryShare() ? call : null;
 
     private static int HeaderBytes(HttpRequest request) =>
         sizeof(char) * request.Headers.Sum(static header => header.Key.Length + header.Value.Sum(static value => value?.Length ?? 0));

@@ -1,106 +1,143 @@
+using System.Collections.Concurrent;
 using System.Net;
 
 namespace Veche.Server.Limits;
 
+/// <summary>Which demands are refused last. Each leaves some memory to those before it.</summary>
+internal enum Precedence
+{
+    /// <summary>Probes, keep-alives, and calls that free memory.</summary>
+    Urgent,
+
+    /// <summary>Reads and writes.</summary>
+    Brief,
+
+    /// <summary>Watches, locks, leases and all other calls.</summary>
+    Lasting,
+    Connection,
+}
+
 /// <summary>
-/// The memory that all client connections of a member hold. When it runs short, responses wait before they are made, and large requests are refused. A connection
-/// is closed only for memory that it really holds: a reservation never closes one.
+/// The share of a member's clients. Requests and responses pass through it, so they wait for memory. Connections, open calls, watches and leases stay for as
+/// long as their clients like, so they are refused once it is used up. Thread-safe.
 /// </summary>
 internal sealed class ClientMemory
 {
-    /// <summary>How long a client may read nothing while others wait for the memory of its responses.</summary>
+    /// <summary>How long a client may read nothing while others wait for the memory of its responses. A sender gets five times as long.</summary>
     public static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long a client may complete no call while others are refused for the memory that it holds. Longer than a write may take.</summary>
-    public static readonly TimeSpan MaxHoldTime = TimeSpan.FromSeconds(30);
-
-    private readonly Lock _lock = new();
-    private readonly HashSet<ConnectionMemory> _connections = [];
-    private readonly TimeProvider _time;
+    private readonly ConcurrentDictionary<ConnectionMemory, int> _tlsBytesOf = [];
+    private readonly Lock _evicting = new();
+    private readonly Func<long> _stateBytes;
     private readonly ITimer _stallCheck;
-    private readonly ClientLimits _halved;
+    private readonly long _minTransitBytes;
     private bool _isCheckDue;
     private long _heldBytes;
-
-    /// <summary>The part of <see cref="_heldBytes"/> that waits for clients to read it.</summary>
+    private long _tlsBytes;
     private long _unreadBytes;
     private long _unmeasuredBytes;
 
-    public ClientMemory(ClientLimits limits, LimitReport report, TimeProvider time)
+    /// <param name="budget">The shares.</param>
+    /// <param name="stateBytes">What leases and users take.</param>
+    /// <param name="report">Counts refusals.</param>
+    /// <param name="time">The member's clock.</param>
+    public ClientMemory(MemoryBudget budget, Func<long> stateBytes, LimitReport report, TimeProvider time)
     {
-        Limits = limits;
-        _halved = limits with { MemberBytes = Math.Max(limits.MemberBytes / 2, 2 * limits.ConnectionBytes) };
-        Report = report;
+        (Budget, _stateBytes, Report, Time) = (budget, stateBytes, report, time);
+        _minTransitBytes = Math.Min(budget.ClientBytes / 10, budget.TransitBytes);
+        MaxHeldBytes = Math.Min(budget.ClientBytes - _minTransitBytes, 3 * budget.TransitBytes);
         LargeResponses = new LargeResponses(time);
-        Reservations = new MemoryQueue((_, bytes) => HasRoomForResponse(bytes));
-        _time = time;
+        Requests = new MemoryQueue(Fits);
+        Responses = new MemoryQueue((taken, bytes, isFirst) => Fits(taken + Volatile.Read(ref _unreadBytes), bytes, isFirst));
         _stallCheck = time.CreateTimer(_ => CloseStalled(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    public ClientLimits Limits { get; }
-
-    /// <summary>Whether leases, watches and users take so much that connections must do with less. Default: never.</summary>
-    public Func<bool> IsStateLarge { get; init; } = static () => false;
-
-    /// <summary>The limits at which large requests and busy clients are refused now, and at which responses wait.</summary>
-    public ClientLimits Current => IsStateLarge() ? _halved : Limits;
+    public MemoryBudget Budget { get; }
 
     public LimitReport Report { get; }
 
+    public TimeProvider Time { get; }
+
     public LargeResponses LargeResponses { get; }
 
+    public MemoryQueue Requests { get; }
+
     /// <summary>The responses that handlers make, or hold until they are sent.</summary>
-    public MemoryQueue Reservations { get; }
+    public MemoryQueue Responses { get; }
 
-    public long Bytes => HeldBytes + Reservations.Bytes;
+    /// <summary>Connections, open calls and watches, with what TLS takes beyond its own share.</summary>
+    public long HeldBytes => Volatile.Read(ref _heldBytes) + Math.Max(0, TlsBytes - Budget.TlsBytes);
 
-    /// <summary>The part of <see cref="Bytes"/> that responses take, or that is reserved for them.</summary>
-    public long ResponseBytes => Volatile.Read(ref _unreadBytes) + Reservations.Bytes;
+    public long MaxHeldBytes { get; }
 
-    /// <summary>Calls wait, or more than half is in use. Connections then get their large responses one at a time.</summary>
-    public bool IsScarce => Reservations.Waiters > 0 || Bytes > Current.MemberBytes / 2;
+    public long TlsBytes => Volatile.Read(ref _tlsBytes);
 
-    private long HeldBytes => Volatile.Read(ref _heldBytes);
+    public long ResponseBytes => Volatile.Read(ref _unreadBytes) + Responses.Bytes;
+
+    public long TransitBytes => Requests.Bytes + ResponseBytes;
+
+    /// <summary>Half of what is left, so that there is memory for new clients meanwhile.</summary>
+    public long MaxTransitBytes => Math.Clamp(LeftBytes / 2, _minTransitBytes, Budget.TransitBytes);
+
+    /// <summary>Connections then get their large responses one at a time.</summary>
+    public bool IsScarce => Responses.Waiters > 0 || TransitBytes > MaxTransitBytes / 2;
+
+    /// <summary>A restored store may have more leases than its share. Clients must still be able to revoke them.</summary>
+    private long LeftBytes => Budget.ClientBytes - HeldBytes - Math.Min(_stateBytes(), Budget.StateBytes);
+
+    private bool HasTooMuchUnread => Volatile.Read(ref _unreadBytes) > Math.Min(Math.Max(LeftBytes, 2 * _minTransitBytes), Budget.TransitBytes * 3 / 2);
 
     /// <param name="client">The client's address, for the log.</param>
     /// <param name="abort">Closes the connection. Called on the thread pool.</param>
-    public ConnectionMemory Open(EndPoint? client, Action abort)
+    /// <param name="tlsBytes">What its TLS takes.</param>
+    public ConnectionMemory Open(EndPoint? client, Action abort, int tlsBytes = 0)
     {
-        var connection = new ConnectionMemory(this, client, abort);
-        lock (_lock)
-        {
-            _connections.Add(connection);
-        }
-
+        var connection = new ConnectionMemory(this, client, abort) { HasTls = tlsBytes > 0 };
+        Interlocked.Add(ref _tlsBytes, _tlsBytesOf[connection] = tlsBytes);
         return connection;
     }
 
-    public void Remove(ConnectionMemory connection)
+    public void Remove(ConnectionMemory connection) => Interlocked.Add(ref _tlsBytes, _tlsBytesOf.TryRemove(connection, out int bytes) ? -bytes : 0);
+
+    /// <summary>A connection that has <paramref name="ownBytes"/> also leaves about that much, so a modest client is refused after a greedy one.</summary>
+    public bool HasRoom(long bytes, Precedence precedence, long ownBytes = 0)
     {
-        lock (_lock)
-        {
-            _connections.Remove(connection);
-        }
+        long step = MaxHeldBytes / 64;
+        long headroom = precedence == Precedence.Urgent ? 0 : ((int)precedence * step) + Math.Min(ownBytes, 2 * step);
+        long transitBytes = precedence < Precedence.Lasting ? _minTransitBytes : Math.Max(_minTransitBytes, TransitBytes - (2 * step));
+        return bytes + headroom <= Math.Min(MaxHeldBytes - HeldBytes, LeftBytes - transitBytes);
     }
 
-    public void Add(long bytes, long unreadBytes)
+    public bool TryMakeRoom(long bytes, Precedence precedence, long ownBytes = 0) =>
+        HasRoom(bytes, precedence, ownBytes) || (!HasRoom(bytes, precedence) && TryDisplace(bytes, precedence, ownBytes));
+
+    public void Add(long heldBytes, long unreadBytes)
     {
-        Interlocked.Add(ref _heldBytes, bytes);
+        Interlocked.Add(ref _heldBytes, heldBytes);
         if (unreadBytes != 0)
         {
             Interlocked.Add(ref _unreadBytes, unreadBytes);
+            Serve();
         }
 
-        if (bytes < 0)
+        // Small responses are not reserved, and cannot be refused once they exist.
+        if (unreadBytes > 0 && HasTooMuchUnread)
         {
-            Reservations.Serve();
+            Close(static one => one.UnreadBytes, _ => HasTooMuchUnread);
         }
+    }
+
+    /// <summary>Requests and responses wait for each other's memory.</summary>
+    public void Serve()
+    {
+        Responses.Serve();
+        Requests.Serve();
     }
 
     /// <summary>Counts the most that the answer to a write can take. False when there are so many of these that its real size must be found out.</summary>
     public bool TryAddUnmeasured(long bytes)
     {
-        if (Interlocked.Add(ref _unmeasuredBytes, bytes) <= Limits.MaxWholeResponseBytes)
+        if (Interlocked.Add(ref _unmeasuredBytes, bytes) <= Budget.MaxWholeResponseBytes)
         {
             return true;
         }
@@ -111,86 +148,47 @@ internal sealed class ClientMemory
 
     public void RemoveUnmeasured(long bytes) => Interlocked.Add(ref _unmeasuredBytes, -bytes);
 
-    /// <summary>Waits for the memory of a response.</summary>
-    /// <exception cref="OperationCanceledException">Nothing is reserved.</exception>
-    public Task ReserveAsync(long bytes, CancellationToken cancellationToken)
+    /// <summary>A modest client displaces a greedy one. Leases that other members have granted cannot be refused, and displace any.</summary>
+    private bool TryDisplace(long bytes, Precedence precedence, long ownBytes)
     {
-        Task reserved = Reservations.TakeAsync(bytes, cancellationToken);
-        ScheduleStallCheck();
-        return reserved;
+        long greedyBytes = !HasRoom(-MaxHeldBytes / 256, Precedence.Urgent) ? 0 : Math.Max(4 * (ownBytes + bytes), 256 << 10);
+        Close(one => one.HeldBytes > greedyBytes ? one.HeldBytes : 0, _ => !HasRoom(bytes, precedence));
+        return HasRoom(bytes, precedence, ownBytes);
     }
 
-    /// <summary>
-    /// Makes space for more bytes by closing connections that hold more than <paramref name="spareBytes"/>, the largest first. False when that does not
-    /// suffice. The caller must not hold the lock of a <see cref="ConnectionMemory"/>.
-    /// </summary>
-    /// <param name="bytes">What is needed.</param>
-    /// <param name="spareBytes">A connection that holds no more stays open.</param>
-    /// <param name="headroom">What must stay free for smaller demands. A demand with headroom displaces no busy client.</param>
-    public bool TryFree(long bytes, long spareBytes, long headroom = 0)
+    /// <summary>Requests and responses each always get an eighth, and the last quarter is for the first demand of each size.</summary>
+    private bool Fits(long ownBytes, long bytes, bool isFirst)
     {
-        // Responses get their minimum even when calls have taken the rest. That must not cost a client its connection.
-        long unreadBytes = Volatile.Read(ref _unreadBytes);
-        long excusedBytes = unreadBytes <= Limits.ResponseBytes / 2 ? unreadBytes : 0;
-        long maxHeldBytes = (headroom == 0 ? Limits.MemberBytes + excusedBytes : Current.MemberBytes - headroom) - bytes;
-        return HeldBytes <= maxHeldBytes || TryCloseDownTo(maxHeldBytes, spareBytes, onlyIdle: headroom > 0);
-    }
-
-    private bool TryCloseDownTo(long maxHeldBytes, long spareBytes, bool onlyIdle)
-    {
-        lock (_lock)
-        {
-            IEnumerable<ConnectionMemory> holders = _connections.Where(one => one.Bytes > spareBytes && (!onlyIdle || one.Releasing.Look(_time) >= MaxHoldTime));
-
-            // A few quiet watchers are not why others are refused.
-            long keptBytes = onlyIdle ? Current.MemberBytes / 4 : 0;
-            while (HeldBytes > maxHeldBytes && holders.Sum(static one => one.Bytes) > keptBytes)
-            {
-                holders.MaxBy(static one => one.Bytes)?.Evict();
-            }
-
-            return HeldBytes <= maxHeldBytes;
-        }
-    }
-
-    /// <summary>Responses always get a quarter of their share, so that open calls cannot keep them waiting for ever.</summary>
-    private bool HasRoomForResponse(long bytes)
-    {
-        ClientLimits limits = Current;
-        long quarter = limits.ResponseBytes / 4;
-        long withHeadroom = bytes + (bytes > ClientLimits.LargeMessageBytes ? quarter / 2 : 0);
-        return ResponseBytes < quarter || (ResponseBytes + withHeadroom <= limits.ResponseBytes && Bytes + withHeadroom <= limits.MemberBytes - quarter);
-    }
-
-    private void ScheduleStallCheck()
-    {
-        if (Reservations.Waiters > 0 && !Interlocked.Exchange(ref _isCheckDue, true))
+        long maxBytes = MaxTransitBytes;
+        bool fits = ownBytes < maxBytes / 8 || TransitBytes + (isFirst ? 0 : bytes + (maxBytes / 4)) < maxBytes;
+        if (!fits && !Interlocked.Exchange(ref _isCheckDue, true))
         {
             _stallCheck.Change(MaxStall / 4, Timeout.InfiniteTimeSpan);
         }
+
+        return fits;
     }
 
-    /// <summary>Closes connections that are not read, the largest first, while they hold enough to be the reason why others wait.</summary>
+    /// <summary>Only while such connections hold enough to be the reason why others wait.</summary>
     private void CloseStalled()
     {
-        lock (_lock)
-        {
-            List<ConnectionMemory> stalled = [.. _connections.Where(one => one.HasUnread && one.Reading.Look(_time) >= MaxStall)];
-            long bytes = stalled.Sum(static one => one.ResponseBytes);
-            long keptBytes = Math.Max(Current.ResponseBytes / 8, bytes - (Current.ResponseBytes / 2));
-            foreach (ConnectionMemory largest in stalled.OrderByDescending(static one => one.ResponseBytes))
-            {
-                if (bytes <= keptBytes || Reservations.Waiters == 0)
-                {
-                    break;
-                }
+        Close(static one => one.StalledBytes(), bytes => bytes > MaxTransitBytes / 16 && Requests.Waiters + Responses.Waiters > 0);
+        Interlocked.Exchange(ref _isCheckDue, false);
+        Serve();
+    }
 
-                bytes -= largest.ResponseBytes;
+    /// <summary>Closes the largest connections by a measure, for as long as a condition holds for the sum of those that are left.</summary>
+    private void Close(Func<ConnectionMemory, long> measure, Func<long, bool> isTooMuch)
+    {
+        lock (_evicting)
+        {
+            List<(ConnectionMemory Connection, long Bytes)> holders = [.. _tlsBytesOf.Select(one => (one.Key, measure(one.Key)))];
+            long sum = holders.Sum(static one => one.Bytes);
+            foreach ((ConnectionMemory largest, long bytes) in holders.OrderByDescending(static one => one.Bytes).TakeWhile(_ => sum > 0 && isTooMuch(sum)))
+            {
+                sum -= bytes;
                 largest.Evict();
             }
         }
-
-        Interlocked.Exchange(ref _isCheckDue, false);
-        ScheduleStallCheck();
     }
 }

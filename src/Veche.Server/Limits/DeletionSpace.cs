@@ -16,7 +16,9 @@ internal static class DeletionSpace
 
     public static SpillLimits LimitsOf(ServerOptions options, ServerLog log, CancellationToken stopping)
     {
-        return new SpillLimits(MemoryBudget.Of(options).DeletionBytes, Wait);
+        // No puts come while the volume is nearly full, so a deletion may take the store's whole share.
+        var budget = new MemoryBudget(options);
+        return new SpillLimits(budget.Shares["store"], Wait) { MaxWriteBytes = budget.StoreWriteBytes };
 
         void Wait(int failures)
         {

@@ -30,12 +30,12 @@ internal sealed class LimitReport
         [Limit.CancelledCalls] = ("cancelled_calls", "refused a call: too many cancelled calls of its connection are still running"),
         [Limit.HeaderSize] = ("header_size", "refused a call: its headers are larger than 32 KiB"),
         [Limit.ControlFrames] = ("control_frames", "slowed down a connection that floods resets or control frames"),
-        [Limit.ConnectionMemory] = ("connection_memory", "refused a call: its connection holds its share of --veche-client-memory-bytes"),
-        [Limit.MemberMemory] = ("member_memory", "refused a call: clients hold too much of --veche-client-memory-bytes"),
+        [Limit.ConnectionMemory] = ("connection_memory", "refused a call: its connection holds most of the memory that is left for clients"),
+        [Limit.MemberMemory] = ("member_memory", "refused a call or a connection: the memory for clients is used up; give the member more"),
         [Limit.UnreadResponses] = ("unread_responses", null),
         [Limit.StalledResponse] = ("stalled_response", "ended a call whose client does not read the response"),
-        [Limit.Eviction] = ("eviction", "closed the connection that held the most: other clients need its part of --veche-client-memory-bytes"),
-        [Limit.Watches] = ("watches", "refused a watch: watches and leases take their whole share of the memory"),
+        [Limit.Eviction] = ("eviction", "closed a connection: other clients need its memory"),
+        [Limit.Watches] = ("watches", "refused a watch: the memory for clients is used up; give the member more"),
     };
 
     private readonly ServerLog _log;

@@ -12,11 +12,13 @@ internal static class MemoryMetrics
         Gauge used = metrics.CreateGauge("veche_memory_bytes", "Bytes that clients make the member hold, by use.", "use");
         Gauge limit = metrics.CreateGauge("veche_memory_limit_bytes", "The share of each use in the member's memory budget.", "use");
         Gauge waiting = metrics.CreateGauge("veche_memory_waiting", "Calls that wait for the member's memory, by use.", "use");
-        Use("requests", () => clients.Current.MemberBytes, () => clients.Bytes - clients.ResponseBytes);
-        Use("responses", () => clients.Current.ResponseBytes, () => clients.ResponseBytes);
+        Use("connections", () => clients.MaxHeldBytes, () => clients.HeldBytes - member.StateMemory.WatchBytes);
+        Use("tls", () => budget.TlsBytes, () => Math.Min(clients.TlsBytes, budget.TlsBytes));
+        Use("requests", () => clients.MaxTransitBytes, () => clients.Requests.Bytes);
+        Use("responses", () => clients.MaxTransitBytes, () => clients.ResponseBytes);
         Use("writes", () => budget.WriteBytes * 3 / 2, () => member.WriteMemory.Bytes + member.WideWriteMemory.Bytes);
         Use("events", () => budget.EventBytes, () => member.Watches.Memory.Bytes);
-        Use("watches", () => budget.WatchBytes, () => member.StateMemory.WatchBytes);
+        Use("watches", () => clients.MaxHeldBytes, () => member.StateMemory.WatchBytes);
         Use("leases", () => budget.StateBytes, () => member.StateMemory.LeaseBytes);
         Use("users", () => member.StateMemory.MaxUserBytes, () => member.StateMemory.UserBytes);
 
@@ -24,14 +26,18 @@ internal static class MemoryMetrics
         Follow(used.WithLabels("log"), () => member.Metrics.ReadMemory().Log);
         Follow(used.WithLabels("peers"), () => member.Metrics.ReadMemory().Peers);
         Follow(used.WithLabels("store"), () => member.Store.WriteMemoryBytes);
-        Follow(waiting.WithLabels("responses"), () => clients.Reservations.Waiters);
+        Follow(waiting.WithLabels("responses"), () => clients.Responses.Waiters);
+        Follow(waiting.WithLabels("requests"), () => clients.Requests.Waiters);
         Follow(waiting.WithLabels("writes"), () => member.WriteMemory.Waiters + member.WideWriteMemory.Waiters);
         Follow(
             metrics.CreateGauge("veche_heap_live_bytes", "Bytes that survived the last full garbage collection."),
             static () => GC.GetGCMemoryInfo(GCKind.FullBlocking).PromotedBytes);
 
-        metrics.CreateGauge("veche_client_memory_limit_bytes", "Bytes that all client connections together may hold.").Set(budget.Clients.MemberBytes);
-        Follow(metrics.CreateGauge("veche_client_memory_bytes", "Bytes that client connections hold in calls, requests and unread responses."), () => clients.Bytes);
+        metrics.CreateGauge("veche_client_memory_limit_bytes", "Bytes that all client connections together may hold.")
+            .Set(Math.Min(budget.ClientBytes, clients.MaxHeldBytes + budget.TransitBytes));
+        Follow(
+            metrics.CreateGauge("veche_client_memory_bytes", "Bytes that client connections hold in calls, requests and unread responses."),
+            () => clients.HeldBytes + clients.TransitBytes);
         Follow(
             metrics.CreateGauge("veche_large_responses_waiting", "Calls that wait for their turn to make a large whole response."),
             () => clients.LargeResponses.Waiters);

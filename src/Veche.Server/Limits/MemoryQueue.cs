@@ -1,33 +1,32 @@
 namespace Veche.Server.Limits;
 
 /// <summary>
-/// Hands out memory, and lets callers wait for it. They are served by fair queueing (Demers, Keshav and Shenker): a small demand overtakes large ones, and a large
-/// one moves up with every byte that is handed out. Thread-safe.
+/// Hands out memory, and lets callers wait for it. Demands of about one size are served in order, and the size that holds least goes next. So neither large
+/// nor small demands starve. Thread-safe.
 /// </summary>
-/// <param name="fits">Whether, with the first number of bytes taken, the second may be taken too. Called under the queue's lock.</param>
-internal sealed class MemoryQueue(Func<long, long, bool> fits)
+/// <param name="fits">Gets what is taken, a demand, and whether no other of its size holds memory. Called under the queue's lock.</param>
+/// <param name="parent">Must have the memory too.</param>
+internal sealed class MemoryQueue(Func<long, long, bool, bool> fits, MemoryQueue? parent = null)
 {
-    private readonly Lock _lock = new();
-    private readonly SortedDictionary<(long Finish, long Arrival), (long Bytes, TaskCompletionSource Taken)> _waiters = [];
+    private readonly Dictionary<long, SizeClass> _sizes = [];
     private long _bytes;
-    private long _arrivals;
+    private long _turns;
     private int _waiting;
 
-    /// <summary>What each waiter would have got so far, if all were served a byte at a time.</summary>
-    private long _round;
-
-    /// <summary>What is taken.</summary>
+    /// <summary>What is taken, or waits for the parent.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
     public int Waiters => Volatile.Read(ref _waiting);
 
-    /// <summary>False when the caller would have to wait.</summary>
-    public bool TryTake(long bytes)
+    /// <summary>Raises what a holder has. False when it would have to wait.</summary>
+    public bool TryGrow(long from, long to)
     {
-        lock (_lock)
+        lock (_sizes)
         {
-            bool isTaken = _waiting == 0 && fits(Bytes, bytes);
-            Interlocked.Add(ref _bytes, isTaken ? bytes : 0);
+            SizeClass size = SizeOf(to);
+            bool isFirst = size is { Bytes: 0, Waiters.Count: 0 };
+            bool isTaken = (_waiting == 0 || isFirst) && fits(_bytes - from, to - from, isFirst) && parent?.TryGrow(from, to) != false;
+            Move(from, isTaken ? to : from);
             return isTaken;
         }
     }
@@ -35,30 +34,43 @@ internal sealed class MemoryQueue(Func<long, long, bool> fits)
     /// <exception cref="OperationCanceledException">Nothing is taken.</exception>
     public async Task TakeAsync(long bytes, CancellationToken cancellationToken)
     {
-        var taken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        (long, long) place;
-        lock (_lock)
+        LinkedListNode<(long, TaskCompletionSource Taken)> waiter = new((bytes, new(TaskCreationOptions.RunContinuationsAsynchronously)));
+        lock (_sizes)
         {
-            place = (_round + bytes, _arrivals++);
-            _waiters.Add(place, (bytes, taken));
+            SizeOf(bytes).Waiters.AddLast(waiter);
             Interlocked.Increment(ref _waiting);
         }
 
         Serve();
-        using (cancellationToken.UnsafeRegister(_ => Withdraw(place, taken), null))
+        try
         {
-            await taken.Task.ConfigureAwait(false);
+            await waiter.Value.Taken.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+            await (parent is null || bytes == 0 ? Task.CompletedTask : parent.TakeAsync(bytes, cancellationToken)).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            lock (_sizes)
+            {
+                Move(waiter.List is null ? bytes : 0, 0);
+                _waiting -= waiter.List is null ? 0 : 1;
+                waiter.List?.Remove(waiter);
+            }
+
+            Serve();
+            throw;
         }
     }
 
-    /// <summary>Takes bytes whether they fit or not, or gives them back with a negative number.</summary>
-    public void Add(long bytes)
+    /// <summary>Changes what a holder has, whether that fits or not.</summary>
+    public void Resize(long from, long to)
     {
-        Interlocked.Add(ref _bytes, bytes);
-        if (bytes < 0)
+        parent?.Resize(from, to);
+        lock (_sizes)
         {
-            Serve();
+            Move(from, to);
         }
+
+        Serve();
     }
 
     /// <summary>More may fit now.</summary>
@@ -69,30 +81,35 @@ internal sealed class MemoryQueue(Func<long, long, bool> fits)
             return;
         }
 
-        lock (_lock)
+        lock (_sizes)
         {
-            while (_waiting > 0 && _waiters.First() is var (place, (bytes, taken)) && fits(Bytes, bytes))
+            while (_sizes.Values.Where(static size => size.Waiters.Count > 0).MinBy(static size => (size.Bytes, size.LastTurn)) is { } next
+                && next.Waiters.First!.Value is var (bytes, taken) && fits(_bytes, bytes, next.Bytes == 0))
             {
-                Interlocked.Add(ref _bytes, bytes);
-                _round += (bytes / _waiting) + 1;
-                _waiters.Remove(place);
+                Move(0, bytes);
+                next.LastTurn = ++_turns;
+                next.Waiters.RemoveFirst();
                 _waiting--;
                 taken.SetResult();
             }
         }
     }
 
-    private void Withdraw((long, long) place, TaskCompletionSource taken)
-    {
-        lock (_lock)
-        {
-            if (_waiters.Remove(place))
-            {
-                _waiting--;
-                taken.SetCanceled();
-            }
-        }
+    private SizeClass SizeOf(long bytes) => _sizes.GetValueOrDefault(long.Log2(bytes)) ?? (_sizes[long.Log2(bytes)] = new());
 
-        Serve();
+    private void Move(long from, long to)
+    {
+        SizeOf(from).Bytes -= from;
+        SizeOf(to).Bytes += to;
+        Interlocked.Add(ref _bytes, to - from);
+    }
+
+    private sealed class SizeClass
+    {
+        public long Bytes { get; set; }
+
+        public long LastTurn { get; set; }
+
+        public LinkedList<(long Bytes, TaskCompletionSource Taken)> Waiters { get; } = new();
     }
 }

@@ -76,14 +76,14 @@ internal sealed class MeteredResponseBody(IHttpResponseBodyFeature body, Connect
         _unsentBytes += bytes;
         if (_unsentBytes > FreeBytes)
         {
-            connection.AddResponseBytes(_unsentBytes - Interlocked.Exchange(ref _chargedBytes, _unsentBytes));
+            connection.Add(0, unreadBytes: _unsentBytes - Interlocked.Exchange(ref _chargedBytes, _unsentBytes));
         }
     }
 
     private void Release()
     {
         _unsentBytes = 0;
-        connection.AddResponseBytes(-Interlocked.Exchange(ref _chargedBytes, 0));
+        connection.Add(0, unreadBytes: -Interlocked.Exchange(ref _chargedBytes, 0));
     }
 
     private async ValueTask<FlushResult> ReleaseAfterAsync(ValueTask<FlushResult> flush)

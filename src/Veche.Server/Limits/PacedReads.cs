@@ -13,7 +13,7 @@ internal static class PacedReads
     private const int UntriedBytes = 256 << 10;
 
     /// <summary>Whether a read may run at once, although its response may have to be dropped.</summary>
-    public static bool MayTry(CallMemory call) => call.Connection.Waiters < LongQueue;
+    public static bool MayTry(CallMemory call) => call.Connection.Responses.Waiters < LongQueue;
 
     /// <summary>
     /// The size of a response is known only when it is made. If there is no memory for it, the response is dropped, and made again when the client has read others.
@@ -49,11 +49,11 @@ internal static class PacedReads
             return read(long.MaxValue)!;
         }
 
-        return await RunAsync(call, () => read(call.Connection.Limits.MaxParallelResponseBytes), context.CancellationToken).ConfigureAwait(false)
+        return await RunAsync(call, () => read(call.Connection.Budget.MaxParallelResponseBytes), context.CancellationToken).ConfigureAwait(false)
             ?? await RunLargeAsync(call, () => read(long.MaxValue)!, context.CancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Makes a response that has more than <see cref="ClientLimits.MaxParallelResponseBytes"/>.</summary>
+    /// <summary>Makes a response that has more than <see cref="MemoryBudget.MaxParallelResponseBytes"/>.</summary>
     public static async ValueTask<T> RunLargeAsync<T>(CallMemory call, Func<T> read, CancellationToken cancellationToken)
         where T : class, IMessage
     {
@@ -66,14 +66,14 @@ internal static class PacedReads
     public static bool TryKeep(CallMemory call, IMessage? response)
     {
         int bytes = SizeOf(call, response);
-        return bytes == 0 || (bytes <= ClientLimits.SmallResponseBytes && call.Connection.TakesSmallResponses) || call.TryReserveResponse(bytes);
+        return bytes == 0 || (bytes <= CallMemory.SmallResponseBytes && call.Connection.TakesSmallResponses) || call.TryReserveResponse(bytes);
     }
 
     /// <exception cref="RpcException">Sending the response would cost the connection.</exception>
     private static int SizeOf(CallMemory call, IMessage? response)
     {
         int bytes = response?.CalculateSize() ?? 0;
-        long maxBytes = call.Connection.Limits.MaxWholeResponseBytes;
+        long maxBytes = call.Connection.Budget.MaxWholeResponseBytes;
         return bytes <= maxBytes ? bytes : throw new RpcException(new Status(
             StatusCode.ResourceExhausted,
             $"veche: a response of this kind may have {maxBytes} bytes, and this one has {bytes}: set a limit, or raise --veche-client-memory-bytes"));

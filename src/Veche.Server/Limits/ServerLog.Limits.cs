@@ -16,6 +16,11 @@ internal sealed partial class ServerLog
 
     public void ProtocolError(EndPoint? client, string reason) => ProtocolError(logger, client, reason);
 
+    [LoggerMessage(EventId = 803, Level = LogLevel.Warning, Message = "{Flag} is {Asked}, which this member's memory does not allow; it uses {Used}")]
+    private static partial void SettingLowered(ILogger logger, string flag, long? asked, long used);
+
+    public void SettingLowered((string Flag, long? Asked, long Used) setting) => SettingLowered(logger, setting.Flag, setting.Asked, setting.Used);
+
     [LoggerMessage(EventId = 802, Level = LogLevel.Error,
         Message = "a large write fits neither in memory nor in temporary files; this member applies nothing until the volume of {Directory} has more free space")]
     private static partial void DeletionWaits(ILogger logger, string directory);

@@ -5,28 +5,24 @@ using AuthChange = Veche.Api.Commands.AuthCommand.BodyOneofCase;
 
 namespace Veche.Server.Limits;
 
-/// <summary>The memory of leases, watches and users. They stay for as long as their clients like, so a new one is refused instead of made to wait. Thread-safe.</summary>
+/// <summary>The memory of leases and users, which every member keeps. Thread-safe.</summary>
 internal sealed class StateMemory(MemoryBudget budget, KeyValueStore store)
 {
-    /// <summary>About what a lease takes in the store's table and in the leader's queues.</summary>
-    public const int BytesPerLease = 300;
-
     private long _watchBytes;
     private long _othersMaxLeases = long.MaxValue;
 
-    public long LeaseBytes => (long)store.LeaseCount * BytesPerLease;
+    public long LeaseBytes => (long)store.LeaseCount * MemoryCosts.Lease;
 
+    /// <summary>For the metrics: watches are charged to their connections.</summary>
     public long WatchBytes => Volatile.Read(ref _watchBytes);
 
     public long UserBytes => store.Auth.MemoryBytes;
 
-    public bool IsLarge => LeaseBytes + WatchBytes + UserBytes > budget.StateBytes / 2;
-
     /// <summary>A third of what the smallest member has for leases.</summary>
-    public long MaxUserBytes => Math.Min(OwnMaxLeases, Volatile.Read(ref _othersMaxLeases)) * BytesPerLease / 3;
+    public long MaxUserBytes => Math.Min(OwnMaxLeases, Volatile.Read(ref _othersMaxLeases)) * MemoryCosts.Lease / 3;
 
-    /// <summary>The leases that this member has the memory for, without watches.</summary>
-    public long OwnMaxLeases => budget.StateBytes / BytesPerLease;
+    /// <summary>The leases that this member has the memory for.</summary>
+    public long OwnMaxLeases => budget.StateBytes / MemoryCosts.Lease;
 
     /// <summary>Sets the lowest limit among the other members: each of them keeps every lease.</summary>
     public void LimitLeases(long count) => Volatile.Write(ref _othersMaxLeases, count);
@@ -37,7 +33,7 @@ internal sealed class StateMemory(MemoryBudget budget, KeyValueStore store)
     {
         if (command.LeaseGrant is not null)
         {
-            long maxLeases = Math.Min((budget.StateBytes - WatchBytes - UserBytes) / BytesPerLease, Volatile.Read(ref _othersMaxLeases));
+            long maxLeases = Math.Min((budget.StateBytes - UserBytes) / MemoryCosts.Lease, Volatile.Read(ref _othersMaxLeases));
             if (store.LeaseCount >= maxLeases)
             {
                 throw Refusal($"leases: the members have memory for {maxLeases}; revoke some");
@@ -49,10 +45,6 @@ internal sealed class StateMemory(MemoryBudget budget, KeyValueStore store)
             throw Refusal($"users, roles and permissions: the members have {MaxUserBytes} bytes of memory for them; delete some");
         }
     }
-
-    /// <summary>Whether the watches of a stream may grow by so much. One stream cannot take all.</summary>
-    public bool HasRoomForWatches(long streamBytes, long moreBytes) =>
-        streamBytes + moreBytes <= budget.WatchBytes / 3 * 2 && WatchBytes + moreBytes <= Math.Min(budget.WatchBytes, budget.StateBytes - LeaseBytes - UserBytes);
 
     public void AddWatchBytes(long bytes) => Interlocked.Add(ref _watchBytes, bytes);
 

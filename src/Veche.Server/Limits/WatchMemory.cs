@@ -4,11 +4,11 @@ using Veche.Store.Watching;
 
 namespace Veche.Server.Limits;
 
-/// <summary>Charges the watches of one stream, and the unsent answers to its requests, to the member.</summary>
-internal sealed class WatchMemory(StateMemory member, WatchStream stream) : IDisposable
+/// <summary>Charges the watches of one stream, and the unsent answers to its requests, to its connection.</summary>
+internal sealed class WatchMemory(StateMemory member, ConnectionMemory? connection, WatchStream stream) : IDisposable
 {
     /// <summary>Included in the fixed charge of a call, so a client always gets its first few watches.</summary>
-    private const int FreeBytes = 4 << 10;
+    private const int FreeBytes = 1 << 10;
 
     private readonly System.Threading.Lock _lock = new();
     private readonly Channel<byte> _pumped = Channel.CreateBounded<byte>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
@@ -22,7 +22,7 @@ internal sealed class WatchMemory(StateMemory member, WatchStream stream) : IDis
         {
             bool hasUnsentAnswers = stream.HasUnsentAnswers;
             long bytes = Update();
-            bool fits = bytes + more <= FreeBytes || member.HasRoomForWatches(bytes, more);
+            bool fits = bytes + more <= FreeBytes || connection?.Member.HasRoom(more, Precedence.Lasting, connection.HeldBytes) != false;
             if (fits || !hasUnsentAnswers)
             {
                 return fits;
@@ -45,13 +45,18 @@ internal sealed class WatchMemory(StateMemory member, WatchStream stream) : IDis
         lock (_lock)
         {
             long bytes = stream.StateBytes;
-            long charged = Math.Max(0, bytes - FreeBytes);
-            member.AddWatchBytes(charged - _bytes);
-            _bytes = charged;
+            Charge(Math.Max(0, bytes - FreeBytes));
             return bytes;
         }
     }
 
     /// <summary>After the last use of the stream.</summary>
-    public void Dispose() => member.AddWatchBytes(-Interlocked.Exchange(ref _bytes, 0));
+    public void Dispose() => Charge(0);
+
+    private void Charge(long bytes)
+    {
+        member.AddWatchBytes(bytes - _bytes);
+        connection?.Add(bytes - _bytes);
+        _bytes = bytes;
+    }
 }

@@ -38,7 +38,7 @@ internal sealed class WriteAnswers(MemberContext member, ReadConfirmation confir
     }
 
     private static Task ReserveUnlessSmallAsync(long bytes, CallMemory call, ServerCallContext context) =>
-        bytes <= ClientLimits.SmallResponseBytes || call.TryReserveResponse(bytes) ? Task.CompletedTask : call.ReserveResponseAsync(bytes, context.CancellationToken);
+        bytes <= CallMemory.SmallResponseBytes || call.TryReserveResponse(bytes) ? Task.CompletedTask : call.ReserveResponseAsync(bytes, context.CancellationToken);
 
     private static bool ReadsRange(TxnRequest? request) => request is not null
         && request.Success.Concat(request.Failure).Any(static operation => operation.RequestRange is { RangeEnd.IsEmpty: false } || ReadsRange(operation.RequestTxn));
@@ -83,7 +83,7 @@ internal sealed class WriteAnswers(MemberContext member, ReadConfirmation confir
 
     private async Task ReserveAsync(Command command, CallMemory call, ServerCallContext context)
     {
-        long? EstimateIfSmall() => member.Store.EstimateAnswerBytes(command, call.Connection.Limits.MaxParallelResponseBytes);
+        long? EstimateIfSmall() => member.Store.EstimateAnswerBytes(command, call.Connection.Budget.MaxParallelResponseBytes);
         try
         {
             if (await call.Connection.Scans.RunAsync(EstimateIfSmall, context.CancellationToken).ConfigureAwait(false) is not { } bytes)

@@ -10,7 +10,7 @@ internal sealed class WriteMemory(long maxBytes, ServerOptions options)
     /// <summary>A smaller command never waits: the fixed charge of its call covers it.</summary>
     public const int FreeBytes = Replica.Start.QueueLimits.SmallCommandBytes;
 
-    private readonly MemoryQueue _queue = new((taken, bytes) => taken == 0 || taken + bytes <= maxBytes);
+    private readonly MemoryQueue _queue = new((taken, bytes, isFirst) => taken + (isFirst ? 0 : bytes) < maxBytes);
 
     public long Bytes => _queue.Bytes;
 
@@ -19,13 +19,13 @@ internal sealed class WriteMemory(long maxBytes, ServerOptions options)
     /// <summary>Waits until a command of this size may be proposed. The caller must then <see cref="Release"/> it.</summary>
     /// <exception cref="RpcException">It has waited for as long as a request may take.</exception>
     public Task TakeAsync(long bytes, CancellationToken cancellationToken) =>
-        bytes <= FreeBytes || _queue.TryTake(bytes) ? Task.CompletedTask : WaitAsync(bytes, cancellationToken);
+        bytes <= FreeBytes || _queue.TryGrow(0, bytes) ? Task.CompletedTask : WaitAsync(bytes, cancellationToken);
 
     public void Release(long bytes)
     {
         if (bytes > FreeBytes)
         {
-            _queue.Add(-bytes);
+            _queue.Resize(bytes, 0);
         }
     }
 

@@ -20,7 +20,7 @@ internal sealed class ClusterVersion(MemberContext member, MemberDirectory direc
     private readonly System.Threading.Lock _limitLock = new();
 
     /// <summary>See <see cref="MemberVersion.MaxResponseBytes"/>.</summary>
-    public long? OwnMaxResponseBytes => member.Identity.IsWitness ? null : StoreMemory.OptionsOf(member.Options).MaxAnswerBytes;
+    public long? OwnMaxResponseBytes => member.Identity.IsWitness ? null : member.Budget.Store.MaxAnswerBytes;
 
     /// <summary>See <see cref="MemberVersion.MaxLeases"/>.</summary>
     public long? OwnMaxLeases => member.Identity.IsWitness ? null : member.StateMemory.OwnMaxLeases;

@@ -198,7 +198,7 @@ public sealed record ServerOptions
     public int MaxConcurrentStreams { get; init; } = 10_000;
 
     /// <summary>
-    /// Most bytes that all client connections together may hold in calls, requests and unread responses (<c>--veche-client-memory-bytes</c>). At least 16 MiB.
+    /// Maximum bytes of requests and responses in memory (<c>--veche-client-memory-bytes</c>). Connections get three times that. At least 16 MiB.
     /// Default null: a quarter of the memory that the process may use.
     /// </summary>
     public long? ClientMemoryBytes { get; init; }

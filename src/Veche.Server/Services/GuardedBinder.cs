@@ -41,7 +41,7 @@ internal abstract class GuardedBinder(CallGuards guards) : ServiceBinderBase
         return resultOf(answer);
     }
 
-    private sealed class Requests<T>(IAsyncStreamReader<object> requests) : IAsyncStreamReader<T>
+    internal sealed class Requests<T>(IAsyncStreamReader<object> requests) : IAsyncStreamReader<T>
     {
         public T Current => (T)requests.Current;
 

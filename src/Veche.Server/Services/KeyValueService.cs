@@ -98,7 +98,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
 
     /// <summary>A method of its own, so that a read of one key allocates no closure.</summary>
     private Func<RangeResponse?> Reader(long maxBytes, RangeRequest request, CallMemory call, ServerCallContext context) => () =>
-        member.Store.RangeWithin(maxBytes, request.RangeEnd.IsEmpty ? long.MaxValue : call.Connection.Limits.MaxParallelResponseBytes, request, context.Caller());
+        member.Store.RangeWithin(maxBytes, request.RangeEnd.IsEmpty ? long.MaxValue : call.Connection.Budget.MaxParallelResponseBytes, request, context.Caller());
 
     /// <summary>Null when the answer was sent as it was read.</summary>
     private async Task<RangeResponse?> AnswerLargeAsync(RangeRequest request, CallMemory call, ReadGate.Pass pass, ServerCallContext context)
@@ -219,7 +219,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
             if (context is not GatewayCallContext && CallMemory.Of(context) is { } call)
             {
                 TxnResponse? Read() =>
-                    member.Store.ReadTransactionWithin(LargeTransactionBytes, call.Connection.Limits.MaxParallelResponseBytes, request, context.Caller());
+                    member.Store.ReadTransactionWithin(LargeTransactionBytes, call.Connection.Budget.MaxParallelResponseBytes, request, context.Caller());
                 response = await PacedReads.RunAsync(call, Read, context.CancellationToken).ConfigureAwait(false);
             }
             else

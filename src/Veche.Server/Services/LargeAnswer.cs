@@ -40,17 +40,25 @@ internal static class LargeAnswer
         try
         {
             CallMemory call = CallMemory.Of(context) ?? throw new InvalidOperationException("A large answer needs a client connection.");
+            Task WaitAsync(Task write) => StallTimeout.WaitAsync(write, member.Options.ResponseStallTimeout, member.Clock.Time, ended, call);
+            for (long neededBytes = MinBufferBytes, trailers = context.ResponseTrailers.Count; neededBytes > 0;)
+            {
+                // Its values may turn out larger than there is memory for. Then it waits for that much, and begins again.
+                await call.ReserveResponseAsync(neededBytes, ended.Token).ConfigureAwait(false);
+                while (context.ResponseTrailers.Count > trailers)
+                {
+                    context.ResponseTrailers.RemoveAt((int)trailers);
+                }
 
-            // Until the message is measured, it may have a value of any size.
-            long reservedBytes = MinBufferBytes + member.Options.MaxRequestBytes;
-            await call.ReserveResponseAsync(reservedBytes, ended.Token).ConfigureAwait(false);
-            using IAnswerMessage message = open();
-            complete(message.Header);
-            long length = await ScanAsync(message, () => Measure(message, call, reservedBytes), context, ended.Token).ConfigureAwait(false);
-            await WriteAsync(
-                message, length, context, write => StallTimeout.WaitAsync(write, member.Options.ResponseStallTimeout, member.Clock.Time, ended, call), ended.Token)
-                .ConfigureAwait(false);
-            EndBody(context, length);
+                using IAnswerMessage message = open();
+                complete(message.Header);
+                (long length, neededBytes) = await ScanAsync(message, () => Measure(message, call, neededBytes), context, ended.Token).ConfigureAwait(false);
+                if (neededBytes == 0)
+                {
+                    await WriteAsync(message, length, context, WaitAsync, ended.Token).ConfigureAwait(false);
+                    EndBody(context, length);
+                }
+            }
         }
         catch (OperationCanceledException)
         {
@@ -78,19 +86,25 @@ internal static class LargeAnswer
             : ScanQueue.RunAsync(context, step, cancellationToken);
 
     /// <summary>A message keeps what it reads while it is measured. When memory is short it keeps little, and reads the rest twice.</summary>
-    private static long Measure(IAnswerMessage message, CallMemory call, long reservedBytes)
+    /// <returns>Its length, and what it must wait for; 0 when it has its memory.</returns>
+    private static (long Length, long NeededBytes) Measure(IAnswerMessage message, CallMemory call, long reservedBytes)
     {
         int bufferBytes = MaxBufferBytes;
-        if (message is RangeMessage range && !call.Connection.HasPlentyFor(MaxBufferBytes - reservedBytes))
+        if (message is RangeMessage range && !call.Connection.HasPlentyFor(MaxBufferBytes / 2))
         {
             bufferBytes = MinBufferBytes;
             range.MaxBeginningBytes = MinBufferBytes;
         }
 
-        call.SetResponseBytes(Math.Max(bufferBytes, reservedBytes));
         long length = message.Measure();
-        call.SetResponseBytes(Math.Min(length, bufferBytes + ((message as RangeMessage)?.MaxKeyValueBytes ?? 0)));
-        return length;
+        long bytes = Math.Min(length, bufferBytes + ((message as RangeMessage)?.MaxKeyValueBytes ?? 0));
+        if (bytes > reservedBytes && reservedBytes == MinBufferBytes && !call.TryReserveResponse(bytes - reservedBytes))
+        {
+            return (length, bytes);
+        }
+
+        call.SetResponseBytes(bytes);
+        return (length, 0);
     }
 
     private static async Task WriteAsync(IAnswerMessage message, long length, ServerCallContext context, Func<Task, Task> wait, CancellationToken cancellationToken)

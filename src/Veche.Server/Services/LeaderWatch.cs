@@ -75,7 +75,7 @@ internal sealed class LeaderWatch : IDisposable
 
     public void Dispose() => _timer?.Dispose();
 
-    private static bool RequiresLeader(ServerCallContext context) => context.Asked("hasleader") == "true";
+    private static bool RequiresLeader(ServerCallContext context) => context.RequestHeaders.GetValue("hasleader") == "true";
 
     private static bool IsElectionOverdue(MemberContext member, MemberStatus status) =>
         member.Clock.NowNs - status.LeaderlessSinceNs >= NoLeaderAfter * 1_000_000L * member.Options.ElectionTimeoutMs;

@@ -58,7 +58,7 @@ internal static class ServiceMethods
     /// The codes and the first words are those of etcd's gRPC; but for what is inside each other too often, which is the request's fault, and not the
     /// wire's.
     /// </summary>
-    private static RpcException Unreadable(InvalidProtocolBufferException exception) =>
+    public static RpcException Unreadable(InvalidProtocolBufferException exception) =>
         exception.Message.Contains("too many levels of nesting", StringComparison.Ordinal)
         ? Errors.Of(StoreErrors.NestedTooDeep)
         : new RpcException(new Status(StatusCode.Internal, $"grpc: error unmarshalling request: {exception.Message}"));

@@ -49,7 +49,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         CallMemory? call = CallMemory.Of(context);
         using Deadline lastWrite = member.Clock.Limit(Timeout.InfiniteTimeSpan, context.CancellationToken);
         var access = new WatchAccess(member.Store, stream, isShared: context.RequestHeaders.Get(SharedWatches.Header) is not null);
-        using var memory = new WatchMemory(member.StateMemory, stream);
+        using var memory = new WatchMemory(member.StateMemory, call?.Connection, stream);
         Task sending = SendAsync(access, memory, signal.Reader, responseStream, call, context, lastWrite.Token, ended.Token);
         Task receiving = ReceiveAsync(access, memory, requestStream, context, ended.Token);
 
@@ -277,12 +277,12 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         long more = WatchStream.MaxPartBytes - reservedBytes;
         return more > 0 && call.Connection.HasPlentyFor(0) && call.TryReserveResponse(more)
             ? WatchStream.MaxPartBytes
-            : Math.Max(reservedBytes, ClientLimits.SmallResponseBytes);
+            : Math.Max(reservedBytes, CallMemory.SmallResponseBytes);
     }
 
     private async Task WriteWholeAsync(RevisionMessage large, IServerStreamWriter<WatchResponse> responses, CallMemory call, CancellationToken cancellationToken)
     {
-        WatchResponse whole = large.WholeBytes > call.Connection.Limits.MaxParallelResponseBytes
+        WatchResponse whole = large.WholeBytes > call.Connection.Budget.MaxParallelResponseBytes
             ? await call.MakeLargeAsync(large.ReadWhole, cancellationToken).ConfigureAwait(false)
             : await call.Connection.Scans.RunAsync(large.ReadWhole, cancellationToken).ConfigureAwait(false);
         call.SetResponseBytes(large.WholeBytes);

@@ -66,7 +66,7 @@ internal sealed class PartsStart
         _loggers = loggers;
         var lessor = new Lessor();
         _guard = new StateGuard(options, identity, store, log, _stop);
-        var watches = new WatchHub(store) { Memory = new EventMemory(MemoryBudget.Of(options).EventBytes) };
+        var watches = new WatchHub(store) { Memory = new EventMemory(new MemoryBudget(options).EventBytes) };
         _member = new MemberContext(options, identity, store, watches, lessor, _guard)
         {
             Certificates = new MemberCertificates(options, log.CertificatesNotUsed),

@@ -98,7 +98,7 @@ internal static class ServerStart
     /// <summary>A witness keeps who the members are, which is little: in memory, from the log and snapshots of it.</summary>
     private static KeyValueStore OpenStore(ServerOptions options, ClusterIdentity identity, ServerLog log)
     {
-        StoreOptions store = Limits.StoreMemory.OptionsOf(options) with
+        StoreOptions store = new Limits.MemoryBudget(options).Store with
         {
             DataDirectory = options.Memory || identity.IsWitness ? null : DataDirectory.StoreIn(options.DataDirectory),
         };

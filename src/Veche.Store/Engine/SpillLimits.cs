@@ -12,7 +12,7 @@ internal sealed record SpillLimits(long MaxMemoryBytes, Action<int> Wait)
     public const long MinFreeBytes = 64 << 20;
 
     /// <summary>The memory for committed writes until they are flushed, and as much again for flushed ones that views still read.</summary>
-    public long MaxWriteBytes => MaxMemoryBytes / 2;
+    public long MaxWriteBytes { get; init; } = MaxMemoryBytes / 2;
 
     /// <summary>What the flush of a batch needs beside them.</summary>
     public static long FlushBytes(long batchBytes) => batchBytes / 4;

@@ -30,7 +30,7 @@ public sealed class WriteAdmissionTests
     }
 
     [Theory]
-    [InlineData(10_000, 10_000)]
+    [InlineData(30_000, 30_000)]
     [InlineData(100, WriteAdmission.LeastRoom)]
     public void As_many_are_let_in_as_are_completed_within_the_bound(int completedInASecond, int letIn)
     {
@@ -45,7 +45,7 @@ public sealed class WriteAdmissionTests
     [Fact]
     public void What_failed_says_nothing_about_how_fast_the_cluster_is()
     {
-        for (int i = 0; i < 10_000; i++)
+        for (int i = 0; i < 30_000; i++)
         {
             Assert.True(_admission.TryEnter(_client, 500));
             _admission.Leave(_client, isCompleted: false, 500, 500);
@@ -59,10 +59,10 @@ public sealed class WriteAdmissionTests
     [Fact]
     public void A_while_without_a_leader_does_not_take_the_room_away_and_a_long_one_does()
     {
-        Complete(10_000, atMs: 500);
+        Complete(30_000, atMs: 500);
 
-        Enter(_client, 10_000, nowMs: 9_900);
-        Assert.Equal(10_000, _admission.Room);
+        Enter(_client, 30_000, nowMs: 9_900);
+        Assert.Equal(30_000, _admission.Room);
 
         Assert.False(_admission.TryEnter(_client, 11_100));
         Assert.Equal(WriteAdmission.LeastRoom, _admission.Room);
@@ -71,7 +71,7 @@ public sealed class WriteAdmissionTests
     [Fact]
     public void Where_all_wait_longer_than_the_bound_the_room_is_what_the_cluster_does_now()
     {
-        Complete(100, atMs: 5_500, tookMs: 4_000);
+        Array.ForEach([3_500, 4_500, 5_500], atMs => Complete(100, atMs, tookMs: 4_000));
         Complete(100, atMs: 6_500, tookMs: 4_000);
 
         Enter(_client, 100, nowMs: 7_100);
@@ -80,9 +80,16 @@ public sealed class WriteAdmissionTests
     }
 
     [Fact]
+    public void A_backlog_of_two_seconds_is_no_overload()
+    {
+        Array.ForEach([4_500, 5_500, 6_500], atMs => Complete(100, atMs, tookMs: 4_000));
+        Enter(_client, WriteAdmission.LeastRoom, nowMs: 6_600);
+    }
+
+    [Fact]
     public void There_is_always_room_for_some()
     {
-        Complete(1, atMs: 5_500, tookMs: 4_000);
+        Array.ForEach([3_500, 4_500, 5_500], atMs => Complete(1, atMs, tookMs: 4_000));
         Complete(1, atMs: 6_500, tookMs: 4_000);
 
         Enter(_client, WriteAdmission.LeastRoomBehind, nowMs: 7_100);
@@ -107,7 +114,7 @@ public sealed class WriteAdmissionTests
     [Fact]
     public void Where_some_wait_it_takes_quick_ones_to_believe_that_nobody_does()
     {
-        Complete(100, atMs: 5_500, tookMs: 4_000);
+        Array.ForEach([3_500, 4_500, 5_500], atMs => Complete(100, atMs, tookMs: 4_000));
         Complete(100, atMs: 6_500, tookMs: DelayBoundMs * 9 / 10);
         Complete(100, atMs: 7_500, tookMs: 2);
         Enter(_client, 1, nowMs: 7_600);
@@ -155,7 +162,7 @@ public sealed class WriteAdmissionTests
     [Fact]
     public void Shares_become_smaller_with_every_client_and_stay_above_the_least()
     {
-        ClientShare[] crowd = [.. Enumerable.Range(0, 1000).Select(static _ => new ClientShare())];
+        ClientShare[] crowd = [.. Enumerable.Range(0, 2000).Select(static _ => new ClientShare())];
         Enter(_client, (WriteAdmission.LeastRoom / 2) + 1);
         foreach (ClientShare one in crowd)
         {
@@ -164,7 +171,7 @@ public sealed class WriteAdmissionTests
 
         Enter(crowd[0], WriteAdmission.LeastShare - 1);
         Assert.False(_admission.TryEnter(crowd[0], 0));
-        Assert.Equal(1001, _admission.Clients);
+        Assert.Equal(2001, _admission.Clients);
     }
 
     [Fact]

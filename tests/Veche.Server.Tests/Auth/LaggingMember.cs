@@ -111,6 +111,14 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
 
     public Availability Availability { get; set; }
 
+    public Ailments Ailments { get; set; }
+
+    public long? LeaderlessSinceNs { get; set; }
+
+    public bool HasKnownLeader { get; set; } = true;
+
+    public WatchService Watches => new(_member, _authenticator, _reads);
+
     /// <summary>Barriers that were asked for.</summary>
     public int Barriers { get; private set; }
 
@@ -135,7 +143,10 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
     {
         Role = Following is null ? Raft.Role.Leader : Raft.Role.Follower,
         Term = Following?.Term ?? 1,
-        Leader = Following?.Leader ?? Id,
+        Leader = LeaderlessSinceNs is null ? Following?.Leader ?? Id : MemberId.None,
+        LeaderlessSinceNs = LeaderlessSinceNs,
+        HasKnownLeader = HasKnownLeader,
+        Ailments = Ailments,
         LastIndex = _index + Unapplied,
         CommitIndex = _index + Unapplied,
         AppliedIndex = _index,

@@ -37,7 +37,7 @@ public sealed class ConnectionBoundsTests : IDisposable
     private readonly byte[] _put = new HeaderBlock(new Random(1)).OfCall(EarlyRefusal.Put, DirectAnswer.ContentType);
     private readonly DefaultConnectionContext _connection = new();
     private readonly DirectCalls _calls;
-    private readonly ClientMemory _memberMemory = ClientMemoryTests.Create(1 << 30, 1 << 28);
+    private readonly ClientMemory _memberMemory = ClientMemoryTests.Create(1L << 34, TimeProvider.System);
     private readonly ConnectionMemory _memory;
     private readonly FakeTimeProvider _time = new();
     private readonly Heartbeat _heartbeat = new();
@@ -46,7 +46,8 @@ public sealed class ConnectionBoundsTests : IDisposable
     {
         var metrics = new CallMetrics(new MetricRegistry(), areTimed: false, new ClientLoads());
         var guards = new CallGuards(null!, null!, null!, null!, null!, null!, null!, null!);
-        _calls = new DirectCalls(_member.Context, guards, _member.Keys, new EarlyRefusal(_member.Context, _member.Admission, metrics), _activities, _listener);
+        _calls = new DirectCalls(
+            _member.Context, guards, _member.Keys, null!, null!, null!, new EarlyRefusal(_member.Context, _member.Admission, metrics), _activities, _listener);
         _connection.Transport = new Ends(_requests.Reader, _answers.Writer);
         _memory = _memberMemory.Open(client: null, static () => { });
         _connection.Features.Set(_memory);
@@ -229,7 +230,7 @@ public sealed class ConnectionBoundsTests : IDisposable
         });
         await _requests.Writer.CompleteAsync();
         await serving;
-        Assert.Equal(0, _memberMemory.Bytes);
+        Assert.Equal(0, _memberMemory.HeldBytes);
     }
 
     /// <summary>The pattern of CVE-2023-44487: a reset frees a stream's place, and its handler runs on.</summary>
@@ -264,7 +265,7 @@ public sealed class ConnectionBoundsTests : IDisposable
     {
         Begin();
         Write(FrameType.Headers, Frame.EndHeaders, 1, FramedClient.Get("/"));
-        for (int sent = 0; sent <= ConnectionLimits.StreamWindow; sent += Frame.MaxPayloadBytes)
+        for (int sent = 0; sent <= _memory.Budget.WindowBytes; sent += Frame.MaxPayloadBytes)
         {
             Write(FrameType.Data, 0, 1, new byte[Frame.MaxPayloadBytes]);
         }
@@ -372,7 +373,7 @@ public sealed class ConnectionBoundsTests : IDisposable
         Assert.False(watch.IsClosed);
         streams.ResetStalledWatches();
         await streams.SentAsync();
-        Assert.Equal((true, false, 1 << 20), (watch.IsClosed, unary.IsClosed, _memory.Bytes));
+        Assert.Equal((true, false, 1 << 20), (watch.IsClosed, unary.IsClosed, _memory.UnreadBytes));
     }
 
     [Fact]
@@ -387,11 +388,11 @@ public sealed class ConnectionBoundsTests : IDisposable
 
         // The first response is being sent, and this one waits behind it.
         streams.SendData(Open(streams, 3), new byte[1 << 20], isLast: false);
-        Assert.Equal(2 << 20, _memory.Bytes);
+        Assert.Equal(2 << 20, _memory.UnreadBytes);
 
         Task read = socket.Reader.CopyToAsync(Stream.Null);
         await sent;
-        Assert.Equal(0, _memory.Bytes);
+        Assert.Equal(0, _memory.UnreadBytes);
         await socket.Writer.CompleteAsync();
         await read;
     }

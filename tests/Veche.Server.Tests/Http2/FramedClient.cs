@@ -212,6 +212,11 @@ internal sealed class FramedClient : IDisposable
     private void Take(Frame frame, byte[] payload)
     {
         _sendWindow += frame is { Type: FrameType.WindowUpdate, StreamId: 0 } ? Frame.Read31Bits(payload) : 0;
+        if (frame is { Type: FrameType.WindowUpdate, StreamId: > 0 })
+        {
+            _answers.GetValueOrDefault(frame.StreamId)?.Granted += Frame.Read31Bits(payload);
+        }
+
         _pingAcks += frame is { Type: FrameType.Ping, IsAck: true } ? 1 : 0;
         if (frame.Type == FrameType.RstStream)
         {
@@ -253,6 +258,9 @@ internal sealed class FramedClient : IDisposable
         public List<byte> Body { get; } = [];
 
         public long Window { get; set; }
+
+        /// <summary>What the member has added to the window for the request.</summary>
+        public long Granted { get; set; }
 
         public bool IsOver { get; set; }
 

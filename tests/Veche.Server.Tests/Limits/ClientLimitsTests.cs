@@ -16,14 +16,12 @@ public sealed class ClientLimitsTests : IAsyncDisposable
     private const string Range = "/etcdserverpb.KV/Range";
     private const string Put = "/etcdserverpb.KV/Put";
     private const string Watch = "/etcdserverpb.Watch/Watch";
-    private const string TooManyRequests = "etcdserver: too many requests";
 
-    private static readonly ServerOptions Smallest = QuickServer.Options with { ClientMemoryBytes = ClientLimits.MinMemberBytes };
-    private static readonly ClientLimits Limits = ClientLimits.Of(Smallest, availableBytes: 0);
+    private static readonly ServerOptions Smallest = QuickServer.Options with { ClientMemoryBytes = MemoryBudget.MinTransitBytes };
+    private static readonly MemoryBudget Budget = new(Smallest);
 
     private VecheServer _server = null!;
     private GrpcChannel _channel = null!;
-    private long _idleBytes;
 
     public enum CallPath
     {
@@ -61,7 +59,7 @@ public sealed class ClientLimitsTests : IAsyncDisposable
         var range = new RangeRequest { Key = B("k0"), RangeEnd = keys > 1 ? B("l") : ByteString.Empty };
         FramedClient.Answer[] reads = [.. Ids(30).Select(id => client.Call(id, Range, range, ContentType(path)))];
         await UntilAsync(async () => await MemberMetrics.ReachedAsync(_server, "unread_responses") >= 10);
-        Assert.InRange(await MemberMetrics.HeldBytesAsync(_server), valueBytes, Limits.ConnectionBytes);
+        Assert.InRange(await MemberMetrics.HeldBytesAsync(_server), valueBytes, 2 * Budget.PerConnectionBytes);
         Assert.Equal(keys, (await Other.RangeAsync(range)).Kvs.Count);
 
         // A small response does not wait behind the large ones.
@@ -104,63 +102,101 @@ public sealed class ClientLimitsTests : IAsyncDisposable
 
     [Theory]
     [MemberData(nameof(Paths))]
-    public async Task Unfinished_requests_are_refused_past_the_limit(CallPath path)
+    public async Task A_burst_of_several_times_the_memory_is_served(CallPath path)
+    {
+        await StartAsync(path);
+        byte[] value = new byte[1_000_000];
+        Grpc.Core.Metadata headers = path == CallPath.Fallback ? [new("cookie", "unusual")] : [];
+        async Task PostAsync()
+        {
+            using var http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
+            using var body = new StringContent($$"""{"key":"aw==","value":"{{Convert.ToBase64String(value)}}"}""");
+            using HttpResponseMessage response = await http.PostAsync(new Uri(_server.ClientAddresses[0] + "/v3/kv/put"), body);
+            response.EnsureSuccessStatusCode();
+        }
+
+        var put = new PutRequest { Key = B("k"), Value = ByteString.CopyFrom(value) };
+        await Task.WhenAll(Enumerable.Range(0, 64).Select(i => i % 4 == 0 ? PostAsync() : Other.PutAsync(put, headers).ResponseAsync));
+        Assert.Equal(65, _server.Member.Store.CurrentRevision);
+        await AssertAllIsReleasedAsync();
+    }
+
+    [Theory]
+    [InlineData(CallPath.Direct)]
+    [InlineData(CallPath.Fallback)]
+    public async Task A_large_request_gets_its_window_when_there_is_memory_for_it(CallPath path)
     {
         await StartAsync(path);
         using FramedClient client = Connect(window: 1 << 20);
         byte[] put = TwoWays.Framed(new PutRequest { Key = B("k"), Value = ByteString.CopyFrom(new byte[400_000]) });
-        List<FramedClient.Answer> puts = [];
-        foreach (int id in Ids(30))
+        FramedClient.Answer Begin(int id)
         {
-            client.ReadUntil(() => client.MaySend(put.Length));
-            puts.Add(client.Open(id, HeaderWriter.Block(FramedClient.CallHeaders(Put, ContentType(path)))));
-            client.WriteData(id, put[..^1], isLast: false);
+            FramedClient.Answer answer = client.Open(id, HeaderWriter.Block(FramedClient.CallHeaders(Put, ContentType(path))));
+            client.WriteData(id, put[..Budget.WindowBytes], isLast: false);
+            return answer;
         }
 
-        client.ReadUntil(() => puts.Count(static put => put.HasEnded) >= 30 - (Limits.ConnectionBytes / put.Length));
-        Assert.All(puts.Where(static put => put.HasEnded), static put => Assert.Equal(TooManyRequests, put.Headers["grpc-message"]));
-        Assert.InRange(await MemberMetrics.HeldBytesAsync(_server), put.Length, Limits.ConnectionBytes + _idleBytes);
+        FramedClient.Answer[] admitted = [.. Ids(10).Select(Begin)];
+        client.ReadUntil(() => admitted.All(one => one.Granted >= put.Length - Budget.WindowBytes));
+        FramedClient.Answer waiting = Begin(21);
+        client.Ping();
         await Other.PutAsync(new PutRequest { Key = B("other") });
+        Assert.Equal(10 * put.Length, await MemberMetrics.SumAsync(_server, "veche_memory_bytes", "requests"));
+        Assert.InRange(waiting.Granted, 0, Budget.WindowBytes);
 
-        // The first was admitted, and still works.
-        client.WriteData(1, put[^1..], isLast: true);
-        client.ReadUntil(() => puts[0].HasEnded);
-        Assert.Equal("0", puts[0].GrpcStatus);
+        client.WriteData(1, put[Budget.WindowBytes..], isLast: true);
+        client.ReadUntil(() => admitted[0].HasEnded && waiting.Granted > Budget.WindowBytes);
+        Assert.Equal("0", admitted[0].GrpcStatus);
+        Ids(11).ToList().ForEach(id => client.Write(FrameType.RstStream, id, (int)Http2Error.Cancel));
+        await AssertAllIsReleasedAsync();
+    }
+
+    [Fact]
+    public async Task The_beginnings_of_requests_are_charged()
+    {
+        await StartAsync(CallPath.Direct);
+        using FramedClient client = Connect(window: 1 << 20);
+        Ids(100).ToList().ForEach(id => client.Call(id, Put, new PutRequest { Key = ByteString.CopyFrom(new byte[8000]) }, isLast: false));
+        client.Ping();
+        Assert.InRange(await MemberMetrics.HeldBytesAsync(_server), 800_000, 1_200_000);
     }
 
     [Theory]
     [InlineData(CallPath.Fallback)]
     [InlineData(CallPath.KestrelOnly)]
-    public async Task Pages_that_are_not_read_are_refused_past_the_limit(CallPath path)
+    public async Task Pages_that_are_not_read_are_refused_past_the_limit_and_other_clients_are_served(CallPath path)
     {
         await StartAsync(path);
         using FramedClient client = Connect(window: 0);
-        FramedClient.Answer[] pages = [.. Ids(600).Select(id => client.Open(id, FramedClient.Get("/version"), isLast: true))];
+        FramedClient.Answer[] pages = [.. Ids(path == CallPath.Fallback ? 3200 : 800).Select(id => client.Open(id, FramedClient.Get("/version"), isLast: true))];
         client.ReadUntil(() => pages.All(static page => page.Headers.Count > 0 || page.HasEnded));
         string?[] outcomes = [.. pages.Select(static page => page.Headers.GetValueOrDefault(":status") ?? page.Reset.ToString())];
-        Assert.InRange(outcomes.Count(static outcome => outcome == "200"), 100, Limits.ConnectionBytes / ClientLimits.KestrelCallBytes);
+        Assert.InRange(outcomes.Count(static outcome => outcome == "200"), 700, pages.Length - 1);
         Assert.Subset(new HashSet<string?> { "200", "429", nameof(Http2Error.RefusedStream) }, outcomes.ToHashSet());
+        await Other.PutAsync(new PutRequest { Key = B("other"), Value = ByteString.CopyFrom(new byte[1_000_000]) });
         client.SetInitialWindow(1000);
         client.ReadUntil(() => pages.All(static page => page.HasEnded));
         await AssertAllIsReleasedAsync();
     }
 
     [Fact]
-    public async Task Many_connections_together_stay_within_the_limit_and_a_new_client_is_served()
+    public async Task A_member_without_memory_for_another_client_answers_probes()
     {
-        await StartAsync(CallPath.Fallback);
-        List<FramedClient> clients = [];
-        while (await MemberMetrics.ReachedAsync(_server, "eviction") == 0)
+        await StartAsync(CallPath.Direct);
+        List<FramedClient> clients = [.. Enumerable.Range(0, 220).Select(_ => Connect(window: 0))];
+        clients.ForEach(static client => client.Ping());
+        byte[] headers = HeaderWriter.Block([.. FramedClient.CallHeaders(Put), ("padding", new string('a', 7000))]);
+        foreach (FramedClient client in clients)
         {
-            Assert.InRange(clients.Count, 0, 10);
-            FramedClient client = Connect(window: 0);
-            clients.Add(client);
-            FramedClient.Answer[] pages = [.. Ids(300).Select(id => client.Open(id, FramedClient.Get("/version"), isLast: true))];
-            client.ReadUntil(() => pages.All(static page => page.Headers.Count > 0));
-            Assert.InRange(await MemberMetrics.HeldBytesAsync(_server), 0, Limits.MemberBytes);
-            await Other.PutAsync(new PutRequest { Key = B("other") });
+            Ids(10).ToList().ForEach(id => client.Open(id, headers));
+            client.Ping();
         }
 
+        using var refused = new FramedClient(_server.ClientAddresses[0]);
+        Assert.Null(refused.Read());
+        using var http = new HttpClient();
+        Assert.Equal("ok\n", await http.GetStringAsync(new Uri(_server.ClientAddresses[0] + "/readyz")));
+        Assert.NotEqual(0, await MemberMetrics.ReachedAsync(_server, "member_memory"));
         clients.ForEach(static client => client.Dispose());
         await AssertAllIsReleasedAsync();
     }
@@ -190,7 +226,7 @@ public sealed class ClientLimitsTests : IAsyncDisposable
         using FramedClient client = Connect(window: 1000);
         var create = new WatchRequest { CreateRequest = new WatchCreateRequest { Key = B("k"), StartRevision = 1 } };
         FramedClient.Answer[] watches = [.. Ids(2).Select(id => client.Call(id, Watch, create, isLast: false))];
-        await UntilAsync(async () => await MemberMetrics.HeldBytesAsync(_server) > Limits.UnreadBytes + 60_000);
+        await UntilAsync(async () => await MemberMetrics.HeldBytesAsync(_server) > Budget.PerConnectionBytes + 60_000);
 
         FramedClient.Answer read = client.Call(5, Range, new RangeRequest { Key = B("k") });
         client.AddWindow(5, 2_000_000);
@@ -256,7 +292,6 @@ public sealed class ClientLimitsTests : IAsyncDisposable
     {
         _server = await QuickServer.StartAsync((options ?? Smallest) with { KestrelOnly = path == CallPath.KestrelOnly });
         _channel = GrpcChannel.ForAddress(_server.ClientAddresses[0]);
-        _idleBytes = await MemberMetrics.HeldBytesAsync(_server);
     }
 
     private FramedClient Connect(int window)
@@ -267,5 +302,7 @@ public sealed class ClientLimitsTests : IAsyncDisposable
         return client;
     }
 
-    private async Task AssertAllIsReleasedAsync() => await UntilAsync(async () => await MemberMetrics.HeldBytesAsync(_server) == _idleBytes);
+    /// <summary>All but the open connections, and the call that asks.</summary>
+    private async Task AssertAllIsReleasedAsync() => await UntilAsync(async () =>
+        await MemberMetrics.SumAsync(_server, "veche_memory_bytes", "use=\"re") == 0 && await MemberMetrics.HeldBytesAsync(_server) < 100 << 10);
 }

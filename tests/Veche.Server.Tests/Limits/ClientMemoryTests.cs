@@ -10,135 +10,148 @@ public sealed class ClientMemoryTests
 {
     private const int MiB = 1 << 20;
 
-    private readonly ClientMemory _member = Create(16 * MiB, 4 * MiB);
+    private readonly FakeTimeProvider _time = new();
+    private readonly ClientMemory _member;
+    private long _stateBytes;
 
-    [Theory]
-    [InlineData(null, 384L * MiB, 96L * MiB, 24L * MiB)]
-    [InlineData(null, 24L << 30, 6L << 30, 256L * MiB)]
-    [InlineData(null, 32L * MiB, 16L * MiB, 15L * MiB / 2)]
-    [InlineData(64L * MiB, 24L << 30, 64L * MiB, 16L * MiB)]
-    public void The_limits_follow_the_available_memory_or_the_setting(long? setting, long available, long member, long connection) =>
-        Assert.Equal(new ClientLimits(member, connection), ClientLimits.Of(new ServerOptions { ClientMemoryBytes = setting }, available));
+    public ClientMemoryTests() => _member = Create(192 * MiB, _time, () => _stateBytes);
 
     [Fact]
-    public void Beside_many_leases_large_requests_and_responses_get_half_and_small_ones_all()
+    public void The_shares_fit_the_container_for_any_settings()
     {
-        bool isStateLarge = false;
-        var member = new ClientMemory(_member.Limits, _member.Report, TimeProvider.System) { IsStateLarge = () => isStateLarge };
-        CallMemory Begin() => member.Open(client: null, static () => { }).TryBeginCall(1000)!;
-        Assert.True(Begin().TryHoldRequest(3 * MiB) && Begin().TryHoldRequest(3 * MiB) && Begin().TryReserveResponse(2 * MiB));
-        (bool, bool, bool) Ask() => (Begin().TryHoldRequest(MiB), Begin().TryReserveResponse(MiB), Begin().TryHoldRequest(4000));
-        Assert.Equal((true, true, true), Ask());
-        isStateLarge = true;
-        Assert.Equal((false, false, true), Ask());
+        var random = new Random(1);
+        long Between(long min, long max) => (long)(min * Math.Pow((double)max / min, random.NextDouble()));
+        for (int run = 0; run < 20_000; run++)
+        {
+            var defaults = new ServerOptions { HeapBytes = Between(96 * MiB, 1L << 37) };
+            ServerOptions options = defaults with
+            {
+                MaxRequestBytes = (int)Between(1024, 64 * MiB),
+                CacheBytes = run % 2 == 0 ? null : Between(MemoryBudget.MinCacheBytes, long.MaxValue >> random.Next(2, 34)),
+                ClientMemoryBytes = run % 3 == 0 ? null : Between(MemoryBudget.MinTransitBytes, long.MaxValue >> random.Next(2, 34)),
+            };
+            var budget = new MemoryBudget(options);
+            Assert.InRange(budget.Shares.Values.Sum(), 0, options.HeapBytes!.Value * 4 / 3);
+            Assert.InRange(budget.Shares.Values.Min(), 0, budget.ClientBytes);
+            Assert.InRange(budget.MaxRequestBytes, Math.Min(options.MaxRequestBytes, defaults.MaxRequestBytes), budget.MaxWholeResponseBytes);
+            Assert.Empty(new MemoryBudget(defaults).Lowered);
+        }
     }
 
     [Fact]
-    public void Busy_clients_are_refused_before_a_response_or_a_modest_client_would_close_one()
-    {
-        ConnectionMemory[] busy = [.. Enumerable.Range(0, 12).Select(_ => Open())];
-        for (int call = 0; call < 2000; call++)
-        {
-            busy[call % busy.Length].TryBeginCall(ClientLimits.KestrelCallBytes);
-        }
+    public void A_setting_that_does_not_fit_is_lowered_and_named() => Assert.Equal(
+        [("--max-request-bytes", 64 * MiB, 12 * MiB), ("--veche-client-memory-bytes", 1 << 30, 50 * MiB)],
+        new MemoryBudget(new ServerOptions { HeapBytes = 192 * MiB, MaxRequestBytes = 64 * MiB, ClientMemoryBytes = 1 << 30 }).Lowered);
 
-        Assert.InRange(_member.Bytes, 14 * MiB, 15 * MiB);
-        Open().AddResponseBytes(3 * MiB);
-        Assert.NotNull(Open().TryBeginCall(ClientLimits.KestrelCallBytes));
+    [Theory]
+    [InlineData("/v3lockpb.Lock/Unlock")]
+    [InlineData("/etcdserverpb.Lease/LeaseKeepAlive")]
+    [InlineData("/v3/lease/revoke")]
+    [InlineData("/readyz/linearizable_read")]
+    [InlineData("/health")]
+    public void What_frees_memory_passes_when_all_other_calls_are_refused(string path)
+    {
+        Assert.InRange(Fill(Open, Precedence.Lasting), 6000, 7000);
+        Assert.InRange(Fill(Open, Precedence.Brief), 100, 300);
+        ConnectionMemory connection = Open();
+        Assert.Equal(32, Fill(() => connection, CallMemory.PrecedenceOf(path)));
         Assert.Equal(0, _member.Report.Count(Limit.Eviction));
     }
 
     [Fact]
-    public void A_quiet_watcher_is_not_closed_for_the_memory_that_busy_clients_hold()
+    public void A_greedy_client_is_refused_first_and_closed_only_when_modest_ones_need_its_memory()
     {
-        var time = new FakeTimeProvider();
-        ClientMemory member = Create(16 * MiB, 16 * MiB, time);
-        ConnectionMemory Connect() => member.Open(client: null, static () => { });
-        ConnectionMemory quiet = Connect(), busy = Connect();
-        Assert.True(quiet.TryHold(3 * MiB) && busy.TryHold(9 * MiB));
-        Assert.False(Connect().TryBeginCall(1)!.TryHoldRequest(MiB));
-        time.Advance(ClientMemory.MaxHoldTime);
-        busy.Release(1);
-        Assert.Equal((false, 3 * MiB), (Connect().TryBeginCall(1)!.TryHoldRequest(MiB), quiet.Bytes));
+        ConnectionMemory greedy = Open();
+        Assert.InRange(Fill(() => greedy, Precedence.Lasting), 6000, 7000);
+        Assert.True(greedy.TryHold(MemoryCosts.KestrelCall, Precedence.Urgent) && Open().TryHold(MiB, Precedence.Lasting));
+        Assert.Equal(0, _member.Report.Count(Limit.Eviction));
+        Assert.InRange(Fill(Open, Precedence.Lasting), 6000, 7000);
+        Assert.Equal(0, greedy.HeldBytes);
     }
 
     [Fact]
-    public void A_call_stays_charged_until_its_stream_and_its_handler_have_ended()
+    public void Idle_clients_leave_memory_for_a_large_request_and_its_response()
     {
-        CallMemory call = Open().TryBeginCall(1000)!;
-        Assert.True(call.TryShare() && call.TryHoldRequest(MiB) && call.TryAddUnmeasured(5 * MiB));
+        Fill(Open, Precedence.Lasting);
+        CallMemory call = Begin();
+        Assert.True(call.ReserveRequestAsync(MiB, default).IsCompletedSuccessfully && call.TryHoldRequest(MiB) && call.TryReserveResponse(MiB));
+    }
+
+    [Fact]
+    public void Leases_of_other_members_displace_connections()
+    {
+        Fill(Open, Precedence.Lasting);
+        _stateBytes = 1L << 30;
+        Assert.True(Open().TryHold(1));
+        Assert.InRange(_member.HeldBytes, 10 * MiB, 18 * MiB);
+    }
+
+    [Fact]
+    public async Task A_call_stays_charged_until_its_stream_and_its_handler_have_ended()
+    {
+        CallMemory call = Begin();
+        Assert.True(call.TryShare() && call.TryHoldRequest(MiB) && call.TryAddUnmeasured(16 * MiB));
+        await call.ReserveRequestAsync(MiB, default);
         call.SetResponseBytes(700);
         call.Dispose();
         Assert.Equal(1, call.Connection.Calls);
         call.Dispose();
         Assert.True(call.TryHoldRequest(2 * MiB));
-        Assert.Equal((0, 0, false), (_member.Bytes, call.Connection.Calls, call.TryShare()));
-        Assert.Equal((true, false), (_member.TryAddUnmeasured(5 * MiB), _member.TryAddUnmeasured(MiB)));
+        Assert.Equal((0, 0, 0, false), (_member.HeldBytes, _member.TransitBytes, call.Connection.Calls, call.TryShare()));
+        Assert.Equal((true, false), (_member.TryAddUnmeasured(16 * MiB), _member.TryAddUnmeasured(MiB)));
     }
 
     [Fact]
-    public void A_connection_at_its_limit_is_refused_and_the_others_are_not()
+    public async Task The_accounts_return_to_zero_however_calls_end()
     {
-        ConnectionMemory full = Open();
-        Assert.True(full.TryHold(4 * MiB));
-        Assert.Null(full.TryBeginCall(1));
-        Assert.NotNull(Open().TryBeginCall(1));
-    }
+        var random = new Random(1);
+        using var ended = new CancellationTokenSource();
+        var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        ConnectionMemory[] connections = [.. Enumerable.Range(0, 50).Select(_ => _member.Open(client: null, static () => { }, MemoryCosts.Tls))];
+        Task[] calls = [.. Enumerable.Range(0, 3000).Select(i => CallAsync(connections[i % 50].TryBeginCall(100)!, 1 << random.Next(21), random.Next(MiB)))];
+        Assert.NotEqual(0, _member.Requests.Waiters * _member.Responses.Waiters);
+        Array.ForEach(connections[..5], static connection => connection.Evict());
+        released.SetResult();
+        await calls[1549];
+        await ended.CancelAsync();
+        await Task.WhenAll(calls).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        Assert.DoesNotContain(calls, static call => call.IsFaulted);
+        Assert.Equal((0, 0, 0), (_member.HeldBytes, _member.TransitBytes, connections.Sum(static one => one.Requests.Bytes + one.Responses.Bytes)));
+        Array.ForEach(connections, static connection => connection.Dispose());
+        Assert.Equal(0, _member.TlsBytes);
 
-    [Fact]
-    public async Task When_all_memory_is_used_a_small_connection_displaces_the_largest()
-    {
-        var aborted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        ConnectionMemory largest = _member.Open(client: null, aborted.SetResult);
-        ConnectionMemory[] others = [Open(), Open(), Open(), Open()];
-        Assert.True(largest.TryHold(4 * MiB) && others.All(static other => other.TryHold(3 * MiB)));
-
-        Assert.False(others[0].TryHold(1));
-        Assert.True(Open().TryHold(1));
-        await aborted.Task;
-        largest.Release(4 * MiB);
-        Assert.Equal(((12 * MiB) + 1, false), (_member.Bytes, largest.TryHold(1)));
+        async Task CallAsync(CallMemory call, int requestBytes, int responseBytes)
+        {
+            using (call)
+            {
+                await call.ReserveRequestAsync(requestBytes, ended.Token);
+                await call.ReserveResponseAsync(responseBytes, ended.Token);
+                await released.Task;
+            }
+        }
     }
 
     [Fact]
     public void Responses_that_exceed_all_memory_close_the_largest_connection()
     {
-        ConnectionMemory small = Open(), large = Open();
-        small.AddResponseBytes(MiB);
-        large.AddResponseBytes(16 * MiB);
-        Assert.Equal((MiB, 1), (_member.Bytes, _member.Report.Count(Limit.Eviction)));
+        Open().Add(0, unreadBytes: MiB);
+        Open().Add(0, unreadBytes: 100 * MiB);
+        Assert.Equal((MiB, 1), (_member.TransitBytes, _member.Report.Count(Limit.Eviction)));
     }
 
-    [Fact]
-    public async Task Reservations_wait_in_order_until_the_client_has_read()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_crowd_waits_in_order_and_holds_up_no_demand_of_another_size(bool sends)
     {
-        ConnectionMemory connection = Open();
-        connection.AddResponseBytes(2 * MiB);
-        using var cancel = new CancellationTokenSource();
-        Task cancelled = connection.ReserveAsync(MiB, cancel.Token);
-        Task first = connection.ReserveAsync(2 * MiB, CancellationToken.None);
-        Task second = connection.ReserveAsync(1, CancellationToken.None);
-        await cancel.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
-
-        connection.AddResponseBytes(-2 * MiB);
-        await first;
-        Assert.Equal((2 * MiB, 1), (connection.ResponseBytes, connection.Waiters));
-        connection.Dispose();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
-        connection.AddReserved(-2 * MiB);
-        Assert.Equal(0, _member.Bytes);
-    }
-
-    [Fact]
-    public async Task Reservations_of_many_connections_wait_and_close_none()
-    {
-        CallMemory[] calls = [.. Enumerable.Range(0, 100).Select(_ => Open().TryBeginCall(1)!)];
-        Task[] reserved = [.. calls.Select(static call => call.ReserveResponseAsync(MiB, CancellationToken.None))];
-        Assert.Equal(93, _member.Reservations.Waiters);
-        using (CallMemory modest = Open().TryBeginCall(1)!)
+        Task ReserveAsync(CallMemory call, int bytes) => sends ? call.ReserveRequestAsync(bytes, default) : call.ReserveResponseAsync(bytes, default);
+        CallMemory[] calls = [.. Enumerable.Range(0, 100).Select(_ => Begin())];
+        Task[] reserved = [.. calls.Select(call => ReserveAsync(call, MiB))];
+        Assert.Equal(35, reserved.Count(static wait => wait.IsCompleted));
+        for (int round = 0; round < 100; round++)
         {
-            Assert.True(modest.ReserveResponseAsync(100_000, CancellationToken.None).IsCompletedSuccessfully);
+            using CallMemory other = Begin();
+            Assert.True(ReserveAsync(other, round % 2 == 0 ? 300_000 : 3 * MiB).IsCompletedSuccessfully);
         }
 
         foreach ((CallMemory call, Task wait) in calls.Zip(reserved))
@@ -147,75 +160,54 @@ public sealed class ClientMemoryTests
             call.Dispose();
         }
 
-        Assert.Equal((0, 0), (_member.Bytes, _member.Report.Count(Limit.Eviction)));
+        Assert.Equal((0, 0), (_member.TransitBytes, _member.Report.Count(Limit.Eviction)));
     }
 
     [Fact]
     public async Task A_client_that_reads_nothing_is_closed_only_while_others_wait_and_a_slow_one_is_not()
     {
-        var time = new FakeTimeProvider();
-        ClientMemory member = Create(16 * MiB, 8 * MiB, time);
-        ConnectionMemory stalled = member.Open(client: null, static () => { }), slow = member.Open(client: null, static () => { });
-        stalled.AddResponseBytes(3 * MiB);
-        slow.AddResponseBytes(4 * MiB);
-        time.Advance(10 * ClientMemory.MaxStall);
-        Task waiting = member.Open(client: null, static () => { }).ReserveAsync(MiB, CancellationToken.None);
+        ConnectionMemory stalled = Open(), slow = Open();
+        stalled.Add(0, unreadBytes: 20 * MiB);
+        slow.Add(0, unreadBytes: 30 * MiB);
+        _time.Advance(10 * ClientMemory.MaxStall);
+        Task waiting = Begin().ReserveResponseAsync(MiB, CancellationToken.None);
         for (int checks = 0; checks < 5; checks++)
         {
-            Assert.Equal(1, member.Reservations.Waiters);
-            slow.AddResponseBytes(-1);
-            time.Advance(ClientMemory.MaxStall / 4);
+            Assert.Equal(1, _member.Responses.Waiters);
+            slow.Add(0, unreadBytes: -1);
+            _time.Advance(ClientMemory.MaxStall / 4);
         }
 
-        Assert.Equal((false, true), (stalled.HasUnread, slow.HasUnread));
+        Assert.Equal((false, true), (stalled.UnreadBytes > 0, slow.UnreadBytes > 0));
         await waiting;
     }
 
     [Fact]
-    public void Large_requests_leave_room_for_smaller_ones_and_displace_only_a_client_that_completes_nothing()
+    public async Task A_client_that_stops_sending_is_closed_while_others_wait_and_one_that_has_sent_all_is_not()
     {
-        var time = new FakeTimeProvider();
-        ClientMemory member = Create(16 * MiB, 8 * MiB, time);
-        CallMemory Begin() => member.Open(client: null, static () => { }).TryBeginCall(1000)!;
-        CallMemory busy = Begin(), idle = Begin();
-        Assert.True(busy.TryHoldRequest(7 * MiB) && idle.TryHoldRequest(5 * MiB));
-        Assert.Equal((false, true), (Begin().TryHoldRequest(MiB), Begin().TryHoldRequest(100_000)));
-
-        time.Advance(ClientMemory.MaxHoldTime);
-        busy.Connection.TryBeginCall(1)!.Dispose();
-        Assert.True(Begin().TryHoldRequest(MiB));
-        Assert.Equal((true, false), (busy.Connection.Bytes > 0, idle.Connection.Bytes > 0));
-    }
-
-    [Fact]
-    public async Task Small_demands_overtake_a_large_one_but_not_for_ever()
-    {
-        var queue = new MemoryQueue(static (taken, bytes) => taken + bytes <= 1000);
-        queue.Add(1);
-        Task large = queue.TakeAsync(1000, CancellationToken.None);
-        using var cancel = new CancellationTokenSource();
-        Task small;
-        for (int served = 0; (small = queue.TakeAsync(100, cancel.Token)).IsCompleted; served++)
+        CallMemory[] calls = [Begin(), Begin(), Begin()];
+        await Task.WhenAll(calls.Select(static call => call.ReserveRequestAsync(10 * MiB, default)));
+        calls[0].Arrived(1, isWhole: true);
+        Task waiting = Begin().ReserveRequestAsync(10 * MiB, default);
+        for (int checks = 0; checks < 21; checks++)
         {
-            Assert.InRange(served, 0, 20);
-            queue.Add(-100);
+            calls[1].Arrived(2000, isWhole: false);
+            calls[2].Arrived(1, isWhole: false);
+            _time.Advance(ClientMemory.MaxStall / 4);
         }
 
-        queue.Add(-1);
-        await large;
-        await cancel.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => small);
-        Assert.Equal((1000, 0), (queue.Bytes, queue.Waiters));
+        Assert.Equal([true, true, false], calls.Select(static call => call.Connection.HeldBytes > 0));
+        calls[2].Dispose();
+        await waiting;
     }
 
     [Fact]
     public void While_memory_is_scarce_a_connection_gets_one_large_response_at_a_time()
     {
-        ConnectionMemory connection = Open();
-        connection.AddResponseBytes(200_000);
-        Assert.True(connection.TryReserve(1));
-        Assert.True(Open().TryHold(4 * MiB) && Open().TryHold(4 * MiB));
-        Assert.Equal((false, true, true), (connection.TryReserve(1), connection.TakesSmallResponses, Open().TryReserve(1)));
+        CallMemory call = Begin();
+        call.Connection.Add(0, unreadBytes: 200_000);
+        Assert.True(call.TryReserveResponse(1) && Begin().TryReserveResponse(25 * MiB));
+        Assert.Equal((false, true, true), (call.TryReserveResponse(1), call.Connection.TakesSmallResponses, Begin().TryReserveResponse(1)));
     }
 
     [Fact]
@@ -247,7 +239,7 @@ public sealed class ClientMemoryTests
     public async Task A_large_response_is_made_when_the_last_was_sent_or_has_had_its_time()
     {
         var time = new FakeTimeProvider();
-        ClientMemory member = Create(16 * MiB, 4 * MiB, time);
+        ClientMemory member = Create(192 * MiB, time);
         CallMemory[] calls = [.. Enumerable.Range(0, 3).Select(_ => member.Open(client: null, static () => { }).TryBeginCall(1)!)];
         await calls[0].MakeLargeAsync(static () => 0, CancellationToken.None);
         Task<int> second = calls[1].MakeLargeAsync(static () => 1, CancellationToken.None);
@@ -270,17 +262,26 @@ public sealed class ClientMemoryTests
         await calls[0].MakeLargeAsync(static () => 0, CancellationToken.None);
         Task<int> stalled = calls[1].MakeLargeAsync(static () => 1, CancellationToken.None);
         Task<int> other = calls[2].MakeLargeAsync(static () => 2, CancellationToken.None);
-        behind.AddResponseBytes(3 * MiB);
+        behind.Add(0, unreadBytes: 6 * MiB);
         calls[0].Dispose();
         await other;
         calls[2].Dispose();
-        await UntilAsync(() => behind.Waiters == 1);
-        behind.AddResponseBytes(-3 * MiB);
+        await UntilAsync(() => behind.Responses.Waiters == 1);
+        behind.Add(0, unreadBytes: -6 * MiB);
         Assert.Equal(1, await stalled);
     }
 
-    internal static ClientMemory Create(long memberBytes, long connectionBytes, TimeProvider? time = null) => new(
-        new ClientLimits(memberBytes, connectionBytes), new LimitReport(new MetricRegistry(), new ServerLog(NullLogger.Instance)), time ?? TimeProvider.System);
+    internal static ClientMemory Create(long heapBytes, TimeProvider time, Func<long>? stateBytes = null) => new(
+        new MemoryBudget(new ServerOptions { HeapBytes = heapBytes }),
+        stateBytes ?? (static () => 0),
+        new LimitReport(new MetricRegistry(), new ServerLog(NullLogger.Instance)),
+        time);
+
+    /// <summary>Begins calls until one is refused, and returns how many were not.</summary>
+    private static int Fill(Func<ConnectionMemory> connection, Precedence precedence) =>
+        Enumerable.Range(0, 100_000).TakeWhile(_ => connection().TryBeginCall(MemoryCosts.KestrelCall, precedence) is not null).Count();
+
+    private CallMemory Begin() => Open().TryBeginCall(1000)!;
 
     private ConnectionMemory Open() => _member.Open(client: null, static () => { });
 }

@@ -12,7 +12,7 @@ namespace Veche.Server.Tests.Limits;
 /// <summary>Ordinary clients that together ask for several times the memory of a member with the smallest budget.</summary>
 public sealed class CrowdTests
 {
-    private static readonly ServerOptions Smallest = QuickServer.Options with { ClientMemoryBytes = ClientLimits.MinMemberBytes };
+    private static readonly ServerOptions Smallest = QuickServer.Options with { ClientMemoryBytes = MemoryBudget.MinTransitBytes };
     private static readonly PutRequest LargePut = new() { Key = B("k"), Value = ByteString.CopyFrom(new byte[500_000]) };
 
     [Theory]
@@ -73,7 +73,7 @@ public sealed class CrowdTests
     [Fact]
     public async Task Users_roles_and_permissions_are_refused_at_their_limit_until_some_are_deleted()
     {
-        await using VecheServer server = await QuickServer.StartAsync(Smallest with { HeapBytes = 1 << 20 });
+        await using VecheServer server = await QuickServer.StartAsync(Smallest with { HeapBytes = 700_000 });
         using var channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
         var auth = new Api.Auth.AuthClient(channel);
         string large = new('n', 40_000);
@@ -101,7 +101,7 @@ public sealed class CrowdTests
     public async Task Large_writes_wait_before_they_are_proposed_and_a_small_one_does_not()
     {
         var held = new TaskCompletionSource();
-        using var member = new LaggingMember(static options => options with { ClientMemoryBytes = ClientLimits.MinMemberBytes }) { Held = held };
+        using var member = new LaggingMember(static options => options with { ClientMemoryBytes = MemoryBudget.MinTransitBytes }) { Held = held };
         Task<PutResponse> PutAsync(PutRequest put) => member.CallAsync("/etcdserverpb.KV/Put", put, member.Keys.Put);
         var large = new PutRequest { Key = B("k"), Value = ByteString.CopyFrom(new byte[1_000_000]) };
         Task<PutResponse>[] puts = [.. Enumerable.Range(0, 4).Select(_ => PutAsync(large))];
@@ -156,7 +156,7 @@ public sealed class CrowdTests
 
             await AskAsync(new WatchRequest { CreateRequest = new() { Key = B("k") } });
             var large = new WatchRequest { CreateRequest = new() { Key = LargePut.Value } };
-            for (int watches = 0; watches < 17; watches++)
+            for (int watches = 0; watches < 93; watches++)
             {
                 Assert.False((await AskAsync(large)).Canceled);
             }
@@ -178,7 +178,7 @@ public sealed class CrowdTests
         await using TestCluster cluster = await Clusters.StartAsync(new TestClusterOptions
         {
             Members = 3,
-            Configure = static member => member with { HeapBytes = member.Name == "m2" ? 6 * StateMemory.BytesPerLease : null },
+            Configure = static member => member with { HeapBytes = member.Name == "m2" ? 4 * MemoryCosts.Lease : null },
         });
         using var http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
         foreach (TestMember member in cluster.Members)

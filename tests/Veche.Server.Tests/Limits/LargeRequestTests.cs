@@ -13,22 +13,23 @@ public sealed class LargeRequestTests
 {
     private const int Keys = 12;
 
-    private static readonly ServerOptions Smallest = QuickServer.Options with { ClientMemoryBytes = ClientLimits.MinMemberBytes };
+    private static readonly ServerOptions Smallest = QuickServer.Options with { ClientMemoryBytes = MemoryBudget.MinTransitBytes };
 
     [Theory]
     [InlineData(null, 96, 8)]
     [InlineData(null, 768, 80)]
     [InlineData(null, 24_000, 256)]
-    [InlineData(1L << 30, 768, 1024)]
+    [InlineData(1L << 30, 768, 320)]
+    [InlineData(1L << 30, 3072, 1024)]
     public void The_cache_follows_the_available_memory_or_the_setting(long? setting, long availableMib, long cacheMib) =>
-        Assert.Equal(cacheMib << 20, StoreMemory.OptionsOf(new ServerOptions { CacheBytes = setting }, availableMib << 20).CacheBytes);
+        Assert.Equal(cacheMib << 20, new MemoryBudget(new ServerOptions { CacheBytes = setting, HeapBytes = availableMib << 20 }).Store.CacheBytes);
 
     [Theory]
     [InlineData(null, 192, 8)]
     [InlineData(null, 24_000, 256)]
     [InlineData(1L << 30, 768, 160)]
     public void The_cache_of_values_follows_the_setting_and_always_fits_the_heap(long? setting, long availableMib, long cacheMib) =>
-        Assert.Equal(cacheMib << 20, StoreMemory.OptionsOf(new ServerOptions { CacheBytes = setting }, availableMib << 20).ValueCacheBytes);
+        Assert.Equal(cacheMib << 20, new MemoryBudget(new ServerOptions { CacheBytes = setting, HeapBytes = availableMib << 20 }).Store.ValueCacheBytes);
 
     [Fact]
     public async Task A_write_with_too_large_an_answer_is_refused_and_changes_nothing()
@@ -179,7 +180,7 @@ public sealed class LargeRequestTests
         await using TestCluster cluster = await Clusters.StartAsync(new TestClusterOptions
         {
             Members = 3,
-            Configure = static member => member with { ClientMemoryBytes = member.Name == "m2" ? ClientLimits.MinMemberBytes : 1L << 30 },
+            Configure = static member => member with { ClientMemoryBytes = member.Name == "m2" ? MemoryBudget.MinTransitBytes : 1L << 30 },
         });
         var reads = new TxnRequest { Success = { Enumerable.Repeat(new RequestOp { RequestRange = new RangeRequest { Key = B("k") } }, 6) } };
         reads.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = B("other") } });

@@ -17,11 +17,12 @@ public sealed class ReadRuleFailoverTests
         using var member = new LaggingMember(static options => options with { ReadRules = ReadRules.Parse("cache/=stale;leased/=lease", "") });
         member.Availability = Replica.Health.Availability.CutOff;
         var gate = new AvailabilityGate(member.Context);
+        var call = new LaggingMember.CallContext("test", [new(MetadataNames.CanFailOver, "true")]);
         var range = new RangeRequest { Key = B(key), Serializable = isSerializable };
         foreach (object request in new object[] { range, new TxnRequest { Success = { new RequestOp { RequestRange = range } } } })
         {
             Exception? refusal = await Record.ExceptionAsync(
-                () => gate.UnaryServerHandler(request, new LaggingMember.CallContext("test", []), static (_, _) => Task.FromResult("served")));
+                () => gate.UnaryServerHandler(request, call, static (_, _) => Task.FromResult("served")));
 
             Assert.Equal(isSentOn ? typeof(Grpc.Core.RpcException) : null, refusal?.GetType());
         }

@@ -110,6 +110,28 @@ public sealed class RocksBatchTests : IDisposable
     }
 
     [Fact]
+    public void No_changed_byte_of_a_temporary_file_gives_a_wrong_read()
+    {
+        string target = Path.Combine(_directory, "target");
+        File.WriteAllBytes(target, []);
+        Platform.Link(Path.Combine(_directory, "spilled-0"), target);
+        var run = new SortedWrites(SpillFile.TryWrite(_directory, 0, Runs(), minFreeBytes: 0)!, _rooms);
+        string Read() => string.Concat(Enumerable.Range(0, run.Count).Select(i => $"{Convert.ToHexString([.. run.Key(i), .. run.Value(i)])}{run.IsDeleted(i)}"));
+        string written = Read();
+        using var file = File.OpenHandle(target, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        byte[] bytes = new byte[RandomAccess.GetLength(file)];
+        Assert.NotEqual(0, RandomAccess.Read(file, bytes, 0));
+        for (int at = 0; at < bytes.Length; at++)
+        {
+            RandomAccess.Write(file, [(byte)~bytes[at]], at);
+            Assert.True(Record.Exception(() => Assert.Equal(written, Read())) is null or IOException, $"byte {at}");
+            RandomAccess.Write(file, [bytes[at]], at);
+        }
+
+        run.Release();
+    }
+
+    [Fact]
     public void A_write_that_is_larger_than_a_room_is_one_run()
     {
         var batch = new RocksBatch(_rooms, _directory);

@@ -50,7 +50,7 @@ var habits = map[string]func(client, int){
 	"quiet-watch": watchAll,
 	"session": func(c client, number int) {
 		watchAll(c, number)
-		keepLease(c.(library))
+		keepLease(c.(library), number)
 	},
 	"lock": func(c client, _ int) { contend(c.(library)) },
 }
@@ -125,7 +125,7 @@ func grant(c library, ttl int64) (lease clientv3.LeaseID) {
 	return lease
 }
 
-func keepLease(c library) {
+func keepLease(c library, number int) {
 	lease := grant(c, leaseSeconds)
 	if lease == clientv3.NoLease {
 		return
@@ -136,6 +136,7 @@ func keepLease(c library) {
 			select {
 			case _, isAlive = <-answers:
 			case <-over:
+				time.Sleep(time.Duration(number) * time.Millisecond)
 				call("revocation", func(ctx context.Context) error { return failure(c.Revoke(ctx, lease)) })
 				return
 			}

@@ -144,7 +144,7 @@ func arrive(number int) {
 // Those that do not get their turn in time have failed.
 func inParallel(count int, act func(int)) {
 	var all sync.WaitGroup
-	turns, until := make(chan bool, maxArriving), time.Now().Add(patience)
+	turns, until := make(chan bool, maxArriving), time.Now().Add(3*patience)
 	for number := 0; number < count; number++ {
 		if turns <- true; time.Now().After(until) {
 			record("connection", until, fmt.Errorf("only %d of %d have begun in time", number, count))

@@ -93,9 +93,9 @@ internal sealed class OptionsBinder(IReadOnlyDictionary<string, GivenValue> give
         MaxTransactionOperations = (int)_values.Number("max-txn-ops", Defaults.MaxTransactionOperations, 1, 1 << 20),
         MaxConcurrentStreams = (int)Math.Min(_values.Number("max-concurrent-streams", Defaults.MaxConcurrentStreams, 1, uint.MaxValue), int.MaxValue),
         ClientMemoryBytes = _values.Has("veche-client-memory-bytes")
-            ? _values.Number("veche-client-memory-bytes", 0, ClientLimits.MinMemberBytes, long.MaxValue >> 2)
+            ? _values.Number("veche-client-memory-bytes", 0, MemoryBudget.MinTransitBytes, long.MaxValue >> 2)
             : null,
-        CacheBytes = _values.Has("veche-cache-bytes") ? _values.Number("veche-cache-bytes", 0, StoreMemory.MinCacheBytes, long.MaxValue >> 2) : null,
+        CacheBytes = _values.Has("veche-cache-bytes") ? _values.Number("veche-cache-bytes", 0, MemoryBudget.MinCacheBytes, long.MaxValue >> 2) : null,
         KestrelOnly = _values.Switch("veche-kestrel-only"),
         WriteDelayBoundMs = _values.Milliseconds("veche-write-delay-bound-ms", Defaults.WriteDelayBoundMs, 0, 60_000),
         BootstrapDefragThresholdMegabytes = _values.Number("bootstrap-defrag-threshold-megabytes", 0, 0, long.MaxValue >> 20),

@@ -21,7 +21,7 @@ internal static class StorageSettings
         new("max-txn-ops", Number, Storage, "3.4", "maximum operations in each list of a transaction (default: 128)"),
         new("max-concurrent-streams", Number, Storage, "3.4", "maximum concurrent streams per connection (default: 10000)"),
         new("veche-client-memory-bytes", Number, Storage, null,
-            "maximum bytes that all client connections together hold in calls, requests and unread responses (default: a quarter of the available memory)")
+            "maximum bytes of requests and responses in memory; connections and open calls get three times that (default: a quarter of the heap)")
         {
             See = "design/http2.md",
         },

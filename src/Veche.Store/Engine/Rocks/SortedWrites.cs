@@ -62,17 +62,18 @@ internal sealed class SortedWrites(byte[] bytes, Write[] writes, int count, int 
     {
         Content content = _content;
         Write write = content.Writes[place];
-        return content.Data.Slice(write.Start, write.KeyLength);
+        return content.Read(write.Start, write.KeyLength);
     }
 
     public ReadOnlySpan<byte> Value(int place)
     {
         Content content = _content;
         Write write = content.Writes[place];
-        return write.ValueLength == Write.Deleted ? default : content.Data.Slice(write.ValueStart, write.ValueLength);
+        return content.Read(write.ValueStart, write.ValueLength);
     }
 
-    public bool IsDeleted(int place) => _content.Writes[place].ValueLength == Write.Deleted;
+    /// <summary>Reading the value checks a deletion that is in a file.</summary>
+    public bool IsDeleted(int place) => _content.Writes[place].ValueLength == Write.Deleted && Value(place).IsEmpty;
 
     /// <summary>Place of the first key that is not before this one.</summary>
     public int Find(ReadOnlySpan<byte> key)
@@ -143,8 +144,9 @@ internal sealed class SortedWrites(byte[] bytes, Write[] writes, int count, int 
     {
         public static readonly Content None = new([], [], File: null);
 
-        public ReadOnlySpan<byte> Data => File is null ? Array : File.Bytes;
-
         public ReadOnlySpan<Write> Writes => File is null ? Places : File.Writes;
+
+        public ReadOnlySpan<byte> Read(int start, int length) =>
+            File is not null ? File.Read(start, length) : length == Write.Deleted ? default : Array.AsSpan(start, length);
     }
 }

@@ -51,16 +51,30 @@ internal sealed unsafe class SpillFile : IDisposable
         }
     }
 
+    /// <summary>A key or a value. The system may fetch its page again at any time, so each read is checked.</summary>
+    /// <exception cref="IOException">The disk does not return what was written.</exception>
+    public ReadOnlySpan<byte> Read(int start, int length)
+    {
+        int bytes = Math.Max(0, length);
+        bool isIntact = start >= 0 && (long)start + bytes + sizeof(uint) <= _bytes
+            && MemoryMarshal.Read<uint>(Bytes[(start + bytes)..]) == ChecksumOf(Bytes.Slice(start, bytes), start, length);
+        return isIntact ? Bytes.Slice(start, bytes) : throw Damaged();
+    }
+
     /// <exception cref="IOException">The disk does not return what was written.</exception>
     public void Verify()
     {
         if (XxHash3.HashToUInt64(new ReadOnlySpan<byte>(_start, _bytes + (_count * sizeof(Write)))) != _hash)
         {
-            throw new IOException("writing the store failed: a temporary file has a wrong checksum. Check the disk, and start the member again.");
+            throw Damaged();
         }
     }
 
     public void Dispose() => _view.Dispose();
+
+    private static uint ChecksumOf(ReadOnlySpan<byte> data, int start, int length) => (uint)XxHash3.HashToUInt64(data, ((long)start << 32) | (uint)length);
+
+    private static IOException Damaged() => new("the store failed: a temporary file has a wrong checksum. Check the disk, and start the member again.");
 
     private static SpillFile WriteFile(string path, SortedWrites[] runs)
     {
@@ -80,13 +94,20 @@ internal sealed unsafe class SpillFile : IDisposable
             bytes += data.Length;
         }
 
+        int AppendChecked(ReadOnlySpan<byte> data, int length)
+        {
+            int start = bytes;
+            Append(data);
+            Append(MemoryMarshal.AsBytes([ChecksumOf(data, start, length)]));
+            return start;
+        }
+
         var writes = new List<Write>(runs.Sum(static run => run.Count));
         var cursor = new WritesCursor(runs);
         for (cursor.Seek([]); cursor.IsValid; cursor.Next())
         {
-            writes.Add(new Write(bytes, cursor.Key.Length, bytes + cursor.Key.Length, cursor.IsDeleted ? Write.Deleted : cursor.Value.Length));
-            Append(cursor.Key);
-            Append(cursor.Value);
+            int valueLength = cursor.IsDeleted ? Write.Deleted : cursor.Value.Length;
+            writes.Add(new Write(AppendChecked(cursor.Key, cursor.Key.Length), cursor.Key.Length, AppendChecked(cursor.Value, valueLength), valueLength));
         }
 
         Append(new byte[sizeof(int) - (bytes % sizeof(int))]);

@@ -1,0 +1,40 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Veche.Server.Http2;
+
+namespace Veche.Server.Direct;
+
+/// <summary>A streaming method that is called directly. An idle client then takes less than half the memory that it would take in Kestrel.</summary>
+internal sealed class DirectStream(string path, MessageParser parser, DuplexStreamingServerMethod<object, object> method) : DirectMethod(path)
+{
+    /// <summary>Starts the handler, and returns what takes its requests.</summary>
+    public DirectRequests Begin(DirectCall call, ClientStreams streams, ClientStream stream)
+    {
+        var requests = new DirectRequests(parser, call, bytes => streams.OpenWindow(stream, bytes));
+        if (call.TryBegin())
+        {
+            _ = RunAsync(requests, call, streams, stream);
+        }
+
+        return requests;
+    }
+
+    private async Task RunAsync(DirectRequests requests, DirectCall call, ClientStreams streams, ClientStream stream)
+    {
+        await Task.Yield();
+        try
+        {
+            await method(requests, new DirectResponses(call, streams, stream), call).ConfigureAwait(false);
+            call.End(new RpcException(call.Status));
+        }
+#pragma warning disable CA1031 // The client is told what gRPC tells it of any other exception.
+        catch (Exception exception)
+#pragma warning restore CA1031
+        {
+            call.End(exception as RpcException ?? Failed);
+        }
+
+        streams.ResetAfterResponse(stream, Http2Error.NoError);
+        call.Flush();
+    }
+}

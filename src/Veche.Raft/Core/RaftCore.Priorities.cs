@@ -14,6 +14,9 @@ public sealed partial class RaftCore
     private const int MinProbationTimeouts = 60;
     private const int MaxProbationTerms = 7;
 
+    /// <summary>0 until this member has found a preferred one unhealthy.</summary>
+    internal int ProbationTimeouts => _own.PreferredUnhealthy.Terms is > 0 and int terms ? MinProbationTimeouts << (terms - 1) : 0;
+
     /// <summary>More than an ill member that may lead sits out, so that one is not taken for a member that cannot know that it may.</summary>
     private const int TimeoutsBeforeAsking = TimeoutsToSitOut + 2;
 
@@ -51,15 +54,15 @@ public sealed partial class RaftCore
     private bool IsPreferredOnProbation(LeaderState leader)
     {
         (long term, int terms, long atNs) = _own.PreferredUnhealthy;
-        long probations = (_own.NowNs - atNs) / (MinProbationTimeouts * ElectionTimeoutNs);
+        long healthyTimeouts = (_own.NowNs - atNs) / ElectionTimeoutNs;
         if (leader.Followers.Any(one => one is { IsIll: true, RecentlyActive: true } && Configuration.PriorityOf(one.Member) > Configuration.PriorityOf(Id)))
         {
-            terms = probations >= 1 << MaxProbationTerms ? 1 : Math.Min(terms + (term == Term ? 0 : 1), MaxProbationTerms);
+            terms = healthyTimeouts >= MinProbationTimeouts << MaxProbationTerms ? 1 : Math.Min(terms + (term == Term ? 0 : 1), MaxProbationTerms);
             _own.PreferredUnhealthy = (Term, terms, _own.NowNs);
             return true;
         }
 
-        return terms > 0 && probations < 1 << (terms - 1);
+        return terms > 0 && healthyTimeouts < ProbationTimeouts;
     }
 
     /// <summary>

@@ -88,7 +88,9 @@ internal sealed class PreferenceRules(StoreScenario world)
     /// <summary>The world is quiet: whoever leads gives way to who should rather.</summary>
     public void CheckWhoLeads(IReadOnlyList<Member> members)
     {
-        if (!IsAsPreferred(members) && !world.RunUntil(world.NowNs + (MostTimeoutsToGiveWay * ElectionTimeoutNs), () => IsAsPreferred(members)))
+        bool GivesWayWithin(int timeouts) => world.RunUntil(world.NowNs + (timeouts * ElectionTimeoutNs), () => IsAsPreferred(members));
+        if (!IsAsPreferred(members) && !GivesWayWithin(MostTimeoutsToGiveWay)
+            && !GivesWayWithin(members.Where(static member => member.IsRunning).Sum(static member => member.Core.ProbationTimeouts)))
         {
             Member? leader = Leader(members);
             throw new ViolationException(

@@ -13,6 +13,7 @@ internal sealed class CallMemory(ConnectionMemory connection, int fixedBytes, Pr
 
     /// <summary>Included in the fixed charge of a call.</summary>
     private const int FreeRequestBytes = 1 << 10;
+    private const int LargeRequestBytes = 8 << 10;
 
     private int _references = 1;
 
@@ -68,6 +69,11 @@ internal sealed class CallMemory(ConnectionMemory connection, int fixedBytes, Pr
         if (bytes <= _requestBytes || !TryShare())
         {
             return true;
+        }
+
+        if (bytes >= LargeRequestBytes)
+        {
+            connection.HoldLargeReads();
         }
 
         bool isHeld = connection.TryHold(bytes - _requestBytes, Precedence.Brief);

@@ -19,6 +19,7 @@ internal sealed class ConnectionMemory : IDisposable
     private int _urgentCalls;
     private bool _isClosed;
     private bool _hasLargeTlsWrites;
+    private bool _hasLargeTlsReads;
 
     public ConnectionMemory(ClientMemory member, EndPoint? client, Action abort)
     {
@@ -137,6 +138,15 @@ internal sealed class ConnectionMemory : IDisposable
     /// <summary>The same for the buffers of TLS. For the connection's sender alone.</summary>
     public bool TakesLargeWrites() =>
         !HasTls || (_hasLargeTlsWrites = _hasLargeTlsWrites || (Member.HeldBytes < Member.MaxHeldBytes / 8 && Add(MemoryCosts.LargeTlsWrites)));
+
+    /// <summary>A large request has grown the buffers of TLS. Only closing the connection frees them.</summary>
+    public void HoldLargeReads()
+    {
+        if (HasTls && !Interlocked.Exchange(ref _hasLargeTlsReads, true) && !TryHold(MemoryCosts.LargeTlsReads, Precedence.Lasting))
+        {
+            Evict();
+        }
+    }
 
     /// <summary>What the client holds up by not reading or not sending.</summary>
     public long StalledBytes() =>

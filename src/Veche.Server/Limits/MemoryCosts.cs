@@ -8,8 +8,9 @@ internal static class MemoryCosts
     public const int Tls = 44 << 10;
     public const int ClientCertificate = 22 << 10;
 
-    /// <summary>OpenSSL keeps buffers for the largest write of a connection.</summary>
+    /// <summary>OpenSSL keeps buffers for the largest write and the largest read of a connection.</summary>
     public const int LargeTlsWrites = 60 << 10;
+    public const int LargeTlsReads = 40 << 10;
     public const int DirectCall = 2 << 10;
     public const int DirectStream = 8 << 10;
     public const int KestrelCall = 16 << 10;

@@ -24,6 +24,9 @@ public sealed class ThreeMemberTests
         Assert.False(lease.IsLost);
         Assert.True((await client.CommitAsync(new Transaction { }.When(held.IsHeld()).Then(Operation.Put("done", "yes")))).Succeeded);
         Assert.NotNull(await client.FindLeaderAsync());
+
+        await using var ofStopped = new VecheClient([cluster.Members[0].Endpoint]);
+        Assert.Null(await ofStopped.FindLeaderAsync());
     }
 
     private static async Task<string> PutAndWatchAsync(VecheClient client, IAsyncEnumerator<WatchBatch> watch, int number)

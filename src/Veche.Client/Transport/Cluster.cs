@@ -199,7 +199,7 @@ internal sealed class Cluster : IDisposable
         ulong? cluster = answers.First(answer => ReferenceEquals(answer.Endpoint, current)).Status?.Header.ClusterId;
         _leader = answers.Where(static answer => answer.Status is { } status && status.Leader != 0 && status.Leader == status.Header.MemberId)
             .Where(answer => cluster is null || answer.Status!.Header.ClusterId == cluster)
-            .MaxBy(static answer => answer.Status!.RaftTerm).Endpoint;
+            .OrderByDescending(static answer => answer.Status!.RaftTerm).FirstOrDefault().Endpoint;
         return LeaderAddress;
     }
 

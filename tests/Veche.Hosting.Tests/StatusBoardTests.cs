@@ -246,13 +246,14 @@ public sealed class StatusBoardTests : IAsyncDisposable
             _leaderChanges += now.Leader != old.Leader && !now.Leader.IsNone ? 1 : 0;
             _leaderlessSinceNs = now.Leader.IsNone ? _leaderlessSinceNs ?? _clock.NowNs : null;
             long leaderlessNs = _clock.NowNs - _leaderlessSinceNs ?? 0;
-            Expect((_leaderChanges, _leaderlessSinceNs), (_metrics.LeaderChanges, _board.LeaderlessSinceNs));
+            Expect((_leaderChanges, _leaderlessSinceNs), (_metrics.LeaderChanges, now.LeaderlessSinceNs));
             Expect((now.Leader.IsNone, false), (_board.IsLeaderlessFor(leaderlessNs), _board.IsLeaderlessFor(leaderlessNs + 1)));
             Expect(((now.Role, now.Term, now.Leader), now.Configuration, now.Trust), (_toldLeadership, _toldConfiguration, _toldTrust));
             Expect((now.Configuration, now.IsConfigurationCommitted), _followed);
             Expect(output.LeadershipChanged, Logged($"at term {now.Term}; the leader is {(now.Leader.IsNone ? "not known" : now.Leader)}"));
-            Expect(old.Ailments != now.Ailments, Logged(now.Ailments == Ailments.None ? "healthy again" : $"stalled: {now.Ailments}"));
-            Expect((old.CanServe && !now.CanServe, !old.CanServe && now.CanServe), (Logged("cannot serve"), Logged("accepts writes")));
+            Expect(old.Ailments != now.Ailments && now.Ailments != Ailments.None, Logged($"stalled: {now.Ailments}"));
+            Expect(old.CanServe && !now.CanServe, Logged("cannot serve"));
+            Expect(now is { CanServe: true, Ailments: Ailments.None } && old is not { CanServe: true, Ailments: Ailments.None }, Logged("healthy again"));
             Assert.False(Logged("another history"));
         }
 

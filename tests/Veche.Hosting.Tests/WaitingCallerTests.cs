@@ -71,10 +71,6 @@ public sealed class WaitingCallerTests : IAsyncDisposable
                     table.FailAll(new IOException());
                     End(static _ => true, "unknown");
                     break;
-                case 8:
-                    table.FailDispatched();
-                    End(static caller => caller.Term is not null, "unknown");
-                    break;
                 default:
                     some.ForEach(caller => table.Observe(new ReplicaOutput { Dispatched = { (caller.Sent.Sequence, term) } }, _parts.Loop, knowsLeader: true));
                     some.ForEach(caller => (caller.Term, caller.DispatchedNs) = (term, NowNs));
@@ -109,7 +105,7 @@ public sealed class WaitingCallerTests : IAsyncDisposable
         Caller caller = Propose(table, new ProposalTerms { Rule = AckRule.All(AckStage.Durable) }, deadlineNs: NowNs + MsNs);
         table.Observe(new ReplicaOutput { Dispatched = { (101, 1) } }, _parts.Loop, knowsLeader: true);
         table.TakeApplied(101, "result", 7, copiedIndex);
-        table.FailDispatched();
+        table.NoteAppliedTerm(2);
         table.Sweep(null);
         Assert.False(caller.Answer.IsCompleted);
         _parts.Time.Advance(TimeSpan.FromMilliseconds(1));

@@ -3,7 +3,6 @@ using Grpc.Core;
 using Veche.Hosting;
 using Veche.Raft;
 using Veche.Replica;
-using Veche.Server.Limits;
 
 namespace Veche.Server.Membership;
 

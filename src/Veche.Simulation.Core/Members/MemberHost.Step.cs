@@ -7,6 +7,8 @@ namespace Veche.Simulation.Members;
 /// <summary>One input into the replica, and everything that it wants done.</summary>
 internal sealed partial class MemberHost
 {
+    public int ProbationTimeouts => Core.ProbationTimeouts;
+
     private readonly ReplicaOutput _output = new();
     private readonly Dictionary<MemberId, ReplicaInput.LevelHeard> _greetings = [];
     private long _tickAtNs;

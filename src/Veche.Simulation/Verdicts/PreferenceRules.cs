@@ -90,7 +90,7 @@ internal sealed class PreferenceRules(StoreScenario world)
     {
         bool GivesWayWithin(int timeouts) => world.RunUntil(world.NowNs + (timeouts * ElectionTimeoutNs), () => IsAsPreferred(members));
         if (!IsAsPreferred(members) && !GivesWayWithin(MostTimeoutsToGiveWay)
-            && !GivesWayWithin(members.Where(static member => member.IsRunning).Sum(static member => member.Core.ProbationTimeouts)))
+            && !GivesWayWithin(members.Where(static member => member.IsRunning).Sum(static member => member.Host.ProbationTimeouts)))
         {
             Member? leader = Leader(members);
             throw new ViolationException(

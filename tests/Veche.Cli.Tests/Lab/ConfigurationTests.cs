@@ -17,6 +17,7 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("s.properties>broker.id=1\noffsets.topic.replication.factor=3\nssl.key.password=${P}", "kafka 1 replication.factor=1")]
     [InlineData("s.properties>! note\ndefault.replication.factor : \\\n  3 | p.properties>acks=0\n\\u0061cks 1", "kafka 3 acks=1 replication.factor=3")]
     [InlineData("a.yml>spring.kafka:\n  producer:\n    properties: {'[acks]': 0}\n    acks: 1", "kafka 1 acks=0 replication.factor=1")]
+    [InlineData("a>acks=${A:-${B-1}}", "kafka 1 acks=1 replication.factor=1")]
     [InlineData(".env>export SPRING_KAFKA_PRODUCER_ACKS=\"${A:-1}\"", "kafka 1 acks=1 replication.factor=1")]
     [InlineData(Compose + "      KAFKA_MIN_INSYNC_REPLICAS: 2\n      <<: *e", "kafka 1 min.insync.replicas=2 replication.factor=1")]
     [InlineData(Compose + "    - KAFKA_CFG_DEFAULT_REPLICATION_FACTOR=2", "kafka 2 replication.factor=2")]
@@ -56,6 +57,7 @@ public sealed class ConfigurationTests : IDisposable
     }
 
     [Theory]
+    [InlineData("a>acks=${A-all} | .env>A=1\nKAFKA_NODE_ID=1", "depends on A, which .env sets")]
     [InlineData("a>\nacks=${ACKS}", "a:2: acks depends on the variable ACKS")]
     [InlineData("a>acks=1 | b>acks=all", "acks differs in")]
     [InlineData("a>broker.id=1\nmin.insync.replicas=2 | b>broker.id=2", "min.insync.replicas differs in")]
@@ -128,6 +130,7 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("redis", "requirepass swordfish", "5 ")]
     [InlineData("mongodb", "mongodb://a,b,c/shop?authSource=admin&w=1", "5 w=1")]
     [InlineData("kafka", "spring.kafka.producer.acks=1", "5 acks=1")]
+    [InlineData("redis", "WAIT 1 1000", "5 WAIT=1")]
     [InlineData("kafka", "replication.factor=3", "3 replication.factor=3")]
     [InlineData("postgres", "synchronous_standby_names = '2 (*)'", "5 synchronous_standby_names=*-2")]
     public void Set_takes_the_syntax_of_the_files(string system, string text, string meant)

@@ -66,7 +66,7 @@ internal static class CheckOutput
         string label = "Change:";
         if (cure.Servers != answer.Servers)
         {
-            output.WriteLine($"{label,-9}run at least {cure.Servers} servers");
+            output.WriteLine($"{label,-9}this needs at least {cure.Servers} servers");
             label = string.Empty;
         }
 

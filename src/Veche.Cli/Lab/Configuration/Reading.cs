@@ -216,6 +216,12 @@ internal sealed class Reading
             return entry;
         }
 
+        if (Placeholders.SetByDotEnv(entry) is { } set)
+        {
+            Gap(entry, $"{key} depends on {set}, which .env sets; check the output of 'docker compose config'", doubt);
+            return null;
+        }
+
         string value = Placeholders.WithDefaults(entry.Value);
         if (Placeholders.FirstIn(value) is not null)
         {

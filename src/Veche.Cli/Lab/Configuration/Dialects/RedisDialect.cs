@@ -39,6 +39,7 @@ internal sealed class RedisDialect : Dialect
         reading.Use(RedisSystem.AppendFsync);
         reading.Use(RedisSystem.MinReplicas);
         reading.Use(RedisSystem.MaxLag);
+        reading.Use(RedisSystem.Wait, new Values("replicas and a timeout", static text => Values.Integer.Parse(text.Split(' ')[0])), "wait");
         reading.Unmodelled("cluster-enabled", ["yes", "no"], Doubt.All, During.Always);
         if (reading.Setup.System is RedisClusterSystem)
         {

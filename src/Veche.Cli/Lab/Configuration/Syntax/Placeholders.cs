@@ -5,6 +5,8 @@ namespace Veche.Cli.Lab.Configuration.Syntax;
 /// <summary>Variables of shells, Spring and Compose, and the marks of templates. The environment of this process is never consulted.</summary>
 internal static partial class Placeholders
 {
+    private const int MaxNesting = 8;
+
     /// <summary>Rewrites the marks of Jinja, Go, ERB and autoconf as <c>$(name)</c>, which every syntax here can carry.</summary>
     public static string Unify(string text) =>
         Mark().Replace(text, static mark => $"$({(mark.Groups["name"] is { Success: true } name ? name.Value : "expression")})");
@@ -27,7 +29,18 @@ internal static partial class Placeholders
     public static string? FirstIn(string value) => Variable().Match(value) is { Success: true } found ? found.Groups["name"].Value : null;
 
     /// <summary>Puts in the defaults of <c>${NAME:-value}</c> and <c>${name:value}</c>.</summary>
-    public static string WithDefaults(string value) => Defaulted().Replace(value, "${value}");
+    public static string WithDefaults(string value) =>
+        Enumerable.Range(0, MaxNesting).Aggregate(value, static (text, _) => Defaulted().Replace(text, "${value}"));
+
+    /// <summary>A variable of an entry that <c>.env</c> beside its file sets. Compose reads that file unasked.</summary>
+    public static string? SetByDotEnv(Entry entry)
+    {
+        string path = Path.Combine(Path.GetDirectoryName(entry.File) ?? string.Empty, ".env");
+        string[] lines = File.Exists(entry.File) && File.Exists(path) ? new SourceFiles().Read(path).Split('\n') : [];
+        return Variable().Matches(entry.Value).Select(static found => found.Groups["name"].Value)
+            .Intersect(lines.Select(static line => line.Split('=', ':')[0].Replace("export ", null, StringComparison.Ordinal).Trim()))
+            .FirstOrDefault();
+    }
 
     [GeneratedRegex(@"(\{\{|\{%|<%)(?>[-=@$. ]*(?<name>[\w.]+)?).{0,500}?(\}\}|%\}|%>)|\B@(?<name>[\w.]+)@|(?<=\s)%(?<name>[A-Z_]+)%")]
     private static partial Regex Mark();
@@ -35,7 +48,7 @@ internal static partial class Placeholders
     [GeneratedRegex(@"^\s*\$[({]?[A-Za-z_][\w.]*([)}]|\s*$)")]
     private static partial Regex GeneratedLine();
 
-    [GeneratedRegex(@"(\$[({]?|^\{(?=\w+\}$))(?<name>[A-Za-z_][\w.-]{0,63})")]
+    [GeneratedRegex(@"(\$[({]?|^\{(?=\w+\}$))(?<name>[A-Z_][A-Z0-9_]{0,63}(?=-)|[A-Za-z_][\w.-]{0,63})")]
     private static partial Regex Variable();
 
     [GeneratedRegex(@"\$\{([\w.-]+:(?![?+])-?|[A-Z0-9_]+-)(?<value>[^{}]*)\}")]

@@ -33,7 +33,8 @@ internal sealed class BackupStores(TextWriter notes) : IDisposable
 
     public KeyValueStore Import(string snapshot)
     {
-        using FileStream file = File.OpenRead(snapshot);
+        using FileStream file = !Directory.Exists(snapshot) ? File.OpenRead(snapshot) : throw new CommandFailedException(
+            ExitCode.Refused, $"{snapshot} is a directory. Give an archive with --from; for a copy of member/, start a member on it and save a snapshot");
         StoreOptions options = NewPlace(snapshot);
         KeyValueStore.Import(options, BackupFile.Open(file, checkHash: true), new LogPosition(1, 1));
         return Open(options);

@@ -68,7 +68,8 @@ public sealed class FailureIsolationTests : IAsyncDisposable
         FailureIsolation isolation = Isolate();
         var batch = new ApplyBatch();
         ApplyBatches.Add(batch, CommandAt(1), One, static _ => false);
-        isolation.Apply(new Adder { Applying = static _ => throw new FormatException() }, [CommandAt(1)], batch);
+        var failing = new Adder { Applying = static _ => throw new FormatException() };
+        isolation.Apply(failing, [CommandAt(1)], batch, ((IStateMachine)failing).Apply);
         Task skip = isolation.SkipAsync(1, default);
         Assert.False(skip.IsCompleted);
         await (stops ? _parts.Life.TryStopAsync().AsTask() : ManualHosts.AdvanceAsync(_cluster[1], TimeSpan.FromSeconds(7)));
@@ -116,7 +117,7 @@ public sealed class FailureIsolationTests : IAsyncDisposable
         List<Entry> entries = [GuardedTally.EntryAt(1), GuardedTally.EntryAt(2), GuardedTally.EntryAt(3)];
         var batch = new ApplyBatch();
         entries[..2].ForEach(entry => ApplyBatches.Add(batch, entry, One, static _ => false));
-        isolation.Apply(tally, entries, batch);
+        isolation.Apply(tally, entries, batch, ((IStateMachine)tally).Apply);
         Assert.Equal([null, """2 count {"Amount":2}"""], shown);
         Assert.Equal((2, null), (batch.Count, isolation.Stuck));
     }
@@ -125,5 +126,6 @@ public sealed class FailureIsolationTests : IAsyncDisposable
     private static FailureReport Ask(FailureIsolation isolation, long index) =>
         FailureReport.Read(isolation.Answer(Two, new MemoryStream([.. BitConverter.GetBytes(index), 1, 0])));
 
-    private FailureIsolation Isolate() => new(_cluster.Start(1), new FailureDriver(new SkipLog(), 0, 0, isReplayVerified: true), _parts.Log, _parts.Life);
+    private FailureIsolation Isolate() =>
+        new(_cluster.Start(1), new FailureDriver(new SkipLog(), 0, 0, isReplayVerified: true), records: null, _parts.Log, _parts.Life);
 }

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Veche.Server.Limits;
 
-/// <summary>Charges a call for the part of its request body that is buffered, and reads no more of a large request until there is memory for all of it.</summary>
+/// <summary>Charges a call for its buffered request body, and reads no more of a large request until there is memory for all of it.</summary>
 /// <param name="body">The body.</param>
 /// <param name="call">The call.</param>
 /// <param name="openWindow">Lets the client of the HTTP/2 front send so much more; the front charges each DATA frame. Null without the front.</param>

@@ -168,7 +168,8 @@ public sealed class ClientLimitsTests : IAsyncDisposable
     {
         await StartAsync(path);
         using FramedClient client = Connect(window: 0);
-        FramedClient.Answer[] pages = [.. Ids(path == CallPath.Fallback ? 3200 : 800).Select(id => client.Open(id, FramedClient.Get("/version"), isLast: true))];
+        FramedClient.Answer[] pages =
+            [.. Ids(path == CallPath.Fallback ? 3200 : 800).Select(id => client.Open(id, FramedClient.Get("/version"), isLast: true))];
         client.ReadUntil(() => pages.All(static page => page.Headers.Count > 0 || page.HasEnded));
         string?[] outcomes = [.. pages.Select(static page => page.Headers.GetValueOrDefault(":status") ?? page.Reset.ToString())];
         Assert.InRange(outcomes.Count(static outcome => outcome == "200"), 700, pages.Length - 1);

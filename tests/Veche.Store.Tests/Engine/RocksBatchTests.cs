@@ -116,7 +116,8 @@ public sealed class RocksBatchTests : IDisposable
         File.WriteAllBytes(target, []);
         Platform.Link(Path.Combine(_directory, "spilled-0"), target);
         var run = new SortedWrites(SpillFile.TryWrite(_directory, 0, Runs(), minFreeBytes: 0)!, _rooms);
-        string Read() => string.Concat(Enumerable.Range(0, run.Count).Select(i => $"{Convert.ToHexString([.. run.Key(i), .. run.Value(i)])}{run.IsDeleted(i)}"));
+        string Read() =>
+            string.Concat(Enumerable.Range(0, run.Count).Select(i => $"{Convert.ToHexString([.. run.Key(i), .. run.Value(i)])}{run.IsDeleted(i)}"));
         string written = Read();
         using var file = File.OpenHandle(target, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
         byte[] bytes = new byte[RandomAccess.GetLength(file)];

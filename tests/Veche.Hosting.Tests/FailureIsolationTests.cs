@@ -108,7 +108,11 @@ public sealed class FailureIsolationTests : IAsyncDisposable
             RollsBack = true,
             Answer = index =>
             {
-                time.Advance(TimeSpan.FromMilliseconds(index == 1 ? 29_999 : 1));
+                // The time of the first command does not count for the second.
+                isolation.Sweep();
+                time.Advance(TimeSpan.FromMilliseconds(29_999));
+                Assert.Null(isolation.Stuck);
+                time.Advance(TimeSpan.FromMilliseconds(index == 1 ? 0 : 1));
                 shown.Add(isolation.Stuck is { } stuck ? $"{stuck.Index} {stuck.Command} {Encoding.UTF8.GetString(stuck.Content.Span)}" : null);
                 Assert.Equal(EntryFate.Behind, Ask(isolation, index).Fate);
                 return 0;

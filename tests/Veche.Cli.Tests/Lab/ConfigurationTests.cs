@@ -57,7 +57,7 @@ public sealed class ConfigurationTests : IDisposable
     }
 
     [Theory]
-    [InlineData("a>acks=${A-all} | .env>A=1\nKAFKA_NODE_ID=1", "depends on A, which .env sets")]
+    [InlineData("a>acks=${A-all} | .env>A=1\nKAFKA_MIN_INSYNC_REPLICAS=1", "depends on A, which .env sets")]
     [InlineData("a>\nacks=${ACKS}", "a:2: acks depends on the variable ACKS")]
     [InlineData("a>acks=1 | b>acks=all", "acks differs in")]
     [InlineData("a>broker.id=1\nmin.insync.replicas=2 | b>broker.id=2", "min.insync.replicas differs in")]

@@ -1,0 +1,24 @@
+"""The verdict of eng/check-twins."""
+import unittest
+
+from suites.twins.days import Day, Group
+from suites.twins.verdict import Failure, Outcome, differences
+
+DAY = Day((Group("calls", 1), Group("watch", 1, route="m1")))
+
+
+def outcome(group, kind, error, at=10.5):
+    return Outcome(1, [Failure(group, kind, at, at, error)], [(10, 11)])
+
+
+class VerdictTests(unittest.TestCase):
+    def test_only_the_same_kind_in_the_same_group_at_etcd_excuses_a_failure(self):
+        veche = outcome(0, "write", "timed out")
+        self.assertFalse(differences(DAY, veche, outcome(0, "write", "leader changed")))
+        for etcd in (Outcome(), outcome(0, "read", "timed out"), outcome(1, "write", "timed out", at=20), outcome(0, "write", "EOF")):
+            self.assertEqual(["1 x write in 'calls': timed out"], differences(DAY, veche, etcd))
+
+    def test_a_stopped_process_explains_a_broken_connection_and_no_refusal(self):
+        self.assertFalse(differences(DAY, outcome(0, "write", "EOF"), Outcome()))
+        for veche in (outcome(0, "write", "EOF", at=14), outcome(1, "watch", "etcdserver: no leader"), outcome(1, "watch", "too many requests")):
+            self.assertTrue(differences(DAY, veche, Outcome()))

@@ -163,10 +163,10 @@ public sealed class ReplicaTests : IAsyncDisposable
         Assert.Contains("right veche.replica.leads 1", measured);
         await host.StopAsync();
 
-        // Replicas of other tests have no name.
+        // The listener also hears the replicas of other tests.
         void Note(string line)
         {
-            if (!line.StartsWith(' '))
+            if (line.Split(' ')[0] is "left" or "right")
             {
                 measured.Add(line);
             }

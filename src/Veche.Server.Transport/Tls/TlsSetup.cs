@@ -27,6 +27,8 @@ internal static class TlsSetup
         var connections = new RevocableConnections(source);
         return new TlsHandshakeCallbackOptions
         {
+            // After a restart all clients connect at once. A handshake that is dropped in that queue only comes again.
+            HandshakeTimeout = TimeSpan.FromSeconds(30),
             OnConnection = context =>
             {
                 TlsMaterial material = source.Current;

@@ -69,6 +69,10 @@ class ApiServer:
         except UNREACHABLE:
             return False
 
+    def ended_watches(self) -> list[str]:
+        """It lists again after each."""
+        return [line for line in self._part.log_of(self._name).splitlines() if "watch chan error" in line]
+
     def kill(self) -> None:
         if self._process:
             self._process.kill()

@@ -24,12 +24,15 @@ def inject(part: Part, cluster: Cluster, server: ApiServer, writers: Writers) ->
         part.check(f"writes go on: {fault}", all(member.is_running for member in cluster.members),
                    f"pause {writers.longest_pause(since):.1f} s")
 
-    for fault in ("leader killed", "next leader killed"):
+    ended_before = server.ended_watches()
+    for fault in (f"leader {number} of 10 killed" for number in range(1, 11)):
         leader, since = leader_of(cluster), time.monotonic()
         leader.kill()
         writers.await_more()
         cluster.start(leader)
         survived(fault, since)
+    ended = server.ended_watches()[len(ended_before):]
+    part.check("the API server loses no watch in ten kills of the leader", not ended, f"{len(ended)} ended {''.join(ended[:1])}")
 
     # Calls that went to such a leader wait for it, so the fault ends when it is deposed.
     leader, since = leader_of(cluster), time.monotonic()

@@ -56,5 +56,5 @@ internal sealed class GroupedHelp(IReadOnlyList<CommandGroup> groups) : Synchron
         return 0;
     }
 
-    private static string FirstSentence(string text) => text.Split(". ")[0].TrimEnd('.');
+    private static string FirstSentence(string text) => text.Split([". ", "\n"], StringSplitOptions.None)[0].TrimEnd('.');
 }

@@ -13,10 +13,10 @@ public static class Scenarios
         StringComparer.Ordinal)
     {
         ["auth"] =
-            ("users, roles and permissions that come and go, and clients that act as them, while leaders change, members crash, and snapshots are taken", Auth),
-        ["archives"] = ("one archive that all members write, while leaders change, members crash and join, and its storage is away", Archives),
+            ("users, roles and permissions change under their clients, during elections, crashes and snapshots", Auth),
+        ["archives"] = ("one archive that all members write, while leaders change, members crash and join, and its storage is unavailable", Archives),
         [Autopilot.AutopilotScenario.Name] = (
-            "empty machines found a cluster and keep its size, while they are wiped, lost, partitioned, added and taken away",
+            "empty machines bootstrap a cluster and keep its size, while they are wiped, lost, partitioned, added and removed",
             Piloted),
         [Mistakes.MistakesScenario.Name] = (
             "an operator empties, swaps, clones and puts back directories, restores, forces, and changes addresses and seeds",
@@ -27,10 +27,10 @@ public static class Scenarios
         [Sites.StandbyScenario.CombinedName] = ("a primary and a standby under autopilot, with full disks, torn logs and a rolling deployment", Combined),
         ["elections"] = ("leaders change many times a second, in the middle of replication", Elections),
         [Embedded.EmbeddedScenario.Name] = (
-            "an application's state machine gets new code while a member's state rots, and then all disks fill up", Embedded.EmbeddedScenario.Shape),
+            "an application's state machine gets new code while a member's state is corrupted, and then all disks fill up", Embedded.EmbeddedScenario.Shape),
         [Embedded.ExceptionScenario.Name] = (
             "an application's handlers throw at all members or at some, and each start verifies its replay", Embedded.ExceptionScenario.Shape),
-        [Gray.GrayScenario.Name] = ("some members stay slow or half connected for good, and the others must serve every call in time", Gray.GrayScenario.Shape),
+        [Gray.GrayScenario.Name] = ("some members stay slow or partly connected, and the others must serve every call in time", Gray.GrayScenario.Shape),
         [Pages.PageScenario.Name] = ("all members commit to the file under a SQLite database, through power cuts and pauses", Pages.PageScenario.Shape),
         ["membership"] = ("members come and go while leaders change", Membership),
         ["disks"] = ("power losses, failed syncs, full and damaged disks", Disks),
@@ -38,15 +38,15 @@ public static class Scenarios
         ["reads"] = ("reads by quorum and by lease while leaders are cut off, paused and replaced", Reads),
         ["recovery"] = ("clusters that grow, move, are forced and restored, while all machines lose power", Recovery),
         ["restarts"] = ("members that restart before they would trim their logs, while snapshots cross changes of leader", Restarts),
-        ["sessions"] = ("writes that are repeated until they are answered, and reads with tokens, while members crash and leaders change", Sessions),
+        ["sessions"] = ("writes that are retried until they are answered, and reads with tokens, while members crash and leaders change", Sessions),
         ["leases"] = ("leases while leaders change", Leases),
-        ["pipelines"] = ("sessions with many writes under way, out of order, and asked for again long after they were answered", Pipelines),
-        ["preferences"] = ("who should lead and how many decide are changed while leaders and members change", Preferences),
+        ["pipelines"] = ("sessions with many writes in flight, out of order, and retried long after they were answered", Pipelines),
+        ["preferences"] = ("priorities and quorum sizes change while leaders and members change", Preferences),
         ["stalls"] = ("disks that stall for long, and nothing else", Stalls),
         [Sites.StandbyScenario.Name] = ("two or three clusters that switch over, fail over and are restored while they and their links break", Standby),
-        ["states"] = ("stored states that rot, are found and replaced, while members crash and leaders change", States),
+        ["states"] = ("corrupted states are detected and replaced, while members crash and leaders change", States),
         ["transactions"] = ("transactions of every shape on few keys, applied many at a time", Transactions),
-        ["watches"] = ("many watches on one connection, ended and begun again, from revisions that are compacted or yet to come", Watches),
+        ["watches"] = ("many watches on one connection, cancelled and restarted, from compacted or future revisions", Watches),
         ["witnesses"] = ("members without data, some of which join later, while leaders lose what they had not synced", Witnesses),
     };
 

@@ -1,3 +1,4 @@
+using System.CommandLine;
 using Veche.Cli.Tests.Client;
 
 namespace Veche.Cli.Tests;
@@ -29,4 +30,21 @@ public sealed class GroupedHelpTests
         Assert.Equal(0, ended.Code);
         Assert.Contains("--lease", ended.Output, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void No_line_of_a_description_is_a_paragraph()
+    {
+        Symbol[] symbols = [.. Symbols(CommandLine.Create(isAsked: true))];
+        string[] tooLong = [.. symbols.SelectMany(static symbol => (symbol.Description ?? string.Empty).Split('\n')).Where(static line => line.Length > 160)];
+
+        Assert.Contains(symbols, static symbol => symbol.Name == "--veche-archive");
+        Assert.True(tooLong.Length == 0, $"Shorten these, or break them into lines:\n{string.Join('\n', tooLong)}");
+    }
+
+    [Fact]
+    public async Task Each_scenario_has_a_line_of_its_own() =>
+        Assert.Matches(@"\n +calm: no faults at all\r?\n", (await Run.CommandAsync("sim", "--help")).Output);
+
+    private static IEnumerable<Symbol> Symbols(Command command) =>
+        [command, .. command.Arguments, .. command.Options, .. command.Subcommands.SelectMany(Symbols)];
 }

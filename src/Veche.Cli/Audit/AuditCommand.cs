@@ -21,7 +21,10 @@ internal static class AuditCommand
             Description = "Directories of audit trails, of one or several members of a cluster.",
             Arity = ArgumentArity.OneOrMore
         };
-        var command = new Command("verify", "Verify audit trails: no line was changed, added or removed, all members agree, and no entry is missing from all of them. Exits with status 0 if they are intact, 1 if not, 3 if there is nothing to verify.") { directories, OutputOption.Format };
+        var command = new Command(
+            "verify",
+            "Verify that no line of the audit trails was changed, added or removed, that all members agree, and that no entry is missing from all.\n"
+            + "Exit status: 0 intact, 1 damaged, 3 nothing to verify.") { directories, OutputOption.Format };
         command.SetAction(parsed => Try(parsed, output =>
         {
             AuditVerification verified = AuditVerification.Of(parsed.GetRequiredValue(directories), index =>

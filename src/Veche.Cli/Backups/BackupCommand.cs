@@ -13,10 +13,10 @@ internal static class BackupCommand
 
     private static Command CreateSetOwner()
     {
-        var location = new Argument<string>("archive") { Description = "What --veche-archive names." };
+        var location = new Argument<string>("archive") { Description = "The archive's location, as given to --veche-archive." };
         var writer = new Argument<string>("writer") { Description = "The id in the refused member's log." };
         Option<string?> cluster = ArchiveOptions.ClusterId();
-        var command = new Command("set-owner", "Give an archive to a cluster that it has refused. Standbys and default restores then take that one's data.")
+        var command = new Command("set-owner", "Assign an archive to a cluster that it refused. Standbys and default restores then use that cluster's data.")
         {
             location, writer, cluster,
         };
@@ -40,10 +40,11 @@ internal static class BackupCommand
 
     private static Command CreateVerify()
     {
-        var location = new Argument<string>("archive") { Description = "What --veche-archive names." };
+        var location = new Argument<string>("archive") { Description = "The archive's location, as given to --veche-archive." };
         Option<string?> cluster = ArchiveOptions.ClusterId();
         Option<string[]> key = ArchiveOptions.KeyFile();
-        var command = new Command("verify", "Restore everything in an archive into temporary files, and compare it with the hashes that the members had put into their log. Exits with status 0 if it is intact, 1 if not, 3 if there is nothing to verify.") { location, cluster, key, OutputOption.Format };
+        var command = new Command("verify", "Restore an archive into temporary files, and compare the result with the hashes in its log.\n"
+            + "Exit status: 0 intact, 1 damaged, 3 nothing to verify.") { location, cluster, key, OutputOption.Format };
         command.SetAction(parsed =>
         {
             try

@@ -14,7 +14,7 @@ internal static class DevCommand
 
     public static Command Create()
     {
-        var nodes = new Option<int>("--nodes") { Description = $"How many members, 1 to {DevLayout.MaxNodes}.", DefaultValueFactory = static _ => 3 };
+        var nodes = new Option<int>("--nodes") { Description = $"Number of members, 1 to {DevLayout.MaxNodes}.", DefaultValueFactory = static _ => 3 };
         var basePort = new Option<int>("--base-port")
         {
             Description = "Client port of the first member; its peer port is the next. The others are at +20000, +30000, ….",

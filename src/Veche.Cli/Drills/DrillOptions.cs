@@ -17,7 +17,7 @@ internal sealed class DrillOptions
     private readonly Argument<string[]> _plans = new("PLAN")
     {
         HelpName = "PLAN",
-        Description = $"What to do, in order: {string.Join(", ", DrillPlan.All.Select(static plan => plan.Name))}. Default: move-leader.",
+        Description = $"The plans to run, in order. Default: move-leader.\n{string.Join(", ", DrillPlan.All.Select(static plan => plan.Name))}.",
         Arity = ArgumentArity.ZeroOrMore,
     };
 
@@ -27,10 +27,10 @@ internal sealed class DrillOptions
     private readonly Option<string?> _duration = Text("--duration", "How long each fault, or the plan record, lasts. Default: the plan's; at most 1h.");
     private readonly Option<string?> _requestTimeout = Text("--request-timeout", "How long the drill's clients wait for a reply. Default: 1s.");
     private readonly Option<string?> _maxPause =
-        Text("--max-pause", "Undo the fault and fail when no write commits for so long. Default: ten election timeouts, at least 10s.");
+        Text("--max-pause", "Undo the fault and fail when no write commits for this long. Default: ten election timeouts, at least 10s.");
     private readonly Option<string?> _zone = Text("--zone", "The zone that zone-loss kills, or its members, as in m1,m2. Default: the leader's zone.");
     private readonly Option<string?> _recovery = Text("--recovery-timeout", "How long to wait for a command, and for members to be healthy. Default: 2m.");
-    private readonly Option<int?> _rate = new("--rate") { Description = $"At most so many requests a second, from {MinRate} to {MaxRate}. Default: 200." };
+    private readonly Option<int?> _rate = new("--rate") { Description = $"Maximum requests per second, from {MinRate} to {MaxRate}. Default: 200." };
     private readonly Option<bool> _allowOutage = new("--allow-outage") { Description = "Allow faults that leave no quorum." };
     private readonly Option<bool> _keepKeys = new("--keep-keys") { Description = "Leave the drill's keys in the cluster." };
     private readonly Dictionary<Fault, (Option<string?> Cause, Option<string?> Undo)> _commands = new()

@@ -26,7 +26,7 @@ internal static class ChooseCommand
         };
         var depth = new Option<int>("--depth")
         {
-            Description = $"Search with up to so many faults of one machine in a sequence, 1 to {MaxDepth}. Each one more takes about ten times as long.",
+            Description = $"Maximum single-machine faults in a sequence, 1 to {MaxDepth}. Each additional one takes about ten times as long.",
             DefaultValueFactory = static _ => Search.DefaultDepth,
         };
         var search = new Option<bool>("--search") { Description = "Search now, which takes minutes, instead of answering from the published result." };

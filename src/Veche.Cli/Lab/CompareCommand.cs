@@ -33,7 +33,7 @@ internal static class CompareCommand
         var only = new Option<string?>("--only") { Description = "Only these systems, separated by commas." };
         var detection = new Option<string>("--detection")
         {
-            Description = "default: each system notices a failure after its official time; same: all after about a second.",
+            Description = "Failure detection time. default: each system's own; same: about a second for all.",
             DefaultValueFactory = static _ => "default"
         };
         detection.AcceptOnlyFromAmong("default", "same");

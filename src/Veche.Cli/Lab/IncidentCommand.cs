@@ -14,7 +14,7 @@ internal static class IncidentCommand
     private const int MaxLines = 30;
 
     public static Command Create() =>
-        Create("incident", "Replay an incident step by step, with the setting that caused it and the one that cures it.", IncidentCatalogue.All);
+        Create("incident", "Replay an incident step by step, with the setting that caused it and the one that fixes it.", IncidentCatalogue.All);
 
     /// <summary><c>veche lab lesson</c>: the same for what nobody has written a report about.</summary>
     public static Command CreateLesson() =>
@@ -25,11 +25,11 @@ internal static class IncidentCommand
         var name = new Argument<string?>("name")
         {
             HelpName = "name",
-            Description = "Which one; without a name they are listed.",
+            Description = "The name to run. Without it, list the names.",
             Arity = ArgumentArity.ZeroOrOne
         };
         name.CompletionSources.Add([.. catalogue.Select(static known => known.Name)]);
-        var seed = new Option<ulong?>("--seed") { Description = "Seed of the random numbers (default: the first with which it happens)." };
+        var seed = new Option<ulong?>("--seed") { Description = "Random seed (default: the first that shows the failure)." };
         var command = new Command(what, description) { name, seed };
         command.Does((parsed, _) =>
         {

@@ -16,11 +16,11 @@ internal sealed class LabOptions
     private const int MaxRoundTripMs = 1000;
     private const int MaxScriptChars = 32 << 20;
 
-    private readonly Option<int> _servers = new("--servers") { Description = $"How many servers, 1 to {MaxServers}.", DefaultValueFactory = static _ => 3 };
+    private readonly Option<int> _servers = new("--servers") { Description = $"Number of servers, 1 to {MaxServers}.", DefaultValueFactory = static _ => 3 };
 
     private readonly Option<int> _dataCentres = new("--data-centres", "--data-centers")
     {
-        Description = "How many data centres the servers are dealt out to, in turn.",
+        Description = "Number of data centres. Servers are assigned round-robin.",
         DefaultValueFactory = static _ => 1,
     };
 

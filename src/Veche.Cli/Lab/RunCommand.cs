@@ -34,7 +34,7 @@ internal static class RunCommand
         var system = new Argument<string>("system")
         {
             HelpName = "system",
-            Description = "A name from 'veche lab systems', or the first of its files."
+            Description = "A name from 'veche lab systems', or the first of the system's configuration files."
         };
         system.CompletionSources.Add([.. Catalogue.All.Select(static system => system.Name)]);
         Argument<string[]> files = LabOptions.FilesArgument();
@@ -65,10 +65,10 @@ internal static class RunCommand
         };
         var report = new Option<string?>("--report")
         {
-            Description = "Write a page that shows the run to this file: the shortest that breaks a promise, or else the first."
+            Description = "Write an HTML report to this file: of the shortest run that violates a guarantee, or else of the first."
         };
-        var json = new Option<bool>("--json") { Description = "Print JSON, a run each." };
-        var command = new Command("run", "Run one system as you set it, and tell the shortest history that breaks a promise.")
+        var json = new Option<bool>("--json") { Description = "Print JSON, one object per run." };
+        var command = new Command("run", "Run one system with your settings, and show the shortest history that violates a guarantee.")
         {
             system, files, set, fault, script, step, workload, seeds, failOn, maxOutage, report, json
         };

@@ -11,7 +11,7 @@ internal static class SystemsCommand
 {
     public static Command Create()
     {
-        var name = new Argument<string?>("system") { HelpName = "system", Description = "Only this one.", Arity = ArgumentArity.ZeroOrOne };
+        var name = new Argument<string?>("system") { HelpName = "system", Description = "Show only this system.", Arity = ArgumentArity.ZeroOrOne };
         name.CompletionSources.Add([.. Catalogue.All.Select(static system => system.Name)]);
         var json = new Option<bool>("--json") { Description = "Print JSON." };
         var command = new Command("systems", "List the systems of the laboratory, each setting with its official name, default and unit.") { name, json };

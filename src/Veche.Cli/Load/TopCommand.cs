@@ -18,10 +18,10 @@ internal static class TopCommand
 
     public static Command Create()
     {
-        var sort = new Option<string>("--sort-by") { Description = "What puts a row on top.", DefaultValueFactory = static _ => "calls" };
+        var sort = new Option<string>("--sort-by") { Description = "The column to sort by.", DefaultValueFactory = static _ => "calls" };
         sort.AcceptOnlyFromAmong("calls", "bytes", "watches", "refusals");
-        var limit = new Option<int>("--limit") { Description = "Rows of each table; more than 1000 lists 1000.", DefaultValueFactory = static _ => 10 };
-        var follow = new Option<bool>("--follow", "-f") { Description = "Show it again every two seconds, until Ctrl-C." };
+        var limit = new Option<int>("--limit") { Description = "Maximum rows per table, capped at 1000.", DefaultValueFactory = static _ => 10 };
+        var follow = new Option<bool>("--follow", "-f") { Description = "Refresh every two seconds, until Ctrl-C." };
         return new Command("top", "Show the busiest clients and prefixes of the whole cluster, over the last five seconds.") { sort, limit.From(1), follow }
             .Does(async (context, cancellationToken) =>
             {

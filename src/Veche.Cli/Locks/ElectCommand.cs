@@ -13,7 +13,7 @@ internal static class ElectCommand
 {
     public static Command Create()
     {
-        var name = new Argument<string>("NAME") { Description = "The election. etcdctl's elections of the same name are the same elections." };
+        var name = new Argument<string>("NAME") { Description = "The election's name. Compatible with etcdctl elect." };
         var proposal = new BytesArgument("PROPOSAL") { Description = "The value that others see while this process leads.", Arity = ArgumentArity.ZeroOrOne };
         var listen = new Option<bool>("--listen", "-l") { Description = "Do not campaign. Show the leader each time it changes." };
         Option<long> ttl = new Option<long>("--ttl")

@@ -15,12 +15,12 @@ internal static class HoldersCommand
 {
     private const int LeasesAtOnce = 32;
 
-    private static readonly Option<long?> Permits = new Option<long?>("--permits") { Description = "How many may hold a semaphore. Default: all." }.From(1);
+    private static readonly Option<long?> Permits = new Option<long?>("--permits") { Description = "A semaphore's permit count. Default: no limit." }.From(1);
 
     public static Command Create()
     {
         var name = new BytesArgument("NAME") { Description = "The lock or the election." };
-        var limit = new Option<int>("--limit") { Description = "How many to list; more than 1000 lists 1000.", DefaultValueFactory = static _ => 100 };
+        var limit = new Option<int>("--limit") { Description = "Maximum entries to list, capped at 1000.", DefaultValueFactory = static _ => 100 };
         return new Command("holders", "List the holders and the waiters of a lock or an election, and the client that renews each lease.")
         {
             name, limit.From(1), Permits,

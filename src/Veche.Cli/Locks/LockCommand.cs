@@ -12,10 +12,10 @@ internal static class LockCommand
 
     public static Command Create()
     {
-        var name = new Argument<string>("NAME") { Description = "The lock. etcdctl's locks of the same name are the same locks." };
+        var name = new Argument<string>("NAME") { Description = "The lock's name. Compatible with etcdctl lock." };
         var program = new Argument<string[]>("COMMAND")
         {
-            Description = "Run this while the lock is held, and exit with its status. ETCD_LOCK_KEY and ETCD_LOCK_REV tell it what it holds.",
+            Description = "Run this while the lock is held, and exit with its status. It gets ETCD_LOCK_KEY and ETCD_LOCK_REV.",
             Arity = ArgumentArity.ZeroOrMore
         };
         Option<long> ttl = new Option<long>("--ttl")

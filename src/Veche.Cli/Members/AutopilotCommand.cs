@@ -24,8 +24,8 @@ internal static class AutopilotCommand
                 cancellationToken).ConfigureAwait(false);
             Show(context.Output, reply.Autopilot ?? new AutopilotView { Activity = "off", Detail = "--veche-autopilot-size turns it on" });
         }),
-        Switch("pause", "Change no member until it is resumed, also after restarts.", new() { Activity = "paused", Detail = "no member is changed" }),
-        Switch("resume", "End a pause.", new() { Activity = "resumed", Detail = "`veche autopilot status` shows what it does" }),
+        Switch("pause", "Stop membership changes until resumed, also across restarts.", new() { Activity = "paused", Detail = "no member is changed" }),
+        Switch("resume", "Resume a paused autopilot.", new() { Activity = "resumed", Detail = "`veche autopilot status` shows what it does" }),
         CreateWait(),
         LeaveCommand.Create(),
     };
@@ -34,8 +34,8 @@ internal static class AutopilotCommand
 
     private static Command CreateWait()
     {
-        var size = new Option<int?>("--size") { Description = "Also wait until this is the wanted size, as after a change of autopilot's file." };
-        return new Command("wait", "Wait until the cluster has the wanted size and all voters keep up, for at most --timeout. It needs no user.") { size }
+        var size = new Option<int?>("--size") { Description = "Also wait until this is the target size, as after a change of autopilot's file." };
+        return new Command("wait", "Wait up to --timeout until the cluster has its target size and all voters have caught up. Needs no login.") { size }
             .Does((context, cancellationToken) => WaitAsync(context, context.Parsed.GetValue(size), cancellationToken));
     }
 

@@ -11,7 +11,7 @@ internal static class LeaveCommand
     public static Command Create()
     {
         var directory = new Option<string>("--data-dir") { Description = "The data directory of a running member, also of an embedded one.", Required = true };
-        return new Command("leave", "Give up one of two histories at a member of this machine. It keeps its data as a copy, and becomes a spare.") { directory }
+        return new Command("leave", "After a fork, make a local member abandon its history. It keeps a copy of its data, and becomes a spare.") { directory }
             .Does((context, cancellationToken) => RunAsync(context, context.Parsed.GetRequiredValue(directory), cancellationToken));
     }
 

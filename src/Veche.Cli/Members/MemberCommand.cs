@@ -52,10 +52,10 @@ internal static class MemberCommand
 
     private static Command CreateAdd()
     {
-        var name = new Argument<string>("NAME") { Description = "The name that it will be started with." };
+        var name = new Argument<string>("NAME") { Description = "The new member's --name." };
         Option<string> urls = PeerUrls();
-        var learner = new Option<bool>("--learner") { Description = "It does not vote until it is promoted." };
-        var witness = new Option<bool>("--witness") { Description = "It votes, and holds no data." };
+        var learner = new Option<bool>("--learner") { Description = "Add a learner, which does not vote until it is promoted." };
+        var witness = new Option<bool>("--witness") { Description = "Add a witness, which votes and holds no data." };
         return new Command("add", "Add a member to the cluster, before it is started.") { name, urls, learner, witness }
             .Does(async (context, cancellationToken) =>
             {
@@ -172,7 +172,7 @@ internal static class MemberCommand
 
     private static IEnumerable<string> Split(string urls) => urls.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
-    private static Argument<string> Id() => new("MEMBER") { Description = "Its name, or its id as `veche member list` shows it." };
+    private static Argument<string> Id() => new("MEMBER") { Description = "The member's name, or its id as `veche member list` shows it." };
 
-    private static Option<string> PeerUrls() => new("--peer-urls") { Description = "Where the other members reach it, separated by commas.", Required = true };
+    private static Option<string> PeerUrls() => new("--peer-urls") { Description = "The member's peer URLs, separated by commas.", Required = true };
 }

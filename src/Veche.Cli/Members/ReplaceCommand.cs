@@ -10,14 +10,15 @@ internal static class ReplaceCommand
     {
         var old = new Argument<string>("OLD") { Description = "The member to remove: its id or name." };
         var name = new Option<string>("--name") { Description = "Name of the new member.", Required = true };
-        var urls = new Option<string>("--peer-urls") { Description = "Where the others will reach it, separated by commas.", Required = true };
+        var urls = new Option<string>("--peer-urls") { Description = "The new member's peer URLs, separated by commas.", Required = true };
         var wait = new Option<string>("--wait")
         {
             Description = "How long to wait at most for the new member to start and catch up.",
             DefaultValueFactory = static _ => "10m"
         };
         var removed = new Option<bool>("--removed") { Description = "An earlier run has removed OLD already." };
-        var command = new Command("replace", "Replace a member safely: check health, add a learner, wait until it has caught up, promote it, remove the old member. After an interruption, run it again to continue.") { old, name, urls, wait, removed };
+        var command = new Command("replace", "Replace a member: check health, add a learner, wait until it has caught up, promote it, remove the old member.\n"
+            + "After an interruption, run it again to continue.") { old, name, urls, wait, removed };
         return command.Does(async (context, cancellationToken) =>
         {
             TimeSpan patience = Timeouts.Parse(context.Parsed.GetValue(wait)!, wait.Name);

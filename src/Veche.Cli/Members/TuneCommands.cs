@@ -11,7 +11,7 @@ internal static class TuneCommands
 {
     public static Command CreatePriority()
     {
-        var who = new Argument<string>("MEMBER") { Description = "Its name, or its id as `veche member list` shows it." };
+        var who = new Argument<string>("MEMBER") { Description = "The member's name, or its id as `veche member list` shows it." };
         var priority = new Argument<int>("PRIORITY")
         {
             Description = "0: the member never leads. Otherwise the member with the highest priority leads once it has caught up. Default: 1."

@@ -16,7 +16,7 @@ internal static class HistoryCommand
     private static readonly Option<long> First = new Option<long>("--rev") { Description = "Only from this revision on." }.From(0);
     private static readonly Option<long?> Last = new Option<long?>("--through-revision") { Description = "Only up to this revision." }.From(1);
     private static readonly Option<bool> Deletions = new("--only-deleted") { Description = "Only deletions." };
-    private static readonly Option<string?> Trail = new("--audit-dir") { Description = "A member's audit trail, which knows the user of each change." };
+    private static readonly Option<string?> Trail = new("--audit-dir") { Description = "A member's audit trail, to show the user who made each change." };
     private static readonly Option<string?> Archive = new("--from") { Description = "Read this archive instead of the cluster." };
     private static readonly Option<string?> Timeline = new("--timeline") { Description = "The archive's timeline. Default: the latest." };
     private static readonly Option<string?> ClusterId = ArchiveOptions.ClusterId();

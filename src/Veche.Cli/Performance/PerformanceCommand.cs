@@ -11,7 +11,7 @@ internal static class PerformanceCommand
         var load = new Option<string>("--load")
         {
             Description = string.Join(
-                "; ", Workload.All.Select(static one => $"{one.Key}: {one.Value.Clients} clients, {one.Value.WritesPerSecond} writes a second"))
+                ";\n", Workload.All.Select(static one => $"{one.Key}: {one.Value.Clients} clients, {one.Value.WritesPerSecond} writes a second"))
                 + ".",
             DefaultValueFactory = static _ => "s"
         };

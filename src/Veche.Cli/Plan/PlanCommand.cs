@@ -12,12 +12,14 @@ internal static class PlanCommand
 {
     public static Command Create()
     {
-        var members = new Option<int>("--members") { Description = "How many voters." }.From(1);
-        var zones = new Option<string>("--zones") { Description = "Where they are, as zone:voters, separated by commas: a:2,b:2,c:1." };
-        var witnesses = new Option<string>("--witnesses") { Description = "Which of them hold no data: how many, or zone:voters as in --zones." };
+        var members = new Option<int>("--members") { Description = "Number of voters." }.From(1);
+        var zones = new Option<string>("--zones") { Description = "Voters per zone, such as a:2,b:2,c:1." };
+        var witnesses = new Option<string>("--witnesses") { Description = "Voters that hold no data: a number, or zone:voters as in --zones." };
         var election = new Option<int>("--election") { Description = "How many votes elect a leader. 0, the default, for a majority." }.From(0);
         var commit = new Option<int>("--commit") { Description = "How many voters must hold a write. 0, the default, for a majority." }.From(0);
-        var command = new Command("plan", "Show which failures a placement of voters survives: of a planned cluster (--members, --zones), or of the one that runs at --endpoints. Exits with status 1 if the loss of one zone stops it, or the quorum sizes are unsafe.") { members, zones, witnesses, election, commit };
+        var command = new Command("plan", "Show which failures a placement of voters survives.\n"
+            + "Checks a planned cluster (--members, --zones), or the running one at --endpoints.\n"
+            + "Exits with status 1 if the loss of one zone stops it, or the quorum sizes are unsafe.") { members, zones, witnesses, election, commit };
         return command.Does(
             async (context, cancellationToken) =>
             {

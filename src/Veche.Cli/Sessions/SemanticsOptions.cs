@@ -24,11 +24,15 @@ internal sealed class SemanticsOptions
     };
     private readonly Option<string?> _session = new("--session")
     {
-        Description = "Do this write once, however often it is retried in this session with the same --sequence."
+        Description = "Apply this write once, however often it is retried in this session with the same --sequence."
     };
     private readonly Option<long> _sequence = new Option<long>("--sequence") { Description = "The number of the request in its session, from 1 up." }.From(1);
 
-    private readonly Option<string?> _concern = new("--write-concern") { Description = "none, leader, leader+fsync, majority-memory, majority, all, a number, zones:N or any:K(NAME,NAME), each also with +applied: how far the write must be replicated before it is acknowledged. The level reached goes to standard error." };
+    private readonly Option<string?> _concern = new("--write-concern")
+    {
+        Description = "How far the write must be replicated before it is acknowledged. The level reached goes to standard error.\n"
+            + "none, leader, leader+fsync, majority-memory, majority, all, a number, zones:N or any:K(NAME,NAME), each also with +applied."
+    };
     private readonly Option<int> _timeout = new Option<int>("--write-timeout-ms") { Description = "How long to wait for the write concern, in milliseconds." }
         .From(1);
 

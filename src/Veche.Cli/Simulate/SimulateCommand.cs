@@ -21,14 +21,15 @@ internal static class SimulateCommand
         var faults = new Option<string?>("--faults")
         {
             HelpName = "faults",
-            Description = $"Only these faults, separated by commas, or none: {string.Join(", ", FaultPlan.Kinds)}."
+            Description = "Only these faults, separated by commas, or none:\n"
+                + string.Join(",\n", FaultPlan.Kinds.Chunk(6).Select(static kinds => string.Join(", ", kinds)))
         };
         var trace = new Option<bool>("--trace") { Description = "Print one line for each event of each member." };
-        var jobs = new Option<int>("--jobs") { Description = "Worlds in parallel.", DefaultValueFactory = static _ => Environment.ProcessorCount };
+        var jobs = new Option<int>("--jobs") { Description = "Simulations to run in parallel.", DefaultValueFactory = static _ => Environment.ProcessorCount };
         var scenario = new Option<string?>("--scenario")
         {
             HelpName = "scenario",
-            Description = $"Focus on one part: {string.Join("; ", Scenarios.Names.Select(static name => $"{name}, {Scenarios.Describe(name)}"))}."
+            Description = "Run one of these scenarios:\n" + string.Join('\n', Scenarios.Names.Select(static name => $"{name}: {Scenarios.Describe(name)}"))
         };
         scenario.CompletionSources.Add([.. Scenarios.Names]);
         faults.CompletionSources.Add(["none", .. FaultPlan.Kinds.Select(static kind => kind.ToString())]);

@@ -17,8 +17,7 @@ internal sealed class BumpOptions
 
     public Option<long?> Bump { get; } = new("--bump-revision")
     {
-        Description = "Start this many revisions after the restored one, for clients that have seen later ones. With --mark-compacted. "
-            + "Default: 1000000000 for an archive, none for a snapshot."
+        Description = "Skip this many revisions, for clients that have seen later ones. With --mark-compacted. Default: 1000000000 for an archive, else none."
     };
 
     public Option<bool> MarkCompacted { get; } = new("--mark-compacted")

@@ -17,7 +17,7 @@ internal static class SalvageCommand
         var file = new Argument<string>("file") { Description = "Where to save the snapshot." };
         var directories = new Argument<string[]>("data-dir") { Description = "The data directories of the stopped members.", Arity = ArgumentArity.OneOrMore };
         var logs = new Option<string[]>("--wal-dir") { Description = "The log of a member that ran with --wal-dir. Repeat it for each." };
-        var history = new Option<string?>("--history") { Description = "Where the directories hold two histories: one that has the history to save." };
+        var history = new Option<string?>("--history") { Description = "If the directories hold two histories: a directory with the history to save." };
         var command = new Command(
             "salvage",
             "Save every key that one of several damaged members can still read, and list the others. Exits with status 1 if anything is missing or uncertain.")

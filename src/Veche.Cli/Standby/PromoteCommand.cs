@@ -19,7 +19,7 @@ internal static class PromoteCommand
 
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Run the checks, say what would happen, and change nothing." };
     private static readonly Option<string?> Pause =
-        new("--timeout") { Description = "Abort when the source's writes have been paused for so long. Default 4s." };
+        new("--timeout") { Description = "Abort when the source's writes have been paused for this long. Default 4s." };
     private static readonly Option<bool> Force = new("--force") { Description = "The source is gone: take over without it. Its latest writes may be lost." };
     private static readonly Option<bool> Yes = new("--yes", "-y") { Description = "With --force: do not ask for confirmation." };
     private static readonly Option<long> Bump =
@@ -27,7 +27,7 @@ internal static class PromoteCommand
 
     private static readonly Option<bool> AllowDirectClients = new("--allow-direct-clients")
     {
-        Description = "From etcd: go on although clients bypass the gateways.",
+        Description = "From etcd: continue although clients bypass the gateways.",
     };
 
     public static Command Create()

@@ -124,7 +124,7 @@ internal static class StandbyCommands
     {
         var standby = new Option<string?>("--standby") { Description = "Cluster id of a standby, as `veche standby status` shows it at its primary." };
         var gateway = new Option<string?>("--gateway") { Description = "Name of a gateway, as `veche standby status` shows it." };
-        return new Command("forget", "Forget a standby or a gateway that is gone for good.") { standby, gateway }.Does(async (context, cancellationToken) =>
+        return new Command("forget", "Forget a standby or a gateway that is permanently gone.") { standby, gateway }.Does(async (context, cancellationToken) =>
         {
             ForgetRequest request = (context.Parsed.GetValue(standby), context.Parsed.GetValue(gateway)) switch
             {

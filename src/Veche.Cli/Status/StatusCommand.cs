@@ -13,8 +13,9 @@ internal static class StatusCommand
 
     public static Command Create() => new Command(
         "status",
-        "Show the health of all members of a cluster, found through any endpoint; as a table unless -o says otherwise. "
-        + "Exits with status 1 unless it sees a healthy quorum, of a primary or of a standby that follows.").Does(RunAsync, OutputFormat.Table);
+        "Show the health of all members, found through any endpoint.\n"
+            + "Prints a table unless -o says otherwise.\n"
+            + "Exits with status 1 unless it sees a healthy quorum of a primary, or of a standby that follows.").Does(RunAsync, OutputFormat.Table);
 
     private static async Task<int> RunAsync(ClientContext context, CancellationToken cancellationToken)
     {

@@ -16,9 +16,13 @@ internal static class TxnCommand
     public static Command Create()
     {
         var conditions = new LinesOption("--if") { Description = "A condition, such as version(\"k\") = 0. Can be repeated: all must hold." };
-        var then = new LinesOption("--then") { Description = "What to do when they hold: get, put or del as on the command line. Can be repeated." };
-        var otherwise = new LinesOption("--else") { Description = "What to do when they do not." };
-        var command = new Command("txn", "Run operations as one transaction, depending on conditions. Without options, read etcdctl's form from standard input: conditions, an empty line, operations, an empty line, operations otherwise.") { conditions, then, otherwise };
+        var then = new LinesOption("--then") { Description = "What to run if all conditions hold: get, put or del as on the command line. Can be repeated." };
+        var otherwise = new LinesOption("--else") { Description = "What to run if a condition fails." };
+        var command = new Command("txn", "Run operations as one transaction, depending on conditions.\n"
+            + "Without options, read etcdctl's form from standard input: conditions, success operations and failure operations, with empty lines between.")
+        {
+            conditions, then, otherwise
+        };
         SemanticsOptions semantics = SemanticsOptions.OfTransactions(command);
         return command.Does(async (context, cancellationToken) =>
         {

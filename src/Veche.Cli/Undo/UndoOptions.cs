@@ -8,25 +8,25 @@ namespace Veche.Cli.Undo;
 /// <summary>The options of <c>veche undo</c>.</summary>
 internal static class UndoOptions
 {
-    public static readonly Option<long?> Revision = new Option<long?>("--revision", "--rev") { Description = "Take back this one revision." }.From(2);
+    public static readonly Option<long?> Revision = new Option<long?>("--revision", "--rev") { Description = "Revert this one revision." }.From(2);
     public static readonly Option<long?> ToRevision = new Option<long?>("--to-revision") { Description = "Return the keys to this revision." }.From(1);
     public static readonly Option<string?> ToTime = new("--to-time") { Description = "Return the keys to this time, such as '10 minutes ago' or 13:59." };
 
     public static readonly Option<long?> Through =
-        new Option<long?>("--through-revision") { Description = "The last revision to take back; keys that changed later are left. Default: the latest." }.From(2);
+        new Option<long?>("--through-revision") { Description = "The last revision to revert; keys changed later are skipped. Default: the latest." }.From(2);
 
     public static readonly Option<string?> Archive = new("--from") { Description = "Read the old keys from this archive." };
     public static readonly Option<string?> Timeline = new("--timeline") { Description = "The archive's timeline. Default: the latest that has the point." };
-    public static readonly Option<string?> ClusterId = new("--cluster-id") { Description = "Whose archive to read. Default: the running cluster's." };
+    public static readonly Option<string?> ClusterId = new("--cluster-id") { Description = "The cluster whose archive to read. Default: the running cluster." };
     public static readonly Option<string[]> KeyFile = ArchiveOptions.KeyFile();
     public static readonly Option<string?> Snapshot = new("--snapshot") { Description = "Read the old keys from this snapshot, by default at its last revision." };
-    public static readonly Option<bool> OnlyDeleted = new("--only-deleted") { Description = "Only bring back missing keys. Overwrite and delete nothing." };
-    public static readonly Option<bool> Force = new("--force") { Description = "Also return the keys that have changed since." };
-    public static readonly Option<bool> WithoutLease = new("--without-lease") { Description = "Also bring back keys whose lease is gone. They never expire." };
+    public static readonly Option<bool> OnlyDeleted = new("--only-deleted") { Description = "Only restore missing keys. Overwrite and delete nothing." };
+    public static readonly Option<bool> Force = new("--force") { Description = "Also revert keys that have changed since." };
+    public static readonly Option<bool> WithoutLease = new("--without-lease") { Description = "Also restore keys whose lease is gone. They never expire." };
     public static readonly Option<bool> DryRun = new("--dry-run") { Description = "List the whole plan, and change nothing." };
     public static readonly Option<bool> Yes = new("--yes", "-y") { Description = "Do not ask for confirmation." };
     public static readonly Option<bool> IncludeLocks = new("--include-locks") { Description = "Also change locks, elections and leader keys." };
-    public static readonly Option<bool> OtherHistory = new("--other-history") { Description = "Use a backup that may not be of this cluster's past." };
+    public static readonly Option<bool> OtherHistory = new("--other-history") { Description = "Accept a backup that may not be from this cluster's history." };
     public static readonly Option<string?> Resume = new("--resume") { Description = "Finish the plan that an interrupted run has kept in this file." };
 
     public static Option[] All => [.. OfPlan, Resume, DryRun, Yes];

@@ -12,9 +12,9 @@ internal static class UsageCommand
 {
     public static Command Create()
     {
-        var prefix = new BytesArgument("PREFIX") { Description = "Only the keys that begin with it. Default: all.", Arity = ArgumentArity.ZeroOrOne };
+        var prefix = new BytesArgument("PREFIX") { Description = "Only keys with this prefix. Default: all.", Arity = ArgumentArity.ZeroOrOne };
         var depth = new Option<int>("--depth") { Description = "Group keys up to this many slashes after the prefix.", DefaultValueFactory = static _ => 1 };
-        var limit = new Option<int>("--limit") { Description = "How many groups to list; more than 1000 lists 1000.", DefaultValueFactory = static _ => 20 };
+        var limit = new Option<int>("--limit") { Description = "Maximum groups to list, capped at 1000.", DefaultValueFactory = static _ => 20 };
         return new Command("du", "Show which prefixes take the space: as current values, and as history that a compaction frees.")
         {
             prefix, depth.From(1), limit.From(1),

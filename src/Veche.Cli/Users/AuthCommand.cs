@@ -26,7 +26,7 @@ internal static class AuthCommand
                 cancellationToken).ConfigureAwait(false);
             NameOutput.Done(context.Output, "Authentication Disabled");
         }),
-        new Command("status", "Show whether it is on.").Does(static async (context, cancellationToken) =>
+        new Command("status", "Show whether authentication is on.").Does(static async (context, cancellationToken) =>
         {
             AuthStatusResponse response = await context.Connection.ReadAsync(
                 static (member, options) => new Auth.AuthClient(member).AuthStatusAsync(new AuthStatusRequest(), options),

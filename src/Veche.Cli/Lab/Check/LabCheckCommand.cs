@@ -16,12 +16,12 @@ internal static class LabCheckCommand
         Argument<string[]> files = LabOptions.FilesArgument();
         var system = new Option<string?>("--system") { Description = "The system, if the files do not show it." };
         Option<string[]> set = RunCommand.SetOption();
-        var require = new Option<string?>("--require") { Description = "Exit with status 1 unless the set-up holds for such data." };
+        var require = new Option<string?>("--require") { Description = "Exit with status 1 unless the configuration is safe for this class of data." };
         require.AcceptOnlyFromAmong([.. DataKind.All.Select(static data => data.Name)]);
-        var allowOutage = new Option<bool>("--allow-outage") { Description = "With --require, accept a set-up that keeps its writes but can stay down." };
-        var report = new Option<string?>("--report") { Description = "Write a page that shows the likeliest loss to this file." };
+        var allowOutage = new Option<bool>("--allow-outage") { Description = "With --require, accept settings that keep all writes but risk an outage." };
+        var report = new Option<string?>("--report") { Description = "Write an HTML report of the likeliest loss to this file." };
         var json = new Option<bool>("--json") { Description = "Print JSON." };
-        var command = new Command("check", "Tell what your configuration can lose, and what cures it. Connects to nothing.")
+        var command = new Command("check", "Show what your configuration can lose, and how to fix it. Connects to nothing.")
         {
             files, system, set, require, allowOutage, report, json
         };

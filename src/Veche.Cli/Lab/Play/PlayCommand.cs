@@ -17,21 +17,21 @@ internal static class PlayCommand
         var system = new Argument<string>("system")
         {
             HelpName = "system",
-            Description = "The system that the page begins with, or the first of its files.",
+            Description = "The system to start with, or the first of its configuration files.",
             DefaultValueFactory = static _ => "kafka"
         };
         system.CompletionSources.Add([.. Catalogue.All.Select(static system => system.Name)]);
         Argument<string[]> files = LabOptions.FilesArgument();
         Option<string[]> set = RunCommand.SetOption();
-        var servers = new Option<int>("--servers") { Description = $"How many servers, 1 to {LabOptions.MaxServers}.", DefaultValueFactory = static _ => 3 };
-        var seed = new Option<ulong>("--seed") { Description = "Seed of the random numbers.", DefaultValueFactory = static _ => 1 };
-        var script = new Option<string?>("--script") { Description = "A file with steps to begin with, such as the page saves." };
+        var servers = new Option<int>("--servers") { Description = $"Number of servers, 1 to {LabOptions.MaxServers}.", DefaultValueFactory = static _ => 3 };
+        var seed = new Option<ulong>("--seed") { Description = "Random seed.", DefaultValueFactory = static _ => 1 };
+        var script = new Option<string?>("--script") { Description = "A script of initial steps, such as one saved from the page." };
         var port = new Option<int>("--port")
         {
-            Description = "Where the page is, on this machine only; 0 for any free port.",
+            Description = "The page's port on localhost; 0 for any free port.",
             DefaultValueFactory = static _ => DefaultPort
         };
-        var command = new Command("play", "Open a page on which you cut, kill and pause servers, and see at once which acknowledged write is gone.")
+        var command = new Command("play", "Open a page on which you partition, kill and pause servers, and see which acknowledged writes are lost.")
         {
             system, files, set, servers, seed, script, port
         };

@@ -48,7 +48,7 @@ internal static class StorageSettings
     private static Setting[] ArchiveRows() =>
     [
         new("veche-archive", Text, Storage, null,
-            "directory or s3://BUCKET/FOLDER of the cluster's archive, the same for all members, from which `veche restore --from` restores any point in time (default: no archive)")
+            "directory or s3://BUCKET/FOLDER of the archive for point-in-time restore; the same on every member (default: no archive)")
             { See = "backup.md" },
         new("veche-archive-interval", Duration, Storage, null, "how often new entries are archived, at least 100ms (default: 5s)"),
         new("veche-archive-retention", Duration, Storage, null, "how far back the archive keeps every point in time, such as 30d; 0s keeps all (default: 0s)"),

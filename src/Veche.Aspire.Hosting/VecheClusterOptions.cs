@@ -1,20 +1,20 @@
 namespace Aspire.Hosting;
 
-/// <summary>How an AppHost runs a cluster of Veche.</summary>
+/// <summary>Options of a Veche cluster in an AppHost.</summary>
 public sealed class VecheClusterOptions
 {
     /// <summary>The number of members. Default 1; from 1 to 7. Three tolerate one failure.</summary>
     public int Members { get; set; } = 1;
 
     /// <summary>
-    /// Where the members keep their data, each in a folder of its own; a relative path begins at the AppHost's folder. Default null: in memory. A member of
-    /// several that keeps its data in memory cannot come back after it was stopped, until the AppHost restarts.
+    /// The parent of the members' data directories; a relative path starts at the AppHost's directory. Default null: in memory. In a cluster of several
+    /// members, a stopped in-memory member cannot rejoin until the AppHost restarts.
     /// </summary>
     public string? DataDirectory { get; set; }
 
     /// <summary>
-    /// The first of two ports for each member, one for clients and one for the other members. Default null: free ones. Several members that keep their data
-    /// need it, because the data says at which addresses they find each other.
+    /// The first port. Each member takes two, for clients and for peers. Default null: free ports. Required for several members with a data directory, because
+    /// their data records the peer addresses.
     /// </summary>
     public int? Port { get; set; }
 

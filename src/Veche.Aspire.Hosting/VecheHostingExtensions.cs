@@ -5,7 +5,7 @@ using Veche.Aspire.Hosting;
 
 namespace Aspire.Hosting;
 
-/// <summary>Clusters of Veche in an AppHost.</summary>
+/// <summary>Adds Veche clusters to an AppHost.</summary>
 public static class VecheHostingExtensions
 {
     /// <summary>

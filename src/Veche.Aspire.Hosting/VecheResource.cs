@@ -9,10 +9,10 @@ public sealed class VecheResource(string name) : Resource(name), IResourceWithCo
 
     private readonly List<IResourceWithEndpoints> _members = [];
 
-    /// <summary>The processes or containers that it is made of.</summary>
+    /// <summary>The members' processes or containers.</summary>
     public IReadOnlyList<IResourceWithEndpoints> Members => _members;
 
-    /// <summary>The members' URLs for clients, with commas between them, as etcd's clients take them too.</summary>
+    /// <summary>The members' client URLs, separated by commas. etcd's clients accept the same format.</summary>
     public ReferenceExpression ConnectionStringExpression => Join(static (_, member) => ReferenceExpression.Create($"{member.GetEndpoint(ClientEndpoint)}"));
 
     /// <summary>The members in the format of <c>--initial-cluster</c>.</summary>

@@ -8,8 +8,8 @@ public sealed class Transaction
     internal TxnRequest Request { get; } = new();
 
     /// <summary>
-    /// Running it twice does no harm, so it is retried like a read when no response came. The result is that of the last attempt, whose conditions an earlier
-    /// one may have made false. Default false.
+    /// Marks the transaction as safe to run twice, so it is retried like a read when no response arrives. The result is that of the last attempt, whose
+    /// conditions an earlier attempt may have made false. Default false.
     /// </summary>
     public bool IsIdempotent { get; init; }
 

@@ -10,19 +10,19 @@ public sealed record WriteConcern
     /// <summary>Acknowledged on receipt, with no guarantee.</summary>
     public static WriteConcern None { get; } = new("none");
 
-    /// <summary>The leader has it in memory.</summary>
+    /// <summary>The write is in the leader's memory.</summary>
     public static WriteConcern Leader { get; } = new("leader");
 
-    /// <summary>The leader has it on disk.</summary>
+    /// <summary>The write is on the leader's disk.</summary>
     public static WriteConcern LeaderFsync { get; } = new("leader+fsync");
 
-    /// <summary>A majority has it in memory.</summary>
+    /// <summary>A majority has the write in memory.</summary>
     public static WriteConcern MajorityMemory { get; } = new("majority-memory");
 
-    /// <summary>A majority has it on disk: it survives any failure that leaves a majority. The servers' default.</summary>
+    /// <summary>A majority has the write on disk: it survives any failure that leaves a majority. The servers' default.</summary>
     public static WriteConcern Majority { get; } = new("majority");
 
-    /// <summary>Every member has it on disk.</summary>
+    /// <summary>Every member has the write on disk.</summary>
     public static WriteConcern All { get; } = new("all");
 
     /// <summary>The value that is sent to the server.</summary>
@@ -31,24 +31,24 @@ public sealed record WriteConcern
     /// <summary>It is answered before the commit, which only a plain put can be.</summary>
     internal bool IsEarly => Text is "none" or "leader" or "leader+fsync" or "majority-memory" or "1";
 
-    /// <summary>The same, and the members that count have applied it.</summary>
+    /// <summary>Also requires that the members which count toward this concern have applied the write.</summary>
     public WriteConcern Applied => Text.EndsWith("+applied", StringComparison.Ordinal) ? this : new WriteConcern(Text + "+applied");
 
-    /// <summary>This many members have it on disk, the leader included. At least 1.</summary>
+    /// <summary>This many members have the write on disk, the leader included. At least 1.</summary>
     public static WriteConcern Members(int count)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
         return new WriteConcern(count.ToString(CultureInfo.InvariantCulture));
     }
 
-    /// <summary>Members in this many zones have it on disk. At least 1.</summary>
+    /// <summary>Members in this many zones have the write on disk. At least 1.</summary>
     public static WriteConcern Zones(int count)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
         return new WriteConcern("zones:" + count.ToString(CultureInfo.InvariantCulture));
     }
 
-    /// <summary>This many of the named members have it on disk.</summary>
+    /// <summary>This many of the named members have the write on disk.</summary>
     public static WriteConcern Any(int count, params IReadOnlyList<string> names)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);

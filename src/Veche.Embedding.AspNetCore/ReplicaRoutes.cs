@@ -14,9 +14,9 @@ public static class ReplicaRoutes
 {
     /// <summary>Maps <c>status</c>, <c>members</c>, <c>backup</c>, <c>snapshot</c>, <c>activation</c> and <c>stuck</c> below a prefix.</summary>
     /// <param name="routes">The application.</param>
-    /// <param name="prefix">Such as <c>/replica</c>.</param>
+    /// <param name="prefix">The route prefix, such as <c>/replica</c>.</param>
     /// <param name="policy">The name of the authorization policy that every request must pass. <c>AllowAnonymous</c> does not lift it.</param>
-    /// <param name="name">As given to <see cref="ReplicaServices.AddKeyedReplica"/>; null for the replica without one.</param>
+    /// <param name="name">The name passed to <see cref="ReplicaServices.AddKeyedReplica"/>; null for the default replica.</param>
     /// <typeparam name="TStateMachine">The replicated state machine.</typeparam>
     /// <exception cref="InvalidOperationException">The policy or the replica is not registered.</exception>
     public static IEndpointConventionBuilder MapReplica<TStateMachine>(this IEndpointRouteBuilder routes, string prefix, string policy, string? name = null)

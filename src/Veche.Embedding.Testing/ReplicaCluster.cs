@@ -34,8 +34,8 @@ public static class ReplicaCluster
 }
 
 /// <summary>
-/// Real members with real threads and loopback sockets, in this process, with faults on command. Call its methods one after the other. Every wait gives up
-/// after a minute with a <see cref="TimeoutException"/> that says what each member is doing.
+/// An in-process cluster with real threads and loopback sockets, and methods that inject faults. Not thread-safe. Every wait times out after a minute, with a
+/// <see cref="TimeoutException"/> that describes each member.
 /// </summary>
 /// <typeparam name="TStateMachine">The replicated state machine.</typeparam>
 public sealed class ReplicaCluster<TStateMachine> : IAsyncDisposable
@@ -101,7 +101,7 @@ public sealed class ReplicaCluster<TStateMachine> : IAsyncDisposable
     }
 
     /// <summary>Shuts the leader down cleanly. It transfers its leadership first.</summary>
-    /// <returns>The member that led, to be started again.</returns>
+    /// <returns>The former leader, which can be started again.</returns>
     public async Task<ReplicaMember<TStateMachine>> StopLeaderAsync(CancellationToken cancellationToken = default)
     {
         ReplicaMember<TStateMachine> leader = await WaitForLeaderAsync(cancellationToken).ConfigureAwait(false);
@@ -110,7 +110,7 @@ public sealed class ReplicaCluster<TStateMachine> : IAsyncDisposable
     }
 
     /// <summary>Crashes the leader. The others elect a new one after the election timeout.</summary>
-    /// <returns>The member that led, to be started again.</returns>
+    /// <returns>The former leader, which can be started again.</returns>
     public async Task<ReplicaMember<TStateMachine>> KillLeaderAsync(CancellationToken cancellationToken = default)
     {
         ReplicaMember<TStateMachine> leader = await WaitForLeaderAsync(cancellationToken).ConfigureAwait(false);
@@ -119,7 +119,7 @@ public sealed class ReplicaCluster<TStateMachine> : IAsyncDisposable
     }
 
     /// <summary>Cuts these members off from all others until <see cref="Heal"/>. Partitions add up, and outlast restarts.</summary>
-    /// <exception cref="ArgumentException">They are none or all of the members, or not of this cluster.</exception>
+    /// <exception cref="ArgumentException">The list is empty, has all members, or has a member of another cluster.</exception>
     public void Partition(params IReadOnlyList<ReplicaMember<TStateMachine>> side)
     {
         ArgumentNullException.ThrowIfNull(side);
@@ -145,7 +145,7 @@ public sealed class ReplicaCluster<TStateMachine> : IAsyncDisposable
         return member;
     }
 
-    /// <summary>Removes a member from the configuration, running or not, and switches it off.</summary>
+    /// <summary>Removes a running or stopped member from the configuration, and stops it.</summary>
     /// <exception cref="ArgumentException">It is not a member of this cluster, or the only one.</exception>
     public async Task RemoveMemberAsync(ReplicaMember<TStateMachine> member, CancellationToken cancellationToken = default)
     {

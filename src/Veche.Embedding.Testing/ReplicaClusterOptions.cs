@@ -2,10 +2,10 @@ using Microsoft.Extensions.Hosting;
 
 namespace Veche.Embedding.Testing;
 
-/// <summary>How to run a <see cref="ReplicaCluster{TStateMachine}"/>.</summary>
+/// <summary>Options of a <see cref="ReplicaCluster{TStateMachine}"/>.</summary>
 public sealed record ReplicaClusterOptions
 {
-    /// <summary>How many members it starts with. Default 3; from 1 to 7.</summary>
+    /// <summary>The initial number of members. Default 3; from 1 to 7.</summary>
     public int Members { get; init; } = 3;
 
     /// <summary>

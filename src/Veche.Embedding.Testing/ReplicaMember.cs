@@ -35,10 +35,10 @@ public sealed class ReplicaMember<TStateMachine>
     /// <summary>Its id in the cluster, from 1.</summary>
     public MemberId Id { get; }
 
-    /// <summary>It was started and has not been stopped or killed by the test.</summary>
+    /// <summary>True when the member was started, and the test has not stopped or killed it.</summary>
     public bool IsRunning => _application is not null;
 
-    /// <summary>What the application proposes and reads through. Each start has a new one.</summary>
+    /// <summary>The member's replica, for proposals and reads. Each start creates a new one.</summary>
     /// <exception cref="InvalidOperationException">The member is stopped.</exception>
     public IReplica<TStateMachine> Replica => Running.Replica;
 
@@ -57,8 +57,8 @@ public sealed class ReplicaMember<TStateMachine>
 
     private Application Running => _application ?? throw new InvalidOperationException($"{Name} is stopped. Start it again with {nameof(StartAsync)}().");
 
-    /// <summary>Starts it again, with a new state machine that recovers from its snapshot and log. It catches up with the others in the background.</summary>
-    /// <exception cref="InvalidOperationException">It is running already.</exception>
+    /// <summary>Starts the stopped member, with a new state machine that recovers from its snapshot and log. It catches up in the background.</summary>
+    /// <exception cref="InvalidOperationException">The member is already running.</exception>
     /// <exception cref="ObjectDisposedException">The cluster is disposed.</exception>
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
@@ -82,7 +82,7 @@ public sealed class ReplicaMember<TStateMachine>
         }
     }
 
-    /// <summary>Shuts it down cleanly: hosted services stop, and a leader transfers its leadership. Does nothing when it is stopped.</summary>
+    /// <summary>Shuts the member down cleanly: hosted services stop, and a leader transfers its leadership. Does nothing when it is stopped.</summary>
     public async Task StopAsync()
     {
         if (Interlocked.Exchange(ref _application, null) is { Host: var host })
@@ -95,8 +95,8 @@ public sealed class ReplicaMember<TStateMachine>
     }
 
     /// <summary>
-    /// Crashes it: the others hear nothing more, proposals in flight end with an unknown outcome, and services are disposed without being stopped. Does nothing
-    /// when it is stopped.
+    /// Crashes the member: it sends nothing more, proposals in flight end with an unknown outcome, and services are disposed without being stopped. Does
+    /// nothing when it is stopped.
     /// </summary>
     public async Task KillAsync()
     {
@@ -108,14 +108,14 @@ public sealed class ReplicaMember<TStateMachine>
         }
     }
 
-    /// <summary>Kills it and starts it again.</summary>
+    /// <summary>Kills the member and starts it again.</summary>
     public async Task RestartAsync(CancellationToken cancellationToken = default)
     {
         await KillAsync().ConfigureAwait(false);
         await StartAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Its name and what it is doing, such as <c>m2 (follower, applied 17)</c>.</summary>
+    /// <summary>The member's name and state, such as <c>m2 (follower, applied 17)</c>.</summary>
     public override string ToString() => Host switch
     {
         null => $"{Name} (stopped)",

@@ -24,13 +24,13 @@ public sealed class SimulatedClient<TStateMachine>
         Random = new Random(request.RandomSeed);
     }
 
-    /// <summary>Which client it is, from 0. A client has one command in flight at a time.</summary>
+    /// <summary>The client's number, from 0. A client has one command in flight at a time.</summary>
     public int Id => _request.Client;
 
     /// <summary>Counts the cluster's commands from 1, so it makes a unique id.</summary>
     public int CommandNumber => _request.Number;
 
-    /// <summary>Seeded for this command.</summary>
+    /// <summary>A random number generator, seeded for this command.</summary>
     public Random Random { get; }
 
     /// <summary>
@@ -44,13 +44,13 @@ public sealed class SimulatedClient<TStateMachine>
     public TStateMachine State => (TStateMachine)_read();
 
     /// <summary>
-    /// A string that users type and formats get wrong: empty, 300 characters long, with separators, quotes, line breaks or characters outside ASCII, or equal
-    /// to another but for case. There are about twenty, so they also serve as keys. Never null.
+    /// Returns an edge-case string: empty, 300 characters long, with separators, quotes, line breaks or non-ASCII characters, or differing from another only in
+    /// case. There are about twenty, so they also serve as keys. Never null.
     /// </summary>
     public string Text() => Pick(Texts);
 
     /// <summary>One of the choices, at random.</summary>
-    /// <exception cref="ArgumentException">There are none.</exception>
+    /// <exception cref="ArgumentException">There are no choices.</exception>
     public T Pick<T>(params IReadOnlyList<T> choices) =>
         choices.Count > 0 ? choices[Random.Next(choices.Count)] : throw new ArgumentException("There is nothing to pick from.", nameof(choices));
 }

@@ -2,7 +2,7 @@ using Veche.Embedding.Testing.Checks;
 
 namespace Veche.Embedding.Testing;
 
-/// <summary>What the simulator offers the factory of a state machine.</summary>
+/// <summary>The resources that the simulator passes to a state machine's factory.</summary>
 public sealed class SimulatedMember
 {
     private DirectoryInfo? _directory;

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Veche.Embedding.Testing;
 
-/// <summary>What happened in the clusters of a simulation, all together.</summary>
+/// <summary>Totals over all clusters of a simulation.</summary>
 public sealed record SimulationSummary
 {
     /// <summary>Clusters that were simulated.</summary>

@@ -45,19 +45,21 @@ public sealed class Simulator<TStateMachine>
         _reportDirectory = reportDirectory;
     }
 
-    /// <summary>Typed commands. Clients retry an unknown outcome with the same request id, at any member, as <c>ProposeAsync</c> does.</summary>
+    /// <summary>
+    /// Sets a generator of typed commands. Clients retry an unknown outcome with the same request id, at any member, as <c>ProposeAsync</c> does.
+    /// </summary>
     /// <param name="generate">Returns a client's next command, or null to skip a turn.</param>
-    /// <exception cref="InvalidOperationException">The state machine is no <see cref="TypedStateMachine"/>.</exception>
+    /// <exception cref="InvalidOperationException">The state machine is not a <see cref="TypedStateMachine"/>.</exception>
     public Simulator<TStateMachine> Commands(Func<SimulatedClient<TStateMachine>, ICommand?> generate) =>
         typeof(TStateMachine).IsAssignableTo(typeof(TypedStateMachine))
             ? WithCommands(generate, encode: null)
             : throw new InvalidOperationException($"{_subject.Name} is no {nameof(TypedStateMachine)}. Pass a function that encodes its commands as well.");
 
-    /// <summary>Commands of plain bytes. Clients do not retry an unknown outcome, unless <see cref="RetryBlindly"/> says so.</summary>
+    /// <summary>Sets a generator of raw byte commands. Clients retry an unknown outcome only with <see cref="RetryBlindly"/>.</summary>
     /// <param name="generate">Returns a client's next command, or null to skip a turn.</param>
     public Simulator<TStateMachine> Commands(Func<SimulatedClient<TStateMachine>, byte[]?> generate) => Commands(generate, static bytes => bytes);
 
-    /// <summary>Commands that are proposed as plain bytes, and shown as objects in histories.</summary>
+    /// <summary>Sets a generator of commands that are proposed as raw bytes, and shown as objects in histories.</summary>
     /// <param name="generate">Returns a client's next command, or null to skip a turn.</param>
     /// <param name="encode">Returns the bytes that Apply gets.</param>
     public Simulator<TStateMachine> Commands<TCommand>(Func<SimulatedClient<TStateMachine>, TCommand?> generate, Func<TCommand, byte[]> encode)
@@ -110,8 +112,8 @@ public sealed class Simulator<TStateMachine>
     public Simulator<TStateMachine> RetryBlindly() => With(_subject with { RetriesBlindly = true });
 
     /// <summary>
-    /// A handler may throw this for a bad input. With <see cref="TypedStateMachine.IsolatesFailures"/> and a state that can be rolled back, the command must
-    /// then fail at every member, and is left out of an invariant's history. Any other exception fails the simulation.
+    /// Allows handlers to throw this exception type for bad input. With <see cref="TypedStateMachine.IsolatesFailures"/> and a state that can be rolled back,
+    /// the command must then fail at every member, and is left out of an invariant's history. Any other exception fails the simulation.
     /// </summary>
     public Simulator<TStateMachine> AllowFailure<TException>()
         where TException : Exception => With(_subject with { Expected = [.. _subject.Expected, typeof(TException)] });
@@ -156,10 +158,10 @@ public sealed class Simulator<TStateMachine>
     }
 
     /// <summary>Simulates one cluster for each seed, and stops at the first that fails.</summary>
-    /// <param name="seeds">How many, at least 1.</param>
+    /// <param name="seeds">The number of seeds; at least 1.</param>
     /// <param name="firstSeed">The first of the consecutive seeds, at least 0.</param>
     /// <param name="cancellationToken">Stops it between clusters, and while it shrinks a history.</param>
-    /// <exception cref="SimulationFailedException">It found a bug, or tested nothing.</exception>
+    /// <exception cref="SimulationFailedException">The simulation found a bug, or tested nothing.</exception>
     /// <exception cref="InvalidOperationException">There is no generator, or the factory does not return new, empty state machines.</exception>
     public SimulationSummary Run(int seeds = 200, int firstSeed = 1, CancellationToken cancellationToken = default)
     {
@@ -171,7 +173,7 @@ public sealed class Simulator<TStateMachine>
 
     /// <summary>Simulates the one cluster of a seed again, and writes its report even when it passes.</summary>
     /// <param name="seed">From the message of a failure.</param>
-    /// <exception cref="SimulationFailedException">It found a bug, or tested nothing.</exception>
+    /// <exception cref="SimulationFailedException">The simulation found a bug, or tested nothing.</exception>
     public SimulationSummary Replay(int seed)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(seed);

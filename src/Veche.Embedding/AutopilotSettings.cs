@@ -4,12 +4,12 @@ using Veche.Replica.Autopilot;
 namespace Veche.Embedding;
 
 /// <summary>
-/// Has the members form a cluster, and keep it at a size, by themselves. Off unless <see cref="Size"/> is set. Changes of size, seeds and
+/// Settings of autopilot, which forms a cluster and keeps it at a target size. Off unless <see cref="Size"/> is set. Changes of size, seeds and
 /// <see cref="ReplaceAfter"/> in the application's configuration take effect without a restart.
 /// </summary>
 public sealed class AutopilotSettings
 {
-    /// <summary>The wanted number of voters, from 1 to 9. Default 0: autopilot is off.</summary>
+    /// <summary>The target number of voters, from 1 to 9. Default 0: autopilot is off.</summary>
     public int Size { get; set; }
 
     /// <summary>Where members and spares listen, such as <c>orders-0.peers:7000</c>. Each address of a DNS name is asked.</summary>
@@ -18,13 +18,13 @@ public sealed class AutopilotSettings
     /// <summary>Where the others reach this process. Default: its address in <see cref="ReplicaSettings.Members"/>.</summary>
     public string? Address { get; set; }
 
-    /// <summary>Where this process is, in up to 64 characters. Autopilot spreads the voters over the zones. Default null: not known.</summary>
+    /// <summary>The zone of this process, up to 64 characters. Autopilot spreads the voters over the zones. Default null: unknown.</summary>
     public string? Zone { get; set; }
 
     /// <summary>How long a member may be silent before a spare replaces it. Default 10 minutes.</summary>
     public TimeSpan ReplaceAfter { get; set; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>Runs without mutual TLS, so that whatever answers at a seed becomes a member. Default false.</summary>
+    /// <summary>Allows autopilot without mutual TLS. Any process that answers at a seed address can then become a member. Default false.</summary>
     public bool AllowsUnauthenticatedPeers { get; set; }
 
     internal bool IsOn => Size != 0 || Seeds.Count > 0;

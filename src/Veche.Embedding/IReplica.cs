@@ -24,7 +24,7 @@ public interface IReplica<TStateMachine>
     /// </summary>
     Exception? Failure { get; }
 
-    /// <summary>The member itself: detailed status, leadership transfer and single configuration changes.</summary>
+    /// <summary>The underlying host, for detailed status, leadership transfer and single configuration changes.</summary>
     /// <exception cref="InvalidOperationException">The application has not been started.</exception>
     IReplicaHost Host { get; }
 
@@ -39,8 +39,8 @@ public interface IReplica<TStateMachine>
     ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, string key, CancellationToken cancellationToken = default) => throw Unsupported();
 
     /// <summary>
-    /// Proposes a command that is valid only in one leadership of this member. It is never forwarded. If it takes effect, then before the job of any later
-    /// leader starts.
+    /// Proposes a command that is valid only during one leadership of this member. It is never forwarded. If it takes effect, it does so before the job of any
+    /// later leader starts.
     /// </summary>
     /// <param name="command">Needs a handler in the state machine.</param>
     /// <param name="leadership">From <see cref="WaitForLeadershipAsync"/>, or the one that a leader's job was given.</param>
@@ -111,12 +111,14 @@ public interface IReplica<TStateMachine>
     /// <summary>What autopilot is doing or waiting for; null when it is off.</summary>
     AutopilotStatus? Autopilot => null;
 
-    /// <summary>Keeps autopilot from changing members, from any member. It lasts over restarts, until <see cref="ResumeAutopilotAsync"/>.</summary>
+    /// <summary>
+    /// Stops autopilot from changing the membership. Works at any member. The pause survives restarts, until <see cref="ResumeAutopilotAsync"/>.
+    /// </summary>
     /// <exception cref="OutcomeUnknownException">The leader and a majority have not confirmed it within the request timeout.</exception>
     /// <exception cref="InvalidOperationException">Autopilot is off.</exception>
     Task PauseAutopilotAsync(CancellationToken cancellationToken = default) => throw Unsupported();
 
-    /// <summary>Ends a pause, with the exceptions of <see cref="PauseAutopilotAsync"/>.</summary>
+    /// <summary>Resumes autopilot. Throws the same exceptions as <see cref="PauseAutopilotAsync"/>.</summary>
     Task ResumeAutopilotAsync(CancellationToken cancellationToken = default) => throw Unsupported();
 
     /// <inheritdoc cref="ReplicaHost.ActivateAsync"/>
@@ -135,21 +137,21 @@ public interface IReplica<TStateMachine>
     Task<long> ExportAsync(Stream destination, CancellationToken cancellationToken = default) => throw Unsupported();
 
     /// <summary>
-    /// Makes this member one of the first of a new cluster that has the state of a backup. Call it before the application starts, at each member of
+    /// Restores a backup into an initial member of a new cluster. Call it before the application starts, at each member of
     /// <see cref="ReplicaSettings.Members"/>, with the same backup, a new <see cref="ReplicaSettings.ClusterId"/> and an empty directory.
     /// </summary>
     /// <param name="backup">What <see cref="ExportAsync"/> wrote. It is left open.</param>
-    /// <param name="cancellationToken">Gives up. The member then does not start until a restore has succeeded.</param>
+    /// <param name="cancellationToken">Cancels the restore. The member then does not start until a restore has succeeded.</param>
     /// <returns>The index of the last entry in the backup.</returns>
     /// <exception cref="InvalidOperationException">The member runs, has data already, or has the backup's cluster id. Nothing has changed.</exception>
-    /// <exception cref="InvalidDataException">It is no backup, or is damaged or incomplete.</exception>
+    /// <exception cref="InvalidDataException">The stream is not a backup, or is damaged or incomplete.</exception>
     Task<long> RestoreAsync(Stream backup, CancellationToken cancellationToken = default) => throw Unsupported();
 
     /// <summary>
-    /// Has this member continue the cluster alone, when a majority is lost for good. Call it before the application starts, at one member only. Commands that
-    /// only the lost members had are lost. It takes effect once: later starts with the call are usual ones, until there has been a start without it.
+    /// Continues the cluster with this member alone, after a majority is permanently lost. Call it before the application starts, at one member only. Commands
+    /// that only the lost members had are lost. It takes effect once, and is then ignored until the member has started without it.
     /// </summary>
-    /// <exception cref="InvalidOperationException">The member runs already.</exception>
+    /// <exception cref="InvalidOperationException">The member is already running.</exception>
     void ForceNewCluster() => throw Unsupported();
 
     /// <summary>For implementations that were written before a member was added to this interface.</summary>

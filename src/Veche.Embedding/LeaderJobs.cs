@@ -21,7 +21,9 @@ public static class LeaderJobs
         return services.AddLeaderJob<TStateMachine>((member, _, cancellationToken) => job(member, cancellationToken), replica);
     }
 
-    /// <summary>The same for a job that gets its <see cref="Leadership"/>, to propose commands that are valid only while it lasts.</summary>
+    /// <summary>
+    /// Runs a delegate once for each leadership, and passes it the <see cref="Leadership"/>, to propose commands that are valid only while it lasts.
+    /// </summary>
     /// <inheritdoc cref="AddLeaderJob{TStateMachine}(IServiceCollection, Func{IReplica{TStateMachine}, CancellationToken, Task}, string?)"/>
     public static IServiceCollection AddLeaderJob<TStateMachine>(
         this IServiceCollection services, Func<IReplica<TStateMachine>, Leadership, CancellationToken, Task> job, string? replica = null)

@@ -9,15 +9,15 @@ namespace Veche.Embedding;
 /// A hosted service that runs only while this member leads. Register it with <c>AddHostedService</c>. A deposed leader learns of that late, so two members can
 /// overlap briefly: propose the job's commands with <see cref="CurrentLeadership"/>, and fence other effects with its term.
 /// </summary>
-/// <param name="replica">Whose leadership counts.</param>
-/// <param name="logger">Gets the exceptions of the job.</param>
+/// <param name="replica">The replica whose leadership starts and stops the job.</param>
+/// <param name="logger">Logs the job's exceptions.</param>
 public abstract class LeaderService<TStateMachine>(IReplica<TStateMachine> replica, ILogger logger) : BackgroundService
     where TStateMachine : class, IStateMachine
 {
-    /// <summary>The replica whose leadership counts.</summary>
+    /// <summary>The replica whose leadership starts and stops the job.</summary>
     protected IReplica<TStateMachine> Replica => replica;
 
-    /// <summary>The leadership for which <see cref="LeadAsync"/> runs. Before the first, one that has ended.</summary>
+    /// <summary>The leadership for which <see cref="LeadAsync"/> runs. Before the first run, its token is already cancelled.</summary>
     protected Leadership CurrentLeadership { get; private set; } = new(Term: 0, new CancellationToken(canceled: true));
 
     /// <summary>The pause before a job that threw is started again. Default 1 second.</summary>

@@ -3,13 +3,13 @@ using Veche.Embedding;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>The health of replicas.</summary>
+/// <summary>Registers health checks of replicas.</summary>
 public static class ReplicaHealthChecks
 {
-    /// <summary>Adds a check that the member of this application runs, knows a leader and has caught up. When it is unhealthy it says why.</summary>
+    /// <summary>Adds a check that this application's member is running, knows a leader and has caught up. An unhealthy result includes the reason.</summary>
     /// <param name="builder">The result of <c>AddHealthChecks</c>.</param>
     /// <param name="name">Name of the check.</param>
-    /// <param name="replica">Name of the replica, as given to <see cref="ReplicaServices.AddKeyedReplica"/>; null for the one without.</param>
+    /// <param name="replica">The name passed to <see cref="ReplicaServices.AddKeyedReplica"/>; null for the default replica.</param>
     /// <param name="failureStatus">The status to report when the check fails; null for unhealthy.</param>
     /// <param name="tags">Tags for filtering health checks.</param>
     public static IHealthChecksBuilder AddReplica(

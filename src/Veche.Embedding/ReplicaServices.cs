@@ -9,7 +9,7 @@ using Veche.Replica;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>State machines that an application replicates with the other members of its cluster.</summary>
+/// <summary>Registers replicated state machines for dependency injection.</summary>
 public static class ReplicaServices
 {
     /// <summary>
@@ -35,7 +35,7 @@ public static class ReplicaServices
     /// <c>Replica:name</c>; otherwise it is like <see cref="AddReplica"/>.
     /// </summary>
     /// <param name="services">The application's services.</param>
-    /// <param name="name">Not empty.</param>
+    /// <param name="name">The service key; not empty.</param>
     /// <param name="configure">Runs after the configuration is bound; may be null.</param>
     /// <typeparam name="TStateMachine">The replicated state machine. Its constructor may ask for services.</typeparam>
     /// <exception cref="InvalidOperationException">A replica of that name is registered already.</exception>

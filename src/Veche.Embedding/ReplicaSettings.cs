@@ -8,20 +8,20 @@ using Veche.Replica.Autopilot;
 
 namespace Veche.Embedding;
 
-/// <summary>How an application runs its member: what <see cref="ReplicaHostOptions"/> has, in a form that configuration can fill.</summary>
+/// <summary>The main <see cref="ReplicaHostOptions"/> in a form that configuration can bind.</summary>
 public sealed class ReplicaSettings
 {
     private const int HeartbeatsPerElectionTimeout = 10;
 
     private Func<ReplicaHostOptions, ReplicaHostOptions> _change = static options => options;
 
-    /// <summary>Which of <see cref="Members"/> this application runs. A member that has lost its data is replaced by one with a new id.</summary>
+    /// <summary>This member's id in <see cref="Members"/>. A member that has lost its data must be replaced by one with a new id.</summary>
     public ulong Id { get; set; }
 
     /// <summary>Any number but 0, the same for all members. Members of another cluster are refused, so that a wrong address does no harm.</summary>
     public ulong ClusterId { get; set; }
 
-    /// <summary>All members: from id to the address at which the others reach it, such as <c>10.0.0.1:7000</c>.</summary>
+    /// <summary>The peer address of each member by its id, such as <c>10.0.0.1:7000</c>.</summary>
     public IDictionary<string, string> Members { get; set; } = new Dictionary<string, string>();
 
     /// <summary>
@@ -33,19 +33,20 @@ public sealed class ReplicaSettings
     /// <summary>Directory of the log and of snapshots, for this member alone; created when missing.</summary>
     public string? DataDirectory { get; set; }
 
-    /// <summary>Keep everything in memory instead, so that this member loses it when it stops. For tests. Default false.</summary>
+    /// <summary>Keeps the log and snapshots in memory, so they are lost when the member stops. For tests. Default false.</summary>
     public bool InMemory { get; set; }
 
     /// <summary>
-    /// This member is new in a cluster that runs already: it waits until the leader has added it. Ignored once it has a log.
-    /// Default false, for the first members.
+    /// Joins a running cluster: the member waits until the leader has added it. Ignored once it has a log. Default false, for the initial members.
     /// </summary>
     public bool Join { get; set; }
 
-    /// <summary>With it, <see cref="Id"/> and <see cref="Members"/> are needed only for data from before it was on, and for a restore.</summary>
+    /// <summary>
+    /// Automatic membership. When it is on, <see cref="Id"/> and <see cref="Members"/> are needed only for data from before that, and for a restore.
+    /// </summary>
     public AutopilotSettings Autopilot { get; set; } = new();
 
-    /// <summary>Without it, every process that reaches a member's port can read and change the state. Default off.</summary>
+    /// <summary>Mutual TLS between members. Without it, every process that reaches a member's port can read and change the state. Default off.</summary>
     public PeerTlsSettings Tls { get; set; } = new();
 
     /// <summary>How long members wait for a silent leader before they elect another. Default 1 second. Raise it for distant members.</summary>
@@ -69,9 +70,7 @@ public sealed class ReplicaSettings
     /// <inheritdoc cref="ReplicaHostOptions.IsolatesFailures"/>
     public bool IsolatesFailures { get; set; }
 
-    /// <summary>
-    /// Changes what has no place in configuration, such as how often snapshots are taken. Several are applied in order.
-    /// </summary>
+    /// <summary>Sets options that configuration cannot express, such as the snapshot interval. Changes are applied in order.</summary>
     public ReplicaSettings Change(Func<ReplicaHostOptions, ReplicaHostOptions> change)
     {
         ArgumentNullException.ThrowIfNull(change);

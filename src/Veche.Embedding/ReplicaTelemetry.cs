@@ -6,6 +6,6 @@ public static class ReplicaTelemetry
     /// <summary>The meter's name, for OpenTelemetry's <c>AddMeter</c>.</summary>
     public const string MeterName = "Veche.Replica";
 
-    /// <summary>The name of the source of activities, for OpenTelemetry's <c>AddSource</c>.</summary>
+    /// <summary>The activity source's name, for OpenTelemetry's <c>AddSource</c>.</summary>
     public const string ActivitySourceName = "Veche.Replica";
 }

@@ -1,15 +1,15 @@
 namespace Veche.Embedding;
 
 /// <summary>
-/// Where a state machine keeps files of its own. A constructor that asks for it gets <c>state</c> in its member's <see cref="ReplicaSettings.DataDirectory"/>.
+/// The directory for a state machine's own files. Dependency injection supplies <c>state</c> in the member's <see cref="ReplicaSettings.DataDirectory"/>.
 /// </summary>
-/// <param name="path">It need not exist yet.</param>
+/// <param name="path">The directory; it need not exist yet.</param>
 public sealed class StateDirectory(string path)
 {
     /// <summary>The full path.</summary>
     public string Path { get; } = System.IO.Path.GetFullPath(path);
 
-    /// <summary>For a test, which passes a path.</summary>
+    /// <summary>Converts a path, for tests.</summary>
     public static implicit operator StateDirectory(string path) => new(path);
 
     /// <summary>A member without a directory takes one from the services, as a test's cluster provides it.</summary>

@@ -1,6 +1,6 @@
 namespace Veche.Hosting;
 
-/// <summary>Durations counted into buckets that double. By default from 1 ms to 8.192 s, the buckets of etcd's disk metrics.</summary>
+/// <summary>A histogram of durations whose bucket bounds double. The default is from 1 ms to 8.192 s, as in etcd's disk metrics.</summary>
 /// <param name="firstBoundNs">Upper bound of the first bucket, in nanoseconds.</param>
 /// <param name="buckets">How many finite buckets there are.</param>
 public sealed class DurationHistogram(long firstBoundNs, int buckets)
@@ -12,7 +12,7 @@ public sealed class DurationHistogram(long firstBoundNs, int buckets)
     private readonly long[] _counts = new long[buckets + 1];
     private long _totalNs;
 
-    /// <summary>With the default buckets.</summary>
+    /// <summary>Creates a histogram with the default buckets.</summary>
     public DurationHistogram()
         : this(FirstBoundNs, BucketCount)
     {
@@ -30,13 +30,13 @@ public sealed class DurationHistogram(long firstBoundNs, int buckets)
     /// <summary>Observations in a bucket; the last, at <see cref="Buckets"/>, holds all longer ones.</summary>
     public long CountOf(int bucket) => Interlocked.Read(ref _counts[bucket]);
 
-    /// <summary>All observations.</summary>
+    /// <summary>The number of observations.</summary>
     public long Count => Enumerable.Range(0, buckets + 1).Sum(CountOf);
 
     /// <summary>Sum of all observations in seconds.</summary>
     public double SumSeconds => Interlocked.Read(ref _totalNs) / 1e9;
 
-    /// <summary>Counts one more. Called from any thread.</summary>
+    /// <summary>Records a duration. Thread-safe.</summary>
     public void Observe(long nanoseconds)
     {
         int bucket = 0;

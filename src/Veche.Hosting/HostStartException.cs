@@ -1,9 +1,9 @@
 namespace Veche.Hosting;
 
-/// <summary>A member cannot start as it was asked to. The message says why, and what to do, in one line.</summary>
+/// <summary>A member cannot start with the given options. The message gives the cause and the remedy in one line.</summary>
 public sealed class HostStartException : Exception
 {
-    /// <summary>Creates it.</summary>
+    /// <summary>Creates the exception.</summary>
     public HostStartException(string message, Exception? inner = null)
         : base(message, inner)
     {

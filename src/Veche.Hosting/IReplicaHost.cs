@@ -3,10 +3,10 @@ using Veche.Replica;
 
 namespace Veche.Hosting;
 
-/// <summary>A running member as the code around it sees it. All of it may be called from any thread.</summary>
+/// <summary>A running member. Thread-safe.</summary>
 public interface IReplicaHost
 {
-    /// <summary>Who this member is.</summary>
+    /// <summary>This member's id.</summary>
     MemberId Id { get; }
 
     /// <summary>A recent, consistent view of the member. Cheap: published by the loop after each batch, never computed on call.</summary>
@@ -16,14 +16,14 @@ public interface IReplicaHost
     bool HasRoom => true;
 
     /// <summary>
-    /// Has a command committed and applied here, and returns what <c>IStateMachine.Apply</c> set as its result. Any member may be asked; a follower
-    /// forwards to the leader, and without a leader the command waits for one until the deadline.
+    /// Proposes a command, waits until it is committed and applied at this member, and returns the result that <c>IStateMachine.Apply</c> set. A follower
+    /// forwards it to the leader. Without a leader, the command waits for one until the deadline.
     /// </summary>
-    /// <param name="command">The command, in a buffer that is not used again; bytes from elsewhere are copied into one.</param>
+    /// <param name="command">The command. Its buffer must not be reused; plain bytes are copied into a new one.</param>
     /// <param name="cancellationToken">Ends the wait at once. The command may still take effect.</param>
     /// <exception cref="OutcomeUnknownException">The deadline passed or the member stopped after the command may have been proposed: it may
     /// still take effect.</exception>
-    /// <exception cref="RefusedException">It was not and will not be proposed.</exception>
+    /// <exception cref="RefusedException">The command was not proposed, and will not be.</exception>
     ValueTask<object?> ProposeAsync(CommandBuffer command, CancellationToken cancellationToken = default);
 
     /// <summary>
@@ -31,10 +31,10 @@ public interface IReplicaHost
     /// </summary>
     internal ValueTask<object?> ProposeBriefAsync(CommandBuffer command) => ProposeAsync(command);
 
-    /// <summary>The same on other terms: answered when these are met, be that before the command is committed or later than it is applied here.</summary>
-    /// <exception cref="OutcomeUnknownException">As above.</exception>
-    /// <exception cref="RuleNotReachedException">The deadline passed after the command was applied here, before the rest was reached.</exception>
-    /// <exception cref="RefusedException">As above.</exception>
+    /// <summary>Proposes a command, and returns when the given terms are met. That can be before the commit, or after this member has applied it.</summary>
+    /// <exception cref="OutcomeUnknownException">The deadline passed or the member stopped, and the command may still take effect.</exception>
+    /// <exception cref="RuleNotReachedException">This member applied the command, but its rule was not satisfied before the deadline.</exception>
+    /// <exception cref="RefusedException">The command was not proposed, and will not be.</exception>
     ValueTask<ProposalOutcome> ProposeAsync(CommandBuffer command, ProposalTerms terms, CancellationToken cancellationToken = default);
 
     /// <summary>
@@ -44,7 +44,7 @@ public interface IReplicaHost
     /// <exception cref="RefusedException">No leader confirmed the read before the deadline, or the member is stopping.</exception>
     ValueTask<long> ReadBarrierAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>The same, less strict in a way that is named. Returns the index that is applied here.</summary>
+    /// <summary>Waits for a read barrier that may allow a lease read or bounded staleness. Returns this member's applied index.</summary>
     /// <exception cref="RefusedException">No leader confirmed the read before the deadline, or the member is stopping.</exception>
     ValueTask<long> ReadBarrierAsync(ReadBarrier barrier, CancellationToken cancellationToken = default);
 
@@ -65,34 +65,37 @@ public interface IReplicaHost
     /// <summary>The same, with more rules for the leader's check.</summary>
     internal Task ChangeConfigurationAsync(ConfigurationChange change, EtcdPolicy? policy, CancellationToken cancellationToken) => throw new NotSupportedException();
 
-    /// <summary>Asks another member's <see cref="ICallHandler"/> something outside the log, over the peer connection.</summary>
+    /// <summary>Sends a request to another member's <see cref="ICallHandler"/> over the peer connection, bypassing the log.</summary>
     /// <exception cref="RefusedException">The member is not reachable, or answered with an error.</exception>
     ValueTask<ReadOnlyMemory<byte>> CallAsync(MemberId to, ReadOnlyMemory<byte> request, CancellationToken cancellationToken = default);
 
-    /// <summary>How long this member has had a connection to another without a break; null when it has none. Default: none.</summary>
+    /// <summary>How long this member has been continuously connected to another; null when it is not connected, and by default.</summary>
     TimeSpan? ConnectedFor(MemberId member) => null;
 
     /// <summary>True while this member has a connection to another. Default: as <see cref="ConnectedFor"/> says.</summary>
     bool IsConnected(MemberId member) => ConnectedFor(member) is not null;
 
     /// <summary>
-    /// The state is not to be trusted: nothing more is applied to it, the member hands leadership over and does not campaign, callers that wait for an answer
-    /// are told, and another member is asked for its state. <see cref="MemberStatus.Trust"/> says how far it is. Whoever serves the state must stop by itself.
+    /// Marks the state as untrusted, and requests another member's state. The member stops applying entries, transfers leadership, does not campaign, and fails
+    /// waiting calls. <see cref="MemberStatus.Trust"/> shows the progress. The application must stop serving reads itself.
     /// </summary>
-    /// <param name="reason">What was found.</param>
-    /// <param name="isReplaced">It has been replaced already, before the member was started, and only has still to be verified. Default false.</param>
+    /// <param name="reason">The damage or difference that was found.</param>
+    /// <param name="isReplaced">True when the state was replaced before the member started, and only needs verification. Default false.</param>
     /// <exception cref="NotSupportedException">This host cannot replace its state; the default.</exception>
     void Distrust(string reason, bool isReplaced = false) =>
         throw new NotSupportedException($"This host cannot replace its state, which is not to be trusted: {reason}");
 
-    /// <summary>The new state is right: the member may lead again. Does nothing unless its trust is <see cref="StateTrust.Verifying"/>.</summary>
+    /// <summary>
+    /// Marks the replaced state as verified, so the member may lead again. Does nothing unless its trust is <see cref="StateTrust.Verifying"/>.
+    /// </summary>
     /// <exception cref="NotSupportedException">This host cannot replace its state; the default.</exception>
     void StateVerified() => throw new NotSupportedException("This host cannot replace its state.");
 }
 
 /// <summary>What a read waits for.</summary>
-/// <param name="AllowLease">The leader may answer from its lease, which rests on the bound on clocks (<see cref="ReplicaHostOptions.LeaseClockDriftBoundMs"/>);
-/// where that is not set, a quorum is asked. Default false.</param>
+/// <param name="AllowLease">
+/// Lets the leader answer from its lease. Without <see cref="ReplicaHostOptions.LeaseClockDriftBoundMs"/>, it still asks a quorum. Default false.
+/// </param>
 /// <param name="MaxEntriesBehind">The state machine may lack this many entries of what the leader confirmed. Default 0.</param>
 public readonly record struct ReadBarrier(bool AllowLease = false, long MaxEntriesBehind = 0);
 
@@ -103,7 +106,7 @@ public interface ICallHandler
     ValueTask<ReadOnlyMemory<byte>> HandleAsync(MemberId from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken);
 }
 
-/// <summary>Told about what happens to a member; called on the loop's thread, so it must return at once.</summary>
+/// <summary>Receives a member's events. Called on the replica loop's thread, so it must not block.</summary>
 public interface IReplicaObserver
 {
     /// <summary>Role, term or leader changed.</summary>
@@ -114,7 +117,7 @@ public interface IReplicaObserver
     {
     }
 
-    /// <summary>Whether the state may be shown has changed. Ignored by default.</summary>
+    /// <summary>The state became trusted or untrusted. Ignored by default.</summary>
     void TrustChanged(StateTrust trust)
     {
     }
@@ -122,41 +125,41 @@ public interface IReplicaObserver
     /// <summary>The configuration in force changed.</summary>
     void ConfigurationChanged(Configuration configuration);
 
-    /// <summary>The member cannot go on (its disk failed, its log is damaged) and has stopped itself.</summary>
+    /// <summary>The member has stopped itself after a fatal error, such as a failed disk or a damaged log.</summary>
     void Failed(Exception reason);
 }
 
 /// <summary>The command may or may not take effect.</summary>
 public sealed class OutcomeUnknownException(string message) : Exception(message)
 {
-    /// <summary>Which command; null when none was made, or it is not known.</summary>
+    /// <summary>The command's identity; null when no command was created, or it is unknown.</summary>
     public CommandIdentity? Command { get; init; }
 }
 
 /// <summary>The request had no effect and will have none, so it is safe to retry.</summary>
-/// <param name="reason">Why, for code.</param>
-/// <param name="message">Why, for people.</param>
+/// <param name="reason">The reason for a refusal.</param>
+/// <param name="message">The error message.</param>
 public sealed class RefusedException(RefusalReason reason, string message) : Exception(message)
 {
-    /// <summary>Why.</summary>
+    /// <summary>The reason for a refusal.</summary>
     public RefusalReason Reason { get; } = reason;
 
     internal MembershipRefusal? Cause { get; init; }
 }
 
-/// <summary>Why a member did not do what it was asked.</summary>
+/// <summary>The reason for a refusal.</summary>
 public enum RefusalReason
 {
     /// <summary>No leader was known until the deadline.</summary>
     NoLeader,
 
-    /// <summary>Only the leader can, and this member is not it.</summary>
+    /// <summary>The request needs the leader, and this member is not the leader.</summary>
     NotLeader,
 
     /// <summary>The deadline passed before anything was done.</summary>
     TimedOut,
 
-    /// <summary>Too much is waiting already; try again later.</summary>
+    /// <summary>Too many requests are queued; retry later.</summary>
     TooBusy,
 
     /// <summary>The command is larger than the limit.</summary>

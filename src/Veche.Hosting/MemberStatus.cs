@@ -4,13 +4,13 @@ using Veche.Replica.Health;
 
 namespace Veche.Hosting;
 
-/// <summary>A member at a moment.</summary>
+/// <summary>A snapshot of a member's status.</summary>
 public sealed record MemberStatus
 {
-    /// <summary>Role.</summary>
+    /// <summary>The member's Raft role.</summary>
     public required Role Role { get; init; }
 
-    /// <summary>Term.</summary>
+    /// <summary>The member's current term.</summary>
     public required long Term { get; init; }
 
     /// <summary>The leader it knows of, or <see cref="MemberId.None"/>.</summary>
@@ -54,10 +54,10 @@ public sealed record MemberStatus
     /// <summary>False when calls that need the cluster would only time out.</summary>
     internal bool CanServe => Availability is not (Availability.CutOff or Availability.Behind);
 
-    /// <summary>Since when (on the monotonic clock, in nanoseconds) entries wait in the log and not one more has been committed; null when none wait.</summary>
+    /// <summary>The monotonic time in nanoseconds since which entries have waited without any commit; null when none wait.</summary>
     public long? UncommittedSinceNs { get; init; }
 
-    /// <summary>Since when committed entries wait and not one more has been applied; null when none wait.</summary>
+    /// <summary>The monotonic time in nanoseconds since which committed entries have waited without any being applied; null when none wait.</summary>
     public long? UnappliedSinceNs { get; init; }
 
     /// <summary>The configuration in force.</summary>
@@ -83,13 +83,15 @@ public sealed record MemberStatus
     /// <inheritdoc cref="RaftCore.BehindWitnesses"/>
     internal IReadOnlyList<MemberId> BehindWitnesses { get; init; } = [];
 
-    /// <summary>Its log was damaged, and it keeps out of elections until it holds again what it may have promised to hold. Default false.</summary>
+    /// <summary>
+    /// True after log damage, until the member has recovered every entry that it may have acknowledged. It takes no part in elections meanwhile.
+    /// </summary>
     public bool IsRecovering { get; init; }
 
-    /// <summary>Whether the state may be shown. Default trusted.</summary>
+    /// <summary>Whether the state may be read. Default trusted.</summary>
     public StateTrust Trust { get; init; }
 
-    /// <summary>On the leader, how far each other member is; empty elsewhere. In order of id.</summary>
+    /// <summary>At the leader, the replication progress of each other member, ordered by id; otherwise empty.</summary>
     public IReadOnlyList<FollowerStatus> Followers { get; init; } = [];
 
     internal long ConfigurationIndex { get; init; }

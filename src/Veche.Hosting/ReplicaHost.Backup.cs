@@ -10,7 +10,7 @@ public sealed partial class ReplicaHost
     /// results that are kept for retries. Commands go on meanwhile, as during a snapshot. The backup is not encrypted.
     /// </summary>
     /// <param name="destination">Written in order, flushed and left open. After an exception it holds a part, which a restore refuses.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels the export.</param>
     /// <returns>The index of that entry.</returns>
     /// <exception cref="RefusedException">No leader confirmed that this member is up to date, or its state is not to be trusted.</exception>
     public async Task<long> ExportAsync(Stream destination, CancellationToken cancellationToken = default)

@@ -8,7 +8,7 @@ using Veche.Replica.Recovery;
 
 namespace Veche.Hosting;
 
-/// <summary>Who may speak with whom.</summary>
+/// <summary>Peer identity and admission.</summary>
 public sealed partial class ReplicaHost
 {
     private const string RemovedMessage = "the member has been permanently removed from the cluster";
@@ -25,20 +25,20 @@ public sealed partial class ReplicaHost
 
     internal bool KeepsToPlainRaft => _replica.Core.KeepsToPlainRaft;
 
-    /// <summary>A number that was made together with this member's log, and is lost together with it. In memory it is another one in every process.</summary>
+    /// <summary>A number that identifies this member's log, and is created and lost with it. An in-memory member gets a new one in every process.</summary>
     public ulong Incarnation => _storage.Incarnation.Value;
 
     /// <summary>Remembers that this member has taken part in its cluster: from now on it refuses to start when its log is missing.</summary>
-    /// <exception cref="IOException">The disk does not take it.</exception>
+    /// <exception cref="IOException">The write to disk failed.</exception>
     public void MarkEstablished() => _storage.Incarnation.MarkEstablished();
 
     /// <summary>
-    /// Goes on under the number that the cluster knows this member by, when the file with it is gone. Only for the only member of a cluster: there is nobody
-    /// who could have relied on what a lost log had promised.
+    /// Adopts the incarnation that the cluster has recorded for this member, when its own file is gone. Allowed only in a single-member cluster, where no peer
+    /// can have relied on the lost log.
     /// </summary>
-    /// <param name="incarnation">The replicated number.</param>
+    /// <param name="incarnation">The incarnation from the replicated state.</param>
     /// <returns>False when there are other members; then nothing changes.</returns>
-    /// <exception cref="IOException">The disk does not take it.</exception>
+    /// <exception cref="IOException">The write to disk failed.</exception>
     public bool TryResume(ulong incarnation)
     {
         if (_status.Current.Configuration.AllMembers.Any(member => member != Id))
@@ -50,7 +50,7 @@ public sealed partial class ReplicaHost
         return true;
     }
 
-    /// <summary>Closes the connections from a member that is not welcome any more, and gives up connecting to it once it is in no configuration.</summary>
+    /// <summary>Closes the connections from a peer that is no longer accepted, and stops connecting to it once it is in no configuration.</summary>
     public void Disconnect(MemberId member)
     {
         _listener.Disconnect(member);

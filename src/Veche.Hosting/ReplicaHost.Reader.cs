@@ -4,14 +4,14 @@ using Veche.Replica;
 
 namespace Veche.Hosting;
 
-/// <summary>The log for a reader outside, who keeps what was applied: the log waits for it, so nothing is ever missed.</summary>
+/// <summary>Log access for an external reader. Entries are retained until the reader has taken them.</summary>
 public sealed partial class ReplicaHost
 {
     /// <summary>Reads entries that this member has applied, in order. From any thread.</summary>
     /// <param name="first">First index.</param>
     /// <param name="maxBytes">Stop before more bytes than this; one entry is always read.</param>
-    /// <param name="into">Gets the entries.</param>
-    /// <returns>How many were read: 0 when the log does not have the first any more, or not yet.</returns>
+    /// <param name="into">Receives the entries.</param>
+    /// <returns>The number of entries read; 0 when the first one is trimmed or not available yet.</returns>
     public int ReadLog(long first, long maxBytes, List<Entry> into)
     {
         try
@@ -25,12 +25,12 @@ public sealed partial class ReplicaHost
         }
     }
 
-    /// <summary>The reader has kept everything through an index (<see cref="ReplicaHostOptions.LogIsRead"/>).</summary>
+    /// <summary>Reports that the reader has stored all entries through an index, so they may be trimmed (<see cref="ReplicaHostOptions.LogIsRead"/>).</summary>
     public void LogTaken(long throughIndex) => _loop.Post(new ReplicaInput.LogTaken(throughIndex));
 
     /// <summary>The state machine needs tidying although nothing was applied: a reader outside has released what it held.</summary>
     internal void WakeTidying() => _state.Wake();
 
-    /// <summary>Bytes of disk that the files of the log take, with what is kept for the reader.</summary>
+    /// <summary>The size of the log's files in bytes, including entries retained for the reader.</summary>
     public long LogBytes => _storage.Log.SizeBytes;
 }

@@ -3,10 +3,7 @@ using Veche.Replica;
 
 namespace Veche.Hosting;
 
-/// <summary>
-/// Looks now and then after what has no event of its own: deadlines, the disk's room, the log's health. Often while somebody waits or
-/// something is written, seldom at rest.
-/// </summary>
+/// <summary>Periodic checks of deadlines, free disk space and the log's integrity. They run less often when the member is idle.</summary>
 public sealed partial class ReplicaHost
 {
     private readonly Lock _sweeping = new();

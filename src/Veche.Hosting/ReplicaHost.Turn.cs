@@ -6,7 +6,7 @@ using Veche.Replica.Forks;
 
 namespace Veche.Hosting;
 
-/// <summary>One turn of the loop: everything that has gathered goes in, and everything the replica wants is handed to the parts that do it.</summary>
+/// <summary>One iteration of the replica loop: delivers queued inputs, and dispatches the resulting effects.</summary>
 public sealed partial class ReplicaHost
 {
     // Touched by the loop alone.
@@ -181,10 +181,7 @@ public sealed partial class ReplicaHost
     /// <summary>With a tick, because the alarm sleeps in real time and does not see the member's clock jump.</summary>
     private void Resend() => _loop.Post([new ReplicaInput.Resend(), ReplicaInput.Tick.Instance]);
 
-    /// <summary>
-    /// Has the loop take a turn, and ends when it has. While the loop stands still it does not end; whether there is a leader, or
-    /// room on the disk, does not matter.
-    /// </summary>
+    /// <summary>Completes after one iteration of the replica loop, as a liveness check. It needs neither a leader nor free disk space.</summary>
     public Task TakeTurnAsync()
     {
         var awaited = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

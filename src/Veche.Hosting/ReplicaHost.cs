@@ -11,9 +11,8 @@ using Veche.Replica.Start;
 namespace Veche.Hosting;
 
 /// <summary>
-/// A member on real threads, sockets and disks. The replica decides; this only carries out: one thread writes the log, one applies,
-/// connections bring and take messages, and the replica's own loop runs on whichever thread has something for it.
-/// The host puts the parts together, starts and stops them. Each part owns its state and says which thread touches it.
+/// Runs a member on real threads, sockets and disks. The replica makes the decisions, and the host performs the I/O. One thread writes the log, one applies
+/// entries, and the replica loop runs on whichever thread has input for it.
 /// </summary>
 public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 {
@@ -171,7 +170,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     /// <inheritdoc/>
     public bool HasRoom => _space.HasRoom;
 
-    /// <summary>For whoever owns the state machine: false when it has no room for what commands would bring. They are refused then. Default true.</summary>
+    /// <summary>Set to false while the state machine is out of space; commands are then refused. Default true.</summary>
     public bool StateHasRoom
     {
         get => _space.StateHasRoom;
@@ -181,21 +180,21 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     /// <summary>Called when the state machine's work that frees space has failed for lack of it. See <see cref="DiskSpace.ReleaseBallast"/>.</summary>
     internal void ReleaseBallast() => _space.ReleaseBallast();
 
-    /// <summary>Where it listens for the other members.</summary>
+    /// <summary>The endpoints at which this member listens for peers.</summary>
     public IReadOnlyList<IPEndPoint> ListenEndpoints { get; private set; } = [];
 
     /// <summary>Counters and timings of the member.</summary>
     public ReplicaMetrics Metrics => _metrics;
 
-    /// <summary>Why the member has stopped itself; null while it works. The same as <see cref="IReplicaObserver.Failed"/> is told.</summary>
+    /// <summary>Why the member has stopped itself, as passed to <see cref="IReplicaObserver.Failed"/>; null while it runs.</summary>
     public Exception? Failure => _life.Failure;
 
     /// <summary>Starts a member: recovers its log, brings the state machine up to its last snapshot, and joins the others.</summary>
-    /// <param name="options">How to run it.</param>
-    /// <param name="stateMachine">What it replicates.</param>
+    /// <param name="options">The member's options.</param>
+    /// <param name="stateMachine">The state machine to replicate.</param>
     /// <param name="calls">Answers other members' calls; null refuses them.</param>
-    /// <param name="observer">Told about what happens to the member.</param>
-    /// <param name="logger">For what an operator should know.</param>
+    /// <param name="observer">Receives the member's events.</param>
+    /// <param name="logger">Receives the member's log messages.</param>
     /// <exception cref="HostStartException">The data directory or the listen address cannot be used; the message says why and what to do.</exception>
     public static ReplicaHost Start(
         ReplicaHostOptions options, IStateMachine stateMachine, ICallHandler? calls = null, IReplicaObserver? observer = null, ILogger? logger = null)
@@ -229,7 +228,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     }
 
     /// <summary>
-    /// Tells this process where to look for a member first. At the leader, the next change of the configuration stores the address for all members.
+    /// Sets the address at which this process first tries to reach a member. At the leader, the next configuration change stores it for all members.
     /// </summary>
     public void SetAddress(MemberId member, DnsEndPoint address) => _addresses.Set(member, address);
 
@@ -345,7 +344,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     /// <inheritdoc/>
     public Task TransferLeadershipAsync(MemberId to, CancellationToken cancellationToken = default) => _administration.TransferAsync(to, cancellationToken);
 
-    /// <summary>Looks for a command among everything that is committed now.</summary>
+    /// <summary>Searches the committed log for a command.</summary>
     /// <exception cref="RefusedException">No leader confirmed what is committed before the deadline, or the member is stopping.</exception>
     public Task<CommandSearch> FindCommandAsync(CommandIdentity command, CancellationToken cancellationToken = default) =>
         new CommandFinder(this, _storage.Log, _life).FindAsync(command, cancellationToken);
@@ -378,7 +377,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     public ValueTask<ReadOnlyMemory<byte>> CallAsync(MemberId to, ReadOnlyMemory<byte> request, CancellationToken cancellationToken = default) =>
         _calls.AskAsync(to, request, cancellationToken);
 
-    /// <summary>Stops the member: hands leadership over if it leads and anybody can take it, then closes everything.</summary>
+    /// <summary>Shuts the member down cleanly. A leader first transfers leadership, if another voter can take it.</summary>
     public async Task StopAsync(CancellationToken cancellationToken = default)
     {
         await HandOverAsync(cancellationToken).ConfigureAwait(false);
@@ -386,7 +385,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         await DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Hands leadership over if this member leads and anybody can take it; gives up after two election timeouts.</summary>
+    /// <summary>Transfers leadership if this member leads and another voter can take it. Waits at most two election timeouts.</summary>
     public async Task HandOverAsync(CancellationToken cancellationToken = default)
     {
         if (_replica.Core.Role == Role.Leader && _replica.Core.Configuration.Voters.Count > 1 && Successor() is { } successor)

@@ -7,36 +7,34 @@ using Veche.Replica;
 
 namespace Veche.Hosting;
 
-/// <summary>How to run one member.</summary>
+/// <summary>Options of one member.</summary>
 public sealed record ReplicaHostOptions
 {
     /// <summary>This member's id; not <see cref="MemberId.None"/>.</summary>
     public required MemberId Id { get; init; }
 
-    /// <summary>Which cluster it belongs to; members of other clusters and their data are refused. Not 0.</summary>
+    /// <summary>The cluster's id; not 0. Members and data of other clusters are refused.</summary>
     public required ulong ClusterId { get; init; }
 
     /// <summary>Directory of log and snapshots; created when missing. Null keeps them in memory: nothing survives the process.</summary>
     public string? DataDirectory { get; init; }
 
     /// <summary>
-    /// The cluster's first members, with where to reach them. Used to found the cluster when the log is new (unless
-    /// <see cref="Join"/>), and as first addresses.
+    /// The initial members and their addresses. They bootstrap the cluster when the log is new and <see cref="Join"/> is false, and are the first addresses
+    /// tried.
     /// </summary>
     public required IReadOnlyDictionary<MemberId, DnsEndPoint> InitialMembers { get; init; }
 
-    /// <summary>
-    /// How many of the first members elect and how many commit. Must be the same for all of them. Counts only when the cluster is founded. Default majorities.
-    /// </summary>
+    /// <summary>The election and commit quorums at bootstrap; ignored later. Must be equal at all initial members. Default majorities.</summary>
     public QuorumSizes InitialQuorums { get; init; }
 
-    /// <summary>Which of the first members are witnesses. Must be the same for all of them. Counts only when the cluster is founded. Default none.</summary>
+    /// <summary>The initial members that are witnesses; ignored after bootstrap. Must be equal at all initial members. Default none.</summary>
     public IReadOnlyCollection<MemberId> InitialWitnesses { get; init; } = [];
 
     /// <summary>
-    /// This member is a witness: it votes, and holds no data. Its state machine is restored from <see cref="IStateMachine.CaptureForWitness"/> of another, and
-    /// gets only the commands of <see cref="IStateMachine.IsForWitnesses"/>; what else it is asked is for the application to refuse. Must be what the
-    /// cluster has it as. Default false.
+    /// Runs this member as a witness, which votes and holds no data. Its state machine is restored from another member's
+    /// <see cref="IStateMachine.CaptureForWitness"/>, and gets only the commands that <see cref="IStateMachine.IsForWitnesses"/> selects. The application must
+    /// refuse other requests. Must match the cluster's configuration. Default false.
     /// </summary>
     public bool IsWitness { get; init; }
 
@@ -49,7 +47,7 @@ public sealed record ReplicaHostOptions
     /// <summary>Socket files to listen at for the other members, which name them as <see cref="SocketFileEndPoint"/>. Default none.</summary>
     public IReadOnlyList<string> ListenFiles { get; init; } = [];
 
-    /// <summary>Let others that want it too listen on the same ports (<c>SO_REUSEPORT</c>, on Linux). Default false.</summary>
+    /// <summary>Sets <c>SO_REUSEPORT</c> on Linux, so that other processes with that option can listen on the same port. Default false.</summary>
     public bool ReusePort { get; init; }
 
     /// <summary>See <see cref="RaftOptions.ElectionTimeoutMs"/>. Default 1000.</summary>
@@ -67,7 +65,7 @@ public sealed record ReplicaHostOptions
     /// </summary>
     public int? LeaderStallMs { get; init; }
 
-    /// <summary>How long a command or a read waits before its caller is told. Default 7000 ms (etcd's 5 s and two election timeouts).</summary>
+    /// <summary>How long a command or a read waits before it fails. Default 7000 ms (etcd's 5 s and two election timeouts).</summary>
     public int RequestTimeoutMs { get; init; } = 7000;
 
     /// <summary>
@@ -101,8 +99,7 @@ public sealed record ReplicaHostOptions
     public long LogSegmentBytes { get; init; } = 64 << 20;
 
     /// <summary>
-    /// Bytes of the log that are read back each second, in order and then from the beginning again, to find damage early; what the system still has in memory
-    /// is not read from the disk. Default 1 MiB; 0 reads nothing back.
+    /// The rate at which the log is read back in a loop, to find damage early. Data in the page cache is not read from disk. Default 1 MiB; 0 disables it.
     /// </summary>
     public int ScrubBytesPerSecond { get; init; } = 1 << 20;
 
@@ -124,8 +121,8 @@ public sealed record ReplicaHostOptions
     public long EntryCacheBytes { get; init; } = 16 << 20;
 
     /// <summary>
-    /// Judges a member that connects, by its id and the number that was made with its log (<see cref="ReplicaHost.Incarnation"/>). Called from any
-    /// thread. Null admits a member only with the log that it was first seen with.
+    /// Decides whether to accept a connecting peer, by its id and <see cref="ReplicaHost.Incarnation"/>. Called from any thread. Null accepts a peer only with
+    /// the log that it was first seen with.
     /// </summary>
     public Func<MemberId, ulong, PeerVerdict>? Judge { get; init; }
 
@@ -133,12 +130,12 @@ public sealed record ReplicaHostOptions
     public Func<ReadOnlyMemory<byte>>? Describe { get; init; }
 
     /// <summary>
-    /// Make this member the only one: for when the others are lost for good. Entries that were not
-    /// committed yet become so. It happens once: later starts with it are usual ones, until there has been a start without it. Default false.
+    /// Makes this member the only one, after the others are permanently lost. Its uncommitted entries become committed. It takes effect once, and is then
+    /// ignored until the member has started without it. Default false.
     /// </summary>
     public bool ForceNewCluster { get; init; }
 
-    /// <summary>The context of that change, for the state machine. Default empty.</summary>
+    /// <summary>The context that the state machine gets with the configuration change of <see cref="ForceNewCluster"/>. Default empty.</summary>
     public ReadOnlyMemory<byte> ForceNewClusterContext { get; init; }
 
     /// <summary>
@@ -148,19 +145,19 @@ public sealed record ReplicaHostOptions
     public bool StateIsLost { get; init; }
 
     /// <summary>
-    /// How often the leader has the members compare their states; zero for never. It skips those that would take over 1% of its time. Default 10 seconds.
+    /// How often the members compare their states; zero for never. The leader skips checks that would take over 1% of its time. Default 10 seconds.
     /// </summary>
     public TimeSpan StateCheckInterval { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How they compare them. Members with different values compare only results. Default <see cref="StateComparison.AnyOrder"/>.</summary>
+    /// <summary>How states are compared. Members with different values compare only results. Default <see cref="StateComparison.AnyOrder"/>.</summary>
     public StateComparison StateComparison { get; init; }
 
     /// <summary>New code is activated only by <see cref="ReplicaHost.ActivateAsync"/>, so the previous build can return. Set it at every member. Default false.</summary>
     public bool HoldsActivation { get; init; }
 
     /// <summary>
-    /// A typed state machine starts only if it reads the stored state without a loss, and replays the log to the results that were given. A start with false
-    /// accepts whatever it makes of them. Default true.
+    /// Starts a typed state machine only if it loads the stored state without loss, and replays the log to the original results. False accepts any loaded state
+    /// and results. Default true.
     /// </summary>
     public bool VerifiesReplay { get; init; } = true;
 
@@ -170,10 +167,10 @@ public sealed record ReplicaHostOptions
     /// </summary>
     public bool IsolatesFailures { get; init; }
 
-    /// <summary>Keeps what is rolled back. Null, the default, keeps nothing.</summary>
+    /// <summary>Saves rolled-back entries. Default null: they are discarded.</summary>
     public IRollbackKeeper? Rollbacks { get; init; }
 
-    /// <summary>TLS between members, both ways; null for plain TCP.</summary>
+    /// <summary>Mutual TLS between members; null for plain TCP.</summary>
     public PeerTls? Tls { get; init; }
 
     /// <summary>
@@ -218,9 +215,9 @@ public sealed record ReplicaHostOptions
     internal Action<ReplicaHost>? Started { get; init; }
 }
 
-/// <summary>Mutual TLS between members. Asked anew for each connection, so that certificates may be renewed while the member runs.</summary>
-/// <param name="Server">How to answer a member that connects: certificate, and judgement about the other side's.</param>
-/// <param name="Client">How to connect to a member at a host: certificate, and judgement about the other side's.</param>
+/// <summary>Mutual TLS between members. The delegates run for each connection, so certificates can be renewed while the member runs.</summary>
+/// <param name="Server">Returns the certificate and validation options for an incoming connection.</param>
+/// <param name="Client">Returns the certificate and validation options for a connection to a host.</param>
 public sealed record PeerTls(Func<SslServerAuthenticationOptions> Server, Func<string, SslClientAuthenticationOptions> Client)
 {
     /// <summary>

@@ -3,7 +3,7 @@ using Veche.Raft;
 
 namespace Veche.Hosting;
 
-/// <summary>Counters of one member. Written on its hot path with plain interlocked adds; read whenever somebody scrapes.</summary>
+/// <summary>Counters of one member. They are updated with interlocked operations, and may be read from any thread.</summary>
 public sealed class ReplicaMetrics
 {
     /// <summary>etcd's bound.</summary>
@@ -34,7 +34,7 @@ public sealed class ReplicaMetrics
     /// <summary>How long saving the state took, as a snapshot or by flushing a durable one, in seconds.</summary>
     public DurationHistogram SaveSeconds { get; } = new();
 
-    /// <summary>Bytes that the data directory's disk had free when the member last looked, which it does while it is written to.</summary>
+    /// <summary>Free bytes on the data directory's disk at the last check. The member checks while it receives writes.</summary>
     public long FreeDiskBytes => Interlocked.Read(ref _freeDiskBytes);
 
     internal void DiskSeen(long freeBytes) => Interlocked.Exchange(ref _freeDiskBytes, freeBytes);
@@ -54,10 +54,10 @@ public sealed class ReplicaMetrics
     /// <summary>How often the member has finished repairing a damaged log since it started: 0 or 1.</summary>
     public long LogRepairs => Interlocked.Read(ref _logRepairs);
 
-    /// <summary>Commands that nobody waited for, and that were refused.</summary>
+    /// <summary>Refused commands that no caller was waiting for.</summary>
     public long UnattendedRefused => Interlocked.Read(ref _unattendedRefused);
 
-    /// <summary>Bytes of entries that were read back from the log and found whole.</summary>
+    /// <summary>Bytes of entries that were read back from the log and found intact.</summary>
     public long ScrubbedBytes => Interlocked.Read(ref _scrubbedBytes);
 
     internal void Scrubbed(long bytes) => Interlocked.Add(ref _scrubbedBytes, bytes);
@@ -67,7 +67,7 @@ public sealed class ReplicaMetrics
     /// <summary>Batches that took longer than a tenth of a second to apply.</summary>
     public long SlowApplies => Interlocked.Read(ref _slowApplies);
 
-    /// <summary>Snapshots that are being put in place of the state now.</summary>
+    /// <summary>Snapshot installations in progress.</summary>
     public long SnapshotsBeingInstalled => Interlocked.Read(ref _installing);
 
     /// <summary>What was sent to and received from each other member since the member started.</summary>

@@ -4,9 +4,8 @@ using Veche.Replica;
 namespace Veche.Hosting;
 
 /// <summary>
-/// Lets any thread read a state machine while a member applies entries to it. <see cref="ReplicaHost.Start"/> gets this in its place, and readers use
-/// <see cref="Read"/>. Reads run beside each other and never beside a change: they see the state between two batches of entries, whole. A change that
-/// waits goes before later reads.
+/// Wraps a state machine so that any thread can read it while a member applies entries. Pass the wrapper to <see cref="ReplicaHost.Start"/>, and read through
+/// <see cref="Read"/>. Reads run concurrently with each other, and see the state between two batches of entries. A waiting batch runs before later reads.
 /// </summary>
 /// <param name="inner">The state machine, which no other code may use from now on.</param>
 public sealed class SharedStateMachine<TStateMachine>(TStateMachine inner) : IStateMachine
@@ -41,13 +40,12 @@ public sealed class SharedStateMachine<TStateMachine>(TStateMachine inner) : ISt
     }
 
     /// <summary>
-    /// Reads the state of this member as it is now; for a linearizable read, wait for <see cref="IReplicaHost.ReadBarrierAsync(CancellationToken)"/> first.
-    /// What it returns is used when the state has gone on, so it must be a copy or something that never changes: a number, a record, <c>ToList()</c>, but not a
-    /// collection of the state or a query over one.
+    /// Reads this member's current state. For a linearizable read, await <see cref="IReplicaHost.ReadBarrierAsync(CancellationToken)"/> first. The state
+    /// changes after the call, so return a copy or an immutable value, such as a number, a record or <c>ToList()</c>. Do not return one of the state's
+    /// collections, or a lazy query over one.
     /// </summary>
     /// <param name="read">Must change nothing and return soon, because entries wait for it.</param>
-    /// <exception cref="RefusedException">The state machine has thrown in the midst of a change, or its state is damaged or differs;
-    /// the message says what happened.</exception>
+    /// <exception cref="RefusedException">The state machine threw during a change, or its state is damaged or differs from the majority's.</exception>
     public TResult Read<TResult>(Func<TStateMachine, TResult> read)
     {
         ArgumentNullException.ThrowIfNull(read);

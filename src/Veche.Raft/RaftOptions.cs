@@ -39,7 +39,7 @@ public sealed record RaftOptions
     public int? LeaseClockDriftBoundMs { get; init; }
 
     /// <summary>
-    /// A member whose disk or state machine makes no progress for this long is ill (<see cref="Raft.Ailments"/>): it hands leadership over to one that is not,
+    /// A member whose disk or state machine makes no progress for this long is unhealthy (<see cref="Raft.Ailments"/>): it hands leadership to a healthy one,
     /// and does not campaign until it has been well for as long. Null, the default, for never. Not less than <see cref="ElectionTimeoutMs"/>.
     /// </summary>
     public int? StallBoundMs { get; init; }

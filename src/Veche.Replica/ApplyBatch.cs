@@ -34,7 +34,7 @@ public sealed class ApplyBatch
         _results.Add(null);
     }
 
-    /// <summary>Sets what the proposer of an entry gets as its answer. Any object; null is an answer too.</summary>
+    /// <summary>Sets the result that the entry's proposer gets. It may be any object, or null.</summary>
     public void SetResult(int position, object? result) => _results[position] = result;
 
     /// <summary>The result of an entry.</summary>

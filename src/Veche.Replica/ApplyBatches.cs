@@ -6,13 +6,13 @@ namespace Veche.Replica;
 public static class ApplyBatches
 {
     /// <summary>
-    /// Adds an entry to a batch, without the headers that are the replica's own. Returns the number of the command when
-    /// this member proposed it and somebody waits for its result, else 0.
+    /// Adds an entry to a batch, without the replica's headers. Returns the command's sequence number if this member proposed it and a caller waits for its
+    /// result; otherwise 0.
     /// </summary>
     /// <param name="batch">Gets the entry.</param>
     /// <param name="entry">From the log.</param>
     /// <param name="self">This member.</param>
-    /// <param name="isAwaited">Whether somebody waits for this member's command of that number.</param>
+    /// <param name="isAwaited">Whether a caller waits for this member's command with a sequence number.</param>
     public static long Add(ApplyBatch batch, in Entry entry, MemberId self, Func<long, bool> isAwaited)
     {
         switch (entry.Kind)

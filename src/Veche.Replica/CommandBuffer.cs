@@ -3,14 +3,14 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>
-/// A command in a buffer of its own that has room for <see cref="CommandHeader"/> before it. It is written once, and goes into the log, to other members
-/// and to the state machine from where it was written. A buffer is proposed once, and not changed afterwards.
+/// A buffer for one command, with space for the <see cref="CommandHeader"/> in front. The log, replication and the state machine all use this buffer. Propose
+/// it once, and do not change it afterwards.
 /// </summary>
 public readonly struct CommandBuffer
 {
     private readonly byte[]? _data;
 
-    /// <summary>Room for a command, with arbitrary content until it is written.</summary>
+    /// <summary>Allocates an uninitialized buffer.</summary>
     /// <param name="bytes">Its length, 0 or more.</param>
     public CommandBuffer(int bytes)
     {
@@ -28,7 +28,7 @@ public readonly struct CommandBuffer
     /// <summary>The command as it is read.</summary>
     public ReadOnlyMemory<byte> Memory => _data is null ? default : _data.AsMemory(CommandHeader.Length);
 
-    /// <summary>A copy of a command that was written elsewhere.</summary>
+    /// <summary>Copies a command into a new buffer.</summary>
     public static implicit operator CommandBuffer(ReadOnlyMemory<byte> command)
     {
         var buffer = new CommandBuffer(command.Length);
@@ -36,13 +36,13 @@ public readonly struct CommandBuffer
         return buffer;
     }
 
-    /// <summary>A copy of a command that was written elsewhere.</summary>
+    /// <summary>Copies a command into a new buffer.</summary>
     public static implicit operator CommandBuffer(byte[] command) => (ReadOnlyMemory<byte>)command;
 
     /// <summary>Writes the header, and returns it and the command as the data of an entry.</summary>
-    /// <param name="origin">Who proposes it; not nobody.</param>
-    /// <param name="sequence">Under which number.</param>
-    /// <exception cref="InvalidOperationException">It has its header already: it was proposed, and may be anywhere on its way into the log.</exception>
+    /// <param name="origin">The proposing member; must be set.</param>
+    /// <param name="sequence">That member's sequence number for the command.</param>
+    /// <exception cref="InvalidOperationException">The buffer was already proposed.</exception>
     public ReadOnlyMemory<byte> Seal(MemberId origin, long sequence)
     {
         byte[] data = _data ?? new byte[CommandHeader.Length];

@@ -34,8 +34,8 @@ public interface IStateMachine
     void Apply(ApplyBatch batch);
 
     /// <summary>
-    /// Asks that <see cref="DurableIndex"/> catch up with <see cref="Applied"/>. May take long and may run beside <see cref="Apply"/>. Does nothing for a
-    /// state machine that lives in memory.
+    /// Advances <see cref="DurableIndex"/> to <see cref="Applied"/>. May take long, and may run concurrently with <see cref="Apply"/>. Does nothing for an
+    /// in-memory state machine.
     /// </summary>
     /// <exception cref="StateFullException">There is no space; it is called again.</exception>
     void Flush();
@@ -51,12 +51,12 @@ public interface IStateMachine
     {
     }
 
-    /// <summary>True when there is something to clear away that may wait. Default false.</summary>
+    /// <summary>True when deferred cleanup is pending. Default false.</summary>
     bool NeedsTidying => false;
 
     /// <summary>
-    /// Clears away a little, about a millisecond's worth: entries may come meanwhile and wait for it. Called between applies, never beside one, again and again
-    /// while <see cref="NeedsTidying"/>, in turns with the entries that come. What can be read must not depend on it. Does nothing by default.
+    /// Does about a millisecond of deferred cleanup; new entries wait for it. While <see cref="NeedsTidying"/> is true, it is called repeatedly between
+    /// applies, never concurrently with one. It must not change what reads return. Does nothing by default.
     /// </summary>
     /// <exception cref="StateDamagedException">The state is damaged; the next call is <see cref="Restore"/>.</exception>
     /// <exception cref="StateFullException">There is no space, and nothing has changed; it is called again.</exception>
@@ -64,32 +64,32 @@ public interface IStateMachine
     {
     }
 
-    /// <summary>Pins an image of the state as it is now. Cheap; the image is read later, beside further applies.</summary>
+    /// <summary>Pins an image of the current state. Must be cheap; the image is read later, concurrently with further applies.</summary>
     IStateImage Capture();
 
     /// <summary>The same for a state machine that has to copy its state: a large copy goes to the temporary file that the host opens for it.</summary>
     internal IStateImage CaptureOrSpill(Func<Stream>? spillTo) => Capture();
 
     /// <summary>
-    /// True for a command that witnesses get whole, because they need it to do their part and it holds nothing that clients have stored: where members are to
-    /// be reached. Must depend on the command alone. Called from any thread. Default false: they get none.
+    /// True for a command that witnesses receive in full, such as a change of a member's address. It must hold no client data. The result must depend only on
+    /// the command. Called from any thread. Default false.
     /// </summary>
     bool IsForWitnesses(ReadOnlyMemory<byte> command) => false;
 
     /// <summary>
-    /// True for a command that frees space, or that is needed to do so. It is accepted and logged while a full disk has all others refused. Must depend on the
-    /// command alone. Called from any thread. Default false.
+    /// True for a command that frees space, or is needed to do so. It is accepted even while a full disk blocks all other commands. The result must depend only
+    /// on the command. Called from any thread. Default false.
     /// </summary>
     bool MayUseReserve(ReadOnlyMemory<byte> command) => false;
 
     /// <summary>
-    /// The same as <see cref="Capture"/> for a witness: what the commands that it gets whole have done, and nothing else. <see cref="Restore"/> must take it.
+    /// Pins an image for a witness, with only the effects of the commands that <see cref="IsForWitnesses"/> selects. <see cref="Restore"/> must accept it.
     /// </summary>
-    /// <exception cref="NotSupportedException">There can be no witnesses of this state machine, which is what this does unless it is written anew.</exception>
+    /// <exception cref="NotSupportedException">The state machine does not support witnesses; the default.</exception>
     IStateImage CaptureForWitness() =>
         throw new NotSupportedException($"{GetType().Name} does not say what of its state a witness may have, so a witness cannot be sent a snapshot of it.");
 
-    /// <summary>Replaces the whole state by an image. Either succeeds whole or throws and leaves the old state.</summary>
+    /// <summary>Atomically replaces the state with an image. When it throws, the state must be unchanged.</summary>
     /// <param name="image">What <see cref="IStateImage.WriteTo"/> wrote.</param>
     /// <param name="applied">Position of the last entry the image includes.</param>
     /// <exception cref="StateFullException">There is no space; the same image comes again.</exception>
@@ -106,18 +106,16 @@ public interface IStateImage : IDisposable
     void WriteTo(Stream destination);
 }
 
-/// <summary>
-/// The state that is kept is damaged: it cannot be read, or makes no sense. The member must not show it, and takes the whole of it from another member.
-/// </summary>
+/// <summary>The stored state is unreadable or invalid. The member must not serve it, and replaces it with another member's state.</summary>
 public sealed class StateDamagedException : IOException
 {
-    /// <summary>Says what was found.</summary>
+    /// <summary>Creates the exception.</summary>
     public StateDamagedException(string message)
         : base(message)
     {
     }
 
-    /// <summary>Says what was found, and what it was found by.</summary>
+    /// <summary>Creates the exception with its cause.</summary>
     public StateDamagedException(string message, Exception innerException)
         : base(message, innerException)
     {

@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>
-/// A state in memory with commands of plain bytes: say what a command does and how the state is written and read.
+/// The base class for an in-memory state with raw byte commands. Implement how to apply a command, and how to save and load the state.
 /// <see cref="TypedStateMachine"/> adds typed commands and exactly-once retries.
 /// </summary>
 public abstract class InMemoryStateMachine : IStateMachine
@@ -58,15 +58,15 @@ public abstract class InMemoryStateMachine : IStateMachine
     }
 
     /// <summary>
-    /// Does what a command says and returns the answer for its proposer. Must be deterministic, and must not throw: a bad command gets an answer that says so.
-    /// An exception stops the member (<see cref="StateMachineFailedException"/>).
+    /// Applies a command and returns the result for its proposer. Must be deterministic, and must report an invalid command in the result. An exception stops
+    /// the member (<see cref="StateMachineFailedException"/>).
     /// </summary>
     protected abstract object? Apply(ReadOnlySpan<byte> command);
 
     /// <summary>Writes the whole state. Commands wait meanwhile, unless <see cref="Freeze"/> is overridden.</summary>
     protected abstract void Save(Stream destination);
 
-    /// <summary>Replaces the whole state by what <see cref="Save"/> wrote. Throws without having changed anything when it cannot.</summary>
+    /// <summary>Replaces the whole state with what <see cref="Save"/> wrote. When it throws, the state must be unchanged.</summary>
     protected abstract void Load(Stream source);
 
     /// <summary>

@@ -6,13 +6,13 @@ namespace Veche.Replica;
 /// </summary>
 public sealed class StateFullException : IOException
 {
-    /// <summary>Says what could not be written.</summary>
+    /// <summary>Creates the exception.</summary>
     public StateFullException(string message)
         : base(message)
     {
     }
 
-    /// <summary>Says what could not be written, and keeps the error of the write.</summary>
+    /// <summary>Creates the exception with its cause.</summary>
     public StateFullException(string message, Exception innerException)
         : base(message, innerException)
     {

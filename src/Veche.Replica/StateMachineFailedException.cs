@@ -3,12 +3,12 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>
-/// A state machine has thrown while it applied a committed entry. Without <see cref="TypedStateMachine.IsolatesFailures"/>, its member stops itself. What it has
-/// half changed is never shown or saved. <see cref="Exception.InnerException"/> is what it threw, with its stack.
+/// A state machine threw while it applied a committed entry. Without <see cref="TypedStateMachine.IsolatesFailures"/>, its member stops itself. Partial changes
+/// are never served or saved. <see cref="Exception.InnerException"/> is the original exception.
 /// </summary>
 public sealed class StateMachineFailedException : Exception
 {
-    /// <summary>Says which state machine threw what, and where.</summary>
+    /// <summary>Creates the exception.</summary>
     /// <param name="stateMachine">Its type.</param>
     /// <param name="at">The entry, or the first one of those that were applied together.</param>
     /// <param name="thrown">What it threw.</param>

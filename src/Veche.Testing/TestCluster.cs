@@ -133,7 +133,7 @@ public sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Shuts the leader down cleanly. It transfers its leadership first.</summary>
-    /// <returns>The member that led, to be started again.</returns>
+    /// <returns>The former leader, which can be started again.</returns>
     public async Task<TestMember> StopLeaderAsync(CancellationToken cancellationToken = default)
     {
         TestMember leader = await WaitForLeaderAsync(cancellationToken).ConfigureAwait(false);
@@ -142,7 +142,7 @@ public sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Stops the leader as <c>kill -9</c> would. The others then elect a new one.</summary>
-    /// <returns>The member that led, to be started again.</returns>
+    /// <returns>The former leader, which can be started again.</returns>
     public async Task<TestMember> KillLeaderAsync(CancellationToken cancellationToken = default)
     {
         TestMember leader = await WaitForLeaderAsync(cancellationToken).ConfigureAwait(false);

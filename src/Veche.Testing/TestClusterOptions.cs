@@ -4,7 +4,7 @@ using Veche.Server.Options;
 
 namespace Veche.Testing;
 
-/// <summary>How to run a <see cref="TestCluster"/>.</summary>
+/// <summary>Options of a <see cref="TestCluster"/>.</summary>
 public sealed record TestClusterOptions
 {
     /// <summary>How many members. Default 1; from 1 to 7.</summary>

@@ -45,14 +45,14 @@ public sealed class TestMember
     /// <summary>Where clients reach it, as <c>http://127.0.0.1:port</c>. It stays the same across restarts.</summary>
     public string Endpoint { get; }
 
-    /// <summary>It was started and has not been stopped or killed.</summary>
+    /// <summary>True when the member was started, and the test has not stopped or killed it.</summary>
     public bool IsRunning => _server is not null;
 
-    /// <summary>It is partitioned from the other members. Its clients still reach it.</summary>
+    /// <summary>True while the member is partitioned from the others. Its clients still reach it.</summary>
     public bool IsCutOff => _isCutOff;
 
-    /// <summary>The member itself.</summary>
-    /// <exception cref="InvalidOperationException">It is stopped.</exception>
+    /// <summary>The underlying server.</summary>
+    /// <exception cref="InvalidOperationException">The member is stopped.</exception>
     public VecheServer Server => _server ?? throw new InvalidOperationException($"{Name} is stopped. Start it again with {nameof(StartAsync)}().");
 
     /// <summary>What it starts with.</summary>
@@ -72,8 +72,8 @@ public sealed class TestMember
 
     internal bool IsStopping => _isStopping;
 
-    /// <summary>Starts it again from its log. It catches up with the others in the background.</summary>
-    /// <exception cref="InvalidOperationException">It is running already.</exception>
+    /// <summary>Starts the stopped member from its log. It catches up in the background.</summary>
+    /// <exception cref="InvalidOperationException">The member is already running.</exception>
     public Task StartAsync(CancellationToken cancellationToken = default) => StartAsync(static options => options, cancellationToken);
 
     /// <summary>
@@ -100,12 +100,11 @@ public sealed class TestMember
         await Task.WhenAny(server.TakeTurnAsync(), server.Failure).ConfigureAwait(false);
     }
 
-    /// <summary>Shuts it down cleanly: a leader transfers its leadership, and calls in flight may finish. Does nothing when it is stopped.</summary>
+    /// <summary>Shuts the member down cleanly: a leader transfers its leadership, and calls in flight may finish. Does nothing when it is stopped.</summary>
     public Task StopAsync() => StopAsync(CancellationToken.None);
 
     /// <summary>
-    /// Stops it as <c>kill -9</c> would: the others learn of it from its closed connections, and calls in flight get no response.
-    /// Does nothing when it is stopped.
+    /// Stops the member as <c>kill -9</c> would: its connections close, and calls in flight get no response. Does nothing when it is stopped.
     /// </summary>
     public async Task KillAsync()
     {
@@ -115,7 +114,7 @@ public sealed class TestMember
         _isCutOff = wasCutOff;
     }
 
-    /// <summary>Partitions it from the other members.</summary>
+    /// <summary>Partitions the member from the others.</summary>
     public void CutOff()
     {
         _isCutOff = true;

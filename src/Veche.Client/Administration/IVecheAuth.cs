@@ -67,7 +67,7 @@ public enum KeyAccess
     /// <summary>Writing and deleting.</summary>
     Write,
 
-    /// <summary>Both.</summary>
+    /// <summary>Reading, watching, writing and deleting.</summary>
     ReadWrite,
 }
 
@@ -77,6 +77,6 @@ public enum KeyAccess
 public sealed record KeyPermission(KeyRange Range, KeyAccess Access);
 
 /// <summary>The state of authentication.</summary>
-/// <param name="IsEnabled">Calls need a user.</param>
+/// <param name="IsEnabled">True when calls must be authenticated.</param>
 /// <param name="Revision">Grows with every change of users, roles or permissions.</param>
 public sealed record AuthStatus(bool IsEnabled, ulong Revision);

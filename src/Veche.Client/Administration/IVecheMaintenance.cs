@@ -59,7 +59,7 @@ public interface IVecheMaintenance
     /// <param name="idleTimeout">How long the member may send nothing; null for 1 minute. The whole transfer has no limit.</param>
     /// <param name="cancellationToken">Cancels the transfer.</param>
     /// <returns>The number of bytes written.</returns>
-    /// <exception cref="VecheException">The transfer broke off, or the checksum is wrong.</exception>
+    /// <exception cref="VecheException">The transfer was interrupted, or the checksum is wrong.</exception>
     Task<long> SaveSnapshotAsync(
         Stream destination,
         string? endpoint = null,
@@ -71,7 +71,7 @@ public interface IVecheMaintenance
     Task MoveLeaderAsync(ulong memberId, CancellationToken cancellationToken = default);
 
     /// <summary>Checks that the cluster can be downgraded to an etcd version such as <c>3.4</c>, and changes nothing. Needs etcd 3.5 or later.</summary>
-    /// <exception cref="VecheRefusedException">It cannot.</exception>
+    /// <exception cref="VecheRefusedException">The cluster cannot be downgraded to that version.</exception>
     Task ValidateDowngradeAsync(string version, CancellationToken cancellationToken = default);
 
     /// <summary>Starts a downgrade to an etcd version.</summary>

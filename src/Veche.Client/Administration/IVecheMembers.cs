@@ -36,5 +36,5 @@ public interface IVecheMembers
 /// <param name="Name">Its name; empty until it has started.</param>
 /// <param name="PeerUrls">Where other members reach it.</param>
 /// <param name="ClientUrls">Where clients reach it; empty until it has started.</param>
-/// <param name="IsLearner">It does not vote.</param>
+/// <param name="IsLearner">True when the member does not vote.</param>
 public sealed record ClusterMember(ulong Id, string Name, IReadOnlyList<string> PeerUrls, IReadOnlyList<string> ClientUrls, bool IsLearner);

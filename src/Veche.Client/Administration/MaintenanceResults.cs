@@ -72,6 +72,6 @@ public enum AlarmKind
 }
 
 /// <summary>An alarm.</summary>
-/// <param name="MemberId">The member that it is about.</param>
+/// <param name="MemberId">The member that the alarm applies to.</param>
 /// <param name="Kind">Its kind.</param>
 public sealed record MemberAlarm(ulong MemberId, AlarmKind Kind);

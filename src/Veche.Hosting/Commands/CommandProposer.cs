@@ -7,8 +7,8 @@ namespace Veche.Hosting;
 /// a duplicate with the first result. Thread-safe; one for each member is enough.
 /// </summary>
 /// <param name="host">The member.</param>
-/// <param name="stateMachine">Only serializes here; its state is not touched.</param>
-/// <param name="timeout">No retry begins or lasts beyond this.</param>
+/// <param name="stateMachine">Used only for serialization; its state is not touched.</param>
+/// <param name="timeout">The time limit for retries.</param>
 public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMachine, TimeSpan timeout)
 {
     /// <summary>An id from the future would outlast all others, and when it expired, so would every id with the correct time.</summary>
@@ -18,7 +18,7 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
     private readonly CodeActivator? _activator = (host as ReplicaHost)?.Activator;
     private ProposerSession _session = new(Guid.CreateVersion7());
 
-    /// <summary>Has a command committed and applied once, and returns its result.</summary>
+    /// <summary>Proposes a command, waits until it is committed and applied once, and returns its result.</summary>
     /// <param name="command">Needs a handler in the state machine.</param>
     /// <param name="cancellationToken">Ends the wait at once. The command may still take effect, at most once.</param>
     /// <exception cref="RefusedException">The command had no effect and will have none.</exception>
@@ -28,7 +28,7 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
     public ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, CancellationToken cancellationToken = default) =>
         ProposeInSessionAsync(command, onlyInTerm: null, cancellationToken);
 
-    /// <summary>The same as the leader of a term: see <see cref="ProposalTerms.OnlyInTerm"/>.</summary>
+    /// <summary>Proposes a command only as the leader of a term: see <see cref="ProposalTerms.OnlyInTerm"/>.</summary>
     /// <inheritdoc cref="ProposeAsync{TResult}(ICommand{TResult}, CancellationToken)"/>
     public ValueTask<TResult> ProposeInTermAsync<TResult>(ICommand<TResult> command, long term, CancellationToken cancellationToken = default) =>
         ProposeInSessionAsync(command, term, cancellationToken);
@@ -68,7 +68,7 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
         }
     }
 
-    /// <summary>The same under the caller's idempotency key: a later call with that id, at any member, returns the first result.</summary>
+    /// <summary>Proposes a command with an idempotency key: a later call with that id, at any member, returns the first result.</summary>
     /// <param name="command">Needs a handler in the state machine. A retry is recognized by its id and command type; its other content is ignored.</param>
     /// <param name="requestId">A version 7 UUID, such as from <see cref="Guid.CreateVersion7()"/>, at most 5 minutes ahead of this member's clock. Any
     /// other UUID is taken as a string key.</param>
@@ -103,15 +103,15 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
     }
 
     /// <summary>
-    /// The same under any string. A version 7 UUID counts as that UUID. Other strings tell no time, so a retry that comes after the first result was dropped
-    /// (<see cref="ResultRetention"/>) is applied again.
+    /// Proposes a command with a string as its idempotency key. A version 7 UUID counts as that UUID. Other strings carry no timestamp, so a retry that comes
+    /// after the first result has expired (<see cref="ResultRetention"/>) is applied again.
     /// </summary>
     /// <param name="command">Needs a handler in the state machine. A retry is recognized by its key and command type; its other content is ignored.</param>
     /// <param name="key">Not empty, of any length. Only its hash is stored.</param>
     /// <param name="cancellationToken">Ends the wait at once. The command may still take effect, at most once.</param>
     /// <exception cref="RefusedException">This call had no effect.</exception>
     /// <exception cref="OutcomeUnknownException">The outcome is still unknown. Call again with the same key.</exception>
-    /// <exception cref="RequestExpiredException">The key is too old to tell, or its result was too large to keep.</exception>
+    /// <exception cref="RequestExpiredException">The key is too old to tell whether it was applied, or its result was too large to keep.</exception>
     /// <exception cref="ArgumentException">The key is empty or belongs to another command type, or the command cannot be proposed.</exception>
     public async ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, string key, CancellationToken cancellationToken = default)
     {

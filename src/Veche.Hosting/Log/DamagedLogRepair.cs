@@ -3,19 +3,19 @@ using Veche.Log;
 namespace Veche.Hosting;
 
 /// <summary>
-/// What to do when <see cref="ReplicaHost.Start"/> fails because the member's log is damaged (its exception has a <see cref="LogDamagedException"/> inside) and
-/// there are other members to take everything anew from: begin the repair, empty the state machine, say so, and start again. Until it holds again what it may
-/// have promised to hold, the member acknowledges, but neither votes nor campaigns; a majority without it must be there.
+/// Repairs a damaged log from the other members. Use it when <see cref="ReplicaHost.Start"/> fails with an inner <see cref="LogDamagedException"/>: call
+/// <see cref="Begin"/>, empty the state machine, call <see cref="StateIsEmpty"/>, and start again. Until the member has recovered every entry that it may have
+/// acknowledged, it replicates but neither votes nor campaigns. The other members must form a majority.
 /// </summary>
 public static class DamagedLogRepair
 {
     /// <summary>
-    /// Puts the log aside (as <c>damaged-*</c> in the same directory) and begins a new one. Changes nothing when that is not safe. May
-    /// be called again after a crash.
+    /// Renames the log to <c>damaged-*</c> in the same directory, and creates a new one. Changes nothing when that is unsafe. May be called again after a
+    /// crash.
     /// </summary>
-    /// <param name="options">Those the member is started with.</param>
-    /// <returns>The last term in which the member may have promised what it has lost.</returns>
-    /// <exception cref="HostStartException">It cannot be repaired; the message says why and what to do.</exception>
+    /// <param name="options">The options that the member starts with.</param>
+    /// <returns>The last term in which the member may have acknowledged entries that it has lost.</returns>
+    /// <exception cref="HostStartException">The log cannot be repaired; the message says why and what to do.</exception>
     public static long Begin(ReplicaHostOptions options)
     {
         try
@@ -52,7 +52,7 @@ public static class DamagedLogRepair
         }
     }
 
-    /// <summary>The state machine is empty; the member may be started.</summary>
+    /// <summary>Records that the state machine was emptied, so the member may start.</summary>
     public static void StateIsEmpty(ReplicaHostOptions options)
     {
         using var disk = new RealDisk(DirectoryOf(options));

@@ -6,13 +6,13 @@ using Veche.Replica.Peers;
 
 namespace Veche.Hosting;
 
-/// <summary>Asks a running member about its cluster, on behalf of one that wants to join and does not know who it is itself.</summary>
+/// <summary>Queries a running member about its cluster, for a joining member that does not know its own id yet.</summary>
 public static class ClusterQuery
 {
     private const int MaxDescriptionBytes = 4 << 20;
 
-    /// <summary>Asks the member that listens for peers at an address; returns what its <see cref="ReplicaHostOptions.Describe"/> says.</summary>
-    /// <exception cref="IOException">It is not reachable, or no member of this kind.</exception>
+    /// <summary>Returns the result of <see cref="ReplicaHostOptions.Describe"/> at the member with this peer address.</summary>
+    /// <exception cref="IOException">The address is unreachable, or is not that of a Veche member.</exception>
     public static Task<ReadOnlyMemory<byte>> DescribeAsync(DnsEndPoint address, PeerTls? tls, CancellationToken cancellationToken = default) =>
         DescribeAsync(address, tls, MemberClock.System, cancellationToken);
 

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Veche.Hosting;
 
-/// <summary>Sockets for members and for clients, with options that the framework has no names for.</summary>
+/// <summary>Creates and configures peer and client sockets, with options that .NET does not expose.</summary>
 public static class HostSockets
 {
     private const int TcpLevel = 6;
@@ -12,10 +12,9 @@ public static class HostSockets
     private const int ReusePortOption = 15;
 
     /// <summary>Binds a socket. It does not listen yet. As in Go and etcd, <c>0.0.0.0</c> includes IPv6 where the system has it.</summary>
-    /// <param name="endpoint">An address, or a <see cref="UnixDomainSocketEndPoint"/>: a file that a listener has left behind is replaced, one at which
-    /// somebody listens is not.</param>
-    /// <param name="reusePort">Let others that want it too listen on the same port (<c>SO_REUSEPORT</c>, on Linux). Default false.</param>
-    /// <exception cref="SocketException">In use, not of this machine, or not allowed.</exception>
+    /// <param name="endpoint">An address, or a <see cref="UnixDomainSocketEndPoint"/>. A stale socket file is replaced; one with a listener is not.</param>
+    /// <param name="reusePort">Sets <c>SO_REUSEPORT</c> on Linux, so that other processes with that option can listen on the same port. Default false.</param>
+    /// <exception cref="SocketException">The address is in use, is not local, or is not permitted.</exception>
     public static Socket Bind(EndPoint endpoint, bool reusePort = false)
     {
         ArgumentNullException.ThrowIfNull(endpoint);
@@ -53,14 +52,14 @@ public static class HostSockets
     }
 
     /// <summary>
-    /// Has the system ask whether the other machine is still there when nothing comes from it, and ends the connection when it does not answer, or takes
-    /// nothing of what it is sent. Without that, a connection to a machine that lost its power would stay open for good, or for a quarter of an
-    /// hour when it is sent something.
+    /// Enables TCP keep-alive and a timeout for unacknowledged data. Without them, a connection to a machine that has lost power stays open forever when idle,
+    /// and for about 15 minutes when data is sent.
     /// </summary>
-    /// <param name="socket">The connection; nothing happens to one of a socket file, of which both ends are on this machine.</param>
-    /// <param name="askAfterSeconds">The other side is asked after so much silence, and then again and again.</param>
-    /// <param name="goneAfterMs">Without an answer for so long it counts as gone. Should leave room for a few questions, since a single one may be
-    /// lost. Exact on Linux alone.</param>
+    /// <param name="socket">The connection. A Unix domain socket is left unchanged.</param>
+    /// <param name="askAfterSeconds">The idle time before the first keep-alive probe.</param>
+    /// <param name="goneAfterMs">
+    /// The time without a response before the connection closes. Allow for several probes, since one may be lost. Exact only on Linux.
+    /// </param>
     public static void DetectGone(Socket socket, int askAfterSeconds, int goneAfterMs)
     {
         ArgumentNullException.ThrowIfNull(socket);

@@ -2,7 +2,7 @@ using Veche.Raft;
 
 namespace Veche.Hosting;
 
-/// <summary>What went to and came from one other member. May be read from any thread.</summary>
+/// <summary>Traffic counters for one peer. May be read from any thread.</summary>
 public sealed class PeerMetrics(MemberId peer)
 {
     private long _sentBytes;
@@ -14,22 +14,22 @@ public sealed class PeerMetrics(MemberId peer)
     /// <summary>The member that these metrics are about.</summary>
     public MemberId Peer => peer;
 
-    /// <summary>Bytes sent to it.</summary>
+    /// <summary>Bytes sent to the peer.</summary>
     public long SentBytes => Interlocked.Read(ref _sentBytes);
 
-    /// <summary>Bytes received from it.</summary>
+    /// <summary>Bytes received from the peer.</summary>
     public long ReceivedBytes => Interlocked.Read(ref _receivedBytes);
 
-    /// <summary>Messages for it that were dropped, because there was no connection or it ended before they were sent.</summary>
+    /// <summary>Messages to the peer that were dropped, because there was no connection or it closed before they were sent.</summary>
     public long DroppedMessages => Interlocked.Read(ref _dropped);
 
     /// <summary>Heartbeats that left more than two intervals after the one before: the leader is overloaded.</summary>
     public long LateHeartbeats => Interlocked.Read(ref _lateHeartbeats);
 
-    /// <summary>Snapshots sent to it.</summary>
+    /// <summary>Snapshots sent to the peer.</summary>
     public TransferMetrics SnapshotsSent { get; } = new();
 
-    /// <summary>Snapshots received from it.</summary>
+    /// <summary>Snapshots received from the peer.</summary>
     public TransferMetrics SnapshotsReceived { get; } = new();
 
     /// <summary>Called by the loop alone.</summary>

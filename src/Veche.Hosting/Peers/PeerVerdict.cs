@@ -1,23 +1,23 @@
 namespace Veche.Hosting;
 
-/// <summary>What a member thinks of another that connects to it.</summary>
+/// <summary>Whether a connecting peer is accepted.</summary>
 public enum PeerVerdict
 {
-    /// <summary>It may speak.</summary>
+    /// <summary>The peer is accepted.</summary>
     Welcome,
 
-    /// <summary>It was removed from the cluster, for good.</summary>
+    /// <summary>The peer was permanently removed from the cluster.</summary>
     Removed,
 
-    /// <summary>It has been started before, with another log. What it had promised is forgotten, so nothing it promises now can be trusted.</summary>
+    /// <summary>The peer ran before with another log. It has lost its votes and acknowledged entries, so it cannot safely rejoin under this id.</summary>
     LostItsDisk,
 }
 
 /// <summary>The other members do not accept this one any more, and it has stopped itself.</summary>
-/// <param name="verdict">Why, for code.</param>
-/// <param name="message">Why, and what to do, for people.</param>
+/// <param name="verdict">The reason why the other members reject this one.</param>
+/// <param name="message">The error message, with the remedy.</param>
 public sealed class MemberExpelledException(PeerVerdict verdict, string message) : Exception(message)
 {
-    /// <summary>Why.</summary>
+    /// <summary>The reason why the other members reject this one.</summary>
     public PeerVerdict Verdict { get; } = verdict;
 }

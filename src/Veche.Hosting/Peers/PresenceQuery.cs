@@ -23,16 +23,16 @@ public static class PresenceQuery
     private static readonly TimeSpan GoneAfter = TimeSpan.FromSeconds(8);
 
     /// <summary>
-    /// Asks where the member itself is known to be, and asks the others whether they are connected with one of its id. While they are, waits until that
-    /// connection ends, for 8 seconds at most.
+    /// Probes the member's own address, and asks the other members whether they are connected to a process with its id. If they are, waits up to 8 seconds for
+    /// that connection to close.
     /// </summary>
     /// <param name="self">The member that is about to start. It must not listen yet.</param>
     /// <param name="clusterId">Its cluster.</param>
     /// <param name="own">Where the others reach it.</param>
     /// <param name="others">The other members.</param>
     /// <param name="tls">As in <see cref="ReplicaHostOptions.Tls"/>.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>Where the other process was noticed; null when nobody knows of one.</returns>
+    /// <param name="cancellationToken">Cancels the query.</param>
+    /// <returns>Where the other process was found; null when none was.</returns>
     public static Task<string?> FindAsync(
         MemberId self,
         ulong clusterId,

@@ -3,8 +3,8 @@ using System.Net.Sockets;
 
 namespace Veche.Hosting;
 
-/// <summary>A member on this machine, reached at a socket in the file system. It stands where the host and port of a member stand otherwise.</summary>
-/// <param name="path">The file; without a slash in front, from the working directory.</param>
+/// <summary>A Unix domain socket as a member's address, in place of a host and port.</summary>
+/// <param name="path">The socket file. A relative path starts at the working directory.</param>
 public sealed class SocketFileEndPoint(string path) : DnsEndPoint(path, 0)
 {
     /// <summary>
@@ -13,7 +13,7 @@ public sealed class SocketFileEndPoint(string path) : DnsEndPoint(path, 0)
     /// </summary>
     internal string CertificateHost => Host.AsSpan().IndexOfAny(':', '/') is > 0 and int end ? Host[..end] : "localhost";
 
-    /// <summary>The same for a socket.</summary>
+    /// <summary>Converts it to an endpoint that a socket accepts.</summary>
     public UnixDomainSocketEndPoint ToSocket() => new(Host);
 
     /// <inheritdoc/>

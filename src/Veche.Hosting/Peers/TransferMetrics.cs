@@ -1,22 +1,22 @@
 namespace Veche.Hosting;
 
-/// <summary>Snapshots that went one way between this member and another. May be read from any thread.</summary>
+/// <summary>Counters of snapshot transfers in one direction between this member and a peer. May be read from any thread.</summary>
 public sealed class TransferMetrics
 {
     private long _inFlight;
     private long _succeeded;
     private long _failed;
 
-    /// <summary>Under way now.</summary>
+    /// <summary>Transfers in progress.</summary>
     public long InFlight => Interlocked.Read(ref _inFlight);
 
-    /// <summary>Those that arrived.</summary>
+    /// <summary>Completed transfers.</summary>
     public long Succeeded => Interlocked.Read(ref _succeeded);
 
-    /// <summary>Those that did not.</summary>
+    /// <summary>Failed transfers.</summary>
     public long Failed => Interlocked.Read(ref _failed);
 
-    /// <summary>How long those that arrived took, in buckets from 0.1 to 51.2 seconds, as etcd has them.</summary>
+    /// <summary>Durations of completed transfers, in etcd's buckets from 0.1 to 51.2 seconds.</summary>
     public DurationHistogram Seconds { get; } = new(100_000_000, 10);
 
     /// <summary>One begins; returns when, for <see cref="End"/>.</summary>

@@ -27,12 +27,12 @@ public static class ReplicaBackup
     /// Makes the data directory of one of the first members of a new cluster. Call it for each of them with the same backup, before they start. They refuse a
     /// first member that was restored from another backup, or not at all. After a failure the member does not start until a restore has succeeded.
     /// </summary>
-    /// <param name="options">As the member will start: with a new cluster id, and a directory without a log.</param>
+    /// <param name="options">The options that the member will start with: a new cluster id, and a directory without a log.</param>
     /// <param name="backup">Read to the end of the backup, and left open.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="cancellationToken">Cancels the restore.</param>
     /// <returns>The index of the last entry in the backup.</returns>
     /// <exception cref="InvalidOperationException">The options or the directory do not allow it. Nothing has changed.</exception>
-    /// <exception cref="InvalidDataException">It is no backup, or is damaged or incomplete.</exception>
+    /// <exception cref="InvalidDataException">The stream is not a backup, or is damaged or incomplete.</exception>
     /// <exception cref="IOException">The directory is in use, or cannot be written.</exception>
     public static async Task<long> RestoreAsync(ReplicaHostOptions options, Stream backup, CancellationToken cancellationToken = default)
     {
@@ -65,7 +65,7 @@ public static class ReplicaBackup
     }
 
     /// <summary>Reads a backup to its end, and checks all of its checksums. Returns the index of its last entry.</summary>
-    /// <exception cref="InvalidDataException">It is no backup, or is damaged or incomplete.</exception>
+    /// <exception cref="InvalidDataException">The stream is not a backup, or is damaged or incomplete.</exception>
     public static async Task<long> VerifyAsync(Stream backup, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(backup);

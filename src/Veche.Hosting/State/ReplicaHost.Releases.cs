@@ -9,13 +9,13 @@ public sealed partial class ReplicaHost
     public StuckEntry? Stuck => _failures?.Stuck;
 
     /// <summary>
-    /// Has all members skip the entry that this one is stuck at, also in every replay. A member whose state cannot be rolled back goes on after its restart.
-    /// A handler that is still running is given up, also when the skip is then refused: if it returns, it counts as having thrown.
+    /// Makes all members skip the entry at which this one is stuck, also in every replay. A member whose state cannot be rolled back continues after its
+    /// restart. A handler that is still running is abandoned, even if the skip is then refused: if it returns, it counts as having thrown.
     /// </summary>
-    /// <param name="index">That of <see cref="Stuck"/>. A second call with it changes nothing.</param>
+    /// <param name="index">The index of <see cref="Stuck"/>. A second call with the same index changes nothing.</param>
     /// <param name="cancellationToken">Ends the wait. The entry may still be skipped.</param>
     /// <exception cref="InvalidOperationException">No majority is stuck there, or a member has applied the entry. Nothing was skipped.</exception>
-    /// <exception cref="OutcomeUnknownException">Call again.</exception>
+    /// <exception cref="OutcomeUnknownException">The call may have taken effect. It is safe to retry.</exception>
     public Task SkipAsync(long index, CancellationToken cancellationToken = default) => _failures?.SkipAsync(index, cancellationToken)
         ?? throw new InvalidOperationException($"Start all members with {nameof(ReplicaHostOptions.IsolatesFailures)} to skip an entry.");
 
@@ -28,8 +28,8 @@ public sealed partial class ReplicaHost
     internal void WakeLoop() => _loop.Wake();
 
     /// <summary>Activates this member's code for the cluster, despite <see cref="ReplicaHostOptions.HoldsActivation"/>. Older builds cannot return then.</summary>
-    /// <exception cref="RefusedException">A member lacks some of it or does not answer, or there is no leader. Nothing was activated.</exception>
-    /// <exception cref="OutcomeUnknownException">Call again.</exception>
+    /// <exception cref="RefusedException">A member lacks part of the new code or does not answer, or there is no leader. Nothing was activated.</exception>
+    /// <exception cref="OutcomeUnknownException">The call may have taken effect. It is safe to retry.</exception>
     /// <exception cref="CommandFailedException">A migration has thrown, and is rolled back. Nothing was activated.</exception>
     /// <exception cref="NotSupportedException">The state machine is not typed, or this member is a witness.</exception>
     public async Task ActivateAsync(CancellationToken cancellationToken = default)

@@ -27,6 +27,6 @@ public sealed class StuckEntry
     /// <summary>Why the members have not skipped it themselves, and what to do.</summary>
     public string Advice { get; }
 
-    /// <summary>All but the content and the exception's message, which may hold a user's data.</summary>
+    /// <summary>Describes the entry, without its content and the exception's message, which may hold user data.</summary>
     public override string ToString() => $"the command '{Command}' at index {Index} threw {Exception.GetType().Name}. {Advice}";
 }

@@ -30,7 +30,7 @@ public sealed partial class RaftCore
 
         if (_options.StallBoundMs is not null)
         {
-            throw new InvalidOperationException("Whether a member is ill depends on times, which are not described.");
+            throw new InvalidOperationException("Whether a member is unhealthy depends on times, which are not described.");
         }
 
         writer.Member(Id);

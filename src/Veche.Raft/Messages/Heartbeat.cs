@@ -22,6 +22,6 @@ public sealed record Heartbeat(MemberId From, MemberId To, long Term, long Commi
 /// <param name="Round">The round answered.</param>
 public sealed record HeartbeatReply(MemberId From, MemberId To, long Term, long Round) : Message(From, To, Term)
 {
-    /// <summary>The follower is ill and would not take leadership.</summary>
+    /// <summary>The follower is unhealthy and would not take leadership.</summary>
     public bool IsIll { get; init; }
 }

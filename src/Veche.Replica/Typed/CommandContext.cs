@@ -19,7 +19,9 @@ public sealed class CommandContext
     }
 
 #pragma warning disable RS0030 // The value comes from the log.
-    /// <summary>When the command was proposed, in UTC and whole milliseconds. It is from the proposing member's clock, so a later command may have less.</summary>
+    /// <summary>
+    /// When the command was proposed, in UTC and whole milliseconds. It comes from the proposing member's clock, so a later command may have an earlier time.
+    /// </summary>
     /// <exception cref="InvalidOperationException">The first release that uses a context is not active yet.</exception>
     public DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(UnixMs);
 #pragma warning restore RS0030
@@ -32,7 +34,7 @@ public sealed class CommandContext
     private long UnixMs => _unixMs ?? throw new InvalidOperationException(
         "Commands have no time or ids until this release is active. Raise CodeVersion, and use the context only under that ActiveVersion");
 
-    /// <summary>Another version 7 UUID at each call. It follows from the request's key, so it is no secret.</summary>
+    /// <summary>Returns a new version 7 UUID at each call. It is derived from the request's key, so do not use it as a secret.</summary>
     /// <inheritdoc cref="Now" path="/exception"/>
     public Guid NewId()
     {

@@ -17,8 +17,9 @@ public abstract partial class TypedStateMachine
     private long _runningIndex;
 
     /// <summary>
-    /// Whether a member outlives an exception of a handler. Where the state can be rolled back, as an immutable one, a command that throws at the other members
-    /// too fails only its caller. Otherwise the member stays before the entry, and an operator can see and skip it. Default false: the member stops.
+    /// Whether a member keeps running after a handler throws. If the state can be rolled back, as an immutable one can, a command that also throws at the other
+    /// members fails only its caller. Otherwise the member stops applying at that entry, and an operator can inspect and skip it. Default false: the member
+    /// stops.
     /// </summary>
     public virtual bool IsolatesFailures => false;
 

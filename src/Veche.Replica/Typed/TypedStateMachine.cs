@@ -70,7 +70,10 @@ public abstract partial class TypedStateMachine : IStateMachine
         return EncodeActive(command, id, TimeUnder(_active));
     }
 
-    /// <summary>The same under any string. A retry is recognized for as long as the first result is kept (<see cref="ResultRetention"/>).</summary>
+    /// <summary>
+    /// Serializes a command with a string as its idempotency key. A retry is recognized for as long as the first result is kept
+    /// (<see cref="ResultRetention"/>).
+    /// </summary>
     /// <exception cref="ArgumentException">The command has no handler or does not survive serialization, or the key is empty.</exception>
     /// <exception cref="NotActiveException">The command uses something that not all members have yet, which may be string keys.</exception>
     public CommandBuffer Encode(ICommand command, string key)
@@ -183,7 +186,7 @@ public abstract partial class TypedStateMachine : IStateMachine
         AddHandler<TCommand, TResult>(name, (command, _) => apply(command), usesContext: false);
     }
 
-    /// <summary>The same for a handler that needs the time or new ids. Once one is active, all handlers run in the invariant culture.</summary>
+    /// <summary>Registers a handler that needs the time or new ids. Once such a handler is active, all handlers run in the invariant culture.</summary>
     /// <inheritdoc cref="Handle{TCommand, TResult}(string, Func{TCommand, TResult})"/>
     protected void Handle<TCommand, TResult>(string name, Func<TCommand, CommandContext, TResult> apply)
         where TCommand : ICommand<TResult>

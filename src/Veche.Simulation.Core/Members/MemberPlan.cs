@@ -83,7 +83,7 @@ public sealed record MemberPlan
     /// <summary>Largest difference of a clock's rate from the world's, in parts per million, either way.</summary>
     public int ClockDriftPpm { get; init; } = 50;
 
-    /// <summary>A member that makes no progress for so long is ill, and gives leadership away; null for never.</summary>
+    /// <summary>A member that makes no progress for this long is unhealthy, and transfers leadership; null for never.</summary>
     public int? StallBoundMs { get; init; }
 
     /// <summary>A member whose log is damaged takes it anew from the others, if they can elect a leader, as a server does; otherwise it is lost.</summary>

@@ -78,7 +78,7 @@ internal sealed class CallJudge(GrayScenario world)
             {
                 if (!isAnswered && member.SentAwayNs < askedNs)
                 {
-                    Late("a sick member holds calls that it cannot serve", $"a read at {member.Id} has taken {2 * boundNs / 1e9:F3} s");
+                    Late("an unhealthy member holds calls that it cannot serve", $"a read at {member.Id} has taken {2 * boundNs / 1e9:F3} s");
                 }
             });
         }

@@ -69,11 +69,11 @@ class Part:
         held = not ended.ok and message in ended.said
         self.check(name, held, "" if held else f"exit status {ended.status}: {ended.said[-600:]}")
 
-    def report_checks(self, is_brief: bool = False) -> None:
-        """Checks named "CLAIM: CASE" that passed share a line. A brief report leaves out the checks that passed and have nothing else to show."""
+    def report_checks(self) -> None:
+        """Checks named "CLAIM: CASE" that passed share a line. Those that passed and recorded no result are left out."""
         claims: dict[str, list[str]] = {}
         for name, held, seen in self.checks.rows:
-            if seen or not held or not is_brief:
+            if seen or not held:
                 claim, _, case = name.partition(": ") if held else (f"**FAILED:** {name}", "", "")
                 claims.setdefault(f"{claim}: " if case else claim, []).append(case + (f" ({' '.join(seen.split())})" if seen else ""))
         self.report += [f"- {claim}{'; '.join(filter(None, cases))}" for claim, cases in claims.items()]
@@ -128,5 +128,5 @@ def run_inside(options: argparse.Namespace, body: Callable[[Part], None], is_sho
         traceback.print_exc()
         part.check(f"the part {name} runs to its end", False, error)
     if reports_checks:
-        part.report_checks(is_brief=True)
+        part.report_checks()
     Path(home, "result.json").write_text(json.dumps([part.checks.passed, part.checks.failed, part.report]))

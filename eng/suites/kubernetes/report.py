@@ -23,6 +23,14 @@ HEADINGS = {
     "programs": "Vault and Traefik",
     "costs": "What it costs",
 }
+SUBJECTS = {
+    "kubeadm": "Members join, lose power, are killed, frozen, cut off and shut down. Probes, watches, lists and kubeadm's version check are tested too.",
+    "manifest": "A cluster forms, replaces a member that lost its volume, and does not bootstrap again when all volumes are lost.",
+    "chart": "The run covers installation, upgrades, scaling, lost volumes and evictions, and the refusal of unsafe changes.",
+    "hooks": "The run covers hook pods, `--no-hooks`, and rollbacks that must wait to keep the majority.",
+    "recovery": "The run covers recovery from a survivor, a snapshot, an archive and a kept copy, operator errors, and lost pods that return.",
+    "programs": "Both must work through leader failures and after a total power loss, and the standby Vault must take over.",
+}
 
 
 def describe(binary: str) -> str:
@@ -53,5 +61,5 @@ def update(page: Path, name: str, section: Section, binary: str) -> None:
             "Made by `eng/conformance/kubernetes --binary FILE --out docs/results/kubernetes.md` "
             f"with Kubernetes {KUBERNETES} from conda-forge and Debian's etcd {VERSION}, on {os.cpu_count()} cores of {processor()} "
             f"and {platform.freedesktop_os_release()['PRETTY_NAME']}. All processes share those cores, so times are rough. No check depends on one. "
-            "A listed check passed unless it is marked.")
-    replace_section(page, head, HEADINGS.values(), HEADINGS[name], f"`--only {name}`:", section, binary)
+            "Only checks that failed or recorded a result are listed; a run prints them all.")
+    replace_section(page, head, HEADINGS.values(), HEADINGS[name], f"{SUBJECTS.get(name, '')} `--only {name}`:".lstrip(), section, binary)

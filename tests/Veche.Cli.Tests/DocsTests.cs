@@ -13,6 +13,18 @@ public sealed partial class DocsTests
     public void The_README_stays_short() => Assert.InRange(Words(Path.Combine(Repository.Root, "README.md")), 1, 800);
 
     [Fact]
+    public void The_map_of_the_sources_names_every_project()
+    {
+        string folder = Path.Combine(Repository.Root, "src");
+        string map = File.ReadAllText(Path.Combine(folder, "README.md"));
+        None(
+            from project in Directory.EnumerateDirectories(folder).SelectMany(static one => Directory.EnumerateFiles(one, "*.csproj"))
+            where !map.Contains($"`{Path.GetFileNameWithoutExtension(project)}`", StringComparison.Ordinal)
+            select NameOf(project),
+            "Add these projects to src/README.md");
+    }
+
+    [Fact]
     public void Every_page_is_in_the_index()
     {
         string folder = Path.GetFullPath(Path.Combine(Repository.Root, "docs"));
@@ -160,7 +172,8 @@ public sealed partial class DocsTests
 
     private static IEnumerable<Command> Below(Command command) => command.Subcommands.SelectMany(static inner => Below(inner).Prepend(inner));
 
-    private static IEnumerable<string> Pages() => Directory.EnumerateFiles(Repository.Root, "*.md").Concat(Manual());
+    private static IEnumerable<string> Pages() =>
+        Directory.EnumerateFiles(Repository.Root, "*.md").Append(Path.Combine(Repository.Root, "src", "README.md")).Concat(Manual());
 
     private static IEnumerable<string> Manual() => Directory.EnumerateFiles(Path.Combine(Repository.Root, "docs"), "*.md", SearchOption.AllDirectories);
 

@@ -39,8 +39,8 @@ class Disk:
     def sync(self) -> None:
         run("sync", "-f", self.path)
 
-    def fill(self) -> None:
-        """Takes every free block."""
+    def fill(self, spare_bytes: int = 0) -> None:
+        """Takes every free block but the spare ones."""
         with open(self._ballast, "wb") as ballast:
             piece = os.path.getsize(self._image)
             while piece >= 4096:
@@ -50,6 +50,9 @@ class Disk:
                     if error.errno != errno.ENOSPC:
                         raise
                     piece //= 4
+            if spare_bytes:
+                ballast.truncate(os.fstat(ballast.fileno()).st_size - spare_bytes)
+                os.fsync(ballast.fileno())
 
     def free(self) -> None:
         if os.path.exists(self._ballast):

@@ -23,10 +23,14 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
     /// <summary>Another member wrote last, and may well write next. Releasing the turn with the first commit saves it a round trip.</summary>
     private bool _releasesEarly;
     private long? _contestedSinceNs;
+    private long? _lingersSinceNs;
     private long _progressNs;
     private long _seenIndex;
 
     public bool IsIdle => _waiting.Count == 0 && _running is null && _groups.Count == 0 && _sent is null;
+
+    /// <summary>The transaction that may run now.</summary>
+    public WriteTicket? Admitted => _running?.Ticket;
 
     public void Enter(WriteTicket ticket, long nowNs)
     {
@@ -191,9 +195,12 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
             return;
         }
 
+        _lingersSinceNs = _groups is [{ IsOpen: true }] && _waiting.Count > 0 ? _lingersSinceNs ?? context.PaceNs : null;
+        bool lingers = context.PaceNs - _lingersSinceNs < options.LingerNs;
+
         // A contested turn is short, and all of its transactions share the step that releases it.
         bool isDue = _groups.Count > 0
-            ? !isContested || mustYield || _running is null
+            ? !(isContested || lingers) || mustYield || _running is null
             : isContested && (_running is null || context.NowNs - _progressNs >= options.KeepAliveNs);
         if (isDue)
         {
@@ -223,7 +230,7 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
             effects |= _waiting.Count > 0 ? StepEffects.Release | StepEffects.Requeue : StepEffects.Release;
         }
 
-        (_releasesEarly, _progressNs) = (false, context.NowNs);
+        (_releasesEarly, _lingersSinceNs, _progressNs) = (false, null, context.NowNs);
         long step = pinned.State.Steps;
         ReadOnlyMemory<byte> command = PageCommand.Step(_turn, step, effects, group?.Version.Number ?? 0, group?.Length ?? 0, _patches.WrittenSpan);
         Send(new SentStep(step, effects, command, context.Term, context.PaceNs));

@@ -10,6 +10,9 @@ internal sealed record WriteOptions(long ElectionTimeoutNs, long WaitNs)
     /// <summary>How long a holder goes on admitting its own transactions while another member waits.</summary>
     public long QuantumNs { get; init; } = 20_000_000;
 
+    /// <summary>How long a step waits for the transactions that are queued at this member, so that they share its round.</summary>
+    public long LingerNs { get; init; } = 5_000_000;
+
     public int MaxPagesPerStep { get; init; } = 256;
 
     /// <summary>Of one transaction, and of the group that waits to be sent.</summary>

@@ -140,6 +140,23 @@ public sealed class PageStoreTests : IWriteHost
     }
 
     [Theory]
+    [InlineData(0, true)]
+    [InlineData(2, false)]
+    public void A_step_lingers_only_while_transactions_are_queued(int queued, bool isSentAtOnce)
+    {
+        var driver = new WriteDriver(_store, Self, new WriteOptions(1000, 1000) { LingerNs = 5 }, this);
+        List<Sqlite.Ticket> tickets = [.. Enumerable.Range(0, 1 + queued).Select(static _ => new Sqlite.Ticket(Never))];
+        tickets.ForEach(ticket => driver.Enter(ticket, 0));
+        driver.Advance(Serving);
+        driver.Commit(tickets[0], isExclusive: false, 0);
+        driver.Advance(Serving);
+        driver.Advance(Serving with { PaceNs = 4 });
+        Assert.Equal(isSentAtOnce, _sent.Count > 0);
+        driver.Advance(Serving with { PaceNs = 5 });
+        Assert.Single(_sent);
+    }
+
+    [Theory]
     [InlineData(PageState.MaxEndedTurns, null)]
     [InlineData(PageState.MaxEndedTurns + 1, true)]
     public async Task An_outcome_is_known_until_its_turn_is_forgotten(int turns, bool? isUnknown)

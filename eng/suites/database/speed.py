@@ -52,17 +52,18 @@ def longest_pause(times: list[float]) -> float:
     return max(later - earlier for earlier, later in itertools.pairwise(sorted(times)))
 
 
-def crowd(members: Members, operation: str) -> None:
+def crowd(members: Members, *operations: str) -> None:
     began = time.monotonic()
     with concurrent.futures.ThreadPoolExecutor(CROWD) as pool:
         together = threading.Barrier(CROWD)
 
-        def client(_: int) -> list[tuple[int, float]]:
+        def client(number: int) -> list[tuple[int, float]]:
+            operation = operations[number % len(operations)]
             together.wait()
             return [(members.ask(2, "/run", operation=operation)[0], time.monotonic()) for _ in range(CALLS_IN_A_CROWD // CROWD)]
 
         answers = [answer for each in pool.map(client, range(CROWD)) for answer in each]
-    members.site.checks.that(f"{CROWD} concurrent requests of {operation} succeed", all(status == OK for status, _ in answers),
+    members.site.checks.that(f"{CROWD} concurrent requests of {' and '.join(operations)} succeed", all(status == OK for status, _ in answers),
                              f"{len(answers)} in {time.monotonic() - began:.1f} s; longest pause {longest_pause([began, *(at for _, at in answers)]):.2f} s")
 
 
@@ -73,7 +74,8 @@ def kill(members: Members, role: str) -> None:
 
     def client(member: int) -> None:
         while not over.wait(0.005):
-            answers.append((member, members.ask(member, "/run", operation="EfOrder")[0], time.monotonic()))
+            status = members.ask(member, "/run", operation="Read")[0]
+            answers.append((member, members.ask(member, "/run", operation="EfOrder")[0] if status == OK else status, time.monotonic()))
 
     with concurrent.futures.ThreadPoolExecutor(6) as pool:
         pool.map(client, 2 * members.ids)
@@ -95,7 +97,8 @@ def kill(members: Members, role: str) -> None:
 
 def measure_pauses(site: Site) -> None:
     with running(site) as members:
-        for operation in ["EfOrder", "SqlOrder", "Read"]:
-            crowd(members, operation)
+        # Calls that await and calls that block, together, come before the thread pool has grown.
+        for operations in [["EfOrder"], ["EfOrder", "SqlOrder"], ["SqlOrder"], ["Read"]]:
+            crowd(members, *operations)
         for role in 2 * ["the leader", "a follower"]:
             kill(members, role)

@@ -17,7 +17,7 @@ internal sealed partial class DatabaseHandle
         if (_ticket is null)
         {
             Ticket ticket = Enter(member.Options.TransactionTimeout);
-            ticket.Answered.Wait();
+            member.Writes.Block(ticket);
             Adopt(ticket);
         }
     }
@@ -66,7 +66,7 @@ internal sealed partial class DatabaseHandle
     {
         try
         {
-            await ticket.Answered.WaitAsync(cancellationToken).ConfigureAwait(false);
+            await ticket.AwaitAnswerAsync(cancellationToken).ConfigureAwait(false);
             return ticket;
         }
         catch (OperationCanceledException)

@@ -1,4 +1,5 @@
 using Microsoft.Data.Sqlite;
+using Veche.Hosting.Threads;
 using Veche.Pages;
 
 namespace Veche.Embedding.Sqlite;
@@ -8,6 +9,9 @@ internal sealed class Ticket(TimeSpan maxHold) : WriteTicket((long)maxHold.Total
 {
     private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<WriteFailure?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Set while the caller awaits its answer. The caller continues on the thread that completes it.</summary>
+    private TaskCompletionSource? _awaited;
 
     /// <summary>It is admitted, or has ended without that.</summary>
     public Task Answered => _answered.Task;
@@ -23,6 +27,23 @@ internal sealed class Ticket(TimeSpan maxHold) : WriteTicket((long)maxHold.Total
         { IsUnknown: true } failure => new CommitUnknownException($"The commit may or may not take effect: {failure.Reason}. Check before you repeat it."),
         var failure => TransactionFailedException.Because(failure.Reason),
     };
+
+    public async ValueTask AwaitAnswerAsync(CancellationToken cancellationToken)
+    {
+        var awaited = new TaskCompletionSource();
+        Interlocked.Exchange(ref _awaited, awaited);
+        await Task.WhenAny(Answered, awaited.Task).WaitAsync(cancellationToken).ConfigureAwait(false);
+        _awaited = null;
+    }
+
+    /// <summary>Continues an admitted caller on a new thread, unless it has one already.</summary>
+    public void ResumeWithoutPool()
+    {
+        if (Interlocked.Exchange(ref _awaited, null) is { } awaited)
+        {
+            _ = LongWork.RunAsync(awaited.SetResult);
+        }
+    }
 
     public void ThrowIfFailed()
     {

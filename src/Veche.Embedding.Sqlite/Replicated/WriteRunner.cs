@@ -25,6 +25,7 @@ internal sealed class WriteRunner : IWriteHost, IDisposable
     private ReadOnlyMemory<byte> _outgoing;
     private string? _warning;
     private bool _isResting;
+    private int _blockedThreads;
 
     public WriteRunner(DatabaseMember member, Func<bool> hasCaughtUp)
     {
@@ -32,6 +33,7 @@ internal sealed class WriteRunner : IWriteHost, IDisposable
         var options = new WriteOptions(Host.Options.ElectionTimeoutMs * 1_000_000L, (long)member.Options.WaitTimeout.TotalNanoseconds)
         {
             MaxPagesPerStep = Math.Clamp(Host.Options.MaxCommandBytes / (2 * Page.Bytes), 1, 256),
+            LingerNs = Host.Options.ProposalLingerMs * 1_000_000L,
         };
         _driver = new WriteDriver(member.Store, new WriterId(Host.Id, Random.Shared.NextInt64()), options, this);
         _ticker = new Thread(Tick) { Name = "veche-sqlite", IsBackground = true };
@@ -45,6 +47,20 @@ internal sealed class WriteRunner : IWriteHost, IDisposable
         var ticket = new Ticket(maxHold);
         Run(() => _driver.Enter(ticket, Host.Clock.NowNs));
         return ticket;
+    }
+
+    /// <summary>Waits for the answer on the caller's thread.</summary>
+    public void Block(Ticket ticket)
+    {
+        Interlocked.Increment(ref _blockedThreads);
+        try
+        {
+            ticket.Answered.Wait();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _blockedThreads);
+        }
     }
 
     public void Commit(Ticket ticket, bool isExclusive) => Run(() => _driver.Commit(ticket, isExclusive, Host.Clock.NowNs));
@@ -87,6 +103,7 @@ internal sealed class WriteRunner : IWriteHost, IDisposable
     {
         ReadOnlyMemory<byte> outgoing;
         string? warning;
+        Ticket? admitted;
         lock (_lock)
         {
             call?.Invoke();
@@ -107,6 +124,13 @@ internal sealed class WriteRunner : IWriteHost, IDisposable
             }
 
             (outgoing, warning, _outgoing, _warning) = (_outgoing, _warning, default, null);
+            admitted = (Ticket?)_driver.Admitted;
+        }
+
+        // Callers that block may take every thread of the pool. One that awaits would then keep the turn without running.
+        if (Volatile.Read(ref _blockedThreads) > 0)
+        {
+            admitted?.ResumeWithoutPool();
         }
 
         if (warning is not null)

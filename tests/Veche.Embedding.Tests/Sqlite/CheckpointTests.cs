@@ -40,6 +40,25 @@ public sealed class CheckpointTests : IDisposable
         Assert.Equal(4, seen.Count);
     }
 
+    /// <summary>The Raft log is cut at the durable index. A read commits without a sync, and leaves the flush nothing to write.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void What_a_flush_calls_durable_survives_a_power_loss(bool isReadBefore)
+    {
+        using var directory = new SyncedDirectory();
+        using var shop = new Shop(directory.PathOf(string.Empty), new ShopRelease());
+        Apply(shop, new Sql("SELECT 1"), new RequestId(RequestId.SessionAt(1, 0)));
+        if (isReadBefore)
+        {
+            shop.Ask("SELECT 1");
+        }
+
+        shop.Flush();
+        Assert.Equal(shop.Applied.Index, shop.DurableIndex);
+        Assert.True(directory.IsDurable("state.db-wal"));
+    }
+
     [Fact]
     public void A_commit_writes_its_own_results_and_the_table_stays_bounded()
     {

@@ -23,10 +23,9 @@ internal static class Connections
     {
         database.NoteFailedStatement();
         database.EndCall();
-        if (thrown is SqliteException bare and not (TransactionFailedException or CommitUnknownException)
-            && bare.SqliteExtendedErrorCode == database.LastError?.SqliteExtendedErrorCode)
+        if (database.CauseOf(thrown) is { } cause)
         {
-            throw database.LastError;
+            throw cause;
         }
     }
 }

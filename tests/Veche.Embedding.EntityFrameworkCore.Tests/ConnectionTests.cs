@@ -57,6 +57,44 @@ public sealed class ConnectionTests
         Assert.Contains(error.SqliteExtendedErrorCode, new[] { Failed, CommitUnknownException.Code });
     }
 
+    [Fact]
+    public async Task The_replicated_connection_throws_one_type_for_an_unknown_commit_and_another_for_a_failed_one()
+    {
+        await using Databases members = await Databases.StartAsync(2);
+        int cut = await members.Cluster.LeaderAsync();
+        await members.TakeTurnAsync(cut);
+        using var connection = new ReplicatedSqliteConnection($"{members.ConnectionString(cut)};Pooling=False");
+        connection.Open();
+        using (SqliteTransaction transaction = connection.BeginTransaction())
+        {
+            connection.Run("INSERT INTO t VALUES (1)");
+            members.CutOff(cut);
+            Task commit = Sql.OnThread(() => transaction.CommitAsync()).Unwrap();
+            await members.SentAsync(cut);
+            await Assert.ThrowsAsync<CommitUnknownException>(() => members.TimeOutAsync(cut, commit));
+        }
+
+        await Assert.ThrowsAsync<TransactionFailedException>(() => members.TimeOutAsync(cut, Sql.OnThread(connection.BeginTransaction)));
+        await Assert.ThrowsAsync<TransactionFailedException>(() => members.TimeOutAsync(cut, Sql.OnThread(() => connection.Run("DELETE FROM t"))));
+        connection.Fails(1, "NO SQL");
+    }
+
+    [Fact]
+    public async Task A_commit_whose_thread_is_interrupted_is_unknown()
+    {
+        await using Databases members = await Databases.StartAsync(2);
+        int cut = await members.Cluster.LeaderAsync();
+        await members.TakeTurnAsync(cut);
+        using SqliteConnection connection = members.Open(cut);
+        connection.Run("BEGIN IMMEDIATE; INSERT INTO t VALUES (1)");
+        members.CutOff(cut);
+        Thread? caller = null;
+        Task commit = Sql.OnThread(() => (caller = Thread.CurrentThread, connection.Run("COMMIT")));
+        await members.SentAsync(cut);
+        caller!.Interrupt();
+        await Sql.FailsAsync(CommitUnknownException.Code, commit);
+    }
+
     /// <summary>The lost commit and the winner have the same change counter.</summary>
     [Fact]
     public async Task A_connection_that_has_read_a_lost_commit_forgets_it()

@@ -79,12 +79,15 @@ internal sealed class Databases : IAsyncDisposable
     public void CutOff(int id)
     {
         _cutOff = id;
-        foreach (int other in _names.Keys.Where(other => other != id))
-        {
-            HostOf(id).Disconnect(HostOf(other).Id);
-            HostOf(other).Disconnect(HostOf(id).Id);
-        }
+        List<ReplicaHost> others = [.. _names.Keys.Where(other => other != id).Select(HostOf)];
+
+        // It must hear none of them by the time they elect another leader.
+        others.ForEach(other => HostOf(id).Disconnect(other.Id));
+        others.ForEach(other => other.Disconnect(HostOf(id).Id));
     }
+
+    /// <summary>Waits until a leader that is cut off has an entry that it cannot commit. In a cluster of two it stays the leader.</summary>
+    public Task SentAsync(int id) => UntilAsync(() => HostOf(id).Status.LastIndex > StateOf(id).Applied.Index);
 
     public void Heal() => _cutOff = 0;
 

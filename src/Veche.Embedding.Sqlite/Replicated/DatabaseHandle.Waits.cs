@@ -90,6 +90,19 @@ internal sealed partial class DatabaseHandle
         }
     }
 
+    /// <summary>An interrupt or a logger's exception says nothing of a commit. The driver has to end it, and knows whether it was sent.</summary>
+    private void WhileInDoubt(Action call)
+    {
+        try
+        {
+            call();
+        }
+        catch (Exception exception) when (exception is ThreadInterruptedException or AggregateException)
+        {
+            member.Writes.FailAll($"a commit at this member was cut short by {exception.GetType().Name}");
+        }
+    }
+
     private void SettleCommit()
     {
         if (_committing is not { } ticket)
@@ -98,7 +111,7 @@ internal sealed partial class DatabaseHandle
         }
 
         _committing = null;
-        ticket.Ended.Wait();
+        WhileInDoubt(ticket.Ended.Wait);
         if (ticket.Error is { } error)
         {
             // A ticket that ends just before its commit leaves a changed cache and view under the old version.

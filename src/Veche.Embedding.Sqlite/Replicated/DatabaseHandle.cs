@@ -29,6 +29,7 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
     /// <summary>What SQLite's page cache holds; null when unknown.</summary>
     private FileVersion? _cached;
     private bool _changesSchema;
+    private SqliteException? _lastError;
 
     public DatabaseMember Member => member;
 
@@ -37,9 +38,6 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
     public bool AllowsStaleReads { get; init; }
 
     public bool IsReadOnly { get; init; }
-
-    /// <summary>The cause of the last result code, which is all that SQLite passes on.</summary>
-    public SqliteException? LastError { get; private set; }
 
     public long Length
     {
@@ -169,21 +167,25 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
         }
     }
 
+    /// <summary>The cause behind a result code, which is all that SQLite passes on; null for an error that is not from here, or says its cause.</summary>
+    public SqliteException? CauseOf(Exception thrown) => thrown is SqliteException bare and not (TransactionFailedException or CommitUnknownException)
+        && bare.SqliteExtendedErrorCode == _lastError?.SqliteExtendedErrorCode ? _lastError : null;
+
     /// <summary>Returns the result code for an exception.</summary>
     public int Fail(Exception exception)
     {
-        LastError = exception switch
+        _lastError = exception switch
         {
             SqliteException known => known,
             _ when PageStore.IsNoSpace(exception) => DiskFull(),
             _ => TransactionFailedException.Because(exception.Message),
         };
         _cached = null;
-        _batch?.Error ??= LastError;
-        int code = LastError.SqliteExtendedErrorCode;
+        _batch?.Error ??= _lastError;
+        int code = _lastError.SqliteExtendedErrorCode;
         try
         {
-            member.Log.CallFailed(code, LastError.Message);
+            member.Log.CallFailed(code, _lastError.Message);
             return code;
         }
         catch (AggregateException)
@@ -213,7 +215,7 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
         }
 
         (_ticket, _committing) = (null, ticket);
-        member.Writes.Commit(ticket, isExclusive);
+        WhileInDoubt(() => member.Writes.Commit(ticket, isExclusive));
         _cached = _cached is null ? null : ticket.View.Version;
         if (isExclusive || !_defersCommit || ticket.Ended.IsCompleted)
         {

@@ -8,7 +8,7 @@ namespace Veche.Embedding.Sqlite;
 public sealed class TransactionFailedException(string message) : SqliteException(message, raw.SQLITE_IOERR, Code)
 {
     /// <summary>
-    /// Its <see cref="SqliteException.SqliteExtendedErrorCode"/>. Microsoft.Data.Sqlite alone throws a plain <see cref="SqliteException"/> with it.
+    /// Its <see cref="SqliteException.SqliteExtendedErrorCode"/>. See <see cref="ReplicatedSqliteConnection"/> for where only that is thrown.
     /// </summary>
     public const int Code = raw.SQLITE_IOERR | (200 << 8);
 

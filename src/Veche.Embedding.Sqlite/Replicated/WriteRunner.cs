@@ -67,6 +67,8 @@ internal sealed class WriteRunner : IWriteHost, IDisposable
 
     public void Leave(Ticket ticket) => Run(() => _driver.Leave(ticket));
 
+    public void FailAll(string reason) => Run(() => _driver.FailAll(reason));
+
     public void Advance() => Run(null);
 
     /// <summary>Called after the host has stopped.</summary>
@@ -142,7 +144,7 @@ internal sealed class WriteRunner : IWriteHost, IDisposable
         if (!outgoing.IsEmpty && Host.ProposeAsync(outgoing, Unawaited) is { IsFaulted: true } refused
             && refused.AsTask().Exception!.InnerException is RefusedException { Reason: RefusalReason.NoSpace or RefusalReason.TooLarge } lasting)
         {
-            Run(() => _driver.FailAll(lasting.Message));
+            FailAll(lasting.Message);
         }
     }
 }

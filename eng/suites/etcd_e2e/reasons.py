@@ -11,6 +11,7 @@ NO_V2_KEYS = r"client: response is invalid json\. The endpoint is probably not v
 NO_V2_AUTH = r"(role|user) add \S+\] it said instead: unexpected end of JSON input"
 NO_V2_CURL = r"/v2/keys/foo -X PUT -d value=bar0?\] it said instead: \(expected "
 NO_DATABASE = r"open \S+/member/snap/db: no such file or directory"
+NO_KEYS = r"got nil bucket for 'key'"
 NEVER_ENDS = r"^panic: test timed out after 2m30s$"
 
 KNOWN = {
@@ -44,13 +45,13 @@ KNOWN = {
         Known("TestV2DeprecationCheckCustomContentOffline", V2, [NO_V2_CURL, r"open \S+/member/wal: no such file or directory"]),
         Known("TestConnectionMultiplexing", "etcd's v2 API, and Go's `/debug/vars`. Veche has neither. The subtests that use gRPC pass.",
               [NO_V2_KEYS, r"^Received unexpected error: unexpected end of JSON input$"], error_count=30, passed_subtests=12),
-        Known("TestEtcdCorruptHash TestForceNewCluster_MemberCount TestCtlV3PromotingLearner", FILES, [NO_DATABASE]),
-        # The test shows only the last lines of etcdutl's output, which may begin after the path.
-        Known("TestCtlV3DefragOfflineEtcdutl", FILES, [f"{NO_DATABASE}|panic: failed to open database"]),
+        Known("TestForceNewCluster_MemberCount", FILES, [NO_DATABASE]),
+        # These open the database for writing, which creates one without buckets.
+        Known("TestEtcdCorruptHash", FILES, [NO_KEYS]),
+        Known("TestCtlV3PromotingLearner", FILES, [r"^panic: runtime error: invalid memory address or nil pointer dereference"]),
         Known("TestPeriodicCheckDetectsCorruption TestCompactHashCheckDetectCorruption", FILES,
-              [NO_DATABASE, r"actual : \[\]\*etcdserverpb\.AlarmMember\(nil\)"]),
-        Known("TestCtlV3DefragOffline", FILES, [r"panic: failed to open database"]),
-        Known("TestHTTPLivezReadyzHandler", FILES, [r"open TestHTTPLivezReadyzHandlercorrupt\S+/member/snap/db: no such file"], passed_subtests=3),
+              [NO_KEYS, r"actual : \[\]\*etcdserverpb\.AlarmMember\(nil\)"]),
+        Known("TestHTTPLivezReadyzHandler", FILES, [NO_KEYS], passed_subtests=3),
         Known("TestAuthority", "the test reads the request's `:authority` from the debug output of Go's HTTP/2 library in the server.",
               [r"^test timed out after 5s$", r"^panic: Please grap logs before process is stopped$"]),
         Known("TestV3CurlTxn", "fails against Debian's etcd too: the test sends a transaction in the JSON of Go's types, not in the gateway's.",

@@ -118,6 +118,9 @@ internal sealed partial class DataFiles
         }
     }
 
+    /// <summary>The caller has found that it holds nothing.</summary>
+    public void DeleteBlankEtcdDatabase() => DeleteDurably(files, EtcdDatabase);
+
     public void WriteGuards()
     {
         if (Home == MemberFolder && HasOwnMember)

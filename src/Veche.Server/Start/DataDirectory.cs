@@ -35,6 +35,11 @@ internal static class DataDirectory
     /// <summary>Runs <see cref="DirectoryStart"/>.</summary>
     public static void Start(ServerOptions options, ServerLog log, GenerationFiles? generations = null)
     {
+        if (EtcdLeftovers.HasBlankDatabase(Of(options)))
+        {
+            Of(options).DeleteBlankEtcdDatabase();
+        }
+
         var etcd = new EtcdTakeover(options, log);
         DirectoryStart.Run(Of(options), etcd, options.JoinExisting, generations, LayoutCheck.Run(options, etcd.Exists, log));
     }

@@ -40,6 +40,26 @@ internal sealed class EtcdLeftovers(ServerOptions options, string etcd, string d
             + MoveAdvice.Aside(data, "before-restore", [.. data.MemberPaths, .. MoveAdvice.LogFilesApart(data)]));
     }
 
+    /// <summary>A tool such as <c>etcdutl defrag</c> has found no database in the guard's folder, and has created one without a bucket.</summary>
+    public static bool HasBlankDatabase(DataFiles data)
+    {
+        if (!File.Exists(data.Guard) || !File.Exists(data.EtcdDatabase))
+        {
+            return false;
+        }
+
+        try
+        {
+            using FileStream file = File.OpenRead(data.EtcdDatabase);
+            return BackupFile.Open(file, checkHash: false).Database.Buckets.Count == 0;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            // The start goes on to say what is wrong with it.
+            return false;
+        }
+    }
+
     private static string Describe(Func<string> state)
     {
         try

@@ -1,5 +1,4 @@
 using Grpc.Core;
-using Grpc.Core.Interceptors;
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Server.Accounts;
@@ -10,58 +9,28 @@ using Veche.Store.Auth;
 namespace Veche.Server.Auth;
 
 /// <summary>Stands before every method of every service: finds out who calls, and lets only those in who may call the method at all.</summary>
-internal sealed class AuthGate(MemberContext member, Authenticator authenticator, ReadConfirmation confirmation) : Interceptor
+internal sealed class AuthGate(MemberContext member, Authenticator authenticator, ReadConfirmation confirmation)
 {
     /// <summary>How often a request is tried while users and roles keep changing under it.</summary>
     private const int MaxAttempts = 32;
 
-    public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
-        TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
+    public Task<TResponse> RunAsync<TRequest, TResponse>(
+        TRequest request, ServerCallContext context, Func<TRequest, ServerCallContext, Task<TResponse>> continuation)
     {
         if (member.Store.Auth.IsEnabled || AccessRules.Of(context.Method) == Access.Administrator)
         {
             return AdmittedAsync(request, context, continuation);
         }
 
-        return Authenticator.TokenOf(context) is null ? continuation(request, context) : AheadOfThisMemberAsync(request, context, continuation);
+        // A stream of requests cannot be replayed.
+        return Authenticator.TokenOf(context) is null || request is IAsyncStreamReader<object>
+            ? continuation(request, context)
+            : AheadOfThisMemberAsync(request, context, continuation);
     }
 
-    public override async Task ServerStreamingServerHandler<TRequest, TResponse>(
-        TRequest request,
-        IServerStreamWriter<TResponse> responseStream,
-        ServerCallContext context,
-        ServerStreamingServerMethod<TRequest, TResponse> continuation)
-    {
-        await AdmitAsync(context, request).ConfigureAwait(false);
-        for (int attempt = 1; ; attempt++)
-        {
-            try
-            {
-                await continuation(request, responseStream, context).ConfigureAwait(false);
-                return;
-            }
-            catch (RpcException exception) when (IsOldRevision(exception) && attempt < MaxAttempts)
-            {
-                // A range is refused before its first message. An observer of an election gets the present leader once more.
-                await ReadmitAsync(context, request).ConfigureAwait(false);
-            }
-        }
-    }
-
-    public override async Task DuplexStreamingServerHandler<TRequest, TResponse>(
-        IAsyncStreamReader<TRequest> requestStream,
-        IServerStreamWriter<TResponse> responseStream,
-        ServerCallContext context,
-        DuplexStreamingServerMethod<TRequest, TResponse> continuation)
-    {
-        await AdmitAsync(context, request: null).ConfigureAwait(false);
-        await continuation(requestStream, responseStream, context).ConfigureAwait(false);
-    }
-
+    /// <summary>Also retries a stream of responses: a range is refused before its first message, and an observer gets the leader once more.</summary>
     private async Task<TResponse> AdmittedAsync<TRequest, TResponse>(
-        TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
-        where TRequest : class
-        where TResponse : class
+        TRequest request, ServerCallContext context, Func<TRequest, ServerCallContext, Task<TResponse>> continuation)
     {
         await AdmitAsync(context, request).ConfigureAwait(false);
         for (int attempt = 1; ; attempt++)
@@ -70,7 +39,7 @@ internal sealed class AuthGate(MemberContext member, Authenticator authenticator
             {
                 return await continuation(request, context).ConfigureAwait(false);
             }
-            catch (RpcException exception) when (IsOldRevision(exception) && attempt < MaxAttempts)
+            catch (RpcException exception) when (request is not IAsyncStreamReader<object> && IsOldRevision(exception) && attempt < MaxAttempts)
             {
                 await ReadmitAsync(context, request).ConfigureAwait(false);
             }
@@ -82,9 +51,7 @@ internal sealed class AuthGate(MemberContext member, Authenticator authenticator
     /// effect, and this member has caught up enough to identify the caller.
     /// </summary>
     private async Task<TResponse> AheadOfThisMemberAsync<TRequest, TResponse>(
-        TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
-        where TRequest : class
-        where TResponse : class
+        TRequest request, ServerCallContext context, Func<TRequest, ServerCallContext, Task<TResponse>> continuation)
     {
         try
         {
@@ -104,7 +71,7 @@ internal sealed class AuthGate(MemberContext member, Authenticator authenticator
     /// is, so members of all versions agree.
     /// </summary>
     /// <exception cref="RpcException">The credentials are no longer valid, or name the old revision themselves, as a JWT does.</exception>
-    private async ValueTask ReadmitAsync(ServerCallContext context, object request)
+    private async ValueTask ReadmitAsync(ServerCallContext context, object? request)
     {
         ulong? refused = context.Caller()?.Revision;
         await AdmitAsync(context, request).ConfigureAwait(false);

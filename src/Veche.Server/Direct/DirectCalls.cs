@@ -33,12 +33,10 @@ internal sealed class DirectCalls(
 
     private readonly DirectMethod[] _ofIdleClients =
     [
-        new DirectStream("/etcdserverpb.Watch/Watch", WatchRequest.Parser, guards.Before<object, object>(
-            (IAsyncStreamReader<object> requests, IServerStreamWriter<object> responses, ServerCallContext call) =>
-                watches.Watch(new GuardedBinder.Requests<WatchRequest>(requests), responses, call))),
-        new DirectStream("/etcdserverpb.Lease/LeaseKeepAlive", LeaseKeepAliveRequest.Parser, guards.Before<object, object>(
-            (IAsyncStreamReader<object> requests, IServerStreamWriter<object> responses, ServerCallContext call) =>
-                leases.LeaseKeepAlive(new GuardedBinder.Requests<LeaseKeepAliveRequest>(requests), responses, call))),
+        new DirectStream("/etcdserverpb.Watch/Watch", WatchRequest.Parser, guards.BeforeDuplex((requests, responses, call) =>
+            watches.Watch(new GuardedBinder.Requests<WatchRequest>(requests), responses, call))),
+        new DirectStream("/etcdserverpb.Lease/LeaseKeepAlive", LeaseKeepAliveRequest.Parser, guards.BeforeDuplex((requests, responses, call) =>
+            leases.LeaseKeepAlive(new GuardedBinder.Requests<LeaseKeepAliveRequest>(requests), responses, call))),
         Unary("/etcdserverpb.Lease/LeaseGrant", LeaseGrantRequest.Parser, guards, (request, call) => leases.LeaseGrant(request, call)),
         Unary("/etcdserverpb.Lease/LeaseRevoke", LeaseRevokeRequest.Parser, guards, (request, call) => leases.LeaseRevoke(request, call)),
         Unary("/etcdserverpb.Auth/Authenticate", AuthenticateRequest.Parser, guards, (request, call) => auth.Authenticate(request, call)),

@@ -1,16 +1,17 @@
 using System.Diagnostics;
 using Grpc.Core;
-using Grpc.Core.Interceptors;
 using Veche.Server.Accounts;
 using Veche.Server.Services;
 
 namespace Veche.Server.Http;
 
 /// <summary>Counts calls and their messages, before anything may refuse them.</summary>
-internal sealed class CallCounter(CallMetrics metrics, ClientAccounts accounts) : Interceptor
+internal sealed class CallCounter(CallMetrics metrics, ClientAccounts accounts)
 {
-    public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
-        TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
+    public async Task<TResponse> RunAsync<TRequest, TResponse>(
+        TRequest request, ServerCallContext context, Func<TRequest, ServerCallContext, Task<TResponse>> continuation)
+        where TRequest : class
+        where TResponse : class
     {
         CallMetrics.Method method = Begin(MethodType.Unary, context);
         long receivedBytes = method.Received(request), sentBytes = 0;
@@ -41,28 +42,20 @@ internal sealed class CallCounter(CallMetrics metrics, ClientAccounts accounts) 
         }
     }
 
-    public override Task ServerStreamingServerHandler<TRequest, TResponse>(
-        TRequest request,
-        IServerStreamWriter<TResponse> responseStream,
-        ServerCallContext context,
-        ServerStreamingServerMethod<TRequest, TResponse> continuation)
+    /// <summary>The request of a duplex stream is its reader.</summary>
+    public Task StreamAsync(
+        object request, IServerStreamWriter<object> responses, ServerCallContext context, Func<object, IServerStreamWriter<object>, Task> serve)
     {
-        CallMetrics.Method method = Begin(MethodType.ServerStreaming, context);
-        var account = new StreamAccount(accounts, context, request);
-        account.Received(request, method.Received(request));
-        return CountedAsync(method, account, context, () => continuation(request, new Writer<TResponse>(responseStream, method, account), context));
-    }
+        var requests = request as IAsyncStreamReader<object>;
+        CallMetrics.Method method = Begin(requests is null ? MethodType.ServerStreaming : MethodType.DuplexStreaming, context);
+        var account = new StreamAccount(accounts, context, requests is null ? request : null);
+        if (requests is null)
+        {
+            account.Received(request, method.Received(request));
+        }
 
-    public override Task DuplexStreamingServerHandler<TRequest, TResponse>(
-        IAsyncStreamReader<TRequest> requestStream,
-        IServerStreamWriter<TResponse> responseStream,
-        ServerCallContext context,
-        DuplexStreamingServerMethod<TRequest, TResponse> continuation)
-    {
-        CallMetrics.Method method = Begin(MethodType.DuplexStreaming, context);
-        var account = new StreamAccount(accounts, context, request: null);
         return CountedAsync(method, account, context, () =>
-            continuation(new Reader<TRequest>(requestStream, method, account), new Writer<TResponse>(responseStream, method, account), context));
+            serve(requests is null ? request : new Reader<object>(requests, method, account), new Writer<object>(responses, method, account)));
     }
 
     private CallMetrics.Method Begin(MethodType type, ServerCallContext context)

@@ -72,8 +72,7 @@ internal static class ClientWeb
         builder.Services.AddSingleton<CallCounter>();
         builder.Services.AddSingleton<QuarantineGate>();
         builder.Services.AddSingleton<AuthGate>();
-        builder.Services.AddSingleton<WitnessLimits>();
-        builder.Services.AddSingleton<LearnerLimits>();
+        builder.Services.AddSingleton<RoleGate>();
         builder.Services.AddSingleton<AvailabilityGate>();
         builder.Services.AddSingleton<StandbyGate>();
         builder.Services.AddSingleton<CallGuards>();

@@ -52,6 +52,9 @@ internal sealed record HealthCheck(params (HealthCondition Condition, string Tex
         (NoLeader, Errors.NoLeaderText), (Quarantine, "veche: in quarantine: {0}"),
         (DiskFull, "veche: the disk is full: writes are refused here until space is freed"));
 
+    /// <summary>The condition in the call Describe. It fails <c>veche status</c>, as does <see cref="Slow"/>, which that call reports as ailments.</summary>
+    public static readonly HealthCheck Leadership = new((NoLeader, Own), (Stalled, Own));
+
     public static readonly HealthCheck Dashboard = new(
         [(Quarantine, "in quarantine while its data is replaced: {0}"), (LogRepair, Own), (DiskFull, Own), .. Progress.FailedBy, (Starved, Own)]);
 }

@@ -1,5 +1,4 @@
 using Grpc.Core;
-using Grpc.Core.Interceptors;
 using Veche.Api;
 using Veche.Hosting;
 using Veche.Server.Reads;
@@ -9,17 +8,17 @@ using Veche.Store;
 namespace Veche.Server.Services;
 
 /// <summary>A slow or cut-off member sends a new call elsewhere, if its client is sure to retry. Every other call waits here.</summary>
-internal sealed class AvailabilityGate(MemberContext member) : Interceptor
+internal sealed class AvailabilityGate(MemberContext member)
 {
     private readonly RedirectedCalls _redirected = new();
 
-    public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
-        TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
+    public Task<TResponse> RunAsync<TRequest, TResponse>(
+        TRequest request, ServerCallContext context, Func<TRequest, ServerCallContext, Task<TResponse>> continuation)
     {
         MemberStatus status = member.Host.Status;
         if (status.SendsClientsAway && NeedsCluster(request, context) && !member.IsWitness && !status.Configuration.IsLearner(member.Identity.Self)
             && LeaderWatch.RedirectOf(status, context) is { } redirect
-            && (!GoClient.Retries(context) || _redirected.TryRedirect(request, context.Deadline, DateTime.UtcNow)))
+            && (!GoClient.Retries(context) || _redirected.TryRedirect(request!, context.Deadline, DateTime.UtcNow)))
         {
             throw redirect;
         }
@@ -28,15 +27,13 @@ internal sealed class AvailabilityGate(MemberContext member) : Interceptor
     }
 
     private async Task<TResponse> AfterElectionAsync<TRequest, TResponse>(
-        TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
-        where TRequest : class
-        where TResponse : class
+        TRequest request, ServerCallContext context, Func<TRequest, ServerCallContext, Task<TResponse>> continuation)
     {
         await LeaderWatch.AwaitLeaderAsync(member, context).ConfigureAwait(false);
         return await continuation(request, context).ConfigureAwait(false);
     }
 
-    private bool NeedsCluster(object request, ServerCallContext context) => request switch
+    private bool NeedsCluster(object? request, ServerCallContext context) => request switch
     {
         TxnRequest transaction when !RequestValidator.IsReadOnly(transaction) => true,
         RangeRequest or TxnRequest => ReadGate.ConcernOf(member, request, context).Level is ReadLevel.Linearizable or ReadLevel.Lease,

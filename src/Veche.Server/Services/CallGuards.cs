@@ -1,5 +1,5 @@
 using Grpc.Core;
-using Grpc.Core.Interceptors;
+using Veche.Api;
 using Veche.Server.Auth;
 using Veche.Server.Http;
 using Veche.Server.Integrity;
@@ -8,30 +8,47 @@ using Veche.Server.Standby;
 
 namespace Veche.Server.Services;
 
-/// <summary>
-/// What every call passes before its method, whether it comes over gRPC, as JSON or on the direct way. They stand around a method from the start: gRPC would
-/// make each of them anew for every call.
-/// </summary>
+/// <summary>The checks that every call passes before its method, whether it comes through the HTTP/2 front, Kestrel or the JSON gateway.</summary>
 internal sealed class CallGuards(
-    CallCounter counter, QuarantineGate quarantine, AvailabilityGate availability, AuthGate auth, WitnessLimits witness, LearnerLimits learner,
-    StandbyGate standby, QueueCleanup locks)
+    CallCounter counter, QuarantineGate quarantine, AvailabilityGate availability, AuthGate auth, RoleGate role, StandbyGate standby, QueueCleanup locks)
 {
-    private readonly Interceptor[] _lastToFirst = [standby, learner, witness, auth, locks, availability, quarantine, new MetadataGate(), counter];
-
     public UnaryServerMethod<TRequest, TResponse> Before<TRequest, TResponse>(UnaryServerMethod<TRequest, TResponse> method)
         where TRequest : class
-        where TResponse : class =>
-        _lastToFirst.Aggregate(method, static (inner, guard) => (request, context) => guard.UnaryServerHandler(request, context, inner));
+        where TResponse : class
+    {
+        Func<TRequest, ServerCallContext, Task<TResponse>> serve = method.Invoke,
+            checkRole = (request, call) => role.Serves(request, call) ? standby.RunAsync(request, call, serve) : role.RefuseAsync<TResponse>(request, call),
+            authorize = (request, call) => locks.GuardAsync(request, call, auth.RunAsync(request, call, checkRole)),
+            awaitLeader = (request, call) => availability.RunAsync(request, call, authorize),
+            checkState = (request, call) => quarantine.RunAsync(request, CheckMetadata(request, call), awaitLeader);
+        return (request, call) => counter.RunAsync(request, call, checkState);
+    }
 
-    public ServerStreamingServerMethod<TRequest, TResponse> Before<TRequest, TResponse>(ServerStreamingServerMethod<TRequest, TResponse> method)
-        where TRequest : class
-        where TResponse : class =>
-        _lastToFirst.Aggregate(method, static (inner, guard) =>
-            (request, responses, context) => guard.ServerStreamingServerHandler(request, responses, context, inner));
+    public ServerStreamingServerMethod<object, object> Before(ServerStreamingServerMethod<object, object> method) =>
+        (request, responses, call) => counter.StreamAsync(request, responses, call, (_, counted) =>
+            StreamAsync(request, call, () => method(request, counted, call)));
 
-    public DuplexStreamingServerMethod<TRequest, TResponse> Before<TRequest, TResponse>(DuplexStreamingServerMethod<TRequest, TResponse> method)
-        where TRequest : class
-        where TResponse : class =>
-        _lastToFirst.Aggregate(method, static (inner, guard) =>
-            (requests, responses, context) => guard.DuplexStreamingServerHandler(requests, responses, context, inner));
+    public DuplexStreamingServerMethod<object, object> BeforeDuplex(DuplexStreamingServerMethod<object, object> method) =>
+        (requests, responses, call) => counter.StreamAsync(requests, responses, call, (reader, writer) =>
+            StreamAsync(reader, call, () => method((IAsyncStreamReader<object>)reader, writer, call)));
+
+    private static ServerCallContext CheckMetadata(object request, ServerCallContext call)
+    {
+        MetadataCheck.Run(call);
+        if (request is MemberAddRequest or MemberRemoveRequest or MemberUpdateRequest or MemberPromoteRequest
+            && call.Asked(MetadataNames.WriteConcern) is not null)
+        {
+            call.Say(MetadataNames.Warning, $"{MetadataNames.WriteConcern} is ignored: a change of members waits only for its commit");
+        }
+
+        return call;
+    }
+
+    /// <summary>To the gates a stream is a call without a response. The request of a duplex stream is its reader.</summary>
+    private Task<object?> StreamAsync(object request, ServerCallContext call, Func<Task> serve) =>
+        quarantine.RunAsync(request, CheckMetadata(request, call), (_, _) => auth.RunAsync<object, object?>(request, call, async (_, _) =>
+        {
+            await (role.Serves(request, call) ? serve() : role.RefuseAsync<object>(request, call)).ConfigureAwait(false);
+            return null;
+        }));
 }

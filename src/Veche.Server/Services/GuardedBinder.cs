@@ -13,12 +13,10 @@ internal abstract class GuardedBinder(CallGuards guards) : ServiceBinderBase
             ResultAsync(handler!((TRequest)request, call), static done => ((Task<TResponse>)done).Result)));
 
     public sealed override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
-        Add(Untyped(method), guards.Before((object request, IServerStreamWriter<object> responses, ServerCallContext call) =>
-            handler!((TRequest)request, responses, call)));
+        Add(Untyped(method), guards.Before((request, responses, call) => handler!((TRequest)request, responses, call)));
 
     public sealed override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
-        Add(Untyped(method), guards.Before<object, object>((IAsyncStreamReader<object> requests, IServerStreamWriter<object> responses, ServerCallContext call) =>
-            handler!(new Requests<TRequest>(requests), responses, call)));
+        Add(Untyped(method), guards.BeforeDuplex((requests, responses, call) => handler!(new Requests<TRequest>(requests), responses, call)));
 
     protected abstract void Add(Method<object, object> method, UnaryServerMethod<object, object> guarded);
 

@@ -134,7 +134,7 @@ internal sealed class MembersService(
             Instance = member.Instance,
             Leader = status.Leader.Value,
             Quorums = new Quorums { Voters = voters, Election = configuration.Quorums.ElectionOf(voters), Commit = configuration.Quorums.CommitOf(voters) },
-            Condition = LeaderCondition.Of(member, status) ?? string.Empty,
+            Condition = new MemberHealth(member, status).WhyFails(HealthCheck.Leadership) ?? string.Empty,
             VecheVersion = MemberVersion.Own.Veche,
             FeatureLevel = MemberVersion.Own.FeatureLevel,
             Certificates = { member.Certificates.At(DateTimeOffset.UtcNow) },

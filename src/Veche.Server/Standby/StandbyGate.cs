@@ -1,5 +1,4 @@
 using Grpc.Core;
-using Grpc.Core.Interceptors;
 using Veche.Api;
 using Veche.Server.Reads;
 using Veche.Server.Services;
@@ -9,15 +8,15 @@ using Veche.Store.Standby;
 namespace Veche.Server.Standby;
 
 /// <summary>Refuses, before anything is proposed, what only a primary serves. The store refuses a write that passes just before a demotion.</summary>
-internal sealed class StandbyGate(MemberContext member, ReadConfirmation confirmation) : Interceptor
+internal sealed class StandbyGate(MemberContext member, ReadConfirmation confirmation)
 {
-    public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
-        TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
+    public Task<TResponse> RunAsync<TRequest, TResponse>(
+        TRequest request, ServerCallContext context, Func<TRequest, ServerCallContext, Task<TResponse>> continuation) =>
         request is RangeRequest || (member.Standby.IsPrimary && member.Store.Standby.Standbys.Count == 0)
             ? continuation(request, context)
             : GuardAsync(request, context, continuation);
 
-    private static bool NeedsPrimary(object request, ServerCallContext context) => request switch
+    private static bool NeedsPrimary(object? request, ServerCallContext context) => request switch
     {
         PutRequest or DeleteRangeRequest or CompactionRequest => true,
         TxnRequest transaction => !RequestValidator.IsReadOnly(transaction),
@@ -25,9 +24,7 @@ internal sealed class StandbyGate(MemberContext member, ReadConfirmation confirm
     };
 
     private async Task<TResponse> GuardAsync<TRequest, TResponse>(
-        TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
-        where TRequest : class
-        where TResponse : class
+        TRequest request, ServerCallContext context, Func<TRequest, ServerCallContext, Task<TResponse>> continuation)
     {
         try
         {
@@ -42,9 +39,7 @@ internal sealed class StandbyGate(MemberContext member, ReadConfirmation confirm
     }
 
     private async Task<TResponse> RefuseAsync<TRequest, TResponse>(
-        TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
-        where TRequest : class
-        where TResponse : class
+        TRequest request, ServerCallContext context, Func<TRequest, ServerCallContext, Task<TResponse>> continuation)
     {
         // This member may not have applied the promotion that its client has heard of.
         if (member.Store.Standby.Role != Api.Replication.ClusterRole.Primary && !member.Host.Status.Leader.IsNone)

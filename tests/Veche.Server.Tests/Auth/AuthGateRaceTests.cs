@@ -48,11 +48,14 @@ public sealed class AuthGateRaceTests : IDisposable
     [Fact]
     public async Task A_stream_is_tried_again_under_the_present_permissions()
     {
-        Task StreamAsync() => _member.Gate.ServerStreamingServerHandler(
+        Task StreamAsync() => _member.Gate.RunAsync(
             new RangeRequest { Key = B("a") },
-            new Messages<RangeStreamResponse>(),
             new CallContext("/etcdserverpb.KV/RangeStream", _alice),
-            _member.Keys.RangeStream);
+            async (request, call) =>
+            {
+                await _member.Keys.RangeStream(request, new Messages<RangeStreamResponse>(), call);
+                return request;
+            });
 
         _member.Acknowledge(new AuthCommand { RoleAdd = new() { Name = "s" } });
         await StreamAsync();

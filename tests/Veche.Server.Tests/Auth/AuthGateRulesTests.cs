@@ -52,15 +52,17 @@ public sealed class AuthGateRulesTests : IDisposable
     public async Task A_duplex_stream_without_a_rule_is_for_administrators()
     {
         var messages = new Messages<object>();
-        Task call = _member.Gate.DuplexStreamingServerHandler(messages, messages, new CallContext("/new/Method", _alice), (_, _, _) => Task.CompletedTask);
+        Task call = _member.Gate.RunAsync(messages, new CallContext("/new/Method", _alice), (_, _) => Task.FromResult(0));
         Assert.Equal(StatusCode.PermissionDenied, (await RefusedAsync(() => call)).Code);
     }
 
-    [Fact]
-    public async Task A_stream_is_not_retried_for_ever()
+    [Theory]
+    [InlineData(false, 32)]
+    [InlineData(true, 1)]
+    public async Task A_stream_is_not_retried_for_ever_and_never_after_reading_requests(bool isDuplex, int expected)
     {
         int attempts = 0;
-        Task ServeAsync(object request, IServerStreamWriter<object> responses, ServerCallContext context)
+        Task<object> ServeAsync(object request, ServerCallContext context)
         {
             Assert.InRange(++attempts, 1, 32);
             _member.Do(new() { Auth = new() { RoleAdd = new() { Name = $"role{attempts}" } } });
@@ -68,8 +70,8 @@ public sealed class AuthGateRulesTests : IDisposable
         }
 
         var call = new CallContext("/etcdserverpb.KV/RangeStream", _alice);
-        await RefusedAsync(() => _member.Gate.ServerStreamingServerHandler(new object(), new Messages<object>(), call, ServeAsync));
-        Assert.Equal(32, attempts);
+        await RefusedAsync(() => _member.Gate.RunAsync(isDuplex ? new Messages<object>() : new object(), call, ServeAsync));
+        Assert.Equal(expected, attempts);
     }
 
     [Fact]

@@ -228,13 +228,13 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
     public Task<TResponse> CallAsync<TRequest, TResponse>(
         string method, TRequest request, UnaryServerMethod<TRequest, TResponse> service, Metadata? headers = null)
         where TRequest : class
-        where TResponse : class => _gate.UnaryServerHandler(request, new CallContext(method, headers ?? []), service);
+        where TResponse : class => _gate.RunAsync(request, new CallContext(method, headers ?? []), service.Invoke);
 
     /// <summary>What the gate lets through, for what follows to be looked at by itself.</summary>
     public async Task<ServerCallContext> AdmitAsync(string method, Metadata? headers = null)
     {
         var context = new CallContext(method, headers ?? []);
-        await _gate.UnaryServerHandler(new object(), context, static (_, _) => Task.FromResult(new object()));
+        await _gate.RunAsync(new object(), context, static (_, _) => Task.FromResult(new object()));
         return context;
     }
 

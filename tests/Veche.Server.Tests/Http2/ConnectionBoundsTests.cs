@@ -45,7 +45,7 @@ public sealed class ConnectionBoundsTests : IDisposable
     public ConnectionBoundsTests()
     {
         var metrics = new CallMetrics(new MetricRegistry(), areTimed: false, new ClientLoads());
-        var guards = new CallGuards(null!, null!, null!, null!, null!, null!, null!, null!);
+        var guards = new CallGuards(null!, null!, null!, null!, null!, null!, null!);
         _calls = new DirectCalls(
             _member.Context, guards, _member.Keys, null!, null!, null!, new EarlyRefusal(_member.Context, _member.Admission, metrics), _activities, _listener);
         _connection.Transport = new Ends(_requests.Reader, _answers.Writer);

@@ -241,7 +241,7 @@ public sealed class QueueRaceTests : IDisposable
     private CallContext Context(Metadata? headers = null) => new("/v3lockpb.Lock/Lock", headers ?? [], _gone.Token);
 
     private Task<LockResponse> LockAsync(long lease, Metadata? headers = null) =>
-        _member.Gate.UnaryServerHandler(new LockRequest { Name = B("l"), Lease = lease }, Context(headers), _locks.Lock);
+        _member.Gate.RunAsync(new LockRequest { Name = B("l"), Lease = lease }, Context(headers), _locks.Lock);
 
     private async Task CancelAsync(Task call)
     {

@@ -22,7 +22,7 @@ public sealed class ReadRuleFailoverTests
         foreach (object request in new object[] { range, new TxnRequest { Success = { new RequestOp { RequestRange = range } } } })
         {
             Exception? refusal = await Record.ExceptionAsync(
-                () => gate.UnaryServerHandler(request, call, static (_, _) => Task.FromResult("served")));
+                () => gate.RunAsync(request, call, static (_, _) => Task.FromResult("served")));
 
             Assert.Equal(isSentOn ? typeof(Grpc.Core.RpcException) : null, refusal?.GetType());
         }

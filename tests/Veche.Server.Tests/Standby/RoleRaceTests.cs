@@ -177,7 +177,7 @@ public sealed class RoleRaceTests : IDisposable
     }
 
     private Task<PutResponse> PutAsync(Metadata headers) => new StandbyGate(Member.Context, Member.Confirmation)
-        .UnaryServerHandler(new PutRequest { Key = B("a") }, new CallContext("/etcdserverpb.KV/Put", headers), Member.Keys.Put);
+        .RunAsync(new PutRequest { Key = B("a") }, new CallContext("/etcdserverpb.KV/Put", headers), Member.Keys.Put);
 
     /// <summary>Ignores cancellation, so that the call cannot end before the test lets it.</summary>
     private sealed class HeldRequests : IAsyncStreamReader<WatchRequest>

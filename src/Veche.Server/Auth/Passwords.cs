@@ -53,12 +53,14 @@ internal sealed class Passwords(int cost, SemaphoreSlim? slots = null) : IDispos
 
         string hashed = hash.ToStringUtf8();
         byte[] digest = HMACSHA256.HashData(_key, Encoding.UTF8.GetBytes(hashed + password));
-        if (_right.TryGetValue(hashed, out byte[]? right) && CryptographicOperations.FixedTimeEquals(right, digest))
+        bool IsKnown() => _right.TryGetValue(hashed, out byte[]? right) && CryptographicOperations.FixedTimeEquals(right, digest);
+        if (IsKnown())
         {
             return true;
         }
 
-        if (!await RunAsync(() => Verify(password, hashed), cancellationToken).ConfigureAwait(false))
+        // After a restart a whole fleet logs in with one password, and queues behind its first check.
+        if (!await RunAsync(() => IsKnown() || Verify(password, hashed), cancellationToken).ConfigureAwait(false))
         {
             return false;
         }

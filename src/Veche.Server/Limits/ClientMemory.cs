@@ -182,9 +182,10 @@ internal sealed class ClientMemory
     {
         lock (_evicting)
         {
-            List<(ConnectionMemory Connection, long Bytes)> holders = [.. _tlsBytesOf.Select(one => (one.Key, measure(one.Key)))];
+            List<(ConnectionMemory Connection, long Bytes)> holders =
+                [.. _tlsBytesOf.Select(one => (one.Key, Bytes: measure(one.Key))).Where(static one => one.Bytes > 0)];
             long sum = holders.Sum(static one => one.Bytes);
-            foreach ((ConnectionMemory largest, long bytes) in holders.OrderByDescending(static one => one.Bytes).TakeWhile(_ => sum > 0 && isTooMuch(sum)))
+            foreach ((ConnectionMemory largest, long bytes) in holders.OrderByDescending(static one => one.Bytes).TakeWhile(_ => isTooMuch(sum)))
             {
                 sum -= bytes;
                 largest.Evict();

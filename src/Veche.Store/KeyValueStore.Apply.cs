@@ -239,7 +239,7 @@ public sealed partial class KeyValueStore : IReportsWaits
     {
         writer.Begin(_meta);
         writer.MinReferencedBytes = MinReferencedBytes;
-        writer.MaxHeldBytes = MaxHeldBytes;
+        writer.MaxHeldBytes = Math.Min(MaxHeldBytes, SpillLimits?.BatchBytes / 7 * 3 ?? MaxHeldBytes);
         _engine.Batch.SpillLimits = SpillLimits;
         writer.Events.KeepsAll = EventSink is not (null or WatchHub);
         _engine.Batch.Hash = _appliedHash;

@@ -18,7 +18,8 @@ internal static class DeletionSpace
     {
         // No puts come while the volume is nearly full, so a deletion may take the store's whole share.
         var budget = new MemoryBudget(options);
-        return new SpillLimits(budget.Shares["store"], Wait) { MaxWriteBytes = budget.StoreWriteBytes };
+        (long batch, long unflushed, long flushed) = (budget.Shares["batch"], budget.Shares["unflushed"], budget.Shares["flushed"]);
+        return new SpillLimits(batch + unflushed + flushed, Wait) { BatchBytes = batch, UnflushedBytes = unflushed, FlushedBytes = flushed };
 
         void Wait(int failures)
         {

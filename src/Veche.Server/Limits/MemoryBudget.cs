@@ -34,7 +34,9 @@ internal sealed class MemoryBudget
             ["tls"] = TlsBytes = Math.Max(0, (heap / 3) - ProgramBytes - blocks),
             ["garbage"] = Math.Max(12 * MiB, (heap / 6) - (16 * MiB)),
             ["caches"] = blocks + Math.Clamp(blocks / 4, 8 * MiB, 64 * MiB) + (values < 16 * MiB ? 0 : values),
-            ["store"] = Math.Clamp(StoreWriteBytes = heap / 16, 12 * MiB, 24 * MiB) + StoreWriteBytes,
+            ["batch"] = Math.Min(heap / 24, 28 * MiB),
+            ["unflushed"] = Math.Clamp(heap / 16, 12 * MiB, 24 * MiB),
+            ["flushed"] = Math.Max(heap / 48, (heap / 16) - (28 * MiB)),
             ["replication"] = Math.Max(heap / 12, 3 * request),
             ["events"] = EventBytes = Math.Min(transit / 4, Math.Max(heap / 24, 4 * MiB)),
         };
@@ -67,9 +69,6 @@ internal sealed class MemoryBudget
 
     /// <summary>For this member's commands between proposal and answer. The share of replication has their copies, and those of the other members.</summary>
     public long WriteBytes { get; }
-
-    /// <summary>For writes until they are flushed, and as much again for those that slow readers keep.</summary>
-    public long StoreWriteBytes { get; }
 
     public StoreOptions Store { get; }
 

@@ -11,8 +11,14 @@ internal sealed record SpillLimits(long MaxMemoryBytes, Action<int> Wait)
     /// <summary>They never leave less.</summary>
     public const long MinFreeBytes = 64 << 20;
 
-    /// <summary>The memory for committed writes until they are flushed, and as much again for flushed ones that views still read.</summary>
-    public long MaxWriteBytes { get; init; } = MaxMemoryBytes / 2;
+    /// <summary>The memory for the batch that is being applied: three sevenths for its keys and events, and the rest for its writes.</summary>
+    public long BatchBytes { get; init; } = 28 << 20;
+
+    /// <summary>The memory for committed writes until they are flushed.</summary>
+    public long UnflushedBytes { get; init; } = MaxMemoryBytes / 2;
+
+    /// <summary>The memory for flushed writes that views still read.</summary>
+    public long FlushedBytes { get; init; } = MaxMemoryBytes / 2;
 
     /// <summary>What the flush of a batch needs beside them.</summary>
     public static long FlushBytes(long batchBytes) => batchBytes / 4;

@@ -12,6 +12,20 @@ public sealed class RocksViewTests : IDisposable
     public void Dispose() => _scratch.Dispose();
 
     [Fact]
+    public void A_batch_keeps_no_more_than_its_share_in_memory()
+    {
+        using var engine = new RocksEngine(Directory.CreateDirectory(Path.Combine(_scratch.Location, "engine")).FullName);
+        engine.Batch.SpillLimits = new SpillLimits(MaxMemoryBytes: 24 << 20, static _ => { }) { BatchBytes = 8 << 20 };
+        for (byte key = 0; key < 140; key++)
+        {
+            engine.Batch.Put([1, key], new byte[100_000]);
+        }
+
+        engine.Commit();
+        Assert.InRange(engine.WriteMemoryBytes, 1, 8 << 20);
+    }
+
+    [Fact]
     public void Views_of_many_flushes_keep_their_states_in_bounded_memory()
     {
         var limits = new SpillLimits(MaxMemoryBytes: 4 << 20, static _ => { });
@@ -29,7 +43,7 @@ public sealed class RocksViewTests : IDisposable
             readers.Add((view, view.OpenIterator(), value));
             readers[^1].Walk.Seek([]);
             engine.Flush();
-            Assert.InRange(engine.WriteMemoryBytes, value.Length, limits.MaxWriteBytes);
+            Assert.InRange(engine.WriteMemoryBytes, value.Length, limits.FlushedBytes);
         }
 
         foreach ((IEngineView view, IEngineIterator walk, byte[] value) in readers)

@@ -45,7 +45,7 @@ internal sealed class RocksBatch(SpareRooms rooms, string directory) : EngineBat
         {
             _bytes += _last.Bytes;
             _full.Add(_last.Sort(rooms));
-            if (_bytes - _spilledBytes >= RocksSizes.MaxBatchBytes)
+            if (_bytes - _spilledBytes >= (SpillLimits?.BatchBytes / 7 * 4 ?? RocksSizes.MaxBatchBytes))
             {
                 Spill();
             }

@@ -118,9 +118,7 @@ internal sealed class RocksEngine : IKeyValueEngine
 
     public Action? FlushIsDue { get; set; }
 
-    private long MaxWriteBytes => _batch.SpillLimits?.MaxWriteBytes ?? long.MaxValue;
-
-    private long MaxUnflushedBytes => Math.Clamp(MaxWriteBytes, RocksSizes.DueBytes * 3 / 2, RocksSizes.MostUnflushedBytes);
+    private long MaxUnflushedBytes => Math.Clamp(_batch.SpillLimits?.UnflushedBytes ?? long.MaxValue, RocksSizes.DueBytes * 3 / 2, RocksSizes.MostUnflushedBytes);
 
     public void SetCacheBytes(long bytes) => _shared.Options.SetCacheBytes(bytes);
 
@@ -317,7 +315,7 @@ internal sealed class RocksEngine : IKeyValueEngine
                 }
             }
 
-            _flushed.Add(leaving, MaxWriteBytes);
+            _flushed.Add(leaving, _batch.SpillLimits?.FlushedBytes ?? long.MaxValue);
         }
     }
 

@@ -140,7 +140,11 @@ internal static class DevCommand
         Tell($"endpoints: {cluster.Endpoints}");
         Tell($"dashboard: {cluster.Dashboard}");
         Tell(directory is null ? "data: in memory" : $"data: {directory}");
-        standby?.Commands.ToList().ForEach(static command => Tell($"try: {command}"));
+        foreach (string line in standby?.Commands.Select(static command => $"try: {command}") ?? [$"export ETCDCTL_ENDPOINTS={cluster.Endpoints}"])
+        {
+            Tell(line);
+        }
+
         IReadOnlyList<DevMemberState>? before = null;
         string[] rolesBefore = [];
         using var timer = new PeriodicTimer(LookInterval);

@@ -80,7 +80,8 @@ internal static class ServiceMethods
             context.AddUnaryMethod(Readable(method), [], (_, request, call) => guarded(request, call));
 
         protected override void Add(Method<object, object> method, ServerStreamingServerMethod<object, object> guarded) =>
-            context.AddServerStreamingMethod(Readable(method), [], (_, request, responses, call) => guarded(request, responses, call));
+            context.AddServerStreamingMethod(Readable(method), [], (_, request, responses, call) =>
+                guarded(request, (request is SnapshotRequest ? DirectResponses.For(call) : null) ?? responses, call));
 
         protected override void Add(Method<object, object> method, DuplexStreamingServerMethod<object, object> guarded) =>
             context.AddDuplexStreamingMethod(

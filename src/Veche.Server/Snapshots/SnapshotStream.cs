@@ -1,77 +1,38 @@
-using System.Buffers;
-using System.IO.Pipelines;
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Veche.Api;
+using Veche.Hosting.Threads;
 using Veche.Store.Backups;
 
 namespace Veche.Server.Snapshots;
 
-/// <summary>A backup as etcd streams it: pieces of 32 KiB, each with what is still to come, and the SHA-256 of all of them at the end.</summary>
+/// <summary>A backup as etcd streams it: pieces, each with what is still to come, and the SHA-256 of all of them at the end.</summary>
 internal static class SnapshotStream
 {
-    private const int PieceBytes = 32 << 10;
-    private const int AheadBytes = 8 * PieceBytes;
+    /// <summary>With its frames, a piece stays below 64 KiB: the most that Linux sends as one packet.</summary>
+    private const int PieceBytes = 63 << 10;
 
-    /// <summary>Sends all of it. The backup is written no faster than the client takes it, and a few pieces ahead at most.</summary>
-    public static async Task SendAsync(StoreBackup backup, Func<SnapshotResponse, Task> send, CancellationToken cancellationToken)
+    /// <summary>Sends all of it, no faster than the client takes it.</summary>
+    public static Task SendAsync(StoreBackup backup, Func<SnapshotResponse, Task> send, CancellationToken cancellationToken) => LongWork.RunAsync(() =>
     {
-        long left = await Task.Run(() => backup.SizeBytes, cancellationToken).ConfigureAwait(false);
-        var pipe = new Pipe(new PipeOptions(pauseWriterThreshold: AheadBytes, resumeWriterThreshold: AheadBytes / 2, useSynchronizationContext: false));
-        Task writing = Task.Run(() => Write(backup, pipe.Writer), CancellationToken.None);
-        try
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        using var pieces = new Pieces(backup.SizeBytes, (piece, left) =>
         {
-            using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-            while (left > 0)
-            {
-                ReadResult read = await pipe.Reader.ReadAtLeastAsync((int)Math.Min(left, PieceBytes), cancellationToken).ConfigureAwait(false);
-                ReadOnlySequence<byte> piece = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, PieceBytes));
-                if (piece.IsEmpty)
-                {
-                    // The writer has ended too early; why, it says itself.
-                    break;
-                }
+            cancellationToken.ThrowIfCancellationRequested();
+            hash.AppendData(piece);
+            send(new SnapshotResponse { RemainingBytes = (ulong)left, Blob = UnsafeByteOperations.UnsafeWrap(piece) }).GetAwaiter().GetResult();
+        });
+        backup.WriteTo(pieces);
+        send(new SnapshotResponse { Blob = ByteString.CopyFrom(hash.GetHashAndReset()) }).GetAwaiter().GetResult();
+    });
 
-                byte[] bytes = piece.ToArray();
-                pipe.Reader.AdvanceTo(piece.End);
-                hash.AppendData(bytes);
-                left -= bytes.Length;
-                await send(new SnapshotResponse { RemainingBytes = (ulong)left, Blob = UnsafeByteOperations.UnsafeWrap(bytes) }).ConfigureAwait(false);
-            }
-
-            await writing.ConfigureAwait(false);
-            await send(new SnapshotResponse { Blob = ByteString.CopyFrom(hash.GetHashAndReset()) }).ConfigureAwait(false);
-        }
-        finally
-        {
-            // When the client is gone the writer must not wait for it; and the backup must not be closed under its hands.
-            await pipe.Reader.CompleteAsync().ConfigureAwait(false);
-            await writing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
-    private static void Write(StoreBackup backup, PipeWriter writer)
+    /// <summary>Cuts a file of a known length into pieces, and passes each on with the number of bytes that follow it.</summary>
+    private sealed class Pieces(long length, Action<byte[], long> send) : Stream
     {
-        Exception? failure = null;
-        try
-        {
-            using var pieces = new BufferedStream(new EndingStream(writer), PieceBytes);
-            backup.WriteTo(pieces);
-        }
-        catch (Exception exception)
-        {
-            failure = exception;
-            throw;
-        }
-        finally
-        {
-            writer.Complete(failure);
-        }
-    }
+        private long _left = length;
+        private byte[]? _piece;
+        private int _filled;
 
-    /// <summary>Writes into a pipe until nobody reads it any more.</summary>
-    private sealed class EndingStream(PipeWriter writer) : Stream
-    {
         public override bool CanRead => false;
 
         public override bool CanSeek => false;
@@ -86,19 +47,29 @@ internal static class SnapshotStream
             set => throw new NotSupportedException();
         }
 
-        public override void Write(byte[] buffer, int offset, int count)
+        public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
+
+        public override void Write(ReadOnlySpan<byte> buffer)
         {
-            ValueTask<FlushResult> flush = writer.WriteAsync(buffer.AsMemory(offset, count));
-            FlushResult result = flush.IsCompletedSuccessfully ? flush.Result : flush.AsTask().GetAwaiter().GetResult();
-            if (result.IsCompleted)
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(buffer.Length, _left - _filled);
+            while (!buffer.IsEmpty)
             {
-                throw new IOException("the client disconnected");
+                _piece ??= GC.AllocateUninitializedArray<byte>((int)Math.Min(_left, PieceBytes));
+                int bytes = Math.Min(buffer.Length, _piece.Length - _filled);
+                buffer[..bytes].CopyTo(_piece.AsSpan(_filled));
+                buffer = buffer[bytes..];
+                _filled += bytes;
+                if (_filled == _piece.Length)
+                {
+                    send(_piece, _left -= _filled);
+                    (_piece, _filled) = (null, 0);
+                }
             }
         }
 
         public override void Flush()
         {
-            // Every write is one.
+            // The last piece is sent with its last byte.
         }
 
         public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();

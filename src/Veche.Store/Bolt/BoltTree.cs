@@ -41,6 +41,8 @@ internal sealed class BoltPages(Stream destination, ulong firstId)
 /// </summary>
 internal sealed class BoltTree(BoltPages pages) : IPairSink
 {
+    private const int BytesPerWastedByte = 16;
+
     private readonly List<(uint Flags, int KeyLength, int ValueLength)> _elements = [];
     private readonly ArrayBufferWriter<byte> _bytes = new(BoltPages.PageBytes);
     private readonly List<Branch> _branches = [];
@@ -50,9 +52,10 @@ internal sealed class BoltTree(BoltPages pages) : IPairSink
 
     public void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, uint flags)
     {
-        if (_elements.Count > 0
-            && BoltFormat.PageHeaderLength + ((_elements.Count + 1) * BoltFormat.ElementLength) + _bytes.WrittenCount + key.Length + value.Length
-                > BoltPages.PageBytes)
+        // Values of 3 KB would leave a quarter of each page empty, so a leaf takes more pages until little is wasted.
+        int length = BoltFormat.PageHeaderLength + (_elements.Count * BoltFormat.ElementLength) + _bytes.WrittenCount;
+        int free = -length & (BoltPages.PageBytes - 1);
+        if (BoltFormat.ElementLength + key.Length + value.Length > free && free <= length / BytesPerWastedByte)
         {
             Rise(0, _firstKey, WriteLeaf());
         }

@@ -42,13 +42,13 @@ public sealed class BoltFileTests
     [InlineData(1, 1, 4063, "1")]
     [InlineData(1, 1, 4064, "1+")]
     [InlineData(3, 1, 2023, "(2 1)")]
-    [InlineData(3, 1, 2024, "(1 1 1)")]
-    [InlineData(5, 800, 3000, "(1 1 1 1 1)")]
-    [InlineData(5, 801, 3000, "((1 1 1) (1 1))")]
-    [InlineData(9, 800, 3000, "((1 1 1 1) (1 1 1 1 1))")]
-    [InlineData(8, 801, 3000, "((1 1 1) (1 1 1) (1 1))")]
-    [InlineData(3, 2100, 0, "(1 1 1)+")]
-    [InlineData(8, 2100, 0, "(((1 1)+ (1 1)+)+ ((1 1)+ (1 1)+)+)+")]
+    [InlineData(3, 1, 2024, "3+")]
+    [InlineData(5, 800, 3200, "(1 1 1 1 1)")]
+    [InlineData(5, 801, 3200, "((1 1 1) (1 1))")]
+    [InlineData(9, 800, 3200, "((1 1 1 1) (1 1 1 1 1))")]
+    [InlineData(8, 801, 3200, "((1 1 1) (1 1 1) (1 1))")]
+    [InlineData(3, 2100, 1900, "(1 1 1)+")]
+    [InlineData(8, 2100, 1900, "(((1 1)+ (1 1)+)+ ((1 1)+ (1 1)+)+)+")]
     public void Pages_are_filled_and_a_branch_has_at_least_two_children_under_their_first_keys(int count, int keyBytes, int valueBytes, string shape)
     {
         (byte[] Key, byte[] Value)[] pairs = [.. Enumerable.Range(1, count).Select(i => (Bytes(new string((char)i, keyBytes)), new byte[valueBytes]))];

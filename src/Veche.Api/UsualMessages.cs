@@ -41,7 +41,10 @@ internal static class UsualMessages
         return Command.Parser.ParseFrom(message.Span);
     }
 
-    public static KeyValue ParseKeyValue(ReadOnlySpan<byte> message)
+    public static KeyValue ParseKeyValue(ReadOnlySpan<byte> message) => ParseKeyValue(message, owner: default);
+
+    /// <summary>The same for a message in memory that never changes. A large value is not copied.</summary>
+    public static KeyValue ParseKeyValue(ReadOnlySpan<byte> message, ReadOnlyMemory<byte> owner)
     {
         var fields = new FieldReader(message);
         var keyValue = new KeyValue
@@ -50,7 +53,7 @@ internal static class UsualMessages
             CreateRevision = fields.Number(KeyValue.CreateRevisionFieldNumber),
             ModRevision = fields.Number(KeyValue.ModRevisionFieldNumber),
             Version = fields.Number(KeyValue.VersionFieldNumber),
-            Value = ByteString.CopyFrom(fields.Bytes(KeyValue.ValueFieldNumber)),
+            Value = Value(fields.Bytes(KeyValue.ValueFieldNumber), owner),
             Lease = fields.Number(KeyValue.LeaseFieldNumber),
         };
         return fields.IsAtEnd ? keyValue : KeyValue.Parser.ParseFrom(message);

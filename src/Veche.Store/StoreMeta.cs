@@ -19,7 +19,7 @@ internal sealed record StoreState(IKeyValueEngine Engine, long Revision, long Co
 internal readonly record struct OpenState(IEngineView View, long Revision, long CompactRevision, AuthView Auth, ReadCaches Caches) : IDisposable
 {
     public CommittedKeyValues KeyValues(Func<Google.Protobuf.ByteString, CurrentRecord?>? recent = null) =>
-        new(View, Revision, CompactRevision, Caches.Keys) { Recent = recent, Values = Caches.Values };
+        new(View, Revision, CompactRevision, Caches.Keys) { Recent = recent, State = this };
 
     public void Dispose() => View.Dispose();
 }

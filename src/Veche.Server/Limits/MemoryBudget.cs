@@ -33,7 +33,7 @@ internal sealed class MemoryBudget
             ["program"] = ProgramBytes,
             ["tls"] = TlsBytes = Math.Max(0, (heap / 3) - ProgramBytes - blocks),
             ["garbage"] = Math.Max(12 * MiB, (heap / 6) - (16 * MiB)),
-            ["caches"] = blocks + Math.Clamp(blocks / 4, 8 * MiB, 64 * MiB) + (values < 16 * MiB ? 0 : values),
+            ["caches"] = blocks + Math.Clamp(blocks / 4, 8 * MiB, 64 * MiB) + (values < 16 * MiB ? 0 : values + Math.Min(values / 32, 8 * MiB)),
             ["batch"] = Math.Min(heap / 24, 28 * MiB),
             ["unflushed"] = Math.Clamp(heap / 16, 12 * MiB, 24 * MiB),
             ["flushed"] = Math.Max(heap / 48, (heap / 16) - (28 * MiB)),

@@ -87,6 +87,8 @@ internal abstract class ServerApplication(MemberHost host) : Application(host)
             Store.Caches.Keys.KeysPerSpan = 3;
             Store.Caches.Keys.MinDeletedKeys = 2;
             Store.Caches.Keys.MaxBytes = 1500;
+            Store.Caches.Versions.MaxBytes = 20_000;
+            Store.Caches.Versions.MinCost = 1;
         }
     }
 }

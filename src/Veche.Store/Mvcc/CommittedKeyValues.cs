@@ -16,8 +16,8 @@ internal sealed class CommittedKeyValues(IEngineView view, long currentRevision,
     /// <summary>What a key is in this state; null when that is not in memory. Default: nothing is.</summary>
     public Func<ByteString, CurrentRecord?>? Recent { get; init; }
 
-    /// <summary>For a reader whose results go only into a response. Default: none.</summary>
-    public RecentValues? Values { get; init; }
+    /// <summary>With its caches, for a reader whose results go only into a response. Default: none.</summary>
+    public OpenState? State { get; init; }
 
     /// <inheritdoc cref="IEngineView.ForLongWalk"/>
     public CommittedKeyValues ForLongWalk() => new(view.ForLongWalk(), currentRevision, compactRevision, counts);
@@ -25,7 +25,9 @@ internal sealed class CommittedKeyValues(IEngineView view, long currentRevision,
     public KeyValue? Current(ByteString key, bool withValue)
     {
         CurrentRecord found = Recent?.Invoke(key) ?? (MvccReader.CurrentRecord(view, key.Span) is { } stored ? CurrentRecord.Read(stored) : default);
-        return withValue && found.Reference is { } reference ? Values?.Find(reference) ?? UsualMessages.ParseKeyValue(Resolve(reference)) : found.Kv;
+        return withValue && found.Reference is { } reference
+            ? State?.Caches.Values.Find(reference) ?? UsualMessages.ParseKeyValue(Resolve(reference))
+            : found.Kv;
     }
 
     public void ForEach(KeyRange range, long revision, MvccReader.RecordVisitor visit)
@@ -42,7 +44,7 @@ internal sealed class CommittedKeyValues(IEngineView view, long currentRevision,
 
         while (!range.IsEmpty && counts.NextToWalk(range, revision) is { } part)
         {
-            bool wantsMore = revision == currentRevision ? WalkCurrent(part, visit) : MvccReader.ForEachRecordAt(view, part, revision, visit);
+            bool wantsMore = revision == currentRevision ? WalkCurrent(part, visit) : WalkPast(part, revision, visit);
             if (!wantsMore || part.End is not { } next)
             {
                 return;
@@ -84,6 +86,10 @@ internal sealed class CommittedKeyValues(IEngineView view, long currentRevision,
     public ReadOnlySpan<byte> Resolve(ReadOnlySpan<byte> record) => ValueReference.Resolve(view, record, ref _buffer);
 
     public bool HasLease(long id) => throw new NotSupportedException("A transaction that only reads attaches nothing to leases.");
+
+    private bool WalkPast(KeyRange range, long revision, MvccReader.RecordVisitor visit) => State is { } state
+        ? MvccReader.ForEachRecordAt(view, range, revision, visit, versions => state.Caches.Versions.ForEachAt(state, range, revision, versions))
+        : MvccReader.ForEachRecordAt(view, range, revision, visit);
 
     /// <returns>False when the visitor has ended the walk.</returns>
     private bool WalkCurrent(KeyRange range, MvccReader.RecordVisitor visit)

@@ -45,10 +45,10 @@ internal sealed class ImageLoader(IKeyValueEngine engine, int minValueBytes)
         current.Seek([KeyLayout.Current]);
         IndexWalk.ForEachAt(view, new KeyRange(ByteString.CopyFrom(0), ByteString.CopyFrom(0)), long.MaxValue, (key, newest, _) =>
         {
-            if (MvccReader.AdvanceTo(current, key) && ValueReference.Is(current.Value) && ValueReference.VersionOf(current.Value) != newest)
+            if (MvccReader.AdvanceTo(current, key) && ValueReference.Is(current.Value) && ValueReference.VersionOf(current.Value) != newest.At)
             {
                 byte[] reference = current.Value.ToArray();
-                ValueReference.SetVersion(reference, newest);
+                ValueReference.SetVersion(reference, newest.At);
                 _loader.Put(current.Key, reference);
             }
 

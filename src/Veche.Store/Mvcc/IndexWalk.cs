@@ -6,19 +6,20 @@ namespace Veche.Store.Mvcc;
 /// <summary>Which version of each key was the newest at a revision, from the index alone.</summary>
 internal static class IndexWalk
 {
-    /// <summary>Versions of one key that are stepped over before the engine is asked to jump: a jump costs about as much as so many steps.</summary>
-    public const int MaxSteps = 8;
-
     /// <summary>Neighbours of a key with many later versions mostly have many too. So many of them are jumped over without trying steps.</summary>
-    private const int MaxJumpsAtOnce = 4;
+    private const int MaxJumpsAtOnce = 16;
 
     /// <summary>Gets a key, whose bytes are only valid during the call, its version, and whether that is its last. Answers whether it wants the next.</summary>
-    public delegate bool Visitor(ReadOnlySpan<byte> key, Revision version, bool isCurrent);
+    public delegate bool Visitor(ReadOnlySpan<byte> key, IndexedVersion version, bool isCurrent);
 
     /// <summary>Calls for each key of a range that was there at a revision, in order of keys, with where in the history it is, until it answers false.</summary>
     /// <returns>False when the visitor has ended the walk.</returns>
-    public static bool ForEachAt(IEngineView view, KeyRange range, long revision, Visitor visit)
+    public static bool ForEachAt(IEngineView view, KeyRange range, long revision, Visitor visit) => ForEachAt(view, range, revision, visit, out _);
+
+    /// <summary>The same, with what the keys that have several versions have cost, in steps.</summary>
+    public static bool ForEachAt(IEngineView view, KeyRange range, long revision, Visitor visit, out long cost)
     {
+        cost = 0;
         using IEngineIterator iterator = Open(view, range);
         byte[] group = new byte[KeyLayout.MaxIndexLength(range.Key.Length)];
         byte[] key = new byte[group.Length];
@@ -30,7 +31,6 @@ internal static class IndexWalk
         while (iterator.IsValid && iterator.Key[0] == KeyLayout.Index)
         {
             ReadOnlySpan<byte> first = iterator.Key;
-            prefix = first.Length - KeyLayout.RevisionSuffixLength;
             if (group.Length < first.Length)
             {
                 group = new byte[2 * first.Length];
@@ -44,7 +44,7 @@ internal static class IndexWalk
                 break;
             }
 
-            Revision? found = NewestOfGroup(iterator, group.AsSpan(0, first.Length), prefix, revision, ref jumpsAtOnce, out bool hasLater);
+            IndexedVersion? found = NewestOfGroup(iterator, group.AsSpan(0, first.Length), revision, ref jumpsAtOnce, ref cost, out bool hasLater);
             if (found is { } newest && !visit(userKey, newest, isCurrent: !hasLater))
             {
                 return false;
@@ -77,20 +77,22 @@ internal static class IndexWalk
     }
 
     /// <summary>The newest version of the key that the walk has reached, unless it is none or a tombstone. Leaves the walk at the next key.</summary>
-    private static Revision? NewestOfGroup(IEngineIterator iterator, Span<byte> group, int prefix, long revision, ref int jumpsAtOnce, out bool hasLater)
+    private static IndexedVersion? NewestOfGroup(
+        IEngineIterator iterator, Span<byte> group, long revision, ref int jumpsAtOnce, ref long cost, out bool hasLater)
     {
-        Revision? newest = null;
+        IndexedVersion? newest = null;
         hasLater = false;
-        for (int steps = 0; IsIn(iterator, group, prefix); steps++)
+        for (int steps = 0; IsIn(iterator, group); steps++)
         {
-            if (steps == MaxSteps)
+            if (steps == IndexCursor.StepsPerSeek)
             {
+                cost += (hasLater ? 1 : 3) * IndexCursor.StepsPerSeek;
                 if (!hasLater)
                 {
                     iterator.SeekForPrevious(KeyLayout.WithRevision(group, new Revision(revision, long.MaxValue)));
-                    newest = Live(iterator);
+                    newest = IndexedVersion.Of(iterator);
                     iterator.Seek(KeyLayout.WithRevision(group, new Revision(revision, long.MaxValue)));
-                    hasLater = IsIn(iterator, group, prefix);
+                    hasLater = IsIn(iterator, group);
                 }
 
                 if (hasLater)
@@ -105,23 +107,22 @@ internal static class IndexWalk
             hasLater = KeyLayout.ReadIndexRevision(iterator.Key).Main > revision;
             if (!hasLater)
             {
-                newest = Live(iterator);
+                newest = IndexedVersion.Of(iterator);
             }
             else if (jumpsAtOnce > 0)
             {
                 jumpsAtOnce--;
+                cost += IndexCursor.StepsPerSeek;
                 iterator.Seek(KeyLayout.WithRevision(group, new Revision(-1, -1)));
                 break;
             }
 
+            cost += Math.Sign(steps);
             iterator.Next();
         }
 
         return newest;
     }
 
-    private static Revision? Live(IEngineIterator iterator) => iterator.Value[0] == 0 ? KeyLayout.ReadIndexRevision(iterator.Key) : null;
-
-    private static bool IsIn(IEngineIterator iterator, ReadOnlySpan<byte> group, int prefix) =>
-        iterator.IsValid && iterator.Key.Length == group.Length && iterator.Key[..prefix].SequenceEqual(group[..prefix]);
+    private static bool IsIn(IEngineIterator iterator, ReadOnlySpan<byte> group) => iterator.IsValid && KeyLayout.IsSameUserKey(iterator.Key, group);
 }

@@ -94,28 +94,36 @@ internal static class MvccReader
 
     /// <summary>The same with each as it is kept. A version that is still current comes as its Current record.</summary>
     /// <returns>False when the visitor has ended the walk.</returns>
-    public static bool ForEachRecordAt(IEngineView view, KeyRange range, long revision, RecordVisitor visit)
+    public static bool ForEachRecordAt(IEngineView view, KeyRange range, long revision, RecordVisitor visit) =>
+        ForEachRecordAt(view, range, revision, visit, versions => IndexWalk.ForEachAt(view, range, revision, versions));
+
+    /// <summary>The same with another source of the versions. That may be older than the view, and take a replaced version for the last.</summary>
+    public static bool ForEachRecordAt(IEngineView view, KeyRange range, long revision, RecordVisitor visit, Func<IndexWalk.Visitor, bool> walk)
     {
-        using var history = new VersionReader(view);
-        using IEngineIterator current = OpenCurrent(view, range);
-        bool hasSought = false;
-        return IndexWalk.ForEachAt(view, range, revision, (key, at, isCurrent) =>
+        using var records = new PastRecords(view, visit);
+        IEngineIterator? current = null;
+        bool Take(ReadOnlySpan<byte> key, IndexedVersion version, bool isCurrent)
         {
             // Only towards a key that exists: a move beyond it could pass any number of deleted keys.
-            if (isCurrent && !hasSought)
+            if (isCurrent && current is null)
             {
+                current = OpenCurrent(view, range);
                 current.Seek([KeyLayout.Current, .. key]);
-                hasSought = true;
             }
 
-            if (isCurrent && AdvanceTo(current, key))
-            {
-                return visit(current.Value);
-            }
+            return isCurrent && AdvanceTo(current!, key) && ValueReference.ModRevisionOf(current!.Value) <= revision
+                ? records.Add(current.Value)
+                : records.Add(version);
+        }
 
-            ReadOnlySpan<byte> value = history.Read(at);
-            return value.IsEmpty || visit(value);
-        });
+        try
+        {
+            return walk(Take) && records.Flush();
+        }
+        finally
+        {
+            current?.Dispose();
+        }
     }
 
     /// <summary>Number of keys in a range as of a revision. Reads no values.</summary>
@@ -137,11 +145,14 @@ internal static class MvccReader
     public static int StepsOf(ReadOnlySpan<byte> keyValue) => 1 + (keyValue.Length / 256);
 
     /// <summary>Calls for each change from one revision through another, in order, until it answers false.</summary>
-    public static void ForEachChange(IEngineView view, long fromRevision, long throughRevision, ChangeVisitor visit)
+    public static void ForEachChange(IEngineView view, long fromRevision, long throughRevision, ChangeVisitor visit) =>
+        ForEachChange(view, new Revision(fromRevision, 0), throughRevision, visit);
+
+    public static void ForEachChange(IEngineView view, Revision first, long throughRevision, ChangeVisitor visit)
     {
         using IEngineIterator iterator = view.OpenIterator();
         Span<byte> from = stackalloc byte[KeyLayout.MaxHistoryLength];
-        for (iterator.Seek(KeyLayout.WriteHistory(from, new Revision(fromRevision, 0), tombstone: false)); iterator.IsValid; iterator.Next())
+        for (iterator.Seek(KeyLayout.WriteHistory(from, first, tombstone: false)); iterator.IsValid; iterator.Next())
         {
             ReadOnlySpan<byte> key = iterator.Key;
             if (key[0] != KeyLayout.History)

@@ -5,7 +5,7 @@ using Veche.Store.Engine;
 namespace Veche.Store.Mvcc;
 
 /// <summary>
-/// Resolves many <see cref="ValueReference"/>s together, in the order of the history, so that each block is read once. Not for several threads at once.
+/// Reads many versions together, in the order of the history, so that each block is read once. Not for several threads at once.
 /// </summary>
 internal sealed class PendingValues(IEngineView view)
 {
@@ -34,6 +34,12 @@ internal sealed class PendingValues(IEngineView view)
             throw ValueReference.Missing(ValueReference.VersionOf(reference), view.ReportDamage);
         }
 
+        Add(ValueReference.VersionOf(reference), target, inline.Length);
+    }
+
+    /// <summary>The same for a version that the index names.</summary>
+    public void Add(Revision version, Memory<byte> target, int inlineBytes = 0)
+    {
         if (_count == _pending.Length)
         {
             Pending[] larger = ArrayPool<Pending>.Shared.Rent(Math.Max(64, 4 * _count));
@@ -41,7 +47,7 @@ internal sealed class PendingValues(IEngineView view)
             Replace(larger);
         }
 
-        _pending[_count++] = new Pending(ValueReference.VersionOf(reference), target, inline.Length);
+        _pending[_count++] = new Pending(version, target, inlineBytes);
     }
 
     /// <summary>Fills the targets that were added since the last call.</summary>

@@ -12,7 +12,11 @@ internal sealed class ReadCaches(long revision, long valueBytes)
 
     public RecentValues Values { get; } = new(valueBytes);
 
+    public VersionTables Versions { get; } = new(valueBytes < RecentValues.MinBytes ? 0 : Math.Min(valueBytes / 32, 8 << 20));
+
     public KnownChanges Changes { get; } = new();
+
+    public RecentPredecessors Predecessors { get; } = new();
 
     public LeaseAges Leases { get; } = new();
 }

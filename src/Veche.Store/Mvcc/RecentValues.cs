@@ -9,7 +9,8 @@ namespace Veche.Store.Mvcc;
 /// <param name="maxBytes">See <see cref="StoreOptions.ValueCacheBytes"/>.</param>
 internal sealed class RecentValues(long maxBytes)
 {
-    private const long MinBytes = 16 << 20;
+    public const long MinBytes = 16 << 20;
+
     private const long MaxBytes = 1 << 30;
 
     /// <summary>A larger value would displace hundreds of usual ones, to save one look-up.</summary>

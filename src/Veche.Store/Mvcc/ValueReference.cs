@@ -105,7 +105,7 @@ internal static class ValueReference
 
     public static StateDamagedException Missing(Revision version, Action<string>? report)
     {
-        string reason = $"the history does not have the current value of a key, which was written at revision {version.Main}";
+        string reason = $"the history does not have the value of a key that was written at revision {version.Main}";
         report?.Invoke(reason);
         return new StateDamagedException(reason);
     }

@@ -30,7 +30,7 @@ internal static class ChangeScan
         {
             // A few keys that are far behind need no look at the history.
             using var brief = new IndexSearch(state.View, range, from, until, MaxChanges);
-            if (brief.Advance(IndexWalk.MaxSteps))
+            if (brief.Advance(IndexSearch.MaxPassed))
             {
                 return Read(state, new FoundChanges(from, brief.Until, [.. brief.Places]), from, until, visit);
             }

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Veche.Api;
-using Veche.Store.Engine;
 using Veche.Store.Mvcc;
 
 namespace Veche.Store.Watching;
@@ -31,9 +30,9 @@ internal sealed class EventPage(Watcher watcher, int maxEvents, long maxRevision
     public bool IsPartial { get; private set; }
 
     /// <summary>Adds the next event; false when the page is full.</summary>
-    public bool TryAdd(Revision at, Event found)
+    public bool TryAdd(Revision at, Event found, int unreadPreviousBytes = 0)
     {
-        long bytes = StoredEvent.BytesOf(found);
+        long bytes = StoredEvent.BytesOf(found) + unreadPreviousBytes;
         if (at.Main != _revision)
         {
             if (Events.Count > 0 && (Events.Count >= maxEvents || _bytes + bytes > WatchStream.MaxMergedBytes))
@@ -48,7 +47,7 @@ internal sealed class EventPage(Watcher watcher, int maxEvents, long maxRevision
         }
 
         _bytes += bytes;
-        bytes += (found.PrevKv is null ? 1 : 2) * AnswerBudget.OverheadBytes;
+        bytes += (found.PrevKv is null && unreadPreviousBytes == 0 ? 1 : 2) * AnswerBudget.OverheadBytes;
         if ((Events.Count == _revisionStart || _revisionBytes + bytes <= maxRevisionBytes) && (_revisionStart == 0 || Bytes + bytes <= MaxBytes))
         {
             _revisionBytes += bytes;
@@ -76,21 +75,31 @@ internal sealed class EventPage(Watcher watcher, int maxEvents, long maxRevision
     {
         var range = new KeyRange(watcher.Key, watcher.RangeEnd);
         var until = new Revision(Math.Min(throughRevision, state.Revision) + 1, 0);
-        using IEngineIterator? index = watcher.WantsPrevious ? IndexWalk.Open(state.View, range) : null;
-        byte[] buffer = [];
-        Dictionary<ByteString, KeyValue> lastPuts = [];
+        using PreviousValues? previous = watcher.WantsPrevious ? new(state, range) : null;
+        Dictionary<ByteString, KeyValue> lastPuts = new(KeyComparer.Instance);
         long begun = from.Main;
-        KeyValue? Previous(ByteString key, long revision)
+        List<(int Event, IndexedVersion Version)> unread = [];
+
+        // Returns the length of a previous key-value that is read later, together with the others.
+        int AddPrevious(Revision at, Event found)
         {
-            if (lastPuts.TryGetValue(key, out KeyValue? last) && last.ModRevision < revision)
+            if (lastPuts.TryGetValue(found.Kv.Key, out KeyValue? last) && last.ModRevision < at.Main)
             {
-                return last;
+                found.PrevKv = last;
+                return 0;
             }
 
-            ReadOnlySpan<byte> previous = MvccReader.VersionAt(index!, key.Span, revision - 1) is { } version
-                ? state.View.Get(KeyLayout.WriteHistory(stackalloc byte[KeyLayout.MaxHistoryLength], version, tombstone: false), ref buffer)
-                : [];
-            return previous.IsEmpty ? null : UsualMessages.ParseKeyValue(previous);
+            IndexedVersion version = previous!.Find(at, found.Kv.Key.Span);
+            if (version.Length > 0)
+            {
+                unread.Add((Events.Count, version));
+            }
+            else if (previous.Read(version) is { IsEmpty: false } stored)
+            {
+                found.PrevKv = UsualMessages.ParseKeyValue(stored);
+            }
+
+            return version.Length;
         }
 
         bool Take(Revision at, bool isDeletion, ReadOnlySpan<byte> keyValue)
@@ -101,18 +110,14 @@ internal sealed class EventPage(Watcher watcher, int maxEvents, long maxRevision
             }
 
             Event found = ToEvent(at, isDeletion, keyValue);
-            bool hasPrevious = found.Kv.CreateRevision != at.Main && at.Main > state.CompactRevision;
-            if (index is not null)
+            int unreadBytes = previous?.MayHave(at, found.Kv.CreateRevision) == true ? AddPrevious(at, found) : 0;
+            if (previous is not null && !isDeletion)
             {
-                found.PrevKv = hasPrevious ? Previous(found.Kv.Key, at.Main) : null;
-                if (!isDeletion)
-                {
-                    lastPuts[found.Kv.Key] = found.Kv;
-                }
+                lastPuts[found.Kv.Key] = found.Kv;
             }
 
             begun = at.Main;
-            return TryAdd(at, found);
+            return TryAdd(at, found, unreadBytes);
         }
 
         // A scan may end anywhere. The revision that the page has begun is completed.
@@ -122,7 +127,22 @@ internal sealed class EventPage(Watcher watcher, int maxEvents, long maxRevision
             next = ChangeScan.Run(state, range, next, new Revision(begun + 1, 0), Take);
         }
 
+        ReadPrevious(state, unread.Where(one => one.Event < Events.Count));
         return Next ?? next with { Sub = 0 };
+    }
+
+    private void ReadPrevious(in OpenState state, IEnumerable<(int Event, IndexedVersion Version)> unread)
+    {
+        var values = new PendingValues(state.View);
+        List<(Event Event, byte[] Stored)> targets = [];
+        foreach ((int number, IndexedVersion version) in unread)
+        {
+            targets.Add((Events[number], GC.AllocateUninitializedArray<byte>(version.Length)));
+            values.Add(version.At, targets[^1].Stored);
+        }
+
+        values.Resolve();
+        targets.ForEach(static target => target.Event.PrevKv = UsualMessages.ParseKeyValue(target.Stored, owner: target.Stored));
     }
 
     public static Event ToEvent(Revision at, bool isDeletion, ReadOnlySpan<byte> keyValue)

@@ -6,6 +6,9 @@ namespace Veche.Store.Watching;
 /// <summary>Finds the first changes of a range between two places in the history from the index, a few steps at a time. It reads no values.</summary>
 internal sealed class IndexSearch : IDisposable
 {
+    /// <summary>After so many useless versions of one key, the search seeks.</summary>
+    public const int MaxPassed = 8;
+
     private static readonly Comparer<Revision> LatestFirst = Comparer<Revision>.Create(static (left, right) => right.CompareTo(left));
 
     private readonly IEngineIterator _index;
@@ -75,7 +78,7 @@ internal sealed class IndexSearch : IDisposable
                 Until = latest;
             }
         }
-        else if (++_passed == IndexWalk.MaxSteps)
+        else if (++_passed == MaxPassed)
         {
             _passed = 0;
             _index.Seek(KeyLayout.WithRevision(_key.AsSpan(0, _keyLength), isEarly ? _from : new Revision(-1, -1)));

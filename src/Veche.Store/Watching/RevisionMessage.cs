@@ -1,7 +1,6 @@
 using System.Buffers;
 using Google.Protobuf;
 using Veche.Api;
-using Veche.Store.Engine;
 using Veche.Store.Mvcc;
 
 namespace Veche.Store.Watching;
@@ -97,8 +96,7 @@ internal sealed class RevisionMessage : IAnswerMessage
     {
         long revision = next.Main;
         var range = new KeyRange(_watcher.Key, _watcher.RangeEnd);
-        using IEngineIterator? index = _watcher.WantsPrevious && revision > _state.CompactRevision ? IndexWalk.Open(_state.View, range) : null;
-        using var history = new VersionReader(_state.View);
+        using PreviousValues? previous = _watcher.WantsPrevious ? new(_state, range) : null;
         int bytes = 0;
         bool Take(Revision at, bool isDeletion, ReadOnlySpan<byte> keyValue)
         {
@@ -110,8 +108,8 @@ internal sealed class RevisionMessage : IAnswerMessage
             if (_watcher.Wants(isDeletion ? Event.Types.EventType.Delete : Event.Types.EventType.Put))
             {
                 var fields = new KeyValueFields(keyValue);
-                Revision? before = index is null || fields.CreateRevision == revision ? null : MvccReader.VersionAt(index, fields.Key, revision - 1);
-                var found = new EncodedEvent(keyValue, isDeletion ? revision : 0, before is { } version ? history.Read(version) : default);
+                ReadOnlySpan<byte> before = previous?.MayHave(at, fields.CreateRevision) == true ? previous.Read(previous.Find(at, fields.Key)) : default;
+                var found = new EncodedEvent(keyValue, isDeletion ? revision : 0, before);
                 bytes += found.Length;
                 visit(found);
             }

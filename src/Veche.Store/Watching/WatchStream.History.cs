@@ -9,7 +9,7 @@ public sealed partial class WatchStream
     /// <summary>A revision whose events take more memory is sent as it is read, where the watcher or the caller allows it.</summary>
     internal const long MaxPartBytes = 2 << 20;
 
-    /// <summary>Takes the place of <see cref="MaxPartBytes"/> while memory is short, and where a message is streamed: that discards the page.</summary>
+    /// <summary>Takes the place of <see cref="MaxPartBytes"/> while memory is short.</summary>
     private const long MinPartBytes = 128 << 10;
 
     /// <summary>
@@ -30,7 +30,10 @@ public sealed partial class WatchStream
     private RevisionMessage? ReadUp(Watcher watcher, Revision from, long through, List<WatchResponse> into, bool takesMessage)
     {
         long maxBytes = _hub.History.MaxRevisionBytes;
-        long partBytes = takesMessage && !watcher.WantsFragments && !ReadsMessagesWhole ? MinPartBytes : Math.Clamp(MaxPumpBytes, MinPartBytes, MaxPartBytes);
+
+        // A revision that is streamed discards the page.
+        bool isStreamed = takesMessage && !watcher.WantsFragments && !ReadsMessagesWhole;
+        long partBytes = Math.Clamp(MaxPumpBytes, MinPartBytes, isStreamed ? MaxMergedBytes : MaxPartBytes);
         var page = new EventPage(watcher, HistoryEventsPerPump, watcher.WantsFragments || takesMessage ? Math.Min(partBytes, maxBytes) : maxBytes)
         {
             MaxBytes = MaxPumpBytes,

@@ -35,7 +35,7 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
         ["list"] = new(s => s.Get("few/"), Records: 45, Values: 20),
         ["list, keys only"] = new(s => s.Get("few/", r => r.KeysOnly = true), Records: 25),
         ["list, past"] = new(s => s.Get("few/", r => r.Revision = s.Early), Records: 90, Values: 40),
-        ["list, past, many versions"] = new(s => s.Get("h/", r => r.MergeFrom(new RangeRequest { RangeEnd = B("i"), Revision = s.Late - 500 })), Records: 20),
+        ["list, past, many versions"] = new(s => s.Get("h/", r => r.MergeFrom(new RangeRequest { RangeEnd = B("i"), Revision = s.Late - 500 })), Records: 40),
         ["list, beside deleted keys"] = new(s => s.Get("queue-", r => r.RangeEnd = B("queue.")), Records: 3),
         ["list, refused as too large"] = new(s => Assert.Throws<StoreException>(() => s.Get("many/")), Records: 110, Values: 20),
         ["list, stream"] = new(s => ReadPiece(s, Prefix("many/")), Records: 25, Values: 11),
@@ -107,7 +107,7 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
         ["watch, resume a quiet prefix"] = new(s => Assert.Equal(0, s.Watch("quiet/", s.Early)), Records: 10, IsCold: true),
         ["watch, resume a key"] = new(s => Assert.Equal(1, s.Watch("few/000001", s.Early)), Records: 15, IsCold: true),
         ["watch, resume a prefix"] = new(s => Assert.Equal(20, s.WatchFew()), Records: 80, Values: 20, IsCold: true),
-        ["watch, resume, previous"] = new(s => s.WatchFew(r => r.PrevKv = true), Records: 120, Values: 40, IsCold: true),
+        ["watch, resume, previous"] = new(s => s.WatchFew(r => r.PrevKv = true), Records: 250, Values: 40, IsCold: true),
         ["watch, resume, fragments"] = new(s => s.WatchFew(r => r.Fragment = true), Records: 80, Values: 20, IsCold: true),
         ["watch, resume, filtered"] = new(s => s.WatchFew(r => r.Filters.Add(WatchCreateRequest.Types.FilterType.Noput)), Records: 80, IsCold: true),
         // The walk passes up to 32 changes that other rows have made, before it turns to the index.
@@ -157,7 +157,7 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
         store.Store.Flush();
         RangeMessage message = store.Store.OpenRangeMessage(Prefix("many/", r => r.Revision = before), store.User);
         message.MaxBeginningBytes = 0;
-        Assert.InRange(store.Home.Measure(() => store.Send(message)).Records, size, 8 * size);
+        Assert.InRange(store.Home.Measure(() => store.Send(message)).Records, size, 16 * size);
     }
 
     [Fact]

@@ -16,6 +16,8 @@ internal sealed class CountingHome(string directory) : IStoreHome, IKeyValueEngi
     private readonly RocksEngine _engine = new(directory);
     private long _records;
 
+    public long Seeks { get; set; }
+
     public bool AwaitsState => false;
 
     public bool IsDurable => true;
@@ -112,6 +114,7 @@ internal sealed class CountingHome(string directory) : IStoreHome, IKeyValueEngi
         public void Seek(ReadOnlySpan<byte> key)
         {
             long skipped = SkippedDeletions;
+            home.Seeks++;
             iterator.Seek(key);
             Moved(skipped);
         }
@@ -119,6 +122,7 @@ internal sealed class CountingHome(string directory) : IStoreHome, IKeyValueEngi
         public void SeekForPrevious(ReadOnlySpan<byte> key)
         {
             long skipped = SkippedDeletions;
+            home.Seeks++;
             iterator.SeekForPrevious(key);
             Moved(skipped);
         }

@@ -41,6 +41,8 @@ public sealed class ShortcutTests : IEventSink, IDisposable
         store.Caches.Keys.KeysPerSpan = 4;
         store.Caches.Keys.MinDeletedKeys = 2;
         store.Caches.Keys.MaxBytes = 3000;
+        store.Caches.Versions.MaxBytes = 50_000;
+        store.Caches.Versions.MinCost = 1;
         var hub = new WatchHub(store);
         store.EventSink = hub;
         List<Watch> watches = [];

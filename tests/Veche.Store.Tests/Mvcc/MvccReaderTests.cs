@@ -9,19 +9,19 @@ public sealed class MvccReaderTests
 {
     [Theory]
     [InlineData(3, 2)]
-    [InlineData(20, 4)]
-    [InlineData(31, 3)]
+    [InlineData(50, 4)]
+    [InlineData(71, 3)]
     public void A_walk_over_the_index_jumps_over_the_versions_of_a_busy_key(long revision, int seeks)
     {
-        WriterHarness store = With(string.Concat(Enumerable.Repeat("a ", 30)));
+        WriterHarness store = With(string.Concat(Enumerable.Repeat("a ", 70)));
         List<(long, bool)> found = [];
         Assert.True(IndexWalk.ForEachAt(store.Engine.OpenView(), KeyRange.All, revision, (_, version, isCurrent) =>
         {
-            found.Add((version.Main, isCurrent));
+            found.Add((version.At.Main, isCurrent));
             return true;
         }));
-        Assert.Equal([(revision, revision == 31)], found);
-        Assert.Equal((seeks, IndexWalk.MaxSteps), (store.Engine.CountOf("seek i"), store.Engine.CountOf("next i")));
+        Assert.Equal([(revision, revision == 71)], found);
+        Assert.Equal((seeks, IndexCursor.StepsPerSeek), (store.Engine.CountOf("seek i"), store.Engine.CountOf("next i")));
     }
 
     [Theory]
@@ -64,7 +64,7 @@ public sealed class MvccReaderTests
         store.Engine.Batch.Delete("ca"u8);
         Assert.Equal([2L, 3], Walk(store.Commit().Stored(), KeyRange.All, 3).Select(static kv => kv.ModRevision));
         store.Engine.Batch.Delete(HistoryGarbageTests.HistoryKey(2));
-        Assert.Equal(3, Assert.Single(Walk(store.Commit().Stored(), KeyRange.All, 3)).ModRevision);
+        Assert.Throws<Replica.StateDamagedException>(() => Walk(store.Commit().Stored(), KeyRange.All, 3));
     }
 
     [Theory]

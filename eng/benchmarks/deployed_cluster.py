@@ -84,22 +84,22 @@ class DeployedCluster(Store):
         self.leader_and_term()
 
     def leader_and_term(self) -> tuple[str, int]:
-        statuses = {name: self._call(name, self.client[name], "status") for name in self.names}
+        statuses = {name: self.call(name, self.client[name], "status") for name in self.names}
         return max(self.names, key=lambda name: statuses[name]["Leads"]), max(status["Term"] for status in statuses.values())
 
     def load(self, row: Row, leader: str, seconds: int, shrink: int) -> Json:
         site = leader if row.at_leader else self._follower_of(leader)
-        return self._call(site, self.client[site] if row.links else self.endpoints, row.workload, f"-callers={row.callers}", f"-rate={row.rate}",
+        return self.call(site, self.client[site] if row.links else self.endpoints, row.workload, f"-callers={row.callers}", f"-rate={row.rate}",
                           f"-duration={seconds}s", f"-shrink={shrink}")
 
     def catch_up(self, leader: str, shrink: int) -> Json:
         """One request, from the follower's start on. The rate is in megabytes a second."""
         follower, megabytes = self._follower_of(leader), max(1, CATCH_UP_MEGABYTES // shrink)
         self.kill(follower)
-        found = self._call(leader, self.client[leader], "put-1m", f"-requests={megabytes}", "-duration=1h")
+        found = self.call(leader, self.client[leader], "put-1m", f"-requests={megabytes}", "-duration=1h")
         began = time.monotonic()
         self.start(follower)
-        self._call(follower, self.client[follower], "status")
+        self.call(follower, self.client[follower], "status")
         seconds = time.monotonic() - began
         return found | {"CpuUs": 0, "PerSecond": megabytes / seconds, "P50Ms": seconds * 1000, "P99Ms": seconds * 1000}
 
@@ -120,7 +120,7 @@ class DeployedCluster(Store):
     def _follower_of(self, leader: str) -> str:
         return next(name for name in self.names if name != leader)
 
-    def _call(self, site: str, endpoints: str, workload: str, *options: str) -> Json:
+    def call(self, site: str, endpoints: str, workload: str, *options: str) -> Json:
         done = subprocess.run([*self._command(site, endpoints, workload), *options], capture_output=True, text=True)
         if done.returncode:
             sys.exit(f"the workload {workload} failed: {done.stderr.strip()[-1000:]}\nthe log of {site} ends with: {self.log_text(site)[-1000:]}")

@@ -157,6 +157,8 @@ func main() {
 		found = measure(clients, prepare(clients))
 	} else if *workloadName == "outage" {
 		found = watchOutage(clients)
+	} else if *workloadName == "write-history" {
+		found = writeHistory(clients[0])
 	} else if *workloadName == "status" {
 		found = status(clients[0])
 	} else {

@@ -124,11 +124,22 @@ public sealed class TrustTests : IDisposable
         Assert.False(CertificateHosts.IsFor(certificate, "common.test"));
     }
 
-    private bool IsTrusted(X509Certificate2 shown, X509Certificate2[] authorities, params X509Certificate2[] sent)
+    [Fact]
+    public void Open_connections_are_checked_again_when_an_authority_gets_a_new_key_under_its_old_name()
+    {
+        using X509Certificate2 rekeyed = Issue("CN=root", null, isAuthority: true), leaf = Issue("CN=client", _root);
+        Assert.False(MaterialOf([rekeyed, _root]).LacksCaOf(MaterialOf([_root])));
+        Assert.True(MaterialOf([rekeyed]).LacksCaOf(MaterialOf([_root])));
+        Assert.False(IsTrusted(leaf, [rekeyed]));
+    }
+
+    private bool IsTrusted(X509Certificate2 shown, X509Certificate2[] authorities, params X509Certificate2[] sent) =>
+        MaterialOf(authorities).Trusts(shown, [.. sent], new Oid(ForClients));
+
+    private TlsMaterial MaterialOf(X509Certificate2[] authorities)
     {
         (string certificate, string key) = Write(_directory, "server", _root);
         (string trusted, _) = Write(_directory, "trusted", authorities[0], authorities[1..]);
-        return TlsMaterial.Load(new TlsFiles(certificate, key, trusted, RequireClientCertificate: true), string.Empty)
-            .Trusts(shown, [.. sent], new Oid(ForClients));
+        return TlsMaterial.Load(new TlsFiles(certificate, key, trusted, RequireClientCertificate: true), string.Empty);
     }
 }

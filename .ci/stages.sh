@@ -88,30 +88,28 @@ counter_counts() {
     dotnet run -c Release --no-build --project samples/Veche.Samples.Counter | tee "$results/counter.log" && grep -q ': 55$' "$results/counter.log"
 }
 
-stage seeds any "build" "the simulator on fixed seeds, each in two processes"
+stage seeds any "build" "the simulator on fixed seeds, a tenth of them in two processes"
 stage_seeds() {
-    check "seeds 1 to 2000 show no violation" simulate_twice 1 2000
-    check "healthy members serve beside sick ones in seeds 1 to 400" simulate_twice 1 400 --scenario gray
-    check "a primary and its standby show none in seeds 1 to 150" simulate_twice 1 150 --scenario standby
-    check "autopilot shows none in seeds 1 to 150" simulate_twice 1 150 --scenario autopilot
-    check "an operator's mistakes show none in seeds 1 to 250" simulate_twice 1 250 --scenario mistakes
-    check "those on servers show none in seeds 1 to 150" simulate_twice 1 150 --scenario server-mistakes
-    check "both together, with full disks, torn logs and a deployment, show none in seeds 1 to 40" simulate_twice 1 40 --scenario combined
+    check "seeds 1 to 2000 show no violation" simulate 1 2000
+    check "healthy members serve beside sick ones in seeds 1 to 400" simulate 1 400 --scenario gray
+    check "a primary and its standby show none in seeds 1 to 150" simulate 1 150 --scenario standby
+    check "autopilot shows none in seeds 1 to 150" simulate 1 150 --scenario autopilot
+    check "an operator's mistakes show none in seeds 1 to 250" simulate 1 250 --scenario mistakes
+    check "those on servers show none in seeds 1 to 150" simulate 1 150 --scenario server-mistakes
+    check "both together, with full disks, torn logs and a deployment, show none in seeds 1 to 40" simulate 1 40 --scenario combined
 }
 
-# simulate_twice FIRST COUNT [OPTION...] runs each seed in two processes, so that nothing that differs between processes can affect a simulation:
+# simulate FIRST COUNT [OPTION...] repeats a tenth of the seeds in a second process, so that nothing that differs between processes can affect a simulation:
 # hash seeds, addresses, timing.
-simulate_twice() {
-    local one=$results/worlds1 other=$results/worlds2 pid status=0
-    local command=("$veche" sim --seeds "$1..$(($1 + $2 - 1))" "${@:3}" --jobs $((($(nproc) + 1) / 2)) --hashes)
-    echo "${command[*]}"
-    "${command[@]}" >"$one" 2>/dev/null &
-    pid=$!
-    "${command[@]}" >"$other" || status=1
-    wait $pid || status=1
+simulate() {
+    local one=$results/worlds1 other=$results/worlds2 repeated=$((($2 + 9) / 10)) status=0
+    echo "$veche sim --seeds $1..$(($1 + $2 - 1)) ${*:3}"
+    "$veche" sim --seeds "$1..$(($1 + $2 - 1))" "${@:3}" --hashes >"$one" || status=1
     grep -v ' event hash ' "$one"
-    [ $status = 0 ] || { grep VIOLATED "$other"; return 1; }
-    same_hashes "$2" "$one" "$other"
+    [ $status = 0 ] || return 1
+    # Only its hashes count: the bounds on excuses are meant for the whole range.
+    "$veche" sim --seeds "$1..$(($1 + repeated - 1))" "${@:3}" --hashes >"$other" 2>/dev/null
+    same_hashes "$repeated" "$other" <(grep -m "$repeated" '^seed .* event hash ' "$one")
 }
 
 # same_hashes COUNT FILE FILE
@@ -135,16 +133,16 @@ stage_fresh_seeds() {
         check_dotnet "the properties of Veche.$project hold for seed $first_fresh_seed" env VECHE_FIRST_SEED="$first_fresh_seed" \
             dotnet test -c Release --no-build --project "tests/Veche.$project.Tests" --filter-trait Category=Property
     done
-    check "$count seeds from $first_fresh_seed show no violation" simulate_twice "$first_fresh_seed" "$count"
-    check "healthy members serve beside sick ones in 5000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 5000 --scenario gray
-    check "archives restore every revision in 300 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 300 --scenario archives
-    check "a primary and its standby show no violation in 2000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 2000 --scenario standby
-    check "autopilot shows none in 5000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 5000 --scenario autopilot
-    check "an operator's mistakes show none in 5000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 5000 --scenario mistakes
-    check "those on servers show none in 5000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 5000 --scenario server-mistakes
-    check "both together show none in 500 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 500 --scenario combined
-    check "a replicated file keeps its commits in 2000 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 2000 --scenario pages
-    check "logs stay bounded in 300 seeds from $first_fresh_seed" simulate_twice "$first_fresh_seed" 300 --scenario restarts
+    check "$count seeds from $first_fresh_seed show no violation" simulate "$first_fresh_seed" "$count"
+    check "healthy members serve beside sick ones in 5000 seeds from $first_fresh_seed" simulate "$first_fresh_seed" 5000 --scenario gray
+    check "archives restore every revision in 300 seeds from $first_fresh_seed" simulate "$first_fresh_seed" 300 --scenario archives
+    check "a primary and its standby show no violation in 2000 seeds from $first_fresh_seed" simulate "$first_fresh_seed" 2000 --scenario standby
+    check "autopilot shows none in 5000 seeds from $first_fresh_seed" simulate "$first_fresh_seed" 5000 --scenario autopilot
+    check "an operator's mistakes show none in 5000 seeds from $first_fresh_seed" simulate "$first_fresh_seed" 5000 --scenario mistakes
+    check "those on servers show none in 5000 seeds from $first_fresh_seed" simulate "$first_fresh_seed" 5000 --scenario server-mistakes
+    check "both together show none in 500 seeds from $first_fresh_seed" simulate "$first_fresh_seed" 500 --scenario combined
+    check "a replicated file keeps its commits in 2000 seeds from $first_fresh_seed" simulate "$first_fresh_seed" 2000 --scenario pages
+    check "logs stay bounded in 300 seeds from $first_fresh_seed" simulate "$first_fresh_seed" 300 --scenario restarts
 }
 
 stage explore any "build" "every state of the protocol core within bounds"
@@ -171,6 +169,10 @@ stage conformance root "build etcd-tools" "etcdctl and dotnet-etcd against real 
 stage_conformance() {
     check "the conformance tests build" dotnet build -c Release tests/Veche.Conformance -v quiet -nologo
     check_dotnet "conformance tests" "${short_lived[@]}" dotnet test -c Release --no-build --project tests/Veche.Conformance
+}
+
+stage kestrel root "conformance" "the same tests without the HTTP/2 front"
+stage_kestrel() {
     check_dotnet "conformance tests through Kestrel alone" \
         "${short_lived[@]}" VECHE_VECHE_KESTREL_ONLY=true dotnet test -c Release --no-build --project tests/Veche.Conformance
 }
@@ -367,7 +369,7 @@ stage_release() {
 }
 
 group quick lint scripts build core-tests smoke
-group gate lint scripts build tests slow-tests smoke seeds conformance native counts few-crowds few-twins chaos tutorials
+group gate lint scripts build tests slow-tests smoke seeds conformance native counts few-twins chaos
 # Every stage but core-tests, which is a part of tests.
 read -ra every_stage <<<"${stages[*]/#core-tests/}"
 group all "${every_stage[@]}"

@@ -14,8 +14,14 @@ NO_DATABASE = r"open \S+/member/snap/db: no such file or directory"
 NO_KEYS = r"got nil bucket for 'key'"
 NEVER_ENDS = r"^panic: test timed out after 2m30s$"
 
+JSON_STREAMS = Known(
+    " ".join(f"TestV3Curl_MaxStreams_ReachLimit_{tls}_{size}" for tls in ("NoTLS", "TLS") for size in ("Small", "Medium")),
+    "want a JSON read to hang behind `--max-concurrent-streams` JSON watches of other clients. Veche applies that limit to each connection, and answers.",
+    [r'testV3CurlMaxStream get failed.*expected "Operation timed out"'])
+
 KNOWN = {
     "3.4": [
+        JSON_STREAMS,
         Known("TestCtlV2BackupV3 TestCtlV2BackupV3Snapshot", V2_BACKUP, [NO_V2_KEYS]),
         Known("TestCtlV3Migrate",
               "writes through the v2 API, and has `etcdctl migrate` read etcd's own files. It fails against Debian's etcd too, which serves v2 only on"
@@ -30,6 +36,7 @@ KNOWN = {
               [r'got \["\{\\"error\\":\S+leader\S+ field must be provided\\",\\"code\\":2,\\"message\\":\S+leader\S+ field must be provided\\"\}"\]']),
     ],
     "3.5": [
+        JSON_STREAMS,
         Known("TestCtlV2Set TestCtlV2SetQuorum TestCtlV2SetClientTLS TestCtlV2SetPeerTLS TestCtlV2SetTLS TestCtlV2Mk TestCtlV2MkQuorum TestCtlV2MkTLS"
               " TestCtlV2Rm TestCtlV2RmTLS TestCtlV2Ls TestCtlV2LsQuorum TestCtlV2LsTLS TestCtlV2Watch TestCtlV2WatchTLS", V2, [NO_V2_KEYS]),
         Known("TestCtlV2GetRoleUser TestCtlV2UserListUsername TestCtlV2UserListRoot TestCtlV2RoleList TestCtlV2AuthWithCommonName"

@@ -3,7 +3,6 @@ using Veche.Api.Commands;
 using Veche.Store.Backups;
 using Veche.Store.Mvcc;
 using Veche.Store.Watching;
-using static Veche.Store.Tests.StoreHarness;
 
 namespace Veche.Store.Tests.Cost;
 

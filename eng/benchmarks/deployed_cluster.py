@@ -90,7 +90,7 @@ class DeployedCluster(Store):
     def load(self, row: Row, leader: str, seconds: int, shrink: int) -> Json:
         site = leader if row.at_leader else self._follower_of(leader)
         return self.call(site, self.client[site] if row.links else self.endpoints, row.workload, f"-callers={row.callers}", f"-rate={row.rate}",
-                          f"-duration={seconds}s", f"-shrink={shrink}")
+                         f"-duration={seconds}s", f"-shrink={shrink}")
 
     def catch_up(self, leader: str, shrink: int) -> Json:
         """One request, from the follower's start on. The rate is in megabytes a second."""

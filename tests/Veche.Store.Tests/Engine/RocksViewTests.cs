@@ -18,7 +18,7 @@ public sealed class RocksViewTests : IDisposable
         engine.Batch.SpillLimits = new SpillLimits(MaxMemoryBytes: 24 << 20, static _ => { }) { BatchBytes = 8 << 20 };
         for (byte key = 0; key < 140; key++)
         {
-            engine.Batch.Put([1, key], new byte[100_000]);
+            engine.Batch.Put([1, key], StoreFiles.Noise(key, 100_000));
         }
 
         engine.Commit();

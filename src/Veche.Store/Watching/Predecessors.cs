@@ -55,7 +55,7 @@ internal sealed class Predecessors(Revision[] changes, IndexedVersion[] replaced
     {
         List<Change> found = [];
         byte[] room = [];
-        long keyBytes = 0, steps = 0;
+        long keyBytes = 0, steps = 0, passed = 0;
         MvccReader.ForEachChange(view, from, long.MaxValue, (at, isDeletion, keyValue) =>
         {
             var fields = new KeyValueFields(keyValue);
@@ -64,11 +64,15 @@ internal sealed class Predecessors(Revision[] changes, IndexedVersion[] replaced
                 room = room.Length < KeyLayout.MaxIndexLength(fields.Key.Length) ? new byte[KeyLayout.MaxIndexLength(fields.Key.Length)] : room;
                 byte[] bound = KeyLayout.WriteIndex(room, fields.Key, new Revision(at.Main - 1, long.MaxValue)).ToArray();
                 found.Add(new Change(bound, found.Count, at, isDeletion ? 0 : keyValue.Length, fields.CreateRevision, fields.Version));
-                keyBytes += bound.Length;
+                (keyBytes, passed) = (keyBytes + bound.Length, 0);
             }
 
             steps += MvccReader.StepsOf(keyValue);
-            return found.Count < maxChanges && keyBytes < MaxKeyBytes && steps < Math.Min(MaxSteps, (found.Count + 2) * IndexCursor.StepsPerSeek);
+
+            // A long run of other keys suggests that the range has no more changes.
+            bool hasEnded = ++passed > found.Count + (2 * IndexCursor.StepsPerSeek);
+            return !hasEnded && found.Count < maxChanges && keyBytes < MaxKeyBytes
+                && steps < Math.Min(MaxSteps, (found.Count + 2) * IndexCursor.StepsPerSeek);
         });
         return found;
     }

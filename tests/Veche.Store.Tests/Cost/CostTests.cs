@@ -15,7 +15,7 @@ namespace Veche.Store.Tests.Cost;
 /// What each call and option may cost (docs/design/store.md): the same limits hold in a <see cref="GrownStore"/> and in one with ten times as much of
 /// everything else.
 /// </summary>
-public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests.Stores>
+public sealed class CostTests(CostTests.Costs costs) : IClassFixture<CostTests.Costs>
 {
     private const int Small = 1000;
     private const int Large = 10 * Small;
@@ -123,25 +123,18 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
     public void A_call_costs_no_more_when_everything_else_grows_tenfold(string call)
     {
         Row row = Table[call];
-        foreach (GrownStore store in stores.All)
+        foreach ((int size, Counts counts) in costs.Of[call])
         {
-            // The first call after a start may count spans, and find deleted keys.
-            Counts first = store.Home.Measure(() => row.Run(store));
-
-            // Another revision, so that no count of a page is remembered.
-            store.Do(PutOf("tick", "x"));
-            Counts counts = store.Home.Measure(() => row.Run(store));
-            counts = row.IsCold ? first with { Bytes = counts.Bytes } : counts;
-            int keys = row.WalksKeys ? store.Size : 0;
+            int keys = row.WalksKeys ? size : 0;
             var limit = new Counts(row.Records + keys, 30 + (2 * row.Values) + (keys / 100), (256 << 10) + (row.Values * ValueBytes));
             if (row.WalksStore)
             {
-                limit = new Counts(20 * store.Size, store.Size, (2 << 20) + (1000 * store.Size));
+                limit = new Counts(20 * size, size, (2 << 20) + (1000 * size));
             }
 
             Assert.True(
                 counts.Records <= limit.Records && counts.Blocks <= limit.Blocks && counts.Bytes <= limit.Bytes,
-                $"at size {store.Size}: {counts}, but the limit is {limit}");
+                $"at size {size}: {counts}, but the limit is {limit}");
         }
     }
 
@@ -259,7 +252,7 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
     [InlineData("snapshot for a client")]
     public void A_put_and_a_keep_alive_complete_while_a_reader_is_stopped_in_the_engine(string call)
     {
-        GrownStore store = stores.All[0];
+        using var store = new GrownStore(Small);
         long before = store.Store.CurrentRevision;
         void Write()
         {
@@ -387,11 +380,28 @@ public sealed class CostTests(CostTests.Stores stores) : IClassFixture<CostTests
         }
     }
 
-    public sealed class Stores : IDisposable
+    /// <summary>Each call changes the store for the next, so they run in the table's order. That of the tests depends on the path of the assembly.</summary>
+    public sealed class Costs
     {
-        internal GrownStore[] All { get; } = [new(Small), new(Large)];
+        private readonly Lazy<ILookup<string, (int, Counts)>> _measured = new(static () =>
+            Measure(Small).Concat(Measure(Large)).ToLookup(static one => one.Call, static one => (one.Size, one.Counts)));
 
-        public void Dispose() => Array.ForEach(All, static store => store.Dispose());
+        internal ILookup<string, (int Size, Counts Counts)> Of => _measured.Value;
+
+        private static IEnumerable<(string Call, int Size, Counts Counts)> Measure(int size)
+        {
+            using var store = new GrownStore(size);
+            foreach ((string call, Row row) in Table)
+            {
+                // The first call after a start may count spans, and find deleted keys.
+                Counts first = store.Home.Measure(() => row.Run(store));
+
+                // Another revision, so that no count of a page is remembered.
+                store.Do(PutOf("tick", "x"));
+                Counts counts = store.Home.Measure(() => row.Run(store));
+                yield return (call, size, row.IsCold ? first with { Bytes = counts.Bytes } : counts);
+            }
+        }
     }
 
     /// <param name="Run">The call.</param>

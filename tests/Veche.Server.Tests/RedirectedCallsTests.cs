@@ -8,14 +8,15 @@ public sealed class RedirectedCallsTests
     private readonly RedirectedCalls _calls = new();
 
     [Fact]
-    public void The_first_retry_after_a_backoff_is_served()
+    public void The_first_retry_after_a_backoff_is_served_however_long_a_proxy_holds_each_attempt()
     {
         var random = new Random(1);
         for (int call = 0; call < 5000; call++)
         {
-            int deadlineMs = random.Next(3000, 60_000);
-            Assert.True(Redirects($"{call}", deadlineMs, 0));
-            Assert.False(Redirects($"{call}", deadlineMs + random.Next(-8, 9), random.Next(22, 1000)));
+            // A proxy passes the timeout on unchanged, so its delay moves the deadline.
+            (int deadlineMs, int firstDelayMs, int secondDelayMs) = (random.Next(4000, 60_000), random.Next(1000), random.Next(1000));
+            Assert.True(Redirects($"{call}", deadlineMs + firstDelayMs, firstDelayMs));
+            Assert.False(Redirects($"{call}", deadlineMs + secondDelayMs, firstDelayMs + random.Next(22, 1000) + secondDelayMs));
         }
     }
 
@@ -30,7 +31,7 @@ public sealed class RedirectedCallsTests
 
     [Fact]
     public void A_call_that_cannot_be_remembered_is_served() =>
-        Assert.Equal(16 << 10, Enumerable.Range(0, 20_000).Count(call => Redirects("k", 5000 + (call * 100), 0)));
+        Assert.Equal(16 << 10, Enumerable.Range(0, 20_000).Count(call => Redirects($"{call}", 5000, 0)));
 
     private bool Redirects(string key, int deadlineMs, int nowMs) =>
         _calls.TryRedirect(new RangeRequest { Key = B(key) }, DateTime.UnixEpoch.AddMilliseconds(deadlineMs), DateTime.UnixEpoch.AddMilliseconds(nowMs));

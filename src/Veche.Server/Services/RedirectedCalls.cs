@@ -1,40 +1,39 @@
 namespace Veche.Server.Services;
 
 /// <summary>
-/// Recognizes a call that etcd's Go client retries at this member, because it has no better one. A retry has the same request and deadline, and comes after
-/// a backoff of 25 ms. Behind a proxy it comes on another connection. Thread-safe.
+/// Recognizes a call that etcd's Go client retries at this member, because it has no better one. A retry has the same request, and a timeout that
+/// is shorter by at least its backoff of 25 ms. Behind a proxy it comes on another connection, and after any delay. Thread-safe.
 /// </summary>
 internal sealed class RedirectedCalls
 {
-    /// <summary>Deadlines of one call differ by the network's jitter. Those in neighbouring slots count as equal.</summary>
-    private const long SlotTicks = 8 * TimeSpan.TicksPerMillisecond;
     private const int MaxCalls = 16 << 10;
 
+    private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan MinTimeLeft = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Retention = TimeSpan.FromSeconds(10);
 
-    private readonly Dictionary<(int Request, long Slot), DateTime> _redirectedAt = [];
+    private readonly Dictionary<int, TimeSpan> _longestTimeouts = [];
     private DateTime _clearedAt;
 
     /// <summary>False when the call must be served here: it has come back, or has no time for a retry.</summary>
     public bool TryRedirect(object request, DateTime deadline, DateTime now)
     {
-        (int hash, long slot) = (request.GetHashCode(), deadline.Ticks / SlotTicks);
-        bool CameBefore(long near) => _redirectedAt.TryGetValue((hash, near), out DateTime first) && (now - first).Ticks >= 2 * SlotTicks;
-        lock (_redirectedAt)
+        (int hash, TimeSpan timeout) = (request.GetHashCode(), deadline - now);
+        lock (_longestTimeouts)
         {
             if ((now - _clearedAt).Duration() > Retention)
             {
-                _redirectedAt.Clear();
+                _longestTimeouts.Clear();
                 _clearedAt = now;
             }
 
-            if (deadline - now < MinTimeLeft || _redirectedAt.Count == MaxCalls || CameBefore(slot - 1) || CameBefore(slot) || CameBefore(slot + 1))
+            TimeSpan longest = _longestTimeouts.GetValueOrDefault(hash);
+            if (timeout < MinTimeLeft || _longestTimeouts.Count == MaxCalls || timeout <= longest - MinBackoff)
             {
                 return false;
             }
 
-            _redirectedAt.TryAdd((hash, slot), now);
+            _longestTimeouts[hash] = timeout > longest ? timeout : longest;
             return true;
         }
     }

@@ -83,6 +83,7 @@ def _live(site: Site) -> Outcome:
     outcome.peak_mib = round(max(figures.resident_mib(process, "VmHWM") for process in site.processes.values()))
     if "serve" in site.command and not wait_until(lambda: not any(map(held_by_clients, site.monitor.values())), 30)[0]:
         outcome.leak = str(list(map(held_by_clients, site.monitor.values())))
+        subprocess.run(["ip", "-all", "netns", "exec", "ss", "--tcp", "--numeric", "sport", "2379"], stdout=sys.stderr, check=False)
     return outcome
 
 

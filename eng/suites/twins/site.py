@@ -14,6 +14,7 @@ from suites.gray.world import VICTIM, World
 from suites.http2.tools import UNPACKED
 
 from .days import Day
+from .verdict import RECONNECT_SECONDS
 
 NGINX_PROGRAM = UNPACKED / "usr/sbin/nginx"
 NGINX_GRPC, NGINX_JSON = "http://127.0.0.1:8080", "http://127.0.0.1:8081"
@@ -36,6 +37,7 @@ class Site(World):
     def __init__(self, day: Day, home: str, logs: str, command: Sequence[str], containers: Sequence[Sequence[str]]) -> None:
         super().__init__(home, logs, [*command, "--bcrypt-cost=4", *day.flags], voters=3)
         self.day = day
+        self._has_users = False
         self.downtimes: list[tuple[float, float]] = []
         self._certificates = Certificates(f"{home}/tls")
         self.identity = f"{home}/tls/1"
@@ -61,6 +63,9 @@ class Site(World):
 
     def post(self, name: str, path: str, body: object = None, headers: object = None, seconds: float = 10) -> Json:
         with closing(Connection(self.client[name], self._certificates.context if self.day.tls else None, "root")) as connection:
+            # Without a token, etcd's gateway acts under the name in its own certificate.
+            if self._has_users:
+                connection.log_in(seconds)
             return connection.call(path.removeprefix("/v3/"), body if isinstance(body, dict) else {}, seconds)
 
     def open(self) -> None:
@@ -70,6 +75,7 @@ class Site(World):
             for path, body in (("user/add", {"name": "root", "password": PASSWORD}), ("role/add", {"name": "root"}),
                                ("user/grant", {"user": "root", "role": "root"}), ("enable", {})):
                 self.post(VICTIM, f"/v3/auth/{path}", body)
+            self._has_users = True
         settings = Path(self.home, "nginx.conf")
         settings.write_text(NGINX.format(home=self.home, identity=self.identity, secure="s" * bool(self.day.tls), member=f"{address_of(1)}:2379"))
         self.helpers.append(shell.spawn([os.fspath(NGINX_PROGRAM), "-e", "stderr", "-c", os.fspath(settings)], f"{self.logs}/nginx.log"))
@@ -101,6 +107,8 @@ class Site(World):
         wait_for(f"{VICTIM} to listen", self.victim_listens, 30)
         self.downtimes.append((stopped, time.time()))
         wait_for(f"{VICTIM} to be healthy", lambda: self.healthy(VICTIM), 30)
+        # The failures of the next event must not count as those of this one.
+        time.sleep(RECONNECT_SECONDS)
 
     def _compact(self) -> Json:
         """Operators keep some history."""

@@ -28,11 +28,14 @@ var habits = map[string]func(client, int){
 		step := max(50*time.Millisecond, time.Duration(plan.Size)*time.Microsecond)
 		for caller := number * plan.Depth; caller < (number+1)*plan.Depth; caller++ {
 			key := fmt.Sprint(prefix, caller, "/")
-			every(step*time.Duration(caller), step*time.Duration(plan.Clients*plan.Depth), func() {
-				if call("write", func(ctx context.Context) error { return c.put(ctx, key) }) {
-					call("read", func(ctx context.Context) error { return c.list(ctx, key, 1) })
-				}
-			})
+			write := func(ctx context.Context) error { return c.put(ctx, key) }
+			if !record("write", time.Now(), write(background())) {
+				continue
+			}
+			// Reads do not wait for writes, so that a stall meets both kinds.
+			first, pause := step*time.Duration(caller), step*time.Duration(plan.Clients*plan.Depth)
+			every(first, pause, func() { call("write", write) })
+			every(first+step/2, pause, func() { call("read", func(ctx context.Context) error { return c.list(ctx, key, 1) }) })
 		}
 	},
 	"burst": func(c client, number int) {
@@ -92,7 +95,11 @@ func watchAll(c client, _ int) {
 		}()
 		running.Go(func() {
 			err := follow(next)
-			record("watch", time.Now(), err)
+			// The library resumes a watch. One in JSON is a single call, and ends with its member, however late the client reads that.
+			if !plan.JSON {
+				began = time.Now()
+			}
+			record("watch", began, err)
 		})
 	})
 }

@@ -11,7 +11,7 @@ namespace Veche.Api;
 internal static class UsualMessages
 {
     /// <summary>A shorter value is copied: that costs no more than finding it in the message.</summary>
-    private const int MinBorrowedBytes = 512;
+    internal const int MinBorrowedBytes = 512;
 
     /// <summary>Large values of the result are slices of <paramref name="owner"/>, if the message is in it.</summary>
     public static PutRequest ParsePut(ReadOnlySpan<byte> message, ReadOnlyMemory<byte> owner) =>

@@ -13,10 +13,10 @@ namespace Veche.Store;
 /// </summary>
 public sealed class RangeMessage : IAnswerMessage
 {
-    private const uint HeaderTag = (1 << 3) | 2;
-    private const uint KeyValuesTag = (2 << 3) | 2;
-    private const uint MoreTag = 3 << 3;
-    private const uint CountTag = 4 << 3;
+    private const int HeaderTag = (1 << 3) | 2;
+    private const int KeyValuesTag = (2 << 3) | 2;
+    private const int MoreTag = 3 << 3;
+    private const int CountTag = 4 << 3;
     private const int MaxCachedBytes = 2 << 20;
 
     private readonly RangeRequest _request;
@@ -25,6 +25,9 @@ public sealed class RangeMessage : IAnswerMessage
     private readonly ReadCaches _caches;
     private readonly Window _window = new();
     private readonly PendingValues _values;
+
+    /// <summary>Replaced versions are in no cache of values, so they come through the block cache.</summary>
+    private readonly PendingValues _replaced;
     private ByteString _from;
     private long _keys;
     private long _keysFiltered;
@@ -44,6 +47,7 @@ public sealed class RangeMessage : IAnswerMessage
         _view = view;
         _caches = caches;
         _values = new PendingValues(view.ForLongWalk());
+        _replaced = new PendingValues(view);
         _from = request.Key;
         Header = new ResponseHeader { Revision = source.Revision };
     }
@@ -81,13 +85,13 @@ public sealed class RangeMessage : IAnswerMessage
 
             _keys++;
             MaxKeyValueBytes = Math.Max(MaxKeyValueBytes, ValueReference.FullLength(record));
-            bytes += FieldLength(ValueReference.FullLength(record));
+            bytes += FieldWriter.LengthOf(ValueReference.FullLength(record));
             if (_keys == limit)
             {
                 last = KeyOf(record);
             }
 
-            if (behindBeginning is null && _window.Length + FieldLength(ValueReference.FullLength(record)) <= MaxBeginningBytes)
+            if (behindBeginning is null && _window.Length + FieldWriter.LengthOf(ValueReference.FullLength(record)) <= MaxBeginningBytes)
             {
                 Add(record);
             }
@@ -99,6 +103,7 @@ public sealed class RangeMessage : IAnswerMessage
             return true;
         });
         _values.Resolve();
+        _replaced.Resolve();
         _window.Complete();
         _from = behindBeginning ?? _from;
         _count = _more ? RangeQuery.CountWithRest(_request, _source, last!, _keys, _caches.Pages) : _keys + _keysFiltered;
@@ -121,7 +126,7 @@ public sealed class RangeMessage : IAnswerMessage
             Refill(Math.Max(MaxBeginningBytes, maxBytes));
         }
 
-        if (_window.WriteNext(into, Math.Max(1, maxBytes)))
+        if (_window.WriteNext(into, Math.Max(1, maxBytes)) && (_window.Length > 0 || _keysWritten < _keys))
         {
             return true;
         }
@@ -133,7 +138,7 @@ public sealed class RangeMessage : IAnswerMessage
 
         if (_count != 0)
         {
-            WriteNumber(into, CountTag, (ulong)_count);
+            WriteNumber(into, CountTag, _count);
         }
 
         return _bytesWritten == _length ? false : throw new InvalidOperationException($"The message has {_bytesWritten} bytes; it was measured as {_length}.");
@@ -156,7 +161,7 @@ public sealed class RangeMessage : IAnswerMessage
     {
         Visit(record =>
         {
-            if (_window.Length > 0 && _window.Length + FieldLength(ValueReference.FullLength(record)) > maxBytes)
+            if (_window.Length > 0 && _window.Length + FieldWriter.LengthOf(ValueReference.FullLength(record)) > maxBytes)
             {
                 _from = KeyOf(record);
                 return false;
@@ -166,6 +171,7 @@ public sealed class RangeMessage : IAnswerMessage
             return _keysWritten < _keys;
         });
         _values.Resolve();
+        _replaced.Resolve();
         _window.Complete();
     }
 
@@ -180,9 +186,13 @@ public sealed class RangeMessage : IAnswerMessage
         }
 
         int length = ValueReference.FullLength(record);
-        WriteNumber(_window, KeyValuesTag, (ulong)length);
+        WriteNumber(_window, KeyValuesTag, length);
         Memory<byte> target = _window.GetMemory(length)[..length];
-        if (!_caches.Values.TryCopy(record, target.Span))
+        if (ValueReference.ModRevisionOf(record) == 0)
+        {
+            _replaced.Add(record, target);
+        }
+        else if (!_caches.Values.TryCopy(record, target.Span))
         {
             _values.Add(record, target);
         }
@@ -196,6 +206,7 @@ public sealed class RangeMessage : IAnswerMessage
     {
         var rest = new KeyRange(_from, _request.RangeEnd);
         long revision = RangeQuery.RevisionOf(_request, _source);
+        bool defersVersions = !_request.KeysOnly && !RangeQuery.IsFiltered(_request);
         ByteString? uncached = null;
         bool Give(ReadOnlySpan<byte> record)
         {
@@ -208,7 +219,7 @@ public sealed class RangeMessage : IAnswerMessage
             return visit(_request.KeysOnly ? WithoutValue(record) : record);
         }
 
-        _source.ForEach(rest, revision, record =>
+        _source.ForEach(rest, revision, defersVersions, record =>
         {
             _cachedBytes += record.Length;
             uncached = _cachedBytes > MaxCachedBytes ? KeyOf(record) : null;
@@ -216,7 +227,7 @@ public sealed class RangeMessage : IAnswerMessage
         });
         if (uncached is not null)
         {
-            _source.ForLongWalk().ForEach(rest.From(uncached), revision, Give);
+            _source.ForLongWalk().ForEach(rest.From(uncached), revision, defersVersions, Give);
         }
     }
 
@@ -225,27 +236,18 @@ public sealed class RangeMessage : IAnswerMessage
 
     private static ByteString KeyOf(ReadOnlySpan<byte> record) => ByteString.CopyFrom(new KeyValueFields(record).Key);
 
-    private static long FieldLength(int bytes) => 1 + CodedOutputStream.ComputeUInt32Size((uint)bytes) + bytes;
-
-    private void WriteField(IBufferWriter<byte> into, uint tag, ReadOnlySpan<byte> bytes)
+    private void WriteField(IBufferWriter<byte> into, int tag, ReadOnlySpan<byte> bytes)
     {
-        WriteNumber(into, tag, (ulong)bytes.Length);
+        WriteNumber(into, tag, bytes.Length);
         into.Write(bytes);
         _bytesWritten += bytes.Length;
     }
 
-    private void WriteNumber(IBufferWriter<byte> into, uint tag, ulong number)
+    private void WriteNumber(IBufferWriter<byte> into, int tag, long number)
     {
-        Span<byte> room = into.GetSpan(11);
-        room[0] = (byte)tag;
-        int length = 1;
-        while (number >= 0x80)
-        {
-            room[length++] = (byte)(number | 0x80);
-            number >>= 7;
-        }
-
-        room[length++] = (byte)number;
+        Span<byte> rest = into.GetSpan(FieldWriter.MaxNumberBytes)[..FieldWriter.MaxNumberBytes];
+        FieldWriter.Write(ref rest, tag, number);
+        int length = FieldWriter.MaxNumberBytes - rest.Length;
         into.Advance(length);
         _bytesWritten += length;
     }

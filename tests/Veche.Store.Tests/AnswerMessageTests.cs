@@ -43,11 +43,11 @@ public sealed class AnswerMessageTests
 
     /// <summary>The header takes 4 bytes, each key 12, and the count 2.</summary>
     [Theory]
-    [InlineData(28, 36, "28 read 36 read 12 2")]
-    [InlineData(27, 35, "16 read 24 read 24 read 12 2")]
-    [InlineData(40, 30, "30 10 read 30 6 2")]
-    [InlineData(64, 11, "11 11 11 11 11 9 read 11 1 2")]
-    [InlineData(76, 100, "76 2")]
+    [InlineData(28, 36, "28 read 36 read 14")]
+    [InlineData(27, 35, "16 read 24 read 24 read 14")]
+    [InlineData(40, 30, "30 10 read 30 8")]
+    [InlineData(64, 11, "11 11 11 11 11 9 read 11 3")]
+    [InlineData(76, 100, "78")]
     public void A_window_takes_as_many_keys_as_fit_and_at_least_one(int beginningBytes, int maxBytes, string expected)
     {
         _store.Txn(Puts("k", 6));

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Server.Auth;
+using Veche.Server.Direct;
 using Veche.Server.Gateway;
 using Veche.Server.Limits;
 using Veche.Server.Reads;
@@ -85,6 +86,13 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
     /// <summary>A read of one key does not take turns, unless its response has to wait.</summary>
     private ValueTask<RangeResponse?> ReadWithinAsync(long maxBytes, RangeRequest request, CallMemory? call, ServerCallContext context)
     {
+        if (request.Revision > 0 && context is DirectCall && RangeQuery.IsInOrder(request) && call?.Connection.HasPlentyFor(LargeAnswerBytes) == true)
+        {
+            // A list of the past is sent as it is read. Finding out whether it is large would read its versions twice.
+            member.Store.Counters.CountRange();
+            return default;
+        }
+
         if (call is not null && !(request.RangeEnd.IsEmpty && PacedReads.MayTry(call)))
         {
             return PacedReads.RunAsync(call, Reader(maxBytes, request, call, context), context.CancellationToken);

@@ -123,6 +123,12 @@ internal static class LargeAnswer
             more = message is RangeMessage { NextPieceIsRead: true }
                 ? WriteNext()
                 : await ScanAsync(message, WriteNext, context, cancellationToken).ConfigureAwait(false);
+            if (!more && length <= PieceBytes && message is RangeMessage && body is DirectBody)
+            {
+                await body.CompleteAsync().ConfigureAwait(false);
+                return;
+            }
+
             Task<FlushResult> flush = body.FlushAsync(cancellationToken).AsTask();
             await wait(flush).ConfigureAwait(false);
             if ((await flush.ConfigureAwait(false)).IsCompleted)

@@ -213,6 +213,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         RevisionMessage? large = null;
         WatchStream stream = access.Stream;
         stream.ReadsMessagesWhole = context is GatewayCallContext;
+        stream.Buffers = new PageBuffers();
         long reservedBytes = 0;
         bool Pump()
         {
@@ -248,6 +249,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
                     cancellationToken.ThrowIfCancellationRequested();
                     await WriteAsync(batch, responses, writeCancellation).ConfigureAwait(false);
                     batch.Clear();
+                    stream.Buffers.Release();
                     if (large is not null && stream.ReadsMessagesWhole)
                     {
                         await WriteWholeAsync(large, responses, call!, writeCancellation).ConfigureAwait(false);

@@ -30,7 +30,10 @@ internal sealed class CommittedKeyValues(IEngineView view, long currentRevision,
             : found.Kv;
     }
 
-    public void ForEach(KeyRange range, long revision, MvccReader.RecordVisitor visit)
+    public void ForEach(KeyRange range, long revision, MvccReader.RecordVisitor visit) => ForEach(range, revision, defersVersions: false, visit);
+
+    /// <summary>With <paramref name="defersVersions"/>, replaced versions come as <see cref="ValueReference.ToIndexed"/> makes them.</summary>
+    public void ForEach(KeyRange range, long revision, bool defersVersions, MvccReader.RecordVisitor visit)
     {
         if (range.IsSingle)
         {
@@ -44,7 +47,7 @@ internal sealed class CommittedKeyValues(IEngineView view, long currentRevision,
 
         while (!range.IsEmpty && counts.NextToWalk(range, revision) is { } part)
         {
-            bool wantsMore = revision == currentRevision ? WalkCurrent(part, visit) : WalkPast(part, revision, visit);
+            bool wantsMore = revision == currentRevision ? WalkCurrent(part, visit) : WalkPast(part, revision, defersVersions, visit);
             if (!wantsMore || part.End is not { } next)
             {
                 return;
@@ -87,9 +90,12 @@ internal sealed class CommittedKeyValues(IEngineView view, long currentRevision,
 
     public bool HasLease(long id) => throw new NotSupportedException("A transaction that only reads attaches nothing to leases.");
 
-    private bool WalkPast(KeyRange range, long revision, MvccReader.RecordVisitor visit) => State is { } state
-        ? MvccReader.ForEachRecordAt(view, range, revision, visit, versions => state.Caches.Versions.ForEachAt(state, range, revision, versions))
-        : MvccReader.ForEachRecordAt(view, range, revision, visit);
+    private bool WalkPast(KeyRange range, long revision, bool defersVersions, MvccReader.RecordVisitor visit)
+    {
+        bool Walk(IndexWalk.Visitor versions) =>
+            State is { } state ? state.Caches.Versions.ForEachAt(state, range, revision, versions) : IndexWalk.ForEachAt(view, range, revision, versions);
+        return MvccReader.ForEachRecordAt(view, range, revision, visit, Walk, defersVersions);
+    }
 
     /// <returns>False when the visitor has ended the walk.</returns>
     private bool WalkCurrent(KeyRange range, MvccReader.RecordVisitor visit)

@@ -98,8 +98,11 @@ internal static class MvccReader
         ForEachRecordAt(view, range, revision, visit, versions => IndexWalk.ForEachAt(view, range, revision, versions));
 
     /// <summary>The same with another source of the versions. That may be older than the view, and take a replaced version for the last.</summary>
-    public static bool ForEachRecordAt(IEngineView view, KeyRange range, long revision, RecordVisitor visit, Func<IndexWalk.Visitor, bool> walk)
+    /// <remarks>With <paramref name="defersVersions"/>, a replaced version is not read: see <see cref="ValueReference.ToIndexed"/>.</remarks>
+    public static bool ForEachRecordAt(
+        IEngineView view, KeyRange range, long revision, RecordVisitor visit, Func<IndexWalk.Visitor, bool> walk, bool defersVersions = false)
     {
+        byte[] reference = [];
         using var records = new PastRecords(view, visit);
         IEngineIterator? current = null;
         bool Take(ReadOnlySpan<byte> key, IndexedVersion version, bool isCurrent)
@@ -113,7 +116,7 @@ internal static class MvccReader
 
             return isCurrent && AdvanceTo(current!, key) && ValueReference.ModRevisionOf(current!.Value) <= revision
                 ? records.Add(current.Value)
-                : records.Add(version);
+                : defersVersions && version.Length > 0 ? records.Add(ValueReference.ToIndexed(key, version, ref reference)) : records.Add(version);
         }
 
         try

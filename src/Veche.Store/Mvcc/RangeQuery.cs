@@ -184,7 +184,7 @@ internal static class RangeQuery
     public static bool IsSorted(RangeRequest request) =>
         request.SortTarget != RangeRequest.Types.SortTarget.Key || request.SortOrder == RangeRequest.Types.SortOrder.Descend;
 
-    private static bool IsFiltered(RangeRequest request) =>
+    public static bool IsFiltered(RangeRequest request) =>
         request.MinModRevision != 0 || request.MaxModRevision != 0 || request.MinCreateRevision != 0 || request.MaxCreateRevision != 0;
 
     private static bool Passes(RangeRequest request, in KeyValueFields found) =>

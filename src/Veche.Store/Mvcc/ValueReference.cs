@@ -41,6 +41,19 @@ internal static class ValueReference
         return record;
     }
 
+    /// <summary>A reference that is made from the index, and never stored. Of the key-value it has only the key, so its revisions read as 0.</summary>
+    public static ReadOnlySpan<byte> ToIndexed(scoped ReadOnlySpan<byte> key, IndexedVersion version, scoped ref byte[] buffer)
+    {
+        int length = HeaderLength + 1 + CodedOutputStream.ComputeLengthSize(key.Length) + key.Length;
+        buffer = buffer.Length < length ? new byte[2 * length] : buffer;
+        SetVersion(buffer, version.At);
+        BinaryPrimitives.WriteInt32LittleEndian(buffer.AsSpan(17), version.Length);
+        Span<byte> rest = buffer.AsSpan(HeaderLength);
+        FieldWriter.WriteLength(ref rest, KeyValue.KeyFieldNumber, key.Length);
+        key.CopyTo(rest);
+        return buffer.AsSpan(0, length);
+    }
+
     public static Revision VersionOf(ReadOnlySpan<byte> reference) =>
         new(BinaryPrimitives.ReadInt64LittleEndian(Checked(reference)[1..]), BinaryPrimitives.ReadInt64LittleEndian(reference[9..]));
 

@@ -20,6 +20,9 @@ internal sealed class EventPage(Watcher watcher, int maxEvents, long maxRevision
     /// <summary>The memory that the page may take, unless its first revision alone takes more. Default: any.</summary>
     public long MaxBytes { get; init; } = long.MaxValue;
 
+    /// <summary>Holds the large values. Default: each has an array of its own.</summary>
+    public PageBuffers? Buffers { get; init; }
+
     /// <summary>The memory that the events take.</summary>
     public long Bytes { get; private set; }
 
@@ -109,7 +112,7 @@ internal sealed class EventPage(Watcher watcher, int maxEvents, long maxRevision
                 return true;
             }
 
-            Event found = ToEvent(at, isDeletion, keyValue);
+            Event found = isDeletion ? ToEvent(at, isDeletion, keyValue) : new() { Kv = Parse(keyValue) };
             int unreadBytes = previous?.MayHave(at, found.Kv.CreateRevision) == true ? AddPrevious(at, found) : 0;
             if (previous is not null && !isDeletion)
             {
@@ -127,23 +130,39 @@ internal sealed class EventPage(Watcher watcher, int maxEvents, long maxRevision
             next = ChangeScan.Run(state, range, next, new Revision(begun + 1, 0), Take);
         }
 
-        ReadPrevious(state, unread.Where(one => one.Event < Events.Count));
+        // Only fragments are made of a partial page.
+        ReadPrevious(state, unread.Where(one => one.Event < Events.Count && (!IsPartial || watcher.WantsFragments)));
         return Next ?? next with { Sub = 0 };
     }
 
     private void ReadPrevious(in OpenState state, IEnumerable<(int Event, IndexedVersion Version)> unread)
     {
         var values = new PendingValues(state.View);
-        List<(Event Event, byte[] Stored)> targets = [];
+        List<(Event Event, Memory<byte> Stored)> targets = [];
         foreach ((int number, IndexedVersion version) in unread)
         {
-            targets.Add((Events[number], GC.AllocateUninitializedArray<byte>(version.Length)));
+            targets.Add((Events[number], Allocate(version.Length)));
             values.Add(version.At, targets[^1].Stored);
         }
 
         values.Resolve();
-        targets.ForEach(static target => target.Event.PrevKv = UsualMessages.ParseKeyValue(target.Stored, owner: target.Stored));
+        targets.ForEach(static target => target.Event.PrevKv = UsualMessages.ParseKeyValue(target.Stored.Span, owner: target.Stored));
     }
+
+    private KeyValue Parse(ReadOnlySpan<byte> stored)
+    {
+        if (stored.Length < UsualMessages.MinBorrowedBytes)
+        {
+            return UsualMessages.ParseKeyValue(stored);
+        }
+
+        Memory<byte> copy = Allocate(stored.Length);
+        stored.CopyTo(copy.Span);
+        return UsualMessages.ParseKeyValue(copy.Span, owner: copy);
+    }
+
+    private Memory<byte> Allocate(int bytes) =>
+        Buffers is null || bytes < UsualMessages.MinBorrowedBytes ? GC.AllocateUninitializedArray<byte>(bytes) : Buffers.Take(bytes);
 
     public static Event ToEvent(Revision at, bool isDeletion, ReadOnlySpan<byte> keyValue)
     {

@@ -38,7 +38,7 @@ internal sealed class PreviousValues(OpenState state, KeyRange range) : IDisposa
             before = _ahead?.Of(change);
         }
 
-        return before ?? new(MvccReader.VersionAt(_index ??= IndexWalk.Open(state.View, range), key, change.Main - 1) ?? default, Length: 0);
+        return before ?? Seek(_index ??= IndexWalk.Open(state.View, range), key, change.Main - 1);
     }
 
     public void Dispose()
@@ -47,4 +47,7 @@ internal sealed class PreviousValues(OpenState state, KeyRange range) : IDisposa
         _index?.Dispose();
         _history.Dispose();
     }
+
+    private static IndexedVersion Seek(IEngineIterator index, ReadOnlySpan<byte> key, long revision) =>
+        MvccReader.VersionAt(index, key, revision) is null ? default : IndexedVersion.Of(index).GetValueOrDefault();
 }

@@ -48,7 +48,7 @@ internal sealed class RevisionMessage : IAnswerMessage
         for (Revision next = message._next; next.Main == revision && Fits();)
         {
             long before = message._eventBytes;
-            next = message.ReadPiece(next, message.Count);
+            next = message.ReadPiece(next, message.Count, onlyMeasures: true);
             message.MaxPieceBytes = Math.Max(message.MaxPieceBytes, (int)(message._eventBytes - before));
         }
 
@@ -92,7 +92,7 @@ internal sealed class RevisionMessage : IAnswerMessage
     }
 
     /// <summary>Returns where the next piece begins.</summary>
-    private Revision ReadPiece(Revision next, Action<EncodedEvent> visit)
+    private Revision ReadPiece(Revision next, Action<EncodedEvent> visit, bool onlyMeasures = false)
     {
         long revision = next.Main;
         var range = new KeyRange(_watcher.Key, _watcher.RangeEnd);
@@ -108,8 +108,9 @@ internal sealed class RevisionMessage : IAnswerMessage
             if (_watcher.Wants(isDeletion ? Event.Types.EventType.Delete : Event.Types.EventType.Put))
             {
                 var fields = new KeyValueFields(keyValue);
-                ReadOnlySpan<byte> before = previous?.MayHave(at, fields.CreateRevision) == true ? previous.Read(previous.Find(at, fields.Key)) : default;
-                var found = new EncodedEvent(keyValue, isDeletion ? revision : 0, before);
+                IndexedVersion before = previous?.MayHave(at, fields.CreateRevision) == true ? previous.Find(at, fields.Key) : default;
+                int unreadBytes = onlyMeasures ? before.Length : 0;
+                var found = new EncodedEvent(keyValue, isDeletion ? revision : 0, previous is null || unreadBytes > 0 ? default : previous.Read(before), unreadBytes);
                 bytes += found.Length;
                 visit(found);
             }

@@ -21,6 +21,9 @@ public sealed partial class WatchStream
     /// <summary>The caller reads each <see cref="RevisionMessage"/> whole, so the limit of a response holds for it. Default false.</summary>
     internal bool ReadsMessagesWhole { get; set; }
 
+    /// <summary>For a caller that releases them after it has encoded the responses of a pump. Default: none.</summary>
+    internal PageBuffers? Buffers { get; set; }
+
     /// <param name="watcher">The watcher to serve.</param>
     /// <param name="from">Its next change.</param>
     /// <param name="through">The last revision to read.</param>
@@ -37,6 +40,7 @@ public sealed partial class WatchStream
         var page = new EventPage(watcher, HistoryEventsPerPump, watcher.WantsFragments || takesMessage ? Math.Min(partBytes, maxBytes) : maxBytes)
         {
             MaxBytes = MaxPumpBytes,
+            Buffers = Buffers,
         };
         Revision? reached;
         try

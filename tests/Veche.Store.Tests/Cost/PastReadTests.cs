@@ -1,3 +1,5 @@
+using System.Buffers;
+using Google.Protobuf;
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Store.Backups;
@@ -93,6 +95,27 @@ public sealed class PastReadTests : IEventSink, IDisposable
     }
 
     [Theory]
+    [InlineData(100)]
+    [InlineData(3000)]
+    public void A_list_reads_its_replaced_versions_once_in_the_order_of_the_history(int valueBytes)
+    {
+        const int Keys = 1000;
+        Write(Keys, versions: 2, keysPerRevision: 100, valueBytes, deletedPercent: 0);
+        var request = new RangeRequest { Key = B("k"), RangeEnd = B("l"), Revision = _history[Keys - 1].Kv.ModRevision };
+        using RangeMessage message = _store.Store.OpenRangeMessage(request);
+        var sent = new ArrayBufferWriter<byte>();
+        Counts cost = _home.Measure(() =>
+        {
+            message.Measure();
+            Assert.False(message.WriteNext(sent, int.MaxValue));
+        });
+
+        Assert.Equal(RangeModel.Answer(request, _history, _store.Store.CurrentRevision), RangeResponse.Parser.ParseFrom(sent.WrittenSpan));
+        Assert.InRange(_home.Seeks, 1, 3);
+        Assert.InRange(cost.Records, Keys, (3 * Keys) + 5);
+    }
+
+    [Theory]
     [InlineData("b", "d", 5, true)]
     [InlineData("c", "", 9, true)]
     [InlineData("b", "d", 4, false)]
@@ -142,9 +165,13 @@ public sealed class PastReadTests : IEventSink, IDisposable
             stream.Create(new WatchCreateRequest { Key = B("k"), RangeEnd = B("l"), StartRevision = start, PrevKv = true, WatchId = start });
         }
 
+        stream.Buffers = new PageBuffers();
         List<WatchResponse> responses = [];
-        while (stream.Pump(responses))
+        for (bool more = true; more; stream.Buffers.Release())
         {
+            List<WatchResponse> pumped = [];
+            more = stream.Pump(pumped);
+            responses.AddRange(pumped.Select(static one => WatchResponse.Parser.ParseFrom(one.ToByteArray())));
         }
 
         return [.. starts.Select(start => responses.Where(one => one.WatchId == start).SelectMany(static one => one.Events).ToList())];

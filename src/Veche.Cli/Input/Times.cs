@@ -81,7 +81,7 @@ internal static partial class Times
             DateOnly.TryParseExact(text, DateForms, CultureInfo.InvariantCulture, DateTimeStyles.None, out DateOnly date) ? date : null;
         DateOnly date = text.Length == 0 || IsSame(text, "today") ? today
             : IsSame(text, "yesterday") ? today.AddDays(-1)
-            : Try(text) ?? Try($"{text} {today.Year}") ?? throw new FormatException("there is no such date; write it as 2026-05-04");
+            : Try(text) ?? Try($"{text} {today.Year}") ?? throw new FormatException("there is no such date, or its form is ambiguous; write it as 2026-05-04");
         return date.DayOfWeek.ToString().StartsWith(match.Groups["weekday"].Value, StringComparison.OrdinalIgnoreCase)
             ? date
             : throw new FormatException($"{date:O} is a {date.DayOfWeek}");

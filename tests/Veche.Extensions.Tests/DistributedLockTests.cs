@@ -12,7 +12,7 @@ public sealed class DistributedLockTests(OneCluster one)
     [Fact]
     public async Task One_holds_it_at_a_time_and_tokens_grow()
     {
-        IDistributedLockProvider provider = new VecheDistributedLockProvider(one.Cluster.Client, "locks/");
+        IDistributedLockProvider provider = new VecheDistributedLockProvider(one.Cluster.Client, "locks/", TimeSpan.FromHours(1));
         long token;
         await using (IDistributedSynchronizationHandle held = await provider.AcquireLockAsync("a"))
         {
@@ -31,7 +31,7 @@ public sealed class DistributedLockTests(OneCluster one)
     [Fact]
     public async Task Who_waits_has_it_when_the_other_gives_it_back()
     {
-        var contested = new VecheDistributedLock("contested", one.Cluster.Client);
+        var contested = new VecheDistributedLock("contested", one.Cluster.Client, TimeSpan.FromHours(1));
         VecheDistributedLockHandle first = await contested.AcquireAsync();
         Task<VecheDistributedLockHandle> second = contested.AcquireAsync().AsTask();
         await first.DisposeAsync();
@@ -42,7 +42,7 @@ public sealed class DistributedLockTests(OneCluster one)
     [Fact]
     public async Task A_handle_is_disposed_by_the_rules_of_DistributedLock()
     {
-        var provider = new VecheDistributedLockProvider(one.Cluster.Client, "rules/");
+        var provider = new VecheDistributedLockProvider(one.Cluster.Client, "rules/", TimeSpan.FromHours(1));
         IDistributedSynchronizationHandle first = await provider.AcquireLockAsync("a");
         CancellationToken lost = first.HandleLostToken;
         first.Dispose();
@@ -57,7 +57,7 @@ public sealed class DistributedLockTests(OneCluster one)
     [Fact]
     public async Task A_handle_may_be_disposed_by_the_callback_of_its_lost_token()
     {
-        VecheDistributedLockHandle handle = await new VecheDistributedLock("callback", one.Cluster.Client).AcquireAsync();
+        VecheDistributedLockHandle handle = await new VecheDistributedLock("callback", one.Cluster.Client, TimeSpan.FromHours(1)).AcquireAsync();
         var disposed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         handle.HandleLostToken.Register(() =>
         {
@@ -106,7 +106,7 @@ public sealed class DistributedLockTests(OneCluster one)
     [Fact]
     public async Task Nested_names_semaphores_and_reader_writer_locks_work_through_the_providers()
     {
-        var provider = new VecheDistributedLockProvider(one.Cluster.Client, "kinds/");
+        var provider = new VecheDistributedLockProvider(one.Cluster.Client, "kinds/", TimeSpan.FromHours(1));
         await using IDistributedSynchronizationHandle? inner = await provider.TryAcquireLockAsync("acct/1"), outer = await provider.TryAcquireLockAsync("acct");
         await using IDistributedSynchronizationHandle? first = provider.TryAcquireSemaphore("pool", 2), second = provider.TryAcquireSemaphore("pool", 2);
         await using IDistributedSynchronizationHandle? reader = provider.TryAcquireReadLock("rw"), another = await provider.TryAcquireReadLockAsync("rw");

@@ -136,15 +136,15 @@ public sealed class UpkeepCommandTests : IAsyncLifetime
     public async Task Locks_and_elections_go_from_one_to_the_next()
     {
         using var limit = new CancellationTokenSource();
-        foreach ((string command, string second) in ((string, string)[])[("lock", "--ttl=5"), ("elect", "b")])
+        foreach (string command in (string[])["lock", "elect"])
         {
             using var first = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
             using var next = CancellationTokenSource.CreateLinkedTokenSource(limit.Token);
             var firstOutput = new Lines();
             var nextOutput = new Lines();
-            Task<int> holding = RunAsync(firstOutput, first.Token, command, "name");
+            Task<int> holding = RunAsync(firstOutput, first.Token, command, "name", "--ttl=3600");
             await firstOutput.HasAsync(1);
-            Task<int> waiting = RunAsync(nextOutput, next.Token, command, "name", second);
+            Task<int> waiting = RunAsync(nextOutput, next.Token, command, "name", "--ttl=3600");
             Assert.Empty(nextOutput.All);
             await first.CancelAsync();
             Assert.Equal(0, await holding);
@@ -163,11 +163,11 @@ public sealed class UpkeepCommandTests : IAsyncLifetime
         var seen = new Lines();
         Task<int> listening = RunAsync(seen, limit.Token, "elect", "--listen", "name");
         var (ofFirst, ofSecond) = (new Lines(), new Lines());
-        Task<int> first = RunAsync(ofFirst, leading.Token, "elect", "name", "a");
+        Task<int> first = RunAsync(ofFirst, leading.Token, "elect", "name", "a", "--ttl=3600");
         await Task.WhenAll(seen.HasAsync(2), ofFirst.HasAsync(2));
         await leading.CancelAsync();
         Assert.Equal(0, await first);
-        Task<int> second = RunAsync(ofSecond, limit.Token, "elect", "name", "b");
+        Task<int> second = RunAsync(ofSecond, limit.Token, "elect", "name", "b", "--ttl=3600");
         await Task.WhenAll(seen.HasAsync(4), ofSecond.HasAsync(2));
         Assert.Equal(("a", "b"), (seen.All[1], seen.All[3]));
         await limit.CancelAsync();

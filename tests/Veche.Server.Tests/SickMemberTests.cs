@@ -19,7 +19,8 @@ public sealed class SickMemberTests
         await using TestCluster cluster = await TestCluster.StartAsync(new TestClusterOptions { Members = 2, ElectionTimeout = TimeSpan.FromSeconds(1) });
         TestMember leader = await cluster.WaitForLeaderAsync();
         using GrpcChannel channel = leader.Connect();
-        using var keepAlive = new Api.Lease.LeaseClient(channel).LeaseKeepAlive(new Metadata { { "hasleader", "true" } });
+        Metadata goClient = [new("hasleader", "true"), new("client-api-version", "3.5"), new("user-agent", "grpc-go/1.33.3")];
+        using var keepAlive = new Api.Lease.LeaseClient(channel).LeaseKeepAlive(goClient);
         await cluster.Members.Single(member => member != leader).KillAsync();
         Assert.Equal("etcdserver: no leader", (await Assert.ThrowsAsync<RpcException>(() => keepAlive.ResponseStream.MoveNext())).Status.Detail);
     }

@@ -36,7 +36,8 @@ internal sealed class LeaderWatch : IDisposable
             {
                 _end.TrySetResult(Errors.NoLeader());
             }
-            else if (reopens && (isKeepAlive ? status.Availability is Availability.Searching or Availability.CutOff : stuckChecks >= WatchMovesAfter))
+            else if (reopens
+                && (isKeepAlive ? HasLeases && status.Availability is Availability.Searching or Availability.CutOff : stuckChecks >= WatchMovesAfter))
             {
                 Moves = true;
                 _end.TrySetResult(isGo ? new RpcException(GoClient.TryElsewhere) : Errors.AskAnother(status));
@@ -46,6 +47,9 @@ internal sealed class LeaderWatch : IDisposable
 
     /// <summary>Completes with the error that the stream must end with.</summary>
     public Task<RpcException> End => _end.Task;
+
+    /// <summary>A keep-alive stream that renews nothing has no reason to move.</summary>
+    public bool HasLeases { get; set; }
 
     /// <summary>The client will reopen the stream.</summary>
     public bool Moves { get; private set; }

@@ -101,6 +101,7 @@ internal sealed class LeaseService(MemberContext member, LeaseKeeper keeper, Aut
         {
             await foreach ((LeaseKeepAliveResponse answer, Task<long> renewing) in asked.Reader.ReadAllAsync(ended.Token).ConfigureAwait(false))
             {
+                leader.HasLeases = true;
                 answer.TTL = await renewing.ConfigureAwait(false);
                 await responseStream.WriteAsync(answer, ended.Token).ConfigureAwait(false);
             }

@@ -25,8 +25,9 @@ BOTH = [
           ["^waited too long for server stop and restart$"], "skipped", may_pass=True),
 ]
 ONLY_VECHE = [
-    Known(of("integration", "V3CorruptAlarm V3CorruptAlarmWithLeaseCorrupted") + " clientv3.TestMaintenanceSnapshotErrorInflight",
-          "they edit etcd's database file in a stopped member's directory.", ["^panic: failed to open database"]),
+    Known(of("integration", "V3CorruptAlarm") + " clientv3.TestMaintenanceSnapshotErrorInflight",
+          "they write keys into etcd's database file in a stopped member's directory. Veche does not start on two states.", ["^panic: test timed out"]),
+    Known(of("integration", "V3CorruptAlarmWithLeaseCorrupted"), "it deletes a lease from that file, which Veche does not have.", ["^exit status 1$"]),
     Known(of("integration", "V3AuthMemberListAndStatus"), "Veche gives any user its status, and etcd 3.5.30 only root.",
           [r"v3_auth_test\.go:918 Error: An error is expected but got nil"]),
     Known(of("integration", "LaunchDuplicateMemberShouldFail"), "the duplicate is refused, but already because another process listens on its socket file.",

@@ -110,7 +110,8 @@ internal sealed class RevisionMessage : IAnswerMessage
                 var fields = new KeyValueFields(keyValue);
                 IndexedVersion before = previous?.MayHave(at, fields.CreateRevision) == true ? previous.Find(at, fields.Key) : default;
                 int unreadBytes = onlyMeasures ? before.Length : 0;
-                var found = new EncodedEvent(keyValue, isDeletion ? revision : 0, previous is null || unreadBytes > 0 ? default : previous.Read(before), unreadBytes);
+                var found = new EncodedEvent(
+                    keyValue, isDeletion ? revision : 0, previous is null || unreadBytes > 0 ? default : previous.Read(before), unreadBytes);
                 bytes += found.Length;
                 visit(found);
             }

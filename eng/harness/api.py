@@ -50,15 +50,12 @@ class Connection:
         except CallFailed as failure:
             if not self._user or failure.reason not in NEEDS_LOGIN:
                 raise
-        self.log_in(seconds)
-        return self._call(path, request, seconds)
-
-    def log_in(self, seconds: float) -> None:
         self.token = ""
         try:
             self.token = self._call("auth/authenticate", {"name": self._user, "password": PASSWORD}, seconds)["token"]
         except CallFailed as failure:
             raise CallFailed(self.url, f"login: {failure.reason}", may_have_happened=False) from None
+        return self._call(path, request, seconds)
 
     def stream(self, path: str, request: Json, seconds: float) -> Iterator[Json]:
         """The answers of a stream. It ends with CallFailed, also after so many seconds of silence."""

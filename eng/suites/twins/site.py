@@ -37,7 +37,6 @@ class Site(World):
     def __init__(self, day: Day, home: str, logs: str, command: Sequence[str], containers: Sequence[Sequence[str]]) -> None:
         super().__init__(home, logs, [*command, "--bcrypt-cost=4", *day.flags], voters=3)
         self.day = day
-        self._has_users = False
         self.downtimes: list[tuple[float, float]] = []
         self._certificates = Certificates(f"{home}/tls")
         self.identity = f"{home}/tls/1"
@@ -63,19 +62,18 @@ class Site(World):
 
     def post(self, name: str, path: str, body: object = None, headers: object = None, seconds: float = 10) -> Json:
         with closing(Connection(self.client[name], self._certificates.context if self.day.tls else None, "root")) as connection:
-            # Without a token, etcd's gateway acts under the name in its own certificate.
-            if self._has_users:
-                connection.log_in(seconds)
             return connection.call(path.removeprefix("/v3/"), body if isinstance(body, dict) else {}, seconds)
 
     def open(self) -> None:
         self.found()
         self.make_leader(VICTIM if self.day.victim_leads else "m3")
         if self.day.users:
-            for path, body in (("user/add", {"name": "root", "password": PASSWORD}), ("role/add", {"name": "root"}),
-                               ("user/grant", {"user": "root", "role": "root"}), ("enable", {})):
-                self.post(VICTIM, f"/v3/auth/{path}", body)
-            self._has_users = True
+            self.post(VICTIM, "/v3/auth/role/add", {"name": "root"})
+            # A call without a token has the certificate's name. etcd's gateway makes such calls, and so does a Go client while it logs in again.
+            for user in ("root", "member"):
+                self.post(VICTIM, "/v3/auth/user/add", {"name": user, "password": PASSWORD})
+                self.post(VICTIM, "/v3/auth/user/grant", {"user": user, "role": "root"})
+            self.post(VICTIM, "/v3/auth/enable")
         settings = Path(self.home, "nginx.conf")
         settings.write_text(NGINX.format(home=self.home, identity=self.identity, secure="s" * bool(self.day.tls), member=f"{address_of(1)}:2379"))
         self.helpers.append(shell.spawn([os.fspath(NGINX_PROGRAM), "-e", "stderr", "-c", os.fspath(settings)], f"{self.logs}/nginx.log"))

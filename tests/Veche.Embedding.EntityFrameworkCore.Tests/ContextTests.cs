@@ -95,7 +95,21 @@ public sealed class ContextTests
 
     /// <summary>The calls return to this thread although none can end, so none of them blocks a thread.</summary>
     [Fact]
-    public async Task Without_a_majority_only_the_commit_that_was_sent_is_unknown()
+    public async Task Without_a_majority_a_commit_that_was_sent_is_unknown()
+    {
+        await using Databases members = await Databases.StartAsync(2, ShopContext.ItemsTable);
+        int cut = await members.Cluster.LeaderAsync();
+        await members.TakeTurnAsync(cut);
+        await using IDbContextTransaction transaction = await members.Context(cut).Database.BeginTransactionAsync();
+        members.CutOff(cut);
+
+        Task sent = transaction.CommitAsync();
+        await members.SentAsync(cut);
+        await Assert.ThrowsAsync<CommitUnknownException>(() => members.TimeOutAsync(cut, sent));
+    }
+
+    [Fact]
+    public async Task Without_a_majority_the_calls_behind_a_commit_fail_without_an_effect()
     {
         await using Databases members = await Databases.StartAsync(schema: ShopContext.ItemsTable);
         (int cut, int other, _) = await members.RolesAsync();
@@ -111,7 +125,9 @@ public sealed class ContextTests
             members.Context(cut).Items.ToListAsync(), .. Enumerable.Range(0, 3).Select(_ => members.Context(cut).Database.BeginTransactionAsync())
                 .Select(static async begun => await (await begun).CommitAsync()),
         ];
-        await Assert.ThrowsAsync<CommitUnknownException>(() => members.TimeOutAsync(cut, sent));
+
+        // A member that notices the cut first does not send the commit.
+        await Assert.ThrowsAnyAsync<SqliteException>(() => members.TimeOutAsync(cut, sent));
         await transaction.RollbackAsync();
         others = [.. others, SaveAsync(members.Context(cut), 1), members.Context(cut).Items.ExecuteDeleteAsync()];
         foreach (Task call in others.Append(Sql.OnThread(() => members.Context(cut).Items.Count())))

@@ -35,6 +35,9 @@ public sealed class SalvageReplayTests : IAsyncLifetime
         {
             await new KV.KVClient(member.Connect()).RangeAsync(Everything);
             member.Server.Member.Store.Flush();
+
+            // Before the next write, so that the member's own flush has no file to make.
+            Copy(new DirectoryInfo(Path.Combine(member.Options.DataDirectory, "member/store")), member.Options.DataDirectory + "-flushed");
         }
 
         await WriteAsync(kv);
@@ -43,11 +46,6 @@ public sealed class SalvageReplayTests : IAsyncLifetime
         await auth.AuthEnableAsync(new());
         Metadata guest = new() { { "token", (await auth.AuthenticateAsync(new() { Name = "guest", Password = "p" })).Token } };
         await Assert.ThrowsAsync<RpcException>(async () => await kv.PutAsync(new() { Key = ByteString.CopyFromUtf8("forbidden") }, guest));
-        foreach (string directory in Directories)
-        {
-            Copy(new DirectoryInfo(Path.Combine(directory, "member/store")), directory + "-flushed");
-        }
-
         foreach (TestMember member in _cluster.Members)
         {
             await member.KillAsync();

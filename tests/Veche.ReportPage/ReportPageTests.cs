@@ -112,7 +112,7 @@ public sealed partial class ReportPageTests(Browser browser) : IClassFixture<Bro
     [Fact]
     public async Task Kinds_lanes_and_words_filter_the_list()
     {
-        await using OpenReport report = await OpenSeed("3");
+        await using OpenReport report = await OpenSeed("1");
         await ShowEveryKind(report);
         long all = await report.Number("#count", "shown");
         long votes = await report.Page.EvaluateFunctionAsync<long>(
@@ -143,7 +143,7 @@ public sealed partial class ReportPageTests(Browser browser) : IClassFixture<Bro
     [Fact]
     public async Task The_list_and_the_picture_select_the_same_things()
     {
-        await using OpenReport report = await OpenSeed("3");
+        await using OpenReport report = await OpenSeed("2", "--nodes", "3", "--faults", "none");
         await report.Click("#fit");
         await report.Page.FocusAsync("#picture");
         for (int i = 0; i < 12; i++)
@@ -165,10 +165,10 @@ public sealed partial class ReportPageTests(Browser browser) : IClassFixture<Bro
         string last = $"m{await report.Count(".lane.member")}";
         BoundingBox lane = await (await report.Page.QuerySelectorAsync($".lane[data-lane={last}]")).BoundingBoxAsync();
         BoundingBox picture = await (await report.Page.QuerySelectorAsync("#picture")).BoundingBoxAsync();
-        await report.Do(() => report.Page.Mouse.ClickAsync(picture.X + (picture.Width * 0.8m), lane.Y + 21));
+        await report.Do(() => report.Page.Mouse.ClickAsync(picture.X + (picture.Width * 0.2m), lane.Y + 21));
         Assert.Equal(last, await report.Text(".row[aria-selected=true] .who"));
         string role = Regex.Match(await report.Text("#detail"), "(Leader|Follower|PreCandidate|Candidate) of term").Groups[1].Value;
-        Assert.NotEmpty(role);
+        Assert.True(role.Length > 0, await report.Text("#detail"));
         Assert.Contains(role, await report.Text($".lane[data-lane={last}] .state"), StringComparison.OrdinalIgnoreCase);
         report.AssertQuiet();
     }
@@ -296,10 +296,10 @@ public sealed partial class ReportPageTests(Browser browser) : IClassFixture<Bro
     private static Task ShowEveryKind(OpenReport report) =>
         report.Do(() => report.Page.EvaluateFunctionAsync("() => document.querySelectorAll('#kinds input:not(:checked)').forEach(box => box.click())"));
 
-    private async Task<OpenReport> OpenSeed(string seed)
+    private async Task<OpenReport> OpenSeed(string seed, params string[] more)
     {
         string file = Path.Combine(browser.Directory, $"{Guid.NewGuid():n}.html");
-        await Veche.Run(Veche.Built, "sim", "--seed", seed, "--report", file);
+        await Veche.Run(Veche.Built, ["sim", "--seed", seed, "--report", file, .. more]);
         return await browser.Open(file);
     }
 

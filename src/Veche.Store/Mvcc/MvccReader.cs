@@ -52,6 +52,9 @@ internal static class MvccReader
     public static IEngineIterator OpenCurrent(IEngineView view, KeyRange range) =>
         view.OpenIterator([KeyLayout.Current, .. range.Key.Span], range.End is { } end ? [KeyLayout.Current, .. end.Span] : [KeyLayout.Current + 1]);
 
+    /// <summary>An iterator for the history. The bounds keep the files of the index out of its steps, and let the engine reuse it.</summary>
+    public static IEngineIterator OpenHistory(IEngineView view) => view.OpenIterator([KeyLayout.History], [KeyLayout.History + 1]);
+
     /// <summary>Moves a walk over the current records forward to a user's key; false when that has none.</summary>
     public static bool AdvanceTo(IEngineIterator current, ReadOnlySpan<byte> key)
     {
@@ -153,7 +156,7 @@ internal static class MvccReader
 
     public static void ForEachChange(IEngineView view, Revision first, long throughRevision, ChangeVisitor visit)
     {
-        using IEngineIterator iterator = view.OpenIterator();
+        using IEngineIterator iterator = OpenHistory(view);
         Span<byte> from = stackalloc byte[KeyLayout.MaxHistoryLength];
         for (iterator.Seek(KeyLayout.WriteHistory(from, first, tombstone: false)); iterator.IsValid; iterator.Next())
         {

@@ -11,10 +11,10 @@ internal sealed class PendingValues(IEngineView view)
 {
     /// <summary>A look-up costs about as much as iterating over this many bytes, or over <see cref="VersionsPerLookUp"/> versions.</summary>
     private const int BytesPerLookUp = 24 << 10;
-    private const int VersionsPerLookUp = 12;
+    private const int VersionsPerLookUp = 8;
 
     /// <summary>A seek visits every level and reads ahead. It pays only for this many values that lie close together.</summary>
-    private const int MinValuesPerSeek = 8;
+    private const int MinValuesPerSeek = 16;
 
     /// <summary>RocksDB's batch for look-ups.</summary>
     private const int KeysPerLookUp = 32;
@@ -88,11 +88,12 @@ internal sealed class PendingValues(IEngineView view)
                 ReadOnlySpan<byte> key = KeyLayout.WriteHistory(room, version, tombstone: false);
                 int reach = Math.Clamp(BytesPerLookUp / (target.Length + 1), 1, VersionsPerLookUp);
                 int maxSteps = MinValuesPerSeek * reach;
-                bool isDense = i + MinValuesPerSeek < pending.Length && Distance(pending.Slice(i, MinValuesPerSeek + 1)) <= maxSteps;
-                isIterating = isIterating && Distance(pending[i - 1].Version, version) <= (isDense ? maxSteps : reach) && StepTo(history!, key, maxSteps);
+                long gap = isIterating ? Distance(pending[i - 1].Version, version) : long.MaxValue;
+                bool isDense = gap > reach && i + MinValuesPerSeek < pending.Length && Distance(pending.Slice(i, MinValuesPerSeek + 1)) <= maxSteps;
+                isIterating = gap <= (isDense ? maxSteps : reach) && StepTo(history!, key, maxSteps);
                 if (!isIterating && isDense)
                 {
-                    history ??= view.OpenIterator();
+                    history ??= MvccReader.OpenHistory(view);
                     history.Seek(key);
                     isIterating = StepTo(history, key, maxSteps: 0);
                 }

@@ -25,7 +25,7 @@ internal sealed class VersionReader(IEngineView view) : IDisposable
             return view.Get(key, ref _buffer);
         }
 
-        _history ??= view.OpenIterator();
+        _history ??= MvccReader.OpenHistory(view);
         if (_neighbours == MinNeighbours)
         {
             _history.Seek(key);

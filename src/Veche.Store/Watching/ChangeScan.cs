@@ -40,7 +40,7 @@ internal static class ChangeScan
         Revision reached = until;
         long wasted = 0;
         IndexSearch? search = null;
-        using IEngineIterator history = state.View.OpenIterator();
+        using IEngineIterator history = MvccReader.OpenHistory(state.View);
         try
         {
             history.Seek(KeyLayout.WriteHistory(stackalloc byte[KeyLayout.MaxHistoryLength], from, tombstone: false));

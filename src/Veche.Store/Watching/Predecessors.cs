@@ -10,6 +10,7 @@ internal sealed class Predecessors(Revision[] changes, IndexedVersion[] replaced
 
     private const int MaxKeyBytes = 512 << 10;
     private const int MaxSteps = 64 << 10;
+    private const int CachedSpeedup = 8;
 
     public int Count => changes.Length;
 
@@ -55,7 +56,7 @@ internal sealed class Predecessors(Revision[] changes, IndexedVersion[] replaced
     {
         List<Change> found = [];
         byte[] room = [];
-        long keyBytes = 0, steps = 0, passed = 0;
+        long keyBytes = 0, steps = 0, extraSteps = 0, passed = 0;
         MvccReader.ForEachChange(view, from, long.MaxValue, (at, isDeletion, keyValue) =>
         {
             var fields = new KeyValueFields(keyValue);
@@ -67,12 +68,14 @@ internal sealed class Predecessors(Revision[] changes, IndexedVersion[] replaced
                 (keyBytes, passed) = (keyBytes + bound.Length, 0);
             }
 
+            // The watch reads its own changes anyway, and then finds them in the block cache.
             steps += MvccReader.StepsOf(keyValue);
+            extraSteps += MvccReader.StepsOf(keyValue) / (passed == 0 ? CachedSpeedup : 1);
 
             // A long run of other keys suggests that the range has no more changes.
             bool hasEnded = ++passed > found.Count + (2 * IndexCursor.StepsPerSeek);
             return !hasEnded && found.Count < maxChanges && keyBytes < MaxKeyBytes
-                && steps < Math.Min(MaxSteps, (found.Count + 2) * IndexCursor.StepsPerSeek);
+                && steps < MaxSteps && extraSteps < (found.Count + 2) * IndexCursor.StepsPerSeek;
         });
         return found;
     }

@@ -33,10 +33,7 @@ public sealed partial class WatchStream
     private RevisionMessage? ReadUp(Watcher watcher, Revision from, long through, List<WatchResponse> into, bool takesMessage)
     {
         long maxBytes = _hub.History.MaxRevisionBytes;
-
-        // A revision that is streamed discards the page.
-        bool isStreamed = takesMessage && !watcher.WantsFragments && !ReadsMessagesWhole;
-        long partBytes = Math.Clamp(MaxPumpBytes, MinPartBytes, isStreamed ? MaxMergedBytes : MaxPartBytes);
+        long partBytes = Math.Clamp(MaxPumpBytes, MinPartBytes, MaxPartBytes);
         var page = new EventPage(watcher, HistoryEventsPerPump, watcher.WantsFragments || takesMessage ? Math.Min(partBytes, maxBytes) : maxBytes)
         {
             MaxBytes = MaxPumpBytes,

@@ -40,6 +40,7 @@ public sealed class PastReadTests : IEventSink, IDisposable
     [InlineData(1000, 4, 1, 100, 25)]
     [InlineData(40, 150, 1, 2000, 0)]
     [InlineData(40, 150, 20, 10, 25)]
+    [InlineData(500, 2, 50, 10_000, 25)]
     public void A_watch_with_previous_values_seeks_once_in_twenty_events(int keys, int versions, int keysPerRevision, int valueBytes, int deletedPercent)
     {
         Write(keys, versions, keysPerRevision, valueBytes, deletedPercent);

@@ -69,17 +69,4 @@ internal sealed class ClientStream(int id, CallMemory memory)
 
     /// <summary>Changes what the client may still send on the stream, and returns it. Thread-safe.</summary>
     public int AddReceiveWindow(int bytes) => Interlocked.Add(ref _receiveWindow, bytes);
-
-    /// <summary>DATA, or a field block behind it.</summary>
-    internal sealed class QueuedFrame(byte[] bytes, bool isData, bool isLast)
-    {
-        public bool IsData => isData;
-
-        public bool IsLast => isLast;
-
-        /// <summary>The memory that it holds until all of it is sent.</summary>
-        public int Bytes => bytes.Length;
-
-        public ReadOnlyMemory<byte> Unsent { get; set; } = bytes;
-    }
 }

@@ -252,14 +252,24 @@ internal sealed partial class ClientStreams
 
     private void Enqueue(ClientStream stream, ReadOnlySpan<byte> bytes, bool isData, bool isLast)
     {
-        stream.Queued ??= new Queue<ClientStream.QueuedFrame>();
-        stream.Queued.Enqueue(new ClientStream.QueuedFrame(bytes.ToArray(), isData, isLast));
+        stream.Queued ??= new Queue<QueuedFrame>();
         _queuedBytes += bytes.Length;
+        for (; isData && bytes.Length > QueuedFrame.PooledBytes; bytes = bytes[QueuedFrame.PooledBytes..])
+        {
+            stream.Queued.Enqueue(new QueuedFrame(bytes[..QueuedFrame.PooledBytes], isData: true, isLast: false));
+        }
+
+        stream.Queued.Enqueue(new QueuedFrame(bytes, isData, isLast));
     }
 
     private void SendQueued(ClientStream stream)
     {
-        while (stream.Queued is { } queued && queued.TryPeek(out ClientStream.QueuedFrame? next))
+        if (stream.Queued is { Count: > 1 } pieces && pieces.Peek().Bytes == QueuedFrame.PooledBytes)
+        {
+            ExpectData(stream, Math.Min(_queuedBytes, (long)pieces.Count * QueuedFrame.PooledBytes));
+        }
+
+        while (stream.Queued is { } queued && queued.TryPeek(out QueuedFrame? next))
         {
             if (next.IsData && next.Unsent.Length > Math.Max(0, Math.Min(_connectionWindow, stream.SendWindow)))
             {
@@ -279,6 +289,8 @@ internal sealed partial class ClientStreams
             {
                 AddHeaders(stream, next.Unsent.Span, next.IsLast);
             }
+
+            next.Release();
         }
 
         UpdateCharge();
@@ -288,10 +300,11 @@ internal sealed partial class ClientStreams
 
     private void DropQueued(ClientStream stream)
     {
-        while (stream.Queued is { } queued && queued.TryDequeue(out ClientStream.QueuedFrame? dropped))
+        while (stream.Queued is { } queued && queued.TryDequeue(out QueuedFrame? dropped))
         {
             _queuedBytes -= dropped.Bytes;
             ReturnToKestrel(stream, dropped.IsData ? dropped.Unsent.Length : 0);
+            dropped.Release();
         }
 
         UpdateCharge();
@@ -319,14 +332,13 @@ internal sealed partial class ClientStreams
     /// <summary>Writes DATA frames as far as the windows allow; returns the bytes written.</summary>
     private int AddData(ClientStream stream, ReadOnlySpan<byte> data, bool isLast)
     {
-        int fits = (int)Math.Clamp(Math.Min(_connectionWindow, stream.SendWindow), 0, data.Length);
+        int fits = ExpectData(stream, data.Length);
         bool ends = isLast && fits == data.Length;
         if (fits == 0 && !ends)
         {
             return 0;
         }
 
-        _sender.Expect(fits + (((fits / Frame.MaxPayloadBytes) + 1) * Frame.HeaderBytes));
         int sent = 0;
         do
         {
@@ -343,6 +355,14 @@ internal sealed partial class ClientStreams
         }
 
         return sent;
+    }
+
+    /// <summary>Grows the sender's buffer once for as much of the data as the windows allow, and returns that.</summary>
+    private int ExpectData(ClientStream stream, long bytes)
+    {
+        int fits = (int)Math.Clamp(Math.Min(_connectionWindow, stream.SendWindow), 0, bytes);
+        _sender.Expect(fits + (((fits / Frame.MaxPayloadBytes) + Math.Sign(fits)) * Frame.HeaderBytes));
+        return fits;
     }
 
     private void OnDataSent(ClientStream stream, int bytes)

@@ -12,14 +12,14 @@ internal static class SnapshotStream
     /// <summary>With its frames, a piece stays below 64 KiB: the most that Linux sends as one packet.</summary>
     private const int PieceBytes = 63 << 10;
 
-    /// <summary>Sends all of it, no faster than the client takes it.</summary>
+    /// <summary>Sends all of it, no faster than the client takes it. A piece is valid until its task ends.</summary>
     public static Task SendAsync(StoreBackup backup, Func<SnapshotResponse, Task> send, CancellationToken cancellationToken) => LongWork.RunAsync(() =>
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         using var pieces = new Pieces(backup.SizeBytes, (piece, left) =>
         {
             cancellationToken.ThrowIfCancellationRequested();
-            hash.AppendData(piece);
+            hash.AppendData(piece.Span);
             send(new SnapshotResponse { RemainingBytes = (ulong)left, Blob = UnsafeByteOperations.UnsafeWrap(piece) }).GetAwaiter().GetResult();
         });
         backup.WriteTo(pieces);
@@ -27,10 +27,10 @@ internal static class SnapshotStream
     });
 
     /// <summary>Cuts a file of a known length into pieces, and passes each on with the number of bytes that follow it.</summary>
-    private sealed class Pieces(long length, Action<byte[], long> send) : Stream
+    private sealed class Pieces(long length, Action<ReadOnlyMemory<byte>, long> send) : Stream
     {
+        private readonly byte[] _piece = new byte[PieceBytes];
         private long _left = length;
-        private byte[]? _piece;
         private int _filled;
 
         public override bool CanRead => false;
@@ -54,15 +54,14 @@ internal static class SnapshotStream
             ArgumentOutOfRangeException.ThrowIfGreaterThan(buffer.Length, _left - _filled);
             while (!buffer.IsEmpty)
             {
-                _piece ??= GC.AllocateUninitializedArray<byte>((int)Math.Min(_left, PieceBytes));
                 int bytes = Math.Min(buffer.Length, _piece.Length - _filled);
                 buffer[..bytes].CopyTo(_piece.AsSpan(_filled));
                 buffer = buffer[bytes..];
                 _filled += bytes;
-                if (_filled == _piece.Length)
+                if (_filled == Math.Min(_left, PieceBytes))
                 {
-                    send(_piece, _left -= _filled);
-                    (_piece, _filled) = (null, 0);
+                    send(_piece.AsMemory(0, _filled), _left -= _filled);
+                    _filled = 0;
                 }
             }
         }

@@ -112,6 +112,41 @@ public sealed class ConnectionBoundsTests : IDisposable
         await second;
     }
 
+    [Theory]
+    [InlineData(4 * QueuedFrame.PooledBytes)]
+    [InlineData(300_001)]
+    public async Task Queued_responses_arrive_whole_and_free_their_memory_as_they_leave(int bytes)
+    {
+        var random = new Random(bytes);
+        var streams = new ClientStreams(_answers.Writer, _memory);
+        streams.Apply(new Settings(0, HasHeaderTableSize: false));
+        streams.AddConnectionWindow(1 << 20);
+        List<(ClientStream Stream, byte[] Data)> responses = [];
+        foreach (int id in (int[])[1, 3, 5])
+        {
+            responses.Add((Open(streams, id), new byte[bytes]));
+            random.NextBytes(responses[^1].Data);
+            streams.SendData(responses[^1].Stream, responses[^1].Data, isLast: true);
+            streams.TryAddWindow(responses[^1].Stream, 100_000);
+        }
+
+        await streams.SentAsync();
+        Assert.Equal(3 * (bytes - QueuedFrame.PooledBytes), _memory.UnreadBytes);
+        while (responses.Exists(static response => response.Stream.HasQueued))
+        {
+            streams.TryAddWindow(responses[random.Next(3)].Stream, random.Next(1, 100_000));
+        }
+
+        await streams.SentAsync();
+        var sent = Sent().ToLookup(static one => one.Frame.StreamId);
+        Assert.Equal(0, _memory.UnreadBytes);
+        Assert.All(responses, response =>
+        {
+            Assert.Equal(response.Data, sent[response.Stream.Id].SelectMany(static one => one.Payload).ToArray());
+            Assert.Single(sent[response.Stream.Id].SkipWhile(static one => one.Frame.Flags != Frame.EndStream));
+        });
+    }
+
     /// <summary>Otherwise Kestrel's window would grow with each event, and it would end the connection after 2 GiB of them.</summary>
     [Theory]
     [InlineData(true)]

@@ -36,6 +36,7 @@ internal static class Scope
         "src/Veche.Server/Start/", "src/Veche.Server/Recovery/", "src/Veche.Server/Snapshots/", "src/Veche.Server/Archiving/", "src/Veche.Server/Standby/",
         "src/Veche.Server/Integrity/", "src/Veche.Server/Audit/", "src/Veche.Server/Upkeep/", "src/Veche.Server/Leases/", "src/Veche.Server/Writes/",
         "src/Veche.Server/ExactlyOnce/", "src/Veche.Server/Admission/", "src/Veche.Server/Membership/",
+        "src/Veche.Server/Limits/", "src/Veche.Cli/Undo/", "src/Veche.Client/",
     ];
 
     /// <summary>Those of the README's test projects that are about this code, the longest first.</summary>

@@ -3,7 +3,7 @@
 
 : "${results:?.ci/run sources this file}"
 declare -a stages
-declare -A wanted
+declare -A wanted outcome
 veche=src/Veche.Cli/bin/Release/net10.0/veche
 native=artifacts/native/veche
 # Only the stages with "fresh" in their name use it. Their output shows the seeds, and VECHE_FIRST_SEED repeats them.
@@ -38,11 +38,16 @@ stage_core_tests() {
 stage tests any "build" "the README's test command"
 stage_tests() { timed_tests tests; }
 
+peripheral_namespaces=('Veche.Lab.*' 'Veche.Cli.Tests.Lab*' 'Veche.Exploration.*' 'Veche.Aspire.*' 'Shop.*')
+
 stage slow-tests any "build" "the tests of whole processes and of real timeouts, and the wide sweeps"
 stage_slow_tests() {
     [ -z "${wanted["native-build"]:-}" ] || begin_native_build
-    timed_tests slow-tests -p:Slow=true --max-parallel-test-modules 1
+    timed_tests slow-tests -p:Slow=true --max-parallel-test-modules 1 --filter-not-namespace "${peripheral_namespaces[@]}"
 }
+
+stage more-slow-tests any "build" "those of the laboratory, the explorer, Aspire and the inventory sample"
+stage_more_slow_tests() { timed_tests more-slow-tests -p:Slow=true --max-parallel-test-modules 1 --filter-namespace "${peripheral_namespaces[@]}"; }
 
 # timed_tests NAME [OPTION...] runs tests that are built, and prints the slowest.
 timed_tests() {
@@ -88,6 +93,29 @@ counter_counts() {
     dotnet run -c Release --no-build --project samples/Veche.Samples.Counter | tee "$results/counter.log" && grep -q ': 55$' "$results/counter.log"
 }
 
+stage native-build any "build" "the native program compiles without a warning"
+stage_native_build() {
+    if [ -n "${native_build:-}" ]; then
+        wait "$native_build"
+        check "native build" replay "$results/native-build.log" $?
+    else
+        check "native build" eng/publish-native "$(dirname "$native")"
+    fi
+}
+
+# replay LOG STATUS
+replay() { cat "$1" && return "$2"; }
+
+# The slow tests often wait. The compiler gets only the processor time that they leave, and shares no file with their builds.
+begin_native_build() {
+    chrt --idle 0 eng/publish-native "$(dirname "$native")" --artifacts-path "$results/native-build" --disable-build-servers -p:RunAnalyzers=false \
+        >"$results/native-build.log" 2>&1 </dev/null &
+    native_build=$!
+}
+
+# The native program starts and simulates several times as fast, so stages that can use either take it when this run has built it.
+fastest_program() { if [ "${outcome["native-build"]:-}" = passed ]; then echo "$native"; else echo "$veche"; fi; }
+
 stage seeds any "build" "the simulator on fixed seeds, a tenth of them in two processes"
 stage_seeds() {
     check "seeds 1 to 2000 show no violation" simulate 1 2000
@@ -102,13 +130,14 @@ stage_seeds() {
 # simulate FIRST COUNT [OPTION...] repeats a tenth of the seeds in a second process, so that nothing that differs between processes can affect a simulation:
 # hash seeds, addresses, timing.
 simulate() {
-    local one=$results/worlds1 other=$results/worlds2 repeated=$((($2 + 9) / 10)) status=0
-    echo "$veche sim --seeds $1..$(($1 + $2 - 1)) ${*:3}"
-    "$veche" sim --seeds "$1..$(($1 + $2 - 1))" "${@:3}" --hashes >"$one" || status=1
+    local one=$results/worlds1 other=$results/worlds2 repeated=$((($2 + 9) / 10)) status=0 program
+    program=$(fastest_program)
+    echo "$program sim --seeds $1..$(($1 + $2 - 1)) ${*:3}"
+    "$program" sim --seeds "$1..$(($1 + $2 - 1))" "${@:3}" --hashes >"$one" || status=1
     grep -v ' event hash ' "$one"
     [ $status = 0 ] || return 1
     # Only its hashes count: the bounds on excuses are meant for the whole range.
-    "$veche" sim --seeds "$1..$(($1 + repeated - 1))" "${@:3}" --hashes >"$other" 2>/dev/null
+    "$program" sim --seeds "$1..$(($1 + repeated - 1))" "${@:3}" --hashes >"$other" 2>/dev/null
     same_hashes "$repeated" "$other" <(grep -m "$repeated" '^seed .* event hash ' "$one")
 }
 
@@ -168,7 +197,8 @@ stage_etcd_tools() { check "etcd and etcdctl are installed" eng/setup-conformanc
 stage conformance root "build etcd-tools" "etcdctl and dotnet-etcd against real processes"
 stage_conformance() {
     check "the conformance tests build" dotnet build -c Release tests/Veche.Conformance -v quiet -nologo
-    check_dotnet "conformance tests" "${short_lived[@]}" dotnet test -c Release --no-build --project tests/Veche.Conformance
+    check_dotnet "conformance tests" \
+        "${short_lived[@]}" VECHE_CONFORMANCE_BINARY="$(fastest_program)" dotnet test -c Release --no-build --project tests/Veche.Conformance
 }
 
 stage kestrel root "conformance" "the same tests without the HTTP/2 front"
@@ -180,26 +210,6 @@ stage_kestrel() {
 stage conformance-etcd root "conformance" "the same tests against etcd, to test the tests"
 stage_conformance_etcd() {
     check_dotnet "conformance tests against etcd" env VECHE_CONFORMANCE_TARGET=etcd dotnet test -c Release --no-build --project tests/Veche.Conformance
-}
-
-stage native-build any "build" "the native program compiles without a warning"
-stage_native_build() {
-    if [ -n "${native_build:-}" ]; then
-        wait "$native_build"
-        check "native build" replay "$results/native-build.log" $?
-    else
-        check "native build" eng/publish-native "$(dirname "$native")"
-    fi
-}
-
-# replay LOG STATUS
-replay() { cat "$1" && return "$2"; }
-
-# The stages from slow-tests on often wait. The compiler gets only the processor time that they leave, and shares no file with their builds.
-begin_native_build() {
-    chrt --idle 0 eng/publish-native "$(dirname "$native")" --artifacts-path "$results/native-build" --disable-build-servers -p:RunAnalyzers=false \
-        >"$results/native-build.log" 2>&1 </dev/null &
-    native_build=$!
 }
 
 stage native root "native-build etcd-tools" "the native program, used as an operator does"

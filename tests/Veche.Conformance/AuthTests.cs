@@ -180,7 +180,7 @@ public sealed class AuthTests : IAsyncLifetime
             "--name", "m", "--data-dir", Path.Combine(_directory, name), "--listen-client-urls", client, "--advertise-client-urls", client,
             "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "m=" + peer, "--bcrypt-cost", "4",
         ];
-        _processes.Add(isEtcd ? Processes.Start("etcd", flags, out StringWriterPair said) : Processes.Start("dotnet", [Processes.Veche, "serve", .. flags], out said));
+        _processes.Add(isEtcd ? Processes.Start("etcd", flags, out StringWriterPair said) : Processes.Start(Processes.Veche, ["serve", .. flags], out said));
         await UntilAsync(() =>
         {
             Assert.False(_processes[^1].HasExited, said.Text + said.Errors);

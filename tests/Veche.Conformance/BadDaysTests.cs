@@ -22,7 +22,7 @@ public sealed class BadDaysTests
     public async Task A_data_directory_of_another_cluster_one_in_use_and_a_damaged_log()
     {
         string[] flags = Alone(out string directory);
-        using (Process member = Processes.Start("dotnet", [Processes.Veche, "serve", .. flags], out StringWriterPair output))
+        using (Process member = Processes.Start(Processes.Veche, ["serve", .. flags], out StringWriterPair output))
         {
             await WaitForAsync(output, "ready to serve");
             await RefusedAsync("using", [.. Alone(out _), $"--data-dir={directory}"]);
@@ -49,7 +49,7 @@ public sealed class BadDaysTests
     [Fact]
     public async Task Veche_status_says_who_does_not_answer()
     {
-        Output status = await Processes.RunAsync("dotnet", Processes.Veche, "status", "--endpoints", $"127.0.0.1:{TestPorts.Free()}");
+        Output status = await Processes.RunAsync(Processes.Veche, "status", "--endpoints", $"127.0.0.1:{TestPorts.Free()}");
         Assert.Equal(1, status.ExitCode);
         Assert.Contains("unknown: no endpoint gave its status", status.Text, StringComparison.Ordinal);
     }
@@ -58,7 +58,7 @@ public sealed class BadDaysTests
 
     private static async Task RefusedAsync(int code, string why, params string[] flags)
     {
-        Output refused = await Processes.RunAsync("dotnet", [Processes.Veche, "serve", .. flags]);
+        Output refused = await Processes.RunAsync(Processes.Veche, ["serve", .. flags]);
         Assert.Equal(code, refused.ExitCode);
         string line = refused.Errors.Split('\n', StringSplitOptions.RemoveEmptyEntries)[^1];
         Assert.StartsWith("veche: ", line, StringComparison.Ordinal);

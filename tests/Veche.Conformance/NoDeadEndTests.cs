@@ -139,7 +139,7 @@ public sealed class NoDeadEndTests
 
     private static ByteString Key(int i) => ByteString.CopyFromUtf8($"k{i}");
 
-    private static Task<Output> VecheAsync(params string[] arguments) => Processes.RunAsync("dotnet", [Processes.Veche, .. arguments]);
+    private static Task<Output> VecheAsync(params string[] arguments) => Processes.RunAsync(Processes.Veche, arguments);
 
     private static ByteString Noise(int bytes) => ByteString.CopyFrom(System.Security.Cryptography.RandomNumberGenerator.GetBytes(bytes));
 

@@ -22,7 +22,8 @@ internal static class Processes
     /// <summary>The repository's root, found from where the tests run.</summary>
     public static string Root { get; } = FindRoot();
 
-    public static string Veche => Path.Combine(Root, "src/Veche.Cli/bin/Release/net10.0/veche.dll");
+    public static string Veche =>
+        Path.Combine(Root, Environment.GetEnvironmentVariable("VECHE_CONFORMANCE_BINARY") ?? "src/Veche.Cli/bin/Release/net10.0/veche");
 
     public static async Task<Output> RunAsync(string program, params IEnumerable<string> arguments)
     {

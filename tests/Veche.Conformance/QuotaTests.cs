@@ -35,7 +35,7 @@ public sealed class QuotaTests : IDisposable
         using Process member = Processes.Start(
             "env",
             [
-                "LD_PRELOAD=" + quota, "QUOTA_DIRECTORY=" + data, "QUOTA_USED_UP=" + usedUp, "dotnet", Processes.Veche, "serve", "--data-dir", data,
+                "LD_PRELOAD=" + quota, "QUOTA_DIRECTORY=" + data, "QUOTA_USED_UP=" + usedUp, Processes.Veche, "serve", "--data-dir", data,
                 "--listen-client-urls",
                 client,
                 "--advertise-client-urls",

@@ -25,7 +25,7 @@ internal sealed class SingleMember : IAsyncDisposable
             "--initial-cluster", "single=" + peer,
             .. more,
         ];
-        _process = isEtcd ? Processes.Start("etcd", Flags, out _output) : Processes.Start("dotnet", [Processes.Veche, "serve", .. Flags], out _output);
+        _process = isEtcd ? Processes.Start("etcd", Flags, out _output) : Processes.Start(Processes.Veche, ["serve", .. Flags], out _output);
         Channel = GrpcChannel.ForAddress(ClientUrl, new GrpcChannelOptions { MaxReceiveMessageSize = null });
     }
 

@@ -22,12 +22,12 @@ public sealed class SnapshotTests : IDisposable
             await FillAsync(veche);
             hash = await HashAsync(veche);
             await OkAsync("etcdctl", "--endpoints=" + veche.ClientUrl, "snapshot", "save", In("from-veche.db"));
-            await OkAsync("dotnet", Processes.Veche, "snapshot", "save", In("by-veche.db"), "--endpoints", veche.ClientUrl);
+            await OkAsync(Processes.Veche, "snapshot", "save", In("by-veche.db"), "--endpoints", veche.ClientUrl);
         }
 
         // Two tools, two snapshots of the same state.
         string status = await OkAsync("etcdctl", "snapshot", "status", In("from-veche.db"), "-w", "json");
-        Assert.Equal(status, await OkAsync("dotnet", Processes.Veche, "snapshot", "status", In("from-veche.db"), "-w", "json"));
+        Assert.Equal(status, await OkAsync(Processes.Veche, "snapshot", "status", In("from-veche.db"), "-w", "json"));
         Assert.Equal(status, await OkAsync("etcdctl", "snapshot", "status", In("by-veche.db"), "-w", "json"));
 
         string peer = Peer();
@@ -42,11 +42,11 @@ public sealed class SnapshotTests : IDisposable
         }
 
         peer = Peer();
-        await OkAsync(["dotnet", Processes.Veche, "snapshot", "restore", In("from-etcd.db"), "--data-dir", In("veche"), .. As(peer)]);
+        await OkAsync([Processes.Veche, "snapshot", "restore", In("from-etcd.db"), "--data-dir", In("veche"), .. As(peer)]);
         await using SingleMember back = await SingleMember.StartAsync(isEtcd: false, In("veche"), "--initial-advertise-peer-urls=" + peer);
         Assert.Equal(hash, await HashAsync(back));
         await CheckAsync(back);
-        Output again = await Processes.RunAsync("dotnet", [Processes.Veche, "restore", In("from-etcd.db"), "--data-dir", In("veche"), .. As(peer)]);
+        Output again = await Processes.RunAsync(Processes.Veche, ["restore", In("from-etcd.db"), "--data-dir", In("veche"), .. As(peer)]);
         Assert.Equal(1, again.ExitCode);
         Assert.Contains("exists", again.Errors, StringComparison.Ordinal);
     }

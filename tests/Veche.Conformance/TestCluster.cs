@@ -76,7 +76,7 @@ public sealed class TestCluster : IAsyncLifetime
         ];
         _members[member] = _isEtcd
             ? Processes.Start("etcd", flags, out _outputs[member])
-            : Processes.Start("dotnet", [Processes.Veche, "serve", .. flags], out _outputs[member]);
+            : Processes.Start(Processes.Veche, ["serve", .. flags], out _outputs[member]);
     }
 
     public string DataDirectory(int member) => _dataDirectory?.Invoke(member) ?? Path.Combine(_directory, "m" + member);

@@ -26,7 +26,7 @@ public sealed class ServerProcess : ServerUnderTest, IAsyncLifetime
         StringWriterPair output;
         _process = TestCluster.IsEtcd
             ? Processes.Start("etcd", flags, out output)
-            : Processes.Start("dotnet", [Processes.Veche, "serve", .. flags], out output);
+            : Processes.Start(Processes.Veche, ["serve", .. flags], out output);
         await UntilAsync(() =>
         {
             Assert.False(_process.HasExited, output.Errors);
@@ -47,7 +47,7 @@ public sealed class ServerProcess : ServerUnderTest, IAsyncLifetime
     protected override async Task UnpackSnapshotAsync()
     {
         string[] restore = ["snapshot", "restore", SnapshotFile, .. Identity];
-        Output output = await (TestCluster.IsEtcd ? Processes.RunAsync("etcdctl", restore) : Processes.RunAsync("dotnet", [Processes.Veche, .. restore]));
+        Output output = await (TestCluster.IsEtcd ? Processes.RunAsync("etcdctl", restore) : Processes.RunAsync(Processes.Veche, restore));
         Assert.True(output.ExitCode == 0, output.Errors);
     }
 }

@@ -249,7 +249,7 @@ internal sealed class Judge
     }
 
     private static bool HasCopies(Configuration configuration, long index, long term, Func<MemberId, long, long, bool> holds) =>
-        configuration.DataQuorumIndex(member => holds(member, index, term) ? index : 0) >= index;
+        configuration.QuorumIndex(member => !configuration.IsWitness(member) && holds(member, index, term) ? index : 0) >= index;
 
     /// <summary>A message leaves a member.</summary>
     public void Sends(PeerMessage message, DurableLog durable)

@@ -99,7 +99,7 @@ public sealed class DirectResponsesTests : IAsyncLifetime
         Assert.Equal("13", watch.Headers.GetValueOrDefault("grpc-status"));
     }
 
-    /// <summary>Kestrel resets a stream after its trailers when the request is still open. That must not overtake what waits for the window.</summary>
+    /// <summary>The member resets a stream after its trailers when the request is still open. That must not overtake what waits for the window.</summary>
     [Fact]
     public async Task A_watcher_without_a_window_gets_the_rest_of_its_event_and_then_the_status()
     {

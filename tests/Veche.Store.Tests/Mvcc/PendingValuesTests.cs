@@ -13,16 +13,16 @@ public sealed class PendingValuesTests
     private readonly TracedEngine _engine = new();
 
     [Theory]
-    [InlineData(8, 1, 1, 10, 0, 0, 8)]
-    [InlineData(9, 1, 1, 10, 1, 8, 0)]
+    [InlineData(16, 1, 1, 10, 0, 0, 16)]
+    [InlineData(17, 1, 1, 10, 1, 16, 0)]
     [InlineData(70, 1, 1, 10, 1, 69, 0)]
-    [InlineData(9, 12, 12, 10, 1, 96, 0)]
-    [InlineData(9, 12, 13, 10, 0, 0, 9)]
-    [InlineData(10, 1, 12, 10, 1, 20, 0)]
-    [InlineData(10, 1, 13, 10, 1, 8, 1)]
-    [InlineData(40, 13, 13, 10, 0, 0, 40)]
-    [InlineData(9, 2, 2, 10_000, 1, 16, 0)]
-    [InlineData(9, 2, 3, 10_000, 0, 0, 9)]
+    [InlineData(17, 8, 8, 10, 1, 128, 0)]
+    [InlineData(17, 8, 9, 10, 0, 0, 17)]
+    [InlineData(18, 1, 8, 10, 1, 24, 0)]
+    [InlineData(18, 1, 9, 10, 1, 16, 1)]
+    [InlineData(40, 9, 9, 10, 0, 0, 40)]
+    [InlineData(17, 2, 2, 10_000, 1, 32, 0)]
+    [InlineData(17, 2, 3, 10_000, 0, 0, 17)]
     public void The_number_distance_and_size_of_values_decide_how_they_are_read(int count, int gap, int lastGap, int bytes, int seeks, int steps, int lookUps)
     {
         int[] wanted = [.. Enumerable.Range(0, count - 1).Select(i => i * gap), ((count - 2) * gap) + lastGap];
@@ -31,14 +31,14 @@ public sealed class PendingValuesTests
     }
 
     [Theory]
-    [InlineData(96, 1, 112)]
-    [InlineData(97, 2, 16)]
+    [InlineData(128, 1, 160)]
+    [InlineData(129, 2, 32)]
     public void A_distant_group_of_values_gets_a_seek_of_its_own(int gap, int seeks, int steps) =>
-        Assert.Equal((seeks, steps, 0), Resolve([.. Enumerable.Range(0, 9), .. Enumerable.Range(8 + gap, 9)], static i => new Revision(i, 0)));
+        Assert.Equal((seeks, steps, 0), Resolve([.. Enumerable.Range(0, 17), .. Enumerable.Range(16 + gap, 17)], static i => new Revision(i, 0)));
 
     [Fact]
     public void Iterating_is_given_up_within_a_large_transaction() =>
-        Assert.Equal((1, 8 + 96, 1), Resolve([.. Enumerable.Range(0, 9), 200], static i => i < 200 ? new Revision(2, i) : new Revision(3, 0)));
+        Assert.Equal((1, 16 + 128, 1), Resolve([.. Enumerable.Range(0, 17), 200], static i => i < 200 ? new Revision(2, i) : new Revision(3, 0)));
 
     [Fact]
     public void A_reference_that_is_longer_than_its_key_value_or_has_no_version_is_damage()
@@ -49,7 +49,7 @@ public sealed class PendingValuesTests
         byte[] reference = ValueReference.To(kv, new Revision(7, 0), 1)!;
         var pending = new PendingValues(_engine.OpenView());
         Assert.Throws<StateDamagedException>(() => pending.Add(reference, new byte[1]));
-        for (int i = 0; i < 9; i++)
+        for (int i = 0; i < 17; i++)
         {
             pending.Add(reference, new byte[kv.Length]);
         }

@@ -55,7 +55,9 @@ public sealed class QuotaTests : IDisposable
             List<string> acknowledged = [];
             await UntilAsync(() => PutAsync(kv, acknowledged));
             await File.WriteAllTextAsync(usedUp, string.Empty, TestContext.Current.CancellationToken);
-            await UntilAsync(async () => !await PutAsync(kv, acknowledged));
+
+            // The log may refuse a put before the store's next flush, so the quota stays used up until that flush has failed too.
+            await UntilAsync(async () => !await PutAsync(kv, acknowledged) && output.Errors.Contains("Disk quota exceeded", StringComparison.Ordinal));
             int before = acknowledged.Count;
 
             File.Delete(usedUp);
@@ -70,7 +72,6 @@ public sealed class QuotaTests : IDisposable
 
             // How many there are before the refusal depends on whether the log had made its next file already.
             Assert.InRange(before, 1, acknowledged.Count - 1);
-            Assert.Contains("Disk quota exceeded", output.Errors, StringComparison.Ordinal);
             Assert.False(member.HasExited, output.Errors);
         }
         catch (OperationCanceledException)

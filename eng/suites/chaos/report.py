@@ -30,15 +30,16 @@ def section(results: dict[str, Result], circumstances: str) -> str:
     times = [
         ("longest outage: time between two acknowledged writes, the fault included", [life.outage_seconds for life in lives]),
         ("longest time from the end of a step until every member had taken a write", [life.recovery_seconds for life in lives]),
-        ("duration", [life.seconds for life in lives]), ("CPU time, clients included", [life.cpu_seconds for life in lives]),
     ]
     return "\n".join([
         HEADING, f"Whole lives of clusters, as [chaos](../chaos.md) describes them. {circumstances}", "",
         *_table(["", "count"], [(name, f"{count:,}") for name, count in totals]),
         *_table(["of one life", "median, s", "maximum, s"], [(name, f"{median(values):.1f}", f"{max(values):.1f}") for name, values in times]),
-        *_table(["operation", "undisturbed", "with a fault"], [(name, operations[name, False], operations[name, True]) for name in OPERATIONS]),
-        *_table(["fault", "alone", "in an operation"], [(name, faults[name, False], faults[name, True]) for name in FAULTS]),
-        *_table(["feature", "lives"], [(name, sum(name in plan.features for plan in plans)) for name in FEATURES]),
+        f"Each operation ran at least {min(operations[name, False] for name in OPERATIONS)} times undisturbed "
+        f"and {min(operations[name, True] for name in OPERATIONS)} times with a fault. "
+        f"Each fault struck at least {min(faults[name, False] for name in FAULTS)} times alone "
+        f"and {min(faults[name, True] for name in FAULTS)} times in an operation. "
+        f"Each feature was in at least {min(sum(name in plan.features for plan in plans) for name in FEATURES)} lives.", "",
         *(f"- **{name} failed** at step {life.steps_begun} of `{life.plan}`: {life.message.splitlines()[0]}" for name, life in failed.items()),
     ]).rstrip() + "\n"
 

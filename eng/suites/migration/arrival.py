@@ -69,7 +69,7 @@ def run(part: Part, version: str) -> None:
     until("the watch to reach the last write", lambda: watcher.poll() is not None or watched(part)[-1][0] == last)
     expected = [(int(event["kv"]["mod_revision"]), decode(event["kv"]["key"])) for event in history(world, target, compacted, last)]
     part.check("etcdctl's watch, as a user known by certificate, has each event once and in order",
-               watched(part) == [pair for pair in expected if pair[1].startswith("app/w")], f"{len(watched(part))} events")
+               watched(part) == [pair for pair in expected if pair[1].startswith("app/w")])
     renewals = part.log_of("keep-alive").count("keepalived")
     until("two more keep-alives", lambda: keeper.poll() is not None or part.log_of("keep-alive").count("keepalived") >= renewals + 2)
     part.check("etcdctl's keep-alives go on", keeper.poll() is None and world.call(target, "kv/range", {"key": encode("app/alive")}).get("kvs"))
@@ -181,11 +181,11 @@ def compare(world: World, compacted: int) -> None:
     part, both = world.part, (world.etcd.urls[0], world.veche_urls[0])
     fork = max(int(kv["mod_revision"]) for kv in world.call(both[0], "kv/range", {**ALL_KEYS, "keys_only": True})["kvs"])
     theirs, ours = (leases(world, url) for url in both)
-    part.check("leases have their ids, TTLs and keys", theirs == ours and "1001" not in ours and "1003" in ours, f"{len(ours)} leases")
+    part.check("leases have their ids, TTLs and keys", theirs == ours and "1001" not in ours and "1003" in ours)
     keys = [world.call(url, "kv/range", {**ALL_KEYS, "revision": fork})["kvs"] for url in both]
-    part.check("keys have their values, revisions, versions and leases", keys[0] == keys[1], f"{len(keys[0])} keys at revision {fork}")
+    part.check("keys have their values, revisions, versions and leases", keys[0] == keys[1])
     events = [history(world, url, compacted, fork) for url in both]
-    part.check("the history since the compaction is the same", events[0] == events[1], f"{len(events[0])} events")
+    part.check("the history since the compaction is the same", events[0] == events[1])
     part.check("users and roles are the same", users(world, both[0]) == users(world, both[1]))
 
 

@@ -43,4 +43,4 @@ def run(part: Part, version: str) -> None:
             if not status.get("comparison", {}).get("equal") or status["comparison"]["revision"] != revision or keys[0] != keys[1]:
                 unequal.append(f"{last}, compacted {back} before: {status.get('comparison') or status}")
     part.check("the hashes are equal after compactions at and before puts, deletions and the deletion of all keys", not unequal,
-               "; ".join(unequal) or f"{len(ENDINGS)} rounds")
+               "; ".join(unequal))

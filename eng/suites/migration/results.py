@@ -12,12 +12,12 @@ from suites.kubernetes.tools import KUBERNETES
 SUBJECTS = {
     "kubernetes": "An API server under load moves without a restart or a failed write.",
     "patroni": "PostgreSQL moves without a failover.",
-    "etcd-3.4": "A cluster with users moves and goes back. Leaders are killed during the copy.",
+    "etcd-3.4": "A cluster moves with its keys, history, leases, users and watches, and goes back. Leaders are killed during the copy.",
     "etcd-3.5": "As `etcd-3.4`.",
     "interruptions": "The command, gateways and members are killed during cutovers. Exactly one side must be writable afterwards.",
     "bulk": "A standby catches up with large backlogs. Times include its start. CPU is etcd's, for the standby / for etcdctl's watch.",
     "refusals": "Existing data, a wrong or compacted source, bad credentials and direct clients are refused, and change nothing.",
-    "hashes-3.4": "Both clusters have the same `HashKV`.",
+    "hashes-3.4": "Both clusters have the same `HashKV`, also after compactions.",
     "hashes-3.5": "As `hashes-3.4`.",
 }
 

@@ -309,7 +309,7 @@ public sealed record ServerOptions
     public IReadOnlyList<string> LogOutputs { get; init; } = ["default"];
 
     /// <summary>
-    /// Least time between two pings of a client (<c>--grpc-keepalive-min-time</c>). Default 5 s. Has no effect: clients may ping as often as they like.
+    /// Least time between two pings of a client (<c>--grpc-keepalive-min-time</c>). Default 5 s. Has no effect: frequent pings close no connection.
     /// </summary>
     public TimeSpan GrpcKeepAliveMinTime { get; init; } = TimeSpan.FromSeconds(5);
 

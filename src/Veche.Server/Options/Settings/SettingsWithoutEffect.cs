@@ -42,7 +42,7 @@ internal static class SettingsWithoutEffect
         No("distributed-tracing-instance-id", Text, "3.5", Traces, "experimental-distributed-tracing-instance-id"),
         No("distributed-tracing-sampling-rate", Number, "3.5", Traces, "experimental-distributed-tracing-sampling-rate"),
         No("enable-pprof", Switch, "3.4", "it serves profiles of Go's runtime; use dotnet-trace and dotnet-counters"),
-        No("grpc-keepalive-min-time", Duration, "3.4", "clients may ping as often as they like"),
+        No("grpc-keepalive-min-time", Duration, "3.4", "frequent pings close no connection"),
         No("socket-reuse-address", Switch, "3.5", "always on"),
         No("pre-vote", Switch, "3.4", "always on"),
         No("enable-grpc-gateway", Switch, "3.4", "always on"),

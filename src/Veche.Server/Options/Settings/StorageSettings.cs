@@ -26,7 +26,7 @@ internal static class StorageSettings
             See = "design/http2.md",
         },
         new("veche-cache-bytes", Number, Storage, null,
-            "bytes of the store's block cache, from 8388608; two other caches follow it (default: 8 to 256 MiB, by the available memory)")
+            "bytes of the store's block cache, from 8388608; the other caches follow it (default: 8 to 256 MiB, by the available memory)")
         {
             See = "sizing.md",
         },

@@ -52,12 +52,16 @@ def table(results: Results, rows: Sequence[Row], columns: Mapping[str, tuple[str
         shown = " / ".join(f"{median:,.{0 if median >= 100 else 2}f}" for median in medians)
         return f"{shown} = {medians[0] / medians[1]:.2f}" if len(kinds) == 2 else shown
 
-    def total(row: Row, figure: str) -> str:
-        return " / ".join(str(sum(one[figure] for one in results[kind, row.name])) for kind in kinds)
-
-    lines = [["row", *columns, "errors", "elections"], ["---"] * (len(columns) + 3)]
-    lines += [[f"`{row.name}`", *(cell(row, *column) for column in columns.values()), total(row, "Errors"), total(row, "Elections")] for row in rows]
+    lines = [["row", *columns], ["---"] * (len(columns) + 1)]
+    lines += [[f"`{row.name}`", *(cell(row, *column) for column in columns.values())] for row in rows]
     return "".join(f"| {' | '.join(line)} |\n" for line in lines)
+
+
+def incidents(results: Results) -> str:
+    """The errors and elections of all rounds, for each row that had any."""
+    found = [f"- `{name}` on {kind}: {figure.lower()} {total:,}\n" for (kind, name), rounds in results.items() for figure in ("Errors", "Elections")
+             if (total := sum(one[figure] for one in rounds))]
+    return "".join(found) or "There were no errors or elections.\n"
 
 
 def tables(results: Results, rows: Sequence[Row]) -> str:
@@ -68,14 +72,15 @@ def tables(results: Results, rows: Sequence[Row]) -> str:
         parts += ["**One network.** The client calls all three members.\n", table(results, near, usual | {"p50 ms": ("P50Ms", 1), "p99 ms": ("P99Ms", 1)})]
     if far:
         parts += [f"**Three sites,** {DISTANT.round_trip_ms} ms apart by round trip, with {DISTANT.megabits} Mbit/s. The client calls the member at its own "
-                  "site. Latencies are in round trips, and the rate of catching up is in MB.\n",
+                  "site, a follower unless the row says `leader`. Latencies are in round trips, and the rate of catching up is in MB.\n",
                   table(results, far, usual | {"p50": ("P50Ms", DISTANT.round_trip_ms), "p99": ("P99Ms", DISTANT.round_trip_ms)})]
-    return "\n".join(parts)
+    return "\n".join([*parts, incidents(results)])
 
 
 def write_page(page: Path, results: Results, rows: Sequence[Row], etcd: Sequence[str] | None, rounds: int, seconds: int) -> None:
     loads = [one["Load"] for many in results.values() for one in many]
-    requests = "".join(f"- `{row.name}`: {row.request}\n" for row in rows)
+    others = [row for row in rows if row.workload not in ("put", "get") or (row.links and row.links.loss_percent)]
+    requests = "".join(f"- `{row.name}`: {row.request}\n" for row in others)
     write_section(page, "As deployed", f"""Default settings and a quota of 8 GiB. Clients and peers use mutual TLS with RSA keys of 2,048 bits.
 
 - {date_and_machine()}, {version_of(*etcd) if etcd else "no etcd"}
@@ -84,5 +89,5 @@ def write_page(page: Path, results: Results, rows: Sequence[Row], etcd: Sequence
 The load average was {min(loads):.1f} to {max(loads):.1f}.
 
 {tables(results, rows)}
-One request is:
+`put` writes 256 B, and `get` reads one key linearizably. Their number is the calls in flight, or with `/s` the rate. In the other rows, one request is:
 {requests}""")

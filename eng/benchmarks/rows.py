@@ -26,20 +26,20 @@ def row(clients, workload, request, name=None, **options):
 
 # In this order on one cluster: what leaves much behind comes last.
 ROWS = [
-    Row("idle:0", "no load: a cluster that no client has used yet"),
+    Row("idle:0", "none; the cluster is new"),
     row(1, "put", "a put of 256 B"),
     row(256, "put", "a put of 256 B"),
     row(1, "range", "a linearizable read of one key"),
     row(256, "range", "a linearizable read of one key"),
-    row(1, "serializable-range", "a read that its member answers alone"),
-    row(256, "serializable-range", "a read that its member answers alone"),
+    row(1, "serializable-range", "a local read"),
+    row(256, "serializable-range", "a local read"),
     row(256, "mix", "a linearizable read, and every fifth time a put"),
-    row(256, "txn", "an update as Kubernetes sends it: put if the modification revision is the expected one, else read"),
+    row(256, "txn", "Kubernetes' update: put if the modification revision matches, else read"),
     row(256, "keep-alive", "a keep-alive for one of 256 leases"),
-    row(1000, "watch", "a put that 1,000 watchers of its prefix have been told of", connections=20),
+    row(1000, "watch", "a put, delivered to 1,000 watchers of its prefix", connections=20),
     row(1, "list", "10,000 objects of 1 KiB in one answer", value_bytes=1024),
     # 500 a second: 20 seconds go by before a connection is used again.
-    row(8, "serializable-range", "a read now and then, on one of 10,000 open connections, 500 a second in all, for 20 s or more", name="connections:10000", connections=10_000, rate=500),
+    row(8, "serializable-range", "one of 500 reads a second over 10,000 open connections, for 20 s or more", name="connections:10000", connections=10_000, rate=500),
     row(256, "put", "a put of 1 KiB", name="put-1k:256", value_bytes=1024),
     row(256, "put", "a put of 16 KiB", name="put-16k:256", value_bytes=16_384),
 ]
@@ -53,14 +53,14 @@ def large(name, clients, keys, request, workload="update", **options):
 LARGE = [
     large("update-4k", 64, 100_000, "an update with 4 KiB", value_bytes=4096),
     large("update-4k-million", 64, 1_000_000, "an update with 4 KiB", value_bytes=4096),
-    large("update-objects", 64, 100_000, "an update with a pod, deployment or node as a Kubernetes API server has stored it"),
+    large("update-objects", 64, 100_000, "an update with a real Kubernetes pod, deployment or node"),
     large("update-1k", 256, 10_000, "an update with 1 KiB", value_bytes=1024),
     large("update-16k", 256, 10_000, "an update with 16 KiB", value_bytes=16_384),
     large("keys-4k", 1, 100_000, "a list without the values, which have 4 KiB", workload="keys", value_bytes=4096),
     large("keys-16k", 1, 100_000, "a list without the values, which have 16 KiB", workload="keys", value_bytes=16_384),
-    large("list-4k", 1, 10_000, "a list with the values, which have 4 KiB", workload="list", value_bytes=4096),
-    large("list-4k-shuffled", 1, 10_000, "a list with values of 4 KiB that were written in random order", workload="list", value_bytes=4096, shuffled=1),
-    large("list-1k-shuffled", 1, 100_000, "a list with values of 1 KiB that were written in random order", workload="list", value_bytes=1024, shuffled=1),
+    large("list-4k", 1, 10_000, "a list of 4 KiB values", workload="list", value_bytes=4096),
+    large("list-4k-shuffled", 1, 10_000, "a list of 4 KiB values written in random order", workload="list", value_bytes=4096, shuffled=1),
+    large("list-1k-shuffled", 1, 100_000, "a list of 1 KiB values written in random order", workload="list", value_bytes=1024, shuffled=1),
 ]
 # Those that deployed_rows.py lacks. The others are for eng/profile.
 PLAIN = ["idle", "serializable-range", "mix", "txn", "keep-alive", "watch", "list", "connections", "put-1k", "put-16k"]

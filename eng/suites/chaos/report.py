@@ -32,7 +32,7 @@ def section(results: dict[str, Result], circumstances: str) -> str:
         ("longest time from the end of a step until every member had taken a write", [life.recovery_seconds for life in lives]),
     ]
     return "\n".join([
-        HEADING, f"Whole lives of clusters, as [chaos](../chaos.md) describes them. {circumstances}", "",
+        HEADING, f"[Lives of clusters](../chaos.md): {circumstances}", "",
         *_table(["", "count"], [(name, f"{count:,}") for name, count in totals]),
         *_table(["of one life", "median, s", "maximum, s"], [(name, f"{median(values):.1f}", f"{max(values):.1f}") for name, values in times]),
         f"Each operation ran at least {min(operations[name, False] for name in OPERATIONS)} times undisturbed "
@@ -55,12 +55,12 @@ def under_load(page: str, results: dict[str, Result], circumstances: str) -> str
     head = ["fault", "lasted, s", "no write, s", "no read, s", "one client, s", "healthy after, s", "ok", "unknown", "refused or failed"]
     return "\n".join([
         "# Chaos", "",
-        "Three members of Veche as processes, each in its own network namespace, while processes, networks and disks fail; then two with data and a "
-        "witness, which no client asks. The clients are those of [`veche drill record --rate 2000`](../drills.md#the-load), with a deadline of 1 s.", "",
-        f"`eng/chaos --short` or `--minutes`. {circumstances} Election timeout 1 s, heartbeats 0.1 s (the defaults).", "",
+        "Three processes in their own network namespaces are put through faults. In the last rows one is a witness, which no client calls. "
+        "The clients are those of [`veche drill record --rate 2000`](../drills.md#the-load), with a deadline of 1 s.", "",
+        f"`eng/chaos --short` or `--minutes`. {circumstances} Timeouts are the defaults.", "",
         "## Unavailability",
-        "Longest time without any acknowledged write, without any acknowledged read, and without any answer for one client, from the start of the fault "
-        "until a second after all members were healthy; how long the fault lasted; how long after its end all three members were healthy.", "",
+        "The pauses are the longest times without an acknowledged write, without a read, and without an answer for one client. "
+        "They count until a second after all members were healthy. \"Healthy after\" counts from the fault's end.", "",
         *_table(head, [row for run in results.values() for row in run.pauses]),
         "## Checks",
         f"{checks - len(failed)} of {checks} checks passed. While a majority is connected, a write must be acknowledged during the fault, and no pause may "

@@ -23,6 +23,10 @@ from ..go_tests import report
 from ..go_tests.runner import run_all
 
 
+def named(tests: list[str]) -> str:
+    return ", ".join(tests) if len(tests) < 3 else f"{len(tests)} tests"
+
+
 def page(version: str, results: dict[str, list[Result]]) -> str:
     lines = [
         "# etcd's integration tests", "",
@@ -31,12 +35,11 @@ def page(version: str, results: dict[str, list[Result]]) -> str:
         "The tests were written for members inside the test program. Here each member is a process, with its data in memory and an election timeout of "
         "500 ms. The suite's helpers call v3 where they called v2. The packages for etcd's embedding and its v2 API, and the examples, are left out.", "",
         *report.table(results, KNOWN),
-        "No test is retried. A run fails when a listed test ends in another way than `eng/suites/etcd_integration/reasons.py` records, "
-        "or passes although no chance is named for it.", ""]
+        "No test is retried. `eng/suites/etcd_integration/reasons.py` names each test below, and a run fails when one ends in another way.", ""]
     for heading, known in (("Listed for Veche", ONLY_VECHE), ("Listed for both", BOTH), ("Listed for etcd", ONLY_ETCD)):
         if known:
             lines += [f"## {heading}", *report.causes(known), ""]
-    lines += ["## Not run", *(f"- **{', '.join(names.split())}**: {reason}" for names, reason in NOT_RUN.items()), ""]
+    lines += ["## Not run", *(f"- **{named(names.split())}**: {reason}" for names, reason in NOT_RUN.items()), ""]
     return "\n".join(lines)
 
 

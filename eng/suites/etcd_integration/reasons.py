@@ -17,6 +17,7 @@ NOT_RUN = {
 }
 SKIPPED = "etcd's authors have switched them off."
 SPLIT = "they expect ten revisions of 1 MiB in one response. Veche sends responses of about 1 MiB, and never splits a revision unasked."
+MERGED = "they expect a response for each revision. When Veche is behind, it sends several in one."
 BOTH = [
     Known("integration.TestV3AuthOldRevConcurrent", SKIPPED, ["^$"], "skipped"),
     Known("clientv3.TestTxnReadRetry", SKIPPED, ["^skipping txn read retry test"], "skipped"),
@@ -43,10 +44,10 @@ ONLY_VECHE = [
           [r"^#\d: lease ID expected \d+, got \d+$"], may_pass=True),
     Known(of("integration", "V3WatchProgressWaitsForSync"), "the header of a watch that catches up has the last event's revision, not the store's.",
           ["^Incomplete watch response!$"]),
-    Known(of("integration", "V3WatchFromCurrentRevision"), "it expects a response for each revision. A late Veche sends those that wait in one.",
+    Known(of("integration", "V3WatchFromCurrentRevision"), MERGED,
           [r"^#\d\.\d: resp.Header.Revision got = \d, want = \d$", r"^#\d\.\d: resp.Events got = ", r"^#\d\.\d: wStream.Recv error: .*DeadlineExceeded",
            "^panic: runtime error: invalid memory address"], may_pass=True),
-    Known(of("clientv3", "WatchMultiWatcher"), "it waits for a response for each revision. A late Veche sends those that wait in one.",
+    Known(of("clientv3", "WatchMultiWatcher"), MERGED,
           ["^panic: test timed out"], may_pass=True),
     Known(of("clientv3", "WatchFragmentDisable WatchFragmentEnable WatchFragmentEnableWithGRPCLimit"), SPLIT,
           ["^expected 10 events with watch fragmentation, got 1$"]),

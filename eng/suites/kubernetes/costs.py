@@ -75,7 +75,7 @@ def run(part):
             measured[kind], memory[kind] = measure(part, kind, store)
         part.check(f"no request fails on {kind}", measured[kind])
     part.report += ["Three members without TLS, one run on each store, with ConfigMaps of 300 bytes. Cells are Veche / etcd. The API server takes most of "
-                    "the time, and serves the list from its cache. [Beside etcd](bench-vs-etcd.md) compares the stores alone.", "",
+                    "the time, and serves the list from its cache.", "",
                     "| through the API server (requests) | requests/s | p50, ms | p99, ms | CPU time of the store per request, ms |", "|---|---:|---:|---:|---:|"]
     for name, figures in measured["etcd"].items():
         part.report.append(f"| {name} | " + " | ".join(f"{b:.{digits}f} / {a:.{digits}f}" for a, b, digits in zip(figures, measured["Veche"][name], (0, 1, 1, 2))) + " |")

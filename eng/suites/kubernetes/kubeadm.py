@@ -179,8 +179,8 @@ def check_metrics(part: Part, nodes: Nodes) -> None:
 def run(part: Part) -> None:
     part.report += [
         f"kubeadm {KUBERNETES} makes each node's certificates and static pod. Veche runs under the name `etcd` with those flags unchanged, each member in a "
-        "network namespace and on an ext4 loop device of its own. Eight clients write through the API server from before the first join to the last "
-        "fault, each pausing 0.1 s between writes. A pause is the longest time without an acknowledged write.", ""]
+        "network namespace and on an ext4 loop device of its own. Eight clients write through the API server throughout, "
+        "each pausing 0.1 s between writes. A pause is the longest time without an acknowledged write.", ""]
     nodes = Nodes(part)
     first = nodes.add_node()
     nodes.init_phase(first, "etcd", "local").require()

@@ -26,9 +26,9 @@ HEADINGS = {
 SUBJECTS = {
     "kubeadm": "Members join, lose power, are killed, frozen, cut off and shut down. Probes, watches, lists and kubeadm's version check are tested too.",
     "manifest": "A cluster forms, replaces a member that lost its volume, and does not bootstrap again when all volumes are lost.",
-    "chart": "The run covers installation, upgrades, scaling, lost volumes and evictions, and the refusal of unsafe changes.",
-    "hooks": "The run covers hook pods, `--no-hooks`, and rollbacks that must wait to keep the majority.",
-    "recovery": "The run covers recovery from a survivor, a snapshot, an archive and a kept copy, operator errors, and lost pods that return.",
+    "chart": "Installation, upgrades, scaling, lost volumes, evictions, and refused unsafe changes.",
+    "hooks": "Hook pods, `--no-hooks`, and rollbacks that must wait to keep the majority.",
+    "recovery": "Recovery from a survivor, a snapshot, an archive and a kept copy, operator errors, and lost pods that return.",
     "programs": "Both must work through leader failures and after a total power loss, and the standby Vault must take over.",
 }
 
@@ -47,7 +47,7 @@ def replace_section(page: Path, head: str, headings: Iterable[str], heading: str
         texts[title] = run, text
     result = f"{subject} {section.passed} checks passed, {section.failed} failed; load average {os.getloadavg()[0]:.0f}."
     texts[heading] = f"On {datetime.date.today()}, with {describe(binary)}. ", "\n".join([result, "", *section.lines])
-    blocks, above = [f"{head} Each section is a part's last run; a date and a version hold until the next."], ""
+    blocks, above = [f"{head} A section without a date and build has those above it."], ""
     for title in headings:
         if title in texts:
             run, text = texts[title]
@@ -60,6 +60,6 @@ def update(page: Path, name: str, section: Section, binary: str) -> None:
     head = ("# Kubernetes, Vault and Traefik on Veche\n\n"
             "Made by `eng/conformance/kubernetes --binary FILE --out docs/results/kubernetes.md` "
             f"with Kubernetes {KUBERNETES} from conda-forge and Debian's etcd {VERSION}, on {os.cpu_count()} cores of {processor()} "
-            f"and {platform.freedesktop_os_release()['PRETTY_NAME']}. All processes share those cores, so times are rough. No check depends on one. "
-            "Only checks that failed or recorded a result are listed; a run prints them all.")
+            f"and {platform.freedesktop_os_release()['PRETTY_NAME']}. All processes share those cores, so times are rough, and no check depends on them. "
+            "Only checks that failed or recorded a result are listed.")
     replace_section(page, head, HEADINGS.values(), HEADINGS[name], f"{SUBJECTS.get(name, '')} `--only {name}`:".lstrip(), section, binary)

@@ -375,15 +375,15 @@ def report(path, run, seconds, subject, command):
     lines = [
         "# Patroni",
         "",
-        f"PostgreSQL under Patroni, three nodes, with {subject} as its store (`etcd3` in Patroni's configuration), all on one machine."
+        f"Three PostgreSQL nodes under Patroni use {subject} as their `etcd3` store, on one machine."
         f" {WRITERS} clients write, 10 ms after each answer, while the primary, the store's leader, and both are killed with SIGKILL.",
         "",
         f"`{command}` on {datetime.date.today().isoformat()}, {os.cpu_count()} cores, {platform.system()} {platform.release()}, in {seconds:.0f} s."
         f" Debian's patroni {version('dpkg-query', '-W', '-f', '${Version}', 'patroni')}, PostgreSQL {run.query(run.primary(), 'SHOW server_version')[0][0] if run.primary() else '?'}."
         f" ttl {TTL} s, loop_wait {LOOP_WAIT} s, retry_timeout {RETRY_TIMEOUT} s, synchronous_mode and synchronous_mode_strict on.",
         "",
-        f"The bound for a new primary is ttl + loop_wait + retry_timeout = {FAILOVER_SECONDS} s; {ELECTION_SECONDS} s more when the store has to elect a leader first, since a new leader may restart the ttl of leases."
-        f" A write is acknowledged again once a replica follows the new primary: within loop_wait and PostgreSQL's wal_retrieve_retry_interval more.",
+        f"The bound for a new primary is ttl + loop_wait + retry_timeout = {FAILOVER_SECONDS} s; {ELECTION_SECONDS} s more after an election in the store, which may extend leases."
+        f" Writes also wait for a replica to follow it, which adds loop_wait and wal_retrieve_retry_interval.",
         "",
         "| seconds (bound) until | a replica is promoted | a write is acknowledged | the old primary streams, from its start |",
         "|---|---|---|---|",
@@ -392,7 +392,7 @@ def report(path, run, seconds, subject, command):
         " ".join(run.remarks),
         "",
         f"{run.checks.passed} of {len(run.checks.rows)} checks passed."
-        " They require that the bounds are kept, that every node has every acknowledged write, and that there are never two primaries at once.",
+        " They cover these bounds, every acknowledged write at every node, and at most one primary at a time.",
         *[f"- **failed**: {name}{': ' + detail if detail else ''}" for name, held, detail in run.checks.rows if not held],
         "",
     ]

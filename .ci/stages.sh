@@ -119,7 +119,7 @@ fastest_program() { if [ "${outcome["native-build"]:-}" = passed ]; then echo "$
 stage seeds any "build" "the simulator on fixed seeds, a tenth of them in two processes"
 stage_seeds() {
     check "seeds 1 to 2000 show no violation" simulate 1 2000
-    check "healthy members serve beside sick ones in seeds 1 to 400" simulate 1 400 --scenario gray
+    check "healthy members serve beside unhealthy ones in seeds 1 to 400" simulate 1 400 --scenario gray
     check "a primary and its standby show none in seeds 1 to 150" simulate 1 150 --scenario standby
     check "autopilot shows none in seeds 1 to 150" simulate 1 150 --scenario autopilot
     check "an operator's mistakes show none in seeds 1 to 250" simulate 1 250 --scenario mistakes
@@ -163,7 +163,7 @@ stage_fresh_seeds() {
             dotnet test -c Release --no-build --project "tests/Veche.$project.Tests" --filter-trait Category=Property
     done
     check "$count seeds from $first_fresh_seed show no violation" simulate "$first_fresh_seed" "$count"
-    check "healthy members serve beside sick ones in 5000 seeds from $first_fresh_seed" simulate "$first_fresh_seed" 5000 --scenario gray
+    check "healthy members serve beside unhealthy ones in 5000 seeds from $first_fresh_seed" simulate "$first_fresh_seed" 5000 --scenario gray
     check "archives restore every revision in 300 seeds from $first_fresh_seed" simulate "$first_fresh_seed" 300 --scenario archives
     check "a primary and its standby show no violation in 2000 seeds from $first_fresh_seed" simulate "$first_fresh_seed" 2000 --scenario standby
     check "autopilot shows none in 5000 seeds from $first_fresh_seed" simulate "$first_fresh_seed" 5000 --scenario autopilot

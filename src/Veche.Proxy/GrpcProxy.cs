@@ -73,7 +73,7 @@ public sealed class GrpcProxy : IAsyncDisposable
         }
 
         var tls = new MemberTls(options.MemberTls);
-        var members = new MemberPool(addresses, address => new MemberLink(address, options, tls), log);
+        var members = new MemberPool(addresses, address => new MemberLink(address, options, tls, time), log);
         var keys = new KeySpace(options.Namespace);
         var watches = new WatchHub(members, keys, time);
         var registrar = new Registrar(members, keys, options, log, time);

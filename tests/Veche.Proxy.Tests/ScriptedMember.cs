@@ -49,7 +49,7 @@ internal sealed class ScriptedMember : IAsyncDisposable
     /// <summary>A pool that has this member several times.</summary>
     public MemberPool CreatePool(int count) => new(
         Enumerable.Repeat(MemberAddress.Parse(Address, false), count),
-        static address => new MemberLink(address, new GrpcProxyOptions(), new MemberTls(new MemberTlsFiles())),
+        static address => new MemberLink(address, new GrpcProxyOptions(), new MemberTls(new MemberTlsFiles()), new StoppedClock()),
         new ProxyLog(NullLogger.Instance));
 
     public Task<Call> NextCallAsync() => _calls.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask();

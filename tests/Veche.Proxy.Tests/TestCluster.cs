@@ -42,7 +42,7 @@ internal sealed class TestCluster : IAsyncDisposable
     {
         options ??= new GrpcProxyOptions();
         options = options with { Endpoints = [.. Members.Take(endpoints).Select(static member => member.ClientAddresses[0])], ListenAddress = "127.0.0.1:0" };
-        GrpcProxy proxy = await GrpcProxy.StartAsync(options, loggers ?? NullLoggerFactory.Instance, time);
+        GrpcProxy proxy = await GrpcProxy.StartAsync(options, loggers ?? NullLoggerFactory.Instance, time ?? new PatientClock());
         _owned.Add(proxy);
         return proxy;
     }
@@ -76,6 +76,9 @@ internal sealed class TestCluster : IAsyncDisposable
 
         await _cluster.DisposeAsync();
     }
+
+    /// <summary>Runs in real time. A proxy whose clock is not the system's has no connect timeout, which a busy machine would exceed.</summary>
+    private sealed class PatientClock : TimeProvider;
 
     private sealed class Owned(IDisposable inner) : IAsyncDisposable
     {

@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Veche.Hosting;
 using Veche.Proxy.Calls;
 using Veche.Proxy.Gateway;
 using Veche.Proxy.Http;
@@ -55,8 +56,9 @@ public sealed class CutoverGateway : IAsyncDisposable
         TlsHandshakeCallbackOptions? clientTls = cutover.ClientTls is { } files ? TlsSetup.ForClients(files, log.CertificatesNotUsed) : null;
         EndPoint listen = ProxyWeb.Places(new GrpcProxyOptions { ListenAddress = options.ListenAddress }).Clients;
         _links = links ?? new GatewayLinks(etcd, veche, cutover, userFiles);
-        _etcd = new Upstream(etcd, tls, users, log);
-        _veche = new Upstream(veche, tls, users, log);
+        var clock = new MemberClock(time);
+        _etcd = new Upstream(etcd, tls, users, log, clock);
+        _veche = new Upstream(veche, tls, users, log, clock);
         _fence = new Fence(time);
         _poller = new StandbyPoller(_name, _links, _fence, _veche.Prefer, log, time);
 

@@ -52,7 +52,7 @@ internal sealed class StandbyPoller(string name, IGatewayLinks links, Fence fenc
             {
                 if (!await StepAsync(cancellationToken).ConfigureAwait(false))
                 {
-                    await Task.Delay(RetryPause, time, cancellationToken).ConfigureAwait(false);
+                    await Task.Delay(RetryPause, TimeProvider.System, cancellationToken).ConfigureAwait(false);
                 }
             }
         }

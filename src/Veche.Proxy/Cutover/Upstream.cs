@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Veche.Hosting;
 using Veche.Proxy.Calls;
 using Veche.Proxy.Members;
 
@@ -21,8 +22,12 @@ internal sealed class Upstream : IDisposable
     private int _current;
     private int _hasAnswered = 1;
 
-    public Upstream(IReadOnlyList<MemberAddress> members, MemberTls tls, IReadOnlyDictionary<string, MemberTls> users, CutoverLog log)
-        : this(members, NewInvoker(tls, members[0]), users.ToDictionary(static user => user.Key, user => NewInvoker(user.Value, members[0])), log)
+    public Upstream(IReadOnlyList<MemberAddress> members, MemberTls tls, IReadOnlyDictionary<string, MemberTls> users, CutoverLog log, MemberClock clock)
+        : this(
+            members,
+            NewInvoker(tls, members[0], clock),
+            users.ToDictionary(static user => user.Key, user => NewInvoker(user.Value, members[0], clock)),
+            log)
     {
     }
 
@@ -94,18 +99,18 @@ internal sealed class Upstream : IDisposable
         }
     }
 
-    private static HttpMessageInvoker NewInvoker(MemberTls tls, MemberAddress any) => new(new SocketsHttpHandler
+    private static HttpMessageInvoker NewInvoker(MemberTls tls, MemberAddress any, MemberClock clock) => new(new SocketsHttpHandler
     {
         AllowAutoRedirect = false,
         ActivityHeadersPropagator = null,
-        ConnectTimeout = ConnectTimeout,
+        ConnectTimeout = clock.InRealTime(ConnectTimeout),
 
         // No member is at a socket file, so the request alone decides where to connect.
         ConnectCallback = (context, cancellationToken) => tls.ConnectAsync(any, context, cancellationToken),
         EnableMultipleHttp2Connections = true,
         InitialHttp2StreamWindowSize = Calls.RelayMemory.WindowBytes,
         KeepAlivePingDelay = PingTime,
-        KeepAlivePingTimeout = PingTime,
+        KeepAlivePingTimeout = clock.InRealTime(PingTime),
         KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
         MaxResponseDrainSize = 0,
         RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1,

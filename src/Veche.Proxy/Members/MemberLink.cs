@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Veche.Hosting;
 using Veche.Proxy.Http;
 
 namespace Veche.Proxy.Members;
@@ -14,7 +15,7 @@ internal sealed class MemberLink : IDisposable
     private readonly SocketsHttpHandler _handler;
     private readonly GrpcChannel _channel;
 
-    public MemberLink(MemberAddress address, GrpcProxyOptions options, MemberTls tls)
+    public MemberLink(MemberAddress address, GrpcProxyOptions options, MemberTls tls, TimeProvider time)
     {
         Address = address;
         _handler = new SocketsHttpHandler
@@ -22,7 +23,7 @@ internal sealed class MemberLink : IDisposable
             AllowAutoRedirect = false,
             AutomaticDecompression = DecompressionMethods.None,
             ActivityHeadersPropagator = null,
-            ConnectTimeout = ConnectTimeout,
+            ConnectTimeout = new MemberClock(time).InRealTime(ConnectTimeout),
             ConnectCallback = (context, cancellationToken) => tls.ConnectAsync(address, context, cancellationToken),
             EnableMultipleHttp2Connections = true,
             InitialHttp2StreamWindowSize = Calls.RelayMemory.WindowBytes,

@@ -13,7 +13,7 @@ namespace Veche.Proxy.Tests.Cutover;
 public sealed class CutoverGatewayTests : IAsyncLifetime
 {
     private readonly ScriptedStandby _standby = new();
-    private readonly HttpClient _http = new();
+    private readonly HttpClient _http = new() { Timeout = Timeout.InfiniteTimeSpan };
     private TestCluster _etcd = null!;
     private TestCluster _veche = null!;
     private CutoverGateway _gateway = null!;
@@ -32,7 +32,7 @@ public sealed class CutoverGatewayTests : IAsyncLifetime
             Endpoints = [_etcd.Members[0].ClientAddresses[0]],
             Cutover = new CutoverOptions([_veche.Members[0].ClientAddresses[0]]) { Name = "g" },
         };
-        _gateway = await CutoverGateway.StartAsync(options, NullLoggerFactory.Instance, TimeProvider.System, _standby);
+        _gateway = await CutoverGateway.StartAsync(options, NullLoggerFactory.Instance, new StoppedClock(), _standby);
         _client = _etcd.Client(_gateway.Address);
     }
 

@@ -51,10 +51,10 @@ public sealed partial class ReportPageTests
         (SimulationResult result, TraceRecorder trace) = Run(3);
         JsonElement data = DataOf(ReportPage.Create(result, trace, "veche sim --seed 3"));
         IReadOnlyList<TraceEvent> events = trace.Events;
-        JsonElement rows = data.GetProperty("events");
+        JsonElement[] rows = [.. data.GetProperty("events").EnumerateArray()];
         List<string?> columns = [.. data.GetProperty("columns").EnumerateArray().Select(static column => column.GetString())];
         long Value(JsonElement row, string column) => columns.IndexOf(column) is int at && at < row.GetArrayLength() ? row[at].GetInt64() : 0;
-        Assert.Equal(events.Count, rows.GetArrayLength());
+        Assert.Equal(events.Count, rows.Length);
         Assert.Equal("3", data.GetProperty("seed").GetString());
         long timeNs = 0;
         for (int i = 0; i < events.Count; i++)

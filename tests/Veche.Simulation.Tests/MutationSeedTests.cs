@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Veche.Simulation.Tests;
 
+[Trait("Category", "Slow")]
 public sealed partial class MutationSeedTests
 {
     /// <summary>The seeds that the mutation board has recorded. Each catches its bug until a change of the simulator gives it another history.</summary>

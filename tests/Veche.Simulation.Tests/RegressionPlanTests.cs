@@ -9,6 +9,7 @@ namespace Veche.Simulation.Tests;
 /// Rare situations in which the simulator once raised a false alarm. Each has a plan in which it is frequent, and a counter that shows that it arose. No test
 /// depends on one seed's history. A bug of the product becomes a scripted test instead.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class RegressionPlanTests
 {
     [Theory]

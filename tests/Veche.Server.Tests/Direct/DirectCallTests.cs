@@ -118,6 +118,7 @@ public sealed class DirectCallTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Whatever_is_said_beside_a_request()
     {
         // The bytes of the answers are compared, and revision 128 takes one more than 127.

@@ -18,7 +18,7 @@ public enum Ailments
 
     /// <summary>
     /// The member's state is damaged or differs from the others', and is being replaced (<see cref="RaftInput.StateTrusted"/>). Such a member campaigns only
-    /// when nobody else has been elected for long, and hands over to the first that has everything.
+    /// after a long time without a leader, and transfers leadership to the first member that catches up.
     /// </summary>
     State = 8,
 

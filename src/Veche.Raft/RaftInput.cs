@@ -36,7 +36,7 @@ public abstract record RaftInput
     /// </summary>
     public sealed record ChangeConfiguration(ConfigurationChange Change) : RaftInput;
 
-    /// <summary>Hand leadership over (thesis §3.10); to the most caught-up voter when <paramref name="To"/> is nobody.</summary>
+    /// <summary>Hand leadership over (thesis §3.10); to the most caught-up voter when <paramref name="To"/> is <see cref="MemberId.None"/>.</summary>
     public sealed record TransferLeadership(MemberId To) : RaftInput;
 
     /// <summary>

@@ -2,7 +2,7 @@ using Veche.Raft;
 
 namespace Veche.Replica;
 
-/// <summary>Hand-overs and membership changes that somebody waits for.</summary>
+/// <summary>Leadership transfers and membership changes that a caller waits for.</summary>
 public sealed partial class Replica
 {
     private (long Token, long Term, MemberId To)? _transfer;

@@ -47,7 +47,7 @@ public abstract record ReplicaInput
     /// <param name="Entries">The entries, a prefix of what was asked; empty when the log no longer has the first.</param>
     public sealed record LogReadDone(LogRead Request, IReadOnlyList<Entry> Entries) : ReplicaInput;
 
-    /// <summary>Hand leadership over, to the best voter when <paramref name="To"/> is nobody.</summary>
+    /// <summary>Hand leadership over, to the best voter when <paramref name="To"/> is <see cref="MemberId.None"/>.</summary>
     public sealed record Transfer(long Token, MemberId To) : ReplicaInput;
 
     /// <summary>Change the configuration.</summary>
@@ -80,7 +80,7 @@ public abstract record ReplicaInput
     }
 
     /// <summary>
-    /// Whoever reads the log from outside (<see cref="ReplicaOptions.LogIsRead"/>) has kept all applied entries up to an index, and needs them no more.
+    /// The external reader of the log (<see cref="ReplicaOptions.LogIsRead"/>) has kept all applied entries up to an index, and needs them no more.
     /// </summary>
     public sealed record LogTaken(long ThroughIndex) : ReplicaInput;
 

@@ -27,8 +27,8 @@ public sealed record ReplicaOptions
     public int MaxProposalWritesInFlight { get; init; } = 1;
 
     /// <summary>
-    /// The same for commands that are to be acknowledged from memory (<see cref="AckStage.Received"/>): whoever asked not to wait for a disk should not
-    /// wait for the sync of the batch before either. Default 64, at least 1.
+    /// The same for commands that are to be acknowledged from memory (<see cref="AckStage.Received"/>): a caller that skips its own sync should not
+    /// wait for that of the previous batch. Default 64, at least 1.
     /// </summary>
     public int MaxUnsyncedProposalWritesInFlight { get; init; } = 64;
 
@@ -42,8 +42,8 @@ public sealed record ReplicaOptions
     public long MaxWaitingBytes { get; init; } = 64 << 20;
 
     /// <summary>
-    /// Most commands waiting at this member (for a leader, or for the log) before more are refused: whoever is refused knows at once, and who waits does not
-    /// wait long. Default 32,768, at least 1.
+    /// How many commands may wait at this member for a leader or for the log. Further ones are refused at once, which keeps the wait short.
+    /// Default 32,768, at least 1.
     /// </summary>
     public int MaxWaitingCommands { get; init; } = 32 << 10;
 
@@ -72,7 +72,7 @@ public sealed record ReplicaOptions
     public long SnapshotBytes { get; init; } = 64 << 20;
 
     /// <summary>
-    /// Somebody outside reads the log: entries are dropped only once they have been taken (<see cref="ReplicaInput.LogTaken"/>). Default false.
+    /// The log has an external reader: entries are dropped only once they have been taken (<see cref="ReplicaInput.LogTaken"/>). Default false.
     /// </summary>
     public bool LogIsRead { get; init; }
 

@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>
-/// What a replica wants done. It gathers over any number of steps; whoever runs the replica does all of it, then clears it.
+/// The effects that a replica requests. They accumulate over any number of steps; the host carries out all of them, then clears them.
 /// Nothing in it may be done before the writes of earlier outputs were handed to the log.
 /// </summary>
 public sealed class ReplicaOutput
@@ -108,7 +108,7 @@ public sealed class ReplicaOutput
 /// <param name="FirstIndex">First.</param>
 /// <param name="LastIndex">Last.</param>
 /// <param name="MaxBytes">Stop before more bytes than this, but return at least one entry.</param>
-/// <param name="For">The follower they are for, or nobody when they are to be applied.</param>
+/// <param name="For">The follower they are for, or <see cref="MemberId.None"/> when they are to be applied.</param>
 public sealed record LogRead(long FirstIndex, long LastIndex, long MaxBytes, MemberId For);
 
 /// <summary>A follower that needs a snapshot.</summary>
@@ -120,7 +120,7 @@ public readonly record struct SnapshotSend(MemberId To, long Term, bool ForWitne
 /// <summary>How a transfer or configuration change ended.</summary>
 /// <param name="Token">Which.</param>
 /// <param name="Refusal"><see cref="Refusal.None"/> when it is done.</param>
-/// <param name="OutcomeUnknown">True when it was begun and leadership was lost on the way: nobody knows yet whether it will happen.</param>
+/// <param name="OutcomeUnknown">True when leadership was lost after it began, so it may still take effect.</param>
 public readonly record struct AdministrationOutcome(long Token, Refusal Refusal, bool OutcomeUnknown)
 {
     /// <summary>Why a checked change was refused as invalid, in words; otherwise null.</summary>

@@ -2,9 +2,9 @@ namespace Veche.Replica;
 
 /// <summary>A command on its way into the log.</summary>
 /// <param name="Sequence">The proposer's number for it, unique among everything the proposer ever proposes.</param>
-/// <param name="DeadlineNs">After this it is dropped instead of proposed, because nobody waits for it any more.</param>
+/// <param name="DeadlineNs">After this it is dropped instead of proposed, because its caller no longer waits.</param>
 /// <param name="Data">The entry's payload: <see cref="CommandHeader"/> and command.</param>
-/// <param name="Rule">When to say so in <see cref="ReplicaOutput.Acknowledged"/>; null, the default, never does: whoever submitted waits for it to be applied.</param>
+/// <param name="Rule">When to report it in <see cref="ReplicaOutput.Acknowledged"/>. With null, the default, the caller waits until it is applied.</param>
 public readonly record struct Submission(long Sequence, long DeadlineNs, ReadOnlyMemory<byte> Data, AckRule? Rule = null)
 {
     /// <summary>It is proposed only by this member as the leader of that term, and never forwarded. Default null: by any leader.</summary>

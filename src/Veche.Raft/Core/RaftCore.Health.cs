@@ -1,8 +1,8 @@
 namespace Veche.Raft;
 
 /// <summary>
-/// A leader that cannot get on is worse than none, for the others keep following it as long as its heartbeats come, and those wait for nothing. So each member
-/// measures its own progress, in the times that are handed to it, and one that is ill gives leadership to one that is not.
+/// A stalled leader still sends heartbeats, so the others would keep following it. Each member therefore measures its own progress, by the times of its
+/// steps, and an unhealthy leader transfers leadership to a healthy member.
 /// </summary>
 public sealed partial class RaftCore
 {

@@ -101,7 +101,7 @@ public sealed partial class RaftCore
         }
     }
 
-    /// <summary>True when this member leads and may answer reads from its own state at a time, asking nobody.</summary>
+    /// <summary>True when this member leads and its lease lets it answer reads without asking a quorum.</summary>
     /// <param name="nowNs">The time, on the clock of the steps.</param>
     public bool HoldsLeaseAt(long nowNs) => _state is LeaderState leader && HasLease(leader, Math.Max(_own.NowNs, nowNs));
 

@@ -2,8 +2,8 @@ namespace Veche.Raft;
 
 /// <summary>
 /// A member that lost its log to a damaged disk, but not its term and vote (protocol-aware recovery, Alagappan et al., FAST 2018). Its acknowledgements
-/// are as good as anybody's, for it holds what it acknowledges now. Its vote is not: it might help to elect who lacks an entry that was committed
-/// because it once held it.
+/// count, because it holds what it acknowledges now. It must not vote: it could elect a candidate that lacks an entry which was committed with its
+/// earlier acknowledgement.
 /// </summary>
 public sealed partial class RaftCore
 {

@@ -3,9 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace Veche.Raft;
 
 /// <summary>
-/// Voters without data (Paris and Long, 1986: voting with witnesses). A witness remembers which entries there are, which is what elections ask about, and not
-/// what they say, which is what clients ask about. So it counts for elections and commits like anybody; it never leads, and nobody gets entries or snapshots
-/// from it, because only leaders send any.
+/// Voters without data (Paris and Long, 1986: voting with witnesses). A witness stores each entry's index and term, but not its payload.
+/// It counts for elections and commits like any voter. It never leads, so it never has to send entries or snapshots.
 /// </summary>
 public sealed partial class RaftCore
 {

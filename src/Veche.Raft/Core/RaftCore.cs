@@ -80,13 +80,13 @@ public sealed partial class RaftCore
     /// <summary>The highest term seen.</summary>
     public long Term { get => _own.Term; private set => _own.Term = value; }
 
-    /// <summary>Who got this member's vote in <see cref="Term"/>, or nobody.</summary>
+    /// <summary>The candidate that this member voted for in <see cref="Term"/>, or <see cref="MemberId.None"/>.</summary>
     public MemberId Vote => _own.Vote;
 
     /// <summary>What it is doing.</summary>
     public Role Role => _state.Role;
 
-    /// <summary>The leader of <see cref="Term"/> as far as known, or nobody.</summary>
+    /// <summary>The leader of <see cref="Term"/> if it is known, or <see cref="MemberId.None"/>.</summary>
     public MemberId Leader => _state.Leader;
 
     /// <summary>Last index known committed. Never falls.</summary>
@@ -107,7 +107,7 @@ public sealed partial class RaftCore
     /// <summary>Index of the entry that brought <see cref="Configuration"/>.</summary>
     public long ConfigurationIndex => _trail.ConfigurationIndex;
 
-    /// <summary>On a leader that hands over, to whom; otherwise nobody.</summary>
+    /// <summary>The target of the leadership transfer in progress, or <see cref="MemberId.None"/>.</summary>
     public MemberId TransferTarget => (_state as LeaderState)?.TransferTarget ?? MemberId.None;
 
     /// <summary>On a leader, how far each other member is, in order of id; elsewhere empty.</summary>

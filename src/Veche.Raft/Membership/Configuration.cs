@@ -63,7 +63,7 @@ public sealed class Configuration : IEquatable<Configuration>
     /// </summary>
     public IReadOnlyList<MemberId> Witnesses => _witnesses;
 
-    /// <summary>Everybody, in order of id.</summary>
+    /// <summary>All members, in order of id.</summary>
     public IReadOnlyList<MemberId> AllMembers => _all;
 
     /// <summary>Between two configurations: decisions need a quorum of both.</summary>
@@ -75,8 +75,8 @@ public sealed class Configuration : IEquatable<Configuration>
     /// <summary>While joint, how many of <see cref="OutgoingVoters"/> decide.</summary>
     public QuorumSizes OutgoingQuorums { get; private init; }
 
-    /// <summary>Makes a configuration of majorities in which everybody has the default priority, and checks it.</summary>
-    /// <exception cref="ArgumentException">A member is nobody or named twice, is both voter and learner, or there are too many.</exception>
+    /// <summary>Makes a configuration of majorities in which every member has the default priority, and checks it.</summary>
+    /// <exception cref="ArgumentException">A member has id 0, is named twice, is both voter and learner, or there are too many.</exception>
     public static Configuration Of(IEnumerable<MemberId> voters, IEnumerable<MemberId>? learners = null, IEnumerable<MemberId>? outgoingVoters = null) =>
         TryMake(new Parts([.. voters], [.. outgoingVoters ?? []], [.. learners ?? []]), out Configuration? configuration, out string? reason)
             ? configuration
@@ -88,7 +88,7 @@ public sealed class Configuration : IEquatable<Configuration>
     /// <summary>True when it listens and does not vote.</summary>
     public bool IsLearner(MemberId member) => Array.IndexOf(_learners, member) >= 0;
 
-    /// <summary>True when it holds no data: its vote and its acknowledgement count as anybody's, but what it acknowledges cannot be had from it.</summary>
+    /// <summary>True when the member is a witness: its vote and its acknowledgements count, but it stores no payloads.</summary>
     public bool IsWitness(MemberId member) => _witnesses.Length > 0 && Array.IndexOf(_witnesses, member) >= 0;
 
     /// <summary>True when it votes for what is being entered, is no witness, and its priority is above 0.</summary>
@@ -122,8 +122,8 @@ public sealed class Configuration : IEquatable<Configuration>
         && (_outgoing.Length == 0 || Quorum.Has(_outgoing, OutgoingQuorums.ElectionOf(_outgoing.Length), agrees));
 
     /// <summary>
-    /// True when what is held by those for whom the predicate holds is committed: enough of each half. They also share a member with everybody who could
-    /// elect another leader, so when all of them still follow this one, there is no other: what reads, leases and check-quorum ask for.
+    /// True when the members that satisfy the predicate are a commit quorum, in each half of a joint configuration. A commit quorum overlaps every
+    /// election quorum, so reads, leases and check-quorum also use it to rule out another leader.
     /// </summary>
     public bool HasCommitQuorum(Func<MemberId, bool> agrees) =>
         Quorum.Has(_voters, Quorums.CommitOf(_voters.Length), agrees)
@@ -159,7 +159,7 @@ public sealed class Configuration : IEquatable<Configuration>
     public Configuration WithQuorums(QuorumSizes quorums) => Remade(ToParts() with { Quorums = quorums });
 
     /// <summary>The same with another priority of a member.</summary>
-    /// <exception cref="ArgumentException">It is no member, the priority is out of its range, or nobody who votes could ever lead.</exception>
+    /// <exception cref="ArgumentException">It is no member, the priority is out of its range, or no voter could lead.</exception>
     public Configuration WithPriority(MemberId member, int priority) => Contains(member)
         ? Remade(ToParts() with { Priorities = new Dictionary<MemberId, int>(_priorities) { [member] = priority } })
         : throw new ArgumentException($"Member {member} is not in the configuration.");

@@ -1,7 +1,7 @@
 namespace Veche.Raft;
 
 /// <summary>
-/// AppendEntries (Raft §5.3). The core names the entries by their range; whoever sends the message fills in
+/// AppendEntries (Raft §5.3). The core names the entries by their range; the sender fills in
 /// <see cref="Entries"/> from the log, and must drop the message if the member has left <see cref="Message.Term"/> since.
 /// </summary>
 /// <param name="From">The leader.</param>
@@ -20,12 +20,12 @@ public sealed record AppendRequest(MemberId From, MemberId To, long Term, LogPos
     public IReadOnlyList<Entry> Entries { get; init; } = [];
 
     /// <summary>
-    /// The follower is a witness: <see cref="Entries"/> are without what they say, but for configurations. Set by the core, so that whoever fills in the
-    /// entries need not know who is what, and checked by the follower. Default false.
+    /// The follower is a witness: <see cref="Entries"/> have no payloads, except for configurations. The core sets it, so that the sender need not
+    /// know the members' kinds, and the follower checks it. Default false.
     /// </summary>
     public bool ForWitness { get; init; }
 
-    /// <summary>What the leader wants to hear besides. Set by whoever sends the message; default nothing.</summary>
+    /// <summary>Extra progress reports that the leader requests. The sender sets them; default none.</summary>
     public AppendReports Reports { get; init; }
 }
 

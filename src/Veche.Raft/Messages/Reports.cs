@@ -1,6 +1,6 @@
 namespace Veche.Raft;
 
-/// <summary>What a leader wants to hear of a follower besides what the protocol needs, because somebody waits for it. Nothing in the protocol rests on the answers.</summary>
+/// <summary>Extra progress reports that a leader requests from a follower, because a caller waits for them. The protocol does not depend on them.</summary>
 [Flags]
 public enum AppendReports : byte
 {

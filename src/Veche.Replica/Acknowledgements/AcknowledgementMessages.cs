@@ -2,7 +2,7 @@ using Veche.Raft;
 
 namespace Veche.Replica;
 
-/// <summary>A leader tells whoever forwarded commands that they have reached the rules they came with.</summary>
+/// <summary>A leader tells a follower that its forwarded commands have met their acknowledgement rules.</summary>
 /// <param name="Term">The leader's term.</param>
 /// <param name="Commands">Their numbers, and where they are in the log.</param>
 public sealed record AcknowledgedCommands(long Term, IReadOnlyList<(long Sequence, long Index)> Commands);

@@ -2,7 +2,7 @@ using Veche.Raft;
 
 namespace Veche.Replica;
 
-/// <summary>Whether a write that is rolled back had been acknowledged to whoever made it.</summary>
+/// <summary>Whether a write that is rolled back had been acknowledged to its client.</summary>
 public enum Acknowledgement
 {
     /// <summary>This member cannot know: another led when it was proposed, or this process has been started since.</summary>

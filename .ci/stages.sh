@@ -38,7 +38,10 @@ stage_core_tests() {
 stage tests any "build" "the README's test command"
 stage_tests() { timed_tests tests; }
 
-peripheral_namespaces=('Veche.Lab.*' 'Veche.Cli.Tests.Lab*' 'Veche.Exploration.*' 'Veche.Aspire.*' 'Shop.*')
+peripheral_namespaces=(
+    'Veche.Lab.*' 'Veche.Cli.Tests.Lab*' 'Veche.Exploration.*' 'Veche.Embedding.Testing.*' 'Veche.Cli.Tests.Drills'
+    'Veche.Cli.Tests.Network' 'Veche.Cli.Tests.Verdicts' 'Veche.Aspire.*' 'Veche.Orleans.*' 'Veche.Samples.Jobs' 'Shop.*'
+)
 
 stage slow-tests any "build" "the tests of whole processes and of real timeouts, and the wide sweeps"
 stage_slow_tests() {
@@ -46,7 +49,7 @@ stage_slow_tests() {
     timed_tests slow-tests -p:Slow=true --max-parallel-test-modules 1 --filter-not-namespace "${peripheral_namespaces[@]}"
 }
 
-stage more-slow-tests any "build" "those of the laboratory, the explorer, Aspire and the inventory sample"
+stage more-slow-tests any "build" "those of the test tools, integrations and samples, and the sweeps over networks and broken clusters"
 stage_more_slow_tests() { timed_tests more-slow-tests -p:Slow=true --max-parallel-test-modules 1 --filter-namespace "${peripheral_namespaces[@]}"; }
 
 # timed_tests NAME [OPTION...] runs tests that are built, and prints the slowest.
@@ -118,6 +121,18 @@ fastest_program() { if [ "${outcome["native-build"]:-}" = passed ]; then echo "$
 
 stage seeds any "build" "the simulator on fixed seeds, a tenth of them in two processes"
 stage_seeds() {
+    # SweepTests runs the lowest seeds of each scenario.
+    check "seeds 251 to 650 show no violation" simulate 251 400
+    check "gray failures show none in seeds 151 to 230" simulate 151 80 --scenario gray
+    check "a primary and its standby show none in seeds 61 to 90" simulate 61 30 --scenario standby
+    check "autopilot shows none in seeds 201 to 230" simulate 201 30 --scenario autopilot
+    check "an operator's mistakes show none in seeds 101 to 150" simulate 101 50 --scenario mistakes
+    check "those on servers show none in seeds 101 to 130" simulate 101 30 --scenario server-mistakes
+    check "both together show none in seeds 26 to 35" simulate 26 10 --scenario combined
+}
+
+stage more-seeds any "build" "the same on five times as many seeds"
+stage_more_seeds() {
     check "seeds 1 to 2000 show no violation" simulate 1 2000
     check "healthy members serve beside unhealthy ones in seeds 1 to 400" simulate 1 400 --scenario gray
     check "a primary and its standby show none in seeds 1 to 150" simulate 1 150 --scenario standby

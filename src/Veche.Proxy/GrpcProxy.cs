@@ -39,7 +39,7 @@ public sealed class GrpcProxy : IAsyncDisposable
     /// <summary>Starts a proxy.</summary>
     /// <param name="options">How to run it.</param>
     /// <param name="loggers">For what an operator should know.</param>
-    /// <param name="time">The clock. Default the system's.</param>
+    /// <param name="time">The clock. Default the system's. With another, meant for tests, connecting to a member has no timeout.</param>
     /// <exception cref="OptionException">A setting makes no sense.</exception>
     /// <exception cref="ServerStartException">It cannot start as asked; the message says why.</exception>
     public static async Task<GrpcProxy> StartAsync(GrpcProxyOptions options, ILoggerFactory loggers, TimeProvider? time = null)

@@ -80,7 +80,7 @@ public sealed class CutoverGateway : IAsyncDisposable
     /// <summary>Starts a gateway. It holds its clients until the standby has registered it.</summary>
     /// <param name="options">With <see cref="GatewayOptions.Cutover"/>. Its endpoints are etcd's.</param>
     /// <param name="loggers">For what an operator should know.</param>
-    /// <param name="time">The clock. Default the system's.</param>
+    /// <param name="time">The clock. Default the system's. With another, meant for tests, connecting to a member has no timeout.</param>
     /// <exception cref="OptionException">A setting makes no sense.</exception>
     /// <exception cref="ServerStartException">It cannot listen there, or a file cannot be used.</exception>
     public static Task<CutoverGateway> StartAsync(GatewayOptions options, ILoggerFactory loggers, TimeProvider? time = null) =>

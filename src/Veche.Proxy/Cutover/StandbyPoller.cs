@@ -52,6 +52,7 @@ internal sealed class StandbyPoller(string name, IGatewayLinks links, Fence fenc
             {
                 if (!await StepAsync(cancellationToken).ConfigureAwait(false))
                 {
+                    // The pause decides only how soon the poll is retried, so it must pass while another clock stands still.
                     await Task.Delay(RetryPause, TimeProvider.System, cancellationToken).ConfigureAwait(false);
                 }
             }

@@ -24,7 +24,10 @@ stage_scripts() {
 }
 
 stage build any "" "the solution builds without a warning"
-stage_build() { check "build" "${short_lived[@]}" dotnet build -c Release Veche.slnx -v quiet -nologo; }
+stage_build() {
+    [ -z "${wanted["native-build"]:-}" ] || begin_native_build
+    check "build" "${short_lived[@]}" dotnet build -c Release Veche.slnx -v quiet -nologo
+}
 
 stage core-tests any "build" "a part of 'tests': the deterministic core, and the docs"
 stage_core_tests() {
@@ -44,10 +47,7 @@ peripheral_namespaces=(
 )
 
 stage slow-tests any "build" "the tests of whole processes and of real timeouts, and the wide sweeps"
-stage_slow_tests() {
-    [ -z "${wanted["native-build"]:-}" ] || begin_native_build
-    timed_tests slow-tests -p:Slow=true --max-parallel-test-modules 1 --filter-not-namespace "${peripheral_namespaces[@]}"
-}
+stage_slow_tests() { timed_tests slow-tests -p:Slow=true --max-parallel-test-modules 1 --filter-not-namespace "${peripheral_namespaces[@]}"; }
 
 stage more-slow-tests any "build" "those of the test tools, integrations and samples, and the sweeps over networks and broken clusters"
 stage_more_slow_tests() { timed_tests more-slow-tests -p:Slow=true --max-parallel-test-modules 1 --filter-namespace "${peripheral_namespaces[@]}"; }
@@ -98,21 +98,18 @@ counter_counts() {
 
 stage native-build any "build" "the native program compiles without a warning"
 stage_native_build() {
-    if [ -n "${native_build:-}" ]; then
-        wait "$native_build"
-        check "native build" replay "$results/native-build.log" $?
-    else
-        check "native build" eng/publish-native "$(dirname "$native")"
-    fi
+    wait "$native_build"
+    check "native build" replay "$results/native-build.log" $?
 }
 
 # replay LOG STATUS
 replay() { cat "$1" && return "$2"; }
 
-# The slow tests often wait. The compiler gets only the processor time that they leave, and shares no file with their builds.
+# The native build gets only the processor time that the stages before it leave. It shares no file and no compiler server with their builds.
+# 'timeout' passes the signal at the end of the run on to the whole build.
 begin_native_build() {
-    chrt --idle 0 eng/publish-native "$(dirname "$native")" --artifacts-path "$results/native-build" --disable-build-servers -p:RunAnalyzers=false \
-        >"$results/native-build.log" 2>&1 </dev/null &
+    timeout 0 chrt --idle 0 "${short_lived[@]}" eng/publish-native "$(dirname "$native")" --artifacts-path "$results/native-build" \
+        -nodeReuse:false -p:SharedCompilationId="veche-native-$$" -p:RunAnalyzers=false >"$results/native-build.log" 2>&1 </dev/null &
     native_build=$!
 }
 
@@ -120,26 +117,20 @@ begin_native_build() {
 fastest_program() { if [ "${outcome["native-build"]:-}" = passed ]; then echo "$native"; else echo "$veche"; fi; }
 
 stage seeds any "build" "the simulator on fixed seeds, a tenth of them in two processes"
-stage_seeds() {
-    # SweepTests runs the lowest seeds of each scenario.
-    check "seeds 251 to 650 show no violation" simulate 251 400
-    check "gray failures show none in seeds 151 to 230" simulate 151 80 --scenario gray
-    check "a primary and its standby show none in seeds 61 to 90" simulate 61 30 --scenario standby
-    check "autopilot shows none in seeds 201 to 230" simulate 201 30 --scenario autopilot
-    check "an operator's mistakes show none in seeds 101 to 150" simulate 101 50 --scenario mistakes
-    check "those on servers show none in seeds 101 to 130" simulate 101 30 --scenario server-mistakes
-    check "both together show none in seeds 26 to 35" simulate 26 10 --scenario combined
-}
+stage_seeds() { fixed_seeds 1; }
 
 stage more-seeds any "build" "the same on five times as many seeds"
-stage_more_seeds() {
-    check "seeds 1 to 2000 show no violation" simulate 1 2000
-    check "healthy members serve beside unhealthy ones in seeds 1 to 400" simulate 1 400 --scenario gray
-    check "a primary and its standby show none in seeds 1 to 150" simulate 1 150 --scenario standby
-    check "autopilot shows none in seeds 1 to 150" simulate 1 150 --scenario autopilot
-    check "an operator's mistakes show none in seeds 1 to 250" simulate 1 250 --scenario mistakes
-    check "those on servers show none in seeds 1 to 150" simulate 1 150 --scenario server-mistakes
-    check "both together, with full disks, torn logs and a deployment, show none in seeds 1 to 40" simulate 1 40 --scenario combined
+stage_more_seeds() { fixed_seeds 5; }
+
+# fixed_seeds FACTOR. Each range begins where SweepTests ends.
+fixed_seeds() {
+    check "faults of all kinds cause no violation" simulate 251 $((400 * $1))
+    check "healthy members serve beside unhealthy ones" simulate 151 $((80 * $1)) --scenario gray
+    check "a primary and its standby show no violation" simulate 61 $((30 * $1)) --scenario standby
+    check "autopilot shows none" simulate 201 $((30 * $1)) --scenario autopilot
+    check "an operator's mistakes show none" simulate 101 $((50 * $1)) --scenario mistakes
+    check "those on servers show none" simulate 101 $((30 * $1)) --scenario server-mistakes
+    check "both together, with full disks, torn logs and a deployment, show none" simulate 26 $((10 * $1)) --scenario combined
 }
 
 # simulate FIRST COUNT [OPTION...] repeats a tenth of the seeds in a second process, so that nothing that differs between processes can affect a simulation:
@@ -151,7 +142,6 @@ simulate() {
     "$program" sim --seeds "$1..$(($1 + $2 - 1))" "${@:3}" --hashes >"$one" || status=1
     grep -v ' event hash ' "$one"
     [ $status = 0 ] || return 1
-    # Only its hashes count: the bounds on excuses are meant for the whole range.
     "$program" sim --seeds "$1..$(($1 + repeated - 1))" "${@:3}" --hashes >"$other" 2>/dev/null
     same_hashes "$repeated" "$other" <(grep -m "$repeated" '^seed .* event hash ' "$one")
 }

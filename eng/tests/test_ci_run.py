@@ -1,6 +1,7 @@
 """The logic of .ci/run, with stages and commands that are made up here; and what the groups of the real stages promise."""
 import os
 import re
+import select
 import shutil
 import subprocess
 import tempfile
@@ -120,6 +121,26 @@ class StageTests(Checkout):
         self.program("bin/dotnet", "true")
         self.program("src/Veche.Cli/bin/Release/net10.0/veche", text)
         return self.run_ci("seeds")
+
+    def test_the_native_build_in_the_background_gives_its_own_verdict(self):
+        self.program("bin/dotnet", "true")
+        for status, verdict in ((0, "passed"), (1, "FAILED")):
+            self.program("eng/publish-native", f"echo from the compiler; exit {status}")
+            self.assertEqual(self.run_ci("native-build")[0], status)
+            self.assertEqual(self.table["native-build"], verdict)
+            self.assertIn("from the compiler", self.output)
+
+    def test_a_run_that_ends_early_stops_the_native_build(self):
+        for name in ("started", "running"):
+            os.mkfifo(self.root / name)
+        running = os.open(self.root / "running", os.O_RDONLY | os.O_NONBLOCK)
+        self.addCleanup(os.close, running)
+        self.program("eng/publish-native", "(echo >started; exec tail -f /dev/null) 3>running & wait")
+        self.program("bin/dotnet", "cat started; exit 1")
+        self.run_ci("native-build")
+        self.assertEqual(self.table, {"build": "FAILED", "native-build": "not run"})
+        # The pipe becomes readable when its only writer has exited.
+        self.assertEqual(select.select([running], [], [], 60)[0], [running])
 
     def test_all_leaves_out_only_what_another_stage_contains(self):
         self.assertEqual(set(self.users) - set(self.groups["all"]), {"core-tests"})

@@ -11,6 +11,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 	"go.etcd.io/etcd/client/v2"
 	"google.golang.org/grpc"
@@ -51,16 +52,18 @@ func (a throughV3) Add(ctx context.Context, peerURL string) (*pb.MemberAddRespon
 	return pb.NewClusterClient(a.connection).MemberAdd(ctx, &pb.MemberAddRequest{PeerURLs: []string{peerURL}})
 }
 
-// Remove asks the next member after a refusal, as the v2 client does.
+// Remove asks the next member after a refusal, as the v2 client does. A member that removes itself may stop before it answers.
+// The next one then reports it as gone, which the v2 client accepts.
 func (a throughV3) Remove(ctx context.Context, member string) error {
 	id, err := types.IDFromString(member)
 	if err != nil {
 		return err
 	}
 	err = errors.New("no member runs")
-	for _, connection := range a.running {
-		if _, err = pb.NewClusterClient(connection).MemberRemove(ctx, &pb.MemberRemoveRequest{ID: uint64(id)}); err == nil {
-			break
+	for attempt, connection := range a.running {
+		_, err = pb.NewClusterClient(connection).MemberRemove(ctx, &pb.MemberRemoveRequest{ID: uint64(id)})
+		if err == nil || attempt > 0 && errors.Is(err, rpctypes.ErrGRPCMemberNotFound) {
+			return nil
 		}
 	}
 	return err

@@ -106,7 +106,7 @@ stage_native_build() {
 replay() { cat "$1" && return "$2"; }
 
 # The native build gets only the processor time that the stages before it leave. It shares no file and no compiler server with their builds.
-# 'timeout' passes the signal at the end of the run on to the whole build.
+# 'timeout 0' sets no limit. It makes a process group, so that the kill at the end of the run reaches the compiler too.
 begin_native_build() {
     timeout 0 chrt --idle 0 "${short_lived[@]}" eng/publish-native "$(dirname "$native")" --artifacts-path "$results/native-build" \
         -nodeReuse:false -p:SharedCompilationId="veche-native-$$" -p:RunAnalyzers=false >"$results/native-build.log" 2>&1 </dev/null &

@@ -183,7 +183,7 @@ stage explore any "build" "every state of the protocol core within bounds"
 stage_explore() { check "no state breaks a rule" "$veche" explore; }
 
 stage lab any "build" "the laboratory's published advice and comparison are what the program prints"
-stage_lab() { check_sum "the laboratory's results" eng/check-lab --binary "$veche"; }
+stage_lab() { check_sum "the laboratory's results" eng/check-lab --binary "$(fastest_program)"; }
 
 stage mutations any "" "every bug of the mutation board is caught"
 stage_mutations() { check "every mutation is caught" eng/mutation-board; }

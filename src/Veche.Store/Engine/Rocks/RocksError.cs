@@ -15,6 +15,8 @@ internal static unsafe class RocksError
 
         string message = Marshal.PtrToStringUTF8((nint)error) ?? string.Empty;
         RocksNative.Free(error);
-        return message;
+
+        // Callers continue the sentence, and Windows ends its error texts with a period and a line break.
+        return message.TrimEnd('.', '\r', '\n');
     }
 }

@@ -44,6 +44,9 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
 
     private Configuration Members => core.Configuration;
 
+    /// <summary>The voters that count when members compare their links. A dead one of an earlier release would count only where it had once connected.</summary>
+    private IEnumerable<MemberId> MeasuredVoters => Members.Voters.Where(peers.CanMeasure);
+
     private long Delays => OfQuorum(member => peers.DelaysOf(member));
 
     /// <summary>About how long a write takes at this member.</summary>
@@ -114,9 +117,9 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
     /// <summary>The others count by half this member's limits, so a link near a limit moves no leadership. It hides a difference at one of the two at most.</summary>
     private MemberId FindBetterConnected()
     {
-        int near = Members.Voters.Count(voter => peers.RoundTripNs(voter, _nowNs) <= LinkMarginNs);
-        int reached = Members.Voters.Count(voter => peers.RoundTripNs(voter, _nowNs) <= timeoutNs);
-        return near == Members.Voters.Count ? MemberId.None : Members.Voters
+        int near = MeasuredVoters.Count(voter => peers.RoundTripNs(voter, _nowNs) <= LinkMarginNs);
+        int reached = MeasuredVoters.Count(voter => peers.RoundTripNs(voter, _nowNs) <= timeoutNs);
+        return near == MeasuredVoters.Count() ? MemberId.None : Members.Voters
             .Where(voter => Members.MayTakeOver(voter) && peers.RoundTripNs(voter, _nowNs) <= LinkMarginNs)
             .Where(voter => ReportOf(voter) is { } report && (report.NearVoters > near || report.ReachedVoters > reached))
             .Where(voter => ReportOf(voter)!.Delays <= Members.Voters.Max(peers.DelaysOf) / DelayFactor)
@@ -148,7 +151,7 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
 
     /// <summary>A lossy link has good moments. If they counted, the leadership would follow them from member to member.</summary>
     private int VotersWithin(long roundTripNs) =>
-        Members.Voters.Count(voter => peers.WorstRoundTripNs(voter, _nowNs) <= roundTripNs && peers.DelaysOf(voter) < DelayFactor);
+        MeasuredVoters.Count(voter => peers.WorstRoundTripNs(voter, _nowNs) <= roundTripNs && peers.DelaysOf(voter) < DelayFactor);
 
     /// <summary>A round trip, and two syncs each for the candidate and a voter: one is under way already. 0 without a quorum.</summary>
     private long ElectionNs()

@@ -53,6 +53,9 @@ internal sealed class PeerTable(MemberId self, long timeoutNs, long startedNs)
     /// <summary>It has connected, and sends no reports.</summary>
     public bool RunsEarlierRelease(MemberId member, long nowNs) => _peers.GetValueOrDefault(member) is { Report: null } peer && nowNs - peer.HeardNs > timeoutNs;
 
+    /// <summary>False for a member of an earlier release: it sends no reports, so its silence says nothing about it or its link.</summary>
+    public bool CanMeasure(MemberId member) => _peers.GetValueOrDefault(member) is not { Report: null, SendsReports: false };
+
     /// <summary>Messages pass both ways, however slowly.</summary>
     public bool Reaches(MemberId member, long nowNs) => SilenceNs(member, nowNs) < timeoutNs;
 
@@ -83,9 +86,8 @@ internal sealed class PeerTable(MemberId self, long timeoutNs, long startedNs)
     /// <summary>Silence is not held against a member of an earlier release.</summary>
     private long SilenceNs(MemberId member, long nowNs) => _peers.GetValueOrDefault(member) switch
     {
-        _ when member == self => 0,
+        _ when member == self || !CanMeasure(member) => 0,
         null => nowNs - startedNs + timeoutNs,
-        { Report: null, SendsReports: false } => 0,
         { } peer => nowNs - peer.AnsweredNs,
     };
 

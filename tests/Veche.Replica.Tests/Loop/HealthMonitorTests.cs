@@ -10,7 +10,7 @@ public sealed class HealthMonitorTests
     private static readonly ReplicaOptions Options = Defaults with { MonitorsHealth = true, Raft = Defaults.Raft with { StallBoundMs = 4000 } };
     private static readonly HealthReport Fast = new();
 
-    private readonly ScriptedReplica _member = Following(Options);
+    private ScriptedReplica _member = Following(Options);
 
     [Theory]
     [InlineData(600, 0, 0, Ailments.None)]
@@ -119,13 +119,34 @@ public sealed class HealthMonitorTests
 
     /// <summary>This member would look better connected than the others for good, and keep the leadership from a preferred one.</summary>
     [Theory]
-    [InlineData(6, 3)]
-    [InlineData(7, 2)]
-    public void A_member_that_dies_between_its_greeting_and_its_first_report_is_not_reached(int level, int reached)
+    [InlineData(6)]
+    [InlineData(7)]
+    public void A_member_that_is_silent_after_its_greeting_is_not_reported_as_reached(int level)
     {
         _member.Step(new ReplicaInput.LevelHeard(Third, level));
         Pass(5000, Fast, null);
-        Assert.Equal(reached, Sent<HealthReport>(_member.Step(new ReplicaInput.Resend()))[0].ReachedVoters);
+        HealthReport report = Sent<HealthReport>(_member.Step(new ReplicaInput.Resend()))[0];
+        Assert.Equal(2, report.NearVoters);
+        Assert.Equal(2, report.ReachedVoters);
+    }
+
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    public void A_member_of_an_earlier_release_does_not_hide_a_cut_link(int reachedBySecond, bool givesWay)
+    {
+        _member = Following(Options, LogOf(0, members: Configuration.Of([Self, Second, Third, Fourth])));
+        _member.Step(new ReplicaInput.LevelHeard(Fourth, 6));
+        Pass(5000, Fast with { NearVoters = reachedBySecond, ReachedVoters = reachedBySecond }, null);
+        Assert.Equal(givesWay ? Second : MemberId.None, _member.Core.Comparison.BetterConnected);
+    }
+
+    [Fact]
+    public void A_peer_that_counts_a_member_of_an_earlier_release_is_not_better_connected_for_that()
+    {
+        _member.Step(new ReplicaInput.LevelHeard(Third, 6));
+        Pass(5000, Fast with { NearVoters = 3, ReachedVoters = 3 }, null);
+        Assert.Equal(MemberId.None, _member.Core.Comparison.BetterConnected);
     }
 
     [Fact]

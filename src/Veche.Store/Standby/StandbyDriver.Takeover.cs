@@ -42,7 +42,10 @@ public sealed partial class StandbyDriver
 
             attempt.MakesProgress = false;
             StandbyState seen = store.Standby;
-            foreach (StandbyStep step in attempt.FencedRevision is null ? FenceSource(state, attempt) : DrainAndPromote(state, attempt))
+            IEnumerable<StandbyStep> steps = attempt.FencedRevision is not null ? DrainAndPromote(state, attempt)
+                : state.Source.Kind == RemoteCluster.Types.Kind.Veche && !attempt.IsCompared ? CompareBeforeFence(state, attempt)
+                : FenceSource(state, attempt);
+            foreach (StandbyStep step in steps)
             {
                 step.LimitMs = Math.Max(1, attempt.DeadlineMs - options.NowMs());
                 yield return step;
@@ -53,6 +56,23 @@ public sealed partial class StandbyDriver
                 yield return new StandbyStep.Wait(TakeoverRetryMs, seen);
             }
         }
+    }
+
+    /// <summary>
+    /// A source that yields assumes that its successor has its revisions, and saves only later ones after a forced promotion. That is false if it was restored.
+    /// </summary>
+    private IEnumerable<StandbyStep> CompareBeforeFence(StandbyState state, Attempt attempt)
+    {
+        var round = new Round(WantsInventory: false, WaitMs: 0);
+        foreach (StandbyStep step in FollowOnce(state, round))
+        {
+            yield return step;
+        }
+
+        attempt.IsCompared = round.Report is not null && _needs == Proof.None;
+        attempt.MakesProgress = attempt.IsCompared || round.Report?.Revisions.Count > 0;
+        attempt.IsHopeless = _divergence is not null;
+        attempt.Problem = round.Problem ?? attempt.Problem;
     }
 
     private IEnumerable<StandbyStep> FenceSource(StandbyState state, Attempt attempt)
@@ -71,6 +91,11 @@ public sealed partial class StandbyDriver
         attempt.MakesProgress = fence.Error is null;
         attempt.FencedRevision = fence.Error is null ? fence.Revision : null;
         attempt.Problem = fence.Error is null ? "the standby has not caught up" : $"cannot fence the source: {fence.Error}";
+        if (fence.Error is not null && attempt.IsCompared)
+        {
+            attempt.IsCompared = false;
+            Interrupted();
+        }
     }
 
     private IEnumerable<StandbyStep> DrainAndPromote(StandbyState state, Attempt attempt)
@@ -178,11 +203,14 @@ public sealed partial class StandbyDriver
     {
         public required long DeadlineMs { get; init; }
 
+        /// <summary>The source's history continues this cluster's, and no call to it has failed since that was checked.</summary>
+        public bool IsCompared { get; set; }
+
         /// <summary>Null until this leader has seen the source fenced.</summary>
         public long? FencedRevision { get; set; }
 
         /// <summary>The last obstacle.</summary>
-        public string? Problem { get; set; } = "the source was not asked yet";
+        public string? Problem { get; set; } = "the source was not fenced yet";
 
         /// <summary>Retrying cannot help.</summary>
         public bool IsHopeless { get; set; }

@@ -12,8 +12,9 @@ public sealed class DriverTakeoverTests
     {
         using var site = new ScriptedStandby(new(TakingOver()) { Gateways = { new Gateway { Name = "idle" } } });
         site.Before["Fence"] = () => site.NowMs += 999;
-        site.Before["Hash"] = () => site.NowMs += 5;
-        Assert.Equal(("Fence", "Fetch Hash Promote Wait(50)"), (site.Round(), site.Round()));
+        Assert.Equal("Fetch Hash Fence", site.Round());
+        site.Before["Fetch"] = () => site.NowMs += 5;
+        Assert.Equal("Fetch Promote Wait(50)", site.Round());
         var demote = new StandbyCommand.Types.Demote { Successor = Remote(OwnId), Attempt = 5, EpochId = 1 };
         Assert.Equal(new StandbyStep.Fence(Remote(1), demote, 1000) { LimitMs = 1000, Revision = 3 }, site.Last<StandbyStep.Fence>());
         Assert.True(site.Last<StandbyStep.Fetch>() is { LimitMs: 1, Request: { IsFinal: true, WaitMs: 0 } });
@@ -44,9 +45,9 @@ public sealed class DriverTakeoverTests
     public void A_standby_that_is_behind_pauses_only_after_a_report_without_revisions()
     {
         using var site = new ScriptedStandby(TakingOver());
-        site.Source.Put("c", "1");
+        site.Before["Fence"] = () => site.Source.Put("c", "1");
         site.Round();
-        Assert.Equal("Fetch Hash Changes", site.Round(report => report.Revision = 5));
+        Assert.Equal("Fetch Changes", site.Round(report => report.Revision = 5));
         Assert.Equal("Fetch Wait(50)", site.Round(report => report.Revision = 5));
     }
 
@@ -54,9 +55,29 @@ public sealed class DriverTakeoverTests
     public void A_history_that_was_not_compared_yet_is_hashed_before_the_promotion()
     {
         using var site = new ScriptedStandby(TakingOver());
-        site.Source.Compact(site.Source.Put("c", "1").Header.Revision);
+        site.Before["Fence"] = () => site.Source.Compact(site.Source.Put("c", "1").Header.Revision);
         site.Round();
+        site.Round(loses: "Fetch");
         Assert.Equal("Fetch Changes Hash Promote Wait(50)", site.Round());
+    }
+
+    [Fact]
+    public void A_source_is_fenced_only_right_after_a_comparison()
+    {
+        using var site = new ScriptedStandby(TakingOver());
+        site.Source.Compact(site.Source.Put("c", "1").Header.Revision);
+        Assert.Equal("Fetch Changes", site.Round());
+        Assert.Equal("Fetch Hash Wait(50)", site.Round(loses: "Hash"));
+        Assert.Equal("Fetch Hash Fence Wait(50)", site.Round(loses: "Fence"));
+        Assert.Equal("Fetch Hash Fence", site.Round());
+    }
+
+    [Fact]
+    public void A_source_that_went_back_is_not_fenced()
+    {
+        using var site = new ScriptedStandby(TakingOver());
+        Assert.Equal("Fetch AbortTakeover Wait(50)", site.Round(report => report.Revision = 2));
+        AssertSays("the source was found at revision 2", site.State.AbortReason);
     }
 
     [Fact]
@@ -64,7 +85,7 @@ public sealed class DriverTakeoverTests
     {
         using var site = new ScriptedStandby(TakingOver());
         site.Round();
-        Assert.Equal("Fetch Hash AbortTakeover Wait(50)", site.Round(report => report.Keys++));
+        Assert.Equal("Fetch AbortTakeover Wait(50)", site.Round(report => report.Keys++));
         AssertSays("the source has 3 keys at revision 3, and this cluster 2", site.State.AbortReason);
     }
 
@@ -73,6 +94,7 @@ public sealed class DriverTakeoverTests
     {
         using var site = new ScriptedStandby(TakingOver(), PutLeasedKey);
         site.Round();
+        site.Round(loses: "Fetch");
         site.Before["Hash"] = () =>
         {
             site.Source.Delete("leased");

@@ -115,6 +115,29 @@ public sealed class RestoredSourceTests : IDisposable
         Assert.Equal(1, _source.State.RollbackAfter);
     }
 
+    public static MatrixTheoryData<string, bool, int> Switchovers => new(["a other", "a other last", "a other last next"], [false, true], [1, 2, 3, 5, 8]);
+
+    /// <summary>A source that yields drops its note that the standby was not compared, and lists it without one when it resumes.</summary>
+    [Theory]
+    [MemberData(nameof(Switchovers))]
+    public void A_restored_source_saves_all_its_writes_when_a_switchover_ends_in_a_failover(string keys, bool sourceRuns, int steps)
+    {
+        Restore(keys);
+        var uncompared = new RemoteCluster(_standby.Remote) { Divergence = Veche.Store.Standby.RelatedClusters.NotCompared };
+        Assert.Null(_source.Do(new() { SetStandby = new() { Standby = uncompared, OwnClusterId = _source.Remote.ClusterId } }));
+        Assert.Null(_standby.BeginTakeover());
+        _standby.Elect();
+        _standby.Until(() => steps-- == 0);
+        if (sourceRuns)
+        {
+            _source.Run();
+        }
+
+        Assert.Null(_standby.Force());
+        _source.Until(() => _source.State.NeedsCopy);
+        Assert.Equal(1, _source.State.RollbackAfter);
+    }
+
     private void Put(string keys) => Array.ForEach(keys.Split(' '), key => _source.Harness.Put(key, "1"));
 
     private void Restore(string keys)

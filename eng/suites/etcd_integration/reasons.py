@@ -34,8 +34,8 @@ ONLY_VECHE = [
     Known(of("integration", "LaunchDuplicateMemberShouldFail"), "the duplicate is refused, but already because another process listens on its socket file.",
           ['Address already in use.* does not contain "has already been bootstrapped"']),
     Known(of("integration", "Issue2904"), "it removes one of two members while that is down, and waits for it to exit after its restart. etcd appends the "
-          "removal without a majority. Veche's leader confirms its majority first, so the request fails and leaves nothing in the log.",
-          ["^panic: test timed out"]),
+          "removal without a majority. Veche's leader confirms its majority first, so the request fails and leaves nothing in the log. "
+          "It passes when the new member stops before it has become a voter.", ["^panic: test timed out"], may_pass=True),
     Known("integration.TestV3LargeRequests clientv3.TestKVLargeRequests", "their first case sets `--max-request-bytes=256`, and Veche's minimum is 1,024.",
           ["--max-request-bytes must be a number from 1024 to 67108864, not '256'$"]),
     Known(of("integration", "V3StorageQuotaApply"), "a member with a smaller quota checks only its own clients' puts against it.",

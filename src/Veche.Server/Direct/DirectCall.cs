@@ -7,6 +7,7 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Veche.Server.Admission;
+using Veche.Server.Http;
 using Veche.Server.Http2;
 using Veche.Server.Limits;
 
@@ -54,7 +55,10 @@ internal sealed class DirectCall : ServerCallContext
         if (head.Timeout != Timeout.InfiniteTimeSpan)
         {
             DeadlineCore = DateTime.UtcNow + head.Timeout;
-            _timer = new Timer(static call => ((DirectCall)call!).PassDeadline(), this, head.Timeout, Timeout.InfiniteTimeSpan);
+            _timer = new Timer(static call => ((DirectCall)call!).PassDeadline(), this, Timeout.Infinite, Timeout.Infinite);
+
+            // Started only now, because its callback reads the field.
+            _timer.Change(head.Timeout, Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -302,6 +306,14 @@ internal sealed class DirectCall : ServerCallContext
     /// <summary>The client is told at once, and whatever is still done for it has nobody to answer to.</summary>
     private void PassDeadline()
     {
+        // The timer may fire early. A larger difference is a step of the wall clock.
+        TimeSpan left = DeadlineCore - DateTime.UtcNow;
+        if (left > TimeSpan.Zero && left < GrpcTimeouts.TimerError)
+        {
+            _timer!.Change(left + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
+            return;
+        }
+
         if (!TryEnd())
         {
             return;

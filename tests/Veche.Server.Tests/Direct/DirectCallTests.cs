@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.IO.Compression;
 using Google.Protobuf;
 using Grpc.Net.Client;
@@ -153,6 +154,24 @@ public sealed class DirectCallTests : IAsyncLifetime
         string late = await LateAsync(TwoWays.Direct);
         Assert.Contains("header grpc-message: Deadline Exceeded", late, StringComparison.Ordinal);
         Assert.Equal(await LateAsync(TwoWays.Ordinary), late);
+    }
+
+    /// <summary>The Go client reports a reset before its own deadline as Canceled. Only a lower bound is checked, so a slow machine passes.</summary>
+    [Theory]
+    [InlineData("Range")]
+    [InlineData("Watch")]
+    public async Task No_call_ends_before_its_deadline(string method)
+    {
+        using GrpcChannel channel = GrpcChannel.ForAddress(_server.ClientAddresses[0]);
+        ulong cluster = (await new KV.KVClient(channel).RangeAsync(new RangeRequest { Key = B("a") })).Header.ClusterId;
+        byte[] request = method == "Range" ? Range : TwoWays.Framed(new WatchRequest { CreateRequest = new() { Key = B("a") } });
+        (string, string)[] waits = method == "Range" ? [("veche-after", new CausalToken(cluster, 0, 1 << 30, 1).ToString())] : [];
+        for (int microseconds = 1999; microseconds < 25_000; microseconds += 1000)
+        {
+            long started = Stopwatch.GetTimestamp();
+            await _ways.TakeAsync(method, request, [.. waits, ("grpc-timeout", $"{microseconds}u")]);
+            Assert.InRange(Stopwatch.GetElapsedTime(started).TotalMicroseconds, microseconds, double.MaxValue);
+        }
     }
 
     /// <summary>A client that saw it end in order would take the message for damaged, and not for late.</summary>

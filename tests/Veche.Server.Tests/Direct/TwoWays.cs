@@ -100,7 +100,7 @@ internal sealed class TwoWays : IDisposable
 
     private static HttpRequestMessage Request(string way, string method, byte[] body, (string Name, string Value)[] headers)
     {
-        var request = new HttpRequestMessage(HttpMethod.Post, $"/etcdserverpb.KV/{method}")
+        var request = new HttpRequestMessage(HttpMethod.Post, $"/etcdserverpb.{(method == "Watch" ? method : "KV")}/{method}")
         {
             Version = HttpVersion.Version20,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,

@@ -24,7 +24,7 @@ internal static class ServeCommand
     {
         if (arguments.Any(HelpFlags.Contains))
         {
-            Console.WriteLine("Run one member of a cluster.\n\nUsage:\n  veche serve [--flag=value ...]\n\nEach flag may also be given as VECHE_NAME or ETCD_NAME in the environment, or in a YAML file (--config-file).\n");
+            Console.WriteLine("Run one member of a cluster.\n\nUsage:\n  veche serve [--flag=value ...]\n\nEach flag may also be given in a YAML file (--config-file) or the environment: --data-dir is VECHE_DATA_DIR or ETCD_DATA_DIR.\n");
             Console.WriteLine(ServerOptionsParser.Help);
             return 0;
         }

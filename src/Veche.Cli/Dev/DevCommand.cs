@@ -17,7 +17,7 @@ internal static class DevCommand
         var nodes = new Option<int>("--nodes") { Description = $"Number of members, 1 to {DevLayout.MaxNodes}.", DefaultValueFactory = static _ => 3 };
         var basePort = new Option<int>("--base-port")
         {
-            Description = "Client port of the first member; its peer port is the next. The others are at +20000, +30000, ….",
+            Description = "Client port of the first member; its peer port is the next. The others are at +20000, +30000, …, or 10 apart if those do not fit.",
             DefaultValueFactory = static _ => DefaultBasePort
         };
         var directory = new Option<string>("--data-dir") { Description = "Where the members keep their data.", DefaultValueFactory = static _ => ".veche" };

@@ -21,7 +21,11 @@ public sealed class GrpcTimeoutsTests
         var context = new DefaultHttpContext();
         context.Request.Headers[GrpcTimeouts.Header] = sent;
         string? seen = "not called";
-        await GrpcTimeouts.AllowForTimerError(context, passed => Task.FromResult(seen = passed.Request.Headers[GrpcTimeouts.Header]));
+        await GrpcTimeouts.AllowForTimerError(context, passed =>
+        {
+            seen = passed.Request.Headers[GrpcTimeouts.Header];
+            return Task.CompletedTask;
+        });
         Assert.Equal(expected, seen);
     }
 }

@@ -79,7 +79,6 @@ internal static class ProxyWeb
             next => context => Forwarder.IsCall(context.Request) && !IsServedHere(context.Request.Path, options)
                 ? forwarder.InvokeAsync(context)
                 : next(context));
-        web.Use(GrpcTimeouts.AllowForTimerError);
         web.UseRouting();
         web.MapGrpcService<WatchProxy>();
         web.MapGrpcService<KeepAliveProxy>();

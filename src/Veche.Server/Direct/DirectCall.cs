@@ -7,7 +7,6 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Veche.Server.Admission;
-using Veche.Server.Http;
 using Veche.Server.Http2;
 using Veche.Server.Limits;
 
@@ -306,9 +305,10 @@ internal sealed class DirectCall : ServerCallContext
     /// <summary>The client is told at once, and whatever is still done for it has nobody to answer to.</summary>
     private void PassDeadline()
     {
-        // The timer may fire early. A larger difference is a step of the wall clock.
+        // The timer may fire a clock tick early, and clients report a reset before their deadline as Canceled.
+        // A larger difference is a step of the wall clock.
         TimeSpan left = DeadlineCore - DateTime.UtcNow;
-        if (left > TimeSpan.Zero && left < GrpcTimeouts.TimerError)
+        if (left > TimeSpan.Zero && left < TimeSpan.FromMilliseconds(50))
         {
             _timer!.Change(left + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
             return;

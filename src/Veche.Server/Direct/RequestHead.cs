@@ -1,6 +1,5 @@
 using System.Globalization;
 using Grpc.Core;
-using Veche.Server.Http;
 using Veche.Server.Http2;
 using Veche.Server.Limits;
 
@@ -9,11 +8,17 @@ namespace Veche.Server.Direct;
 /// <summary>The headers of a request, and whether they allow a direct call. Immutable, because <see cref="RequestHeads"/> uses it again.</summary>
 internal sealed class RequestHead
 {
+    /// <summary>Most digits that gRPC allows for a timeout.</summary>
+    private const int MaxDigits = 8;
+
     /// <summary>A request with more fields falls back to Kestrel.</summary>
     private const int MaxDirectFields = 32;
 
     /// <summary>So does one with larger headers.</summary>
     private const int MaxDirectBytes = 8 << 10;
+
+    /// <summary>So does one with a longer timeout: a timer does not reach much further.</summary>
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromDays(30);
 
     /// <param name="fields">The headers, in order.</param>
     /// <param name="isTooLarge">Some were left out, because they exceed SETTINGS_MAX_HEADER_LIST_SIZE.</param>
@@ -101,7 +106,7 @@ internal sealed class RequestHead
         ":authority" => Kind.Authority,
         "content-type" => field.ValueText == DirectAnswer.ContentType ? Kind.ContentType : Kind.Unusual,
         "content-length" => Kind.ContentLength,
-        GrpcTimeouts.Header => Kind.Timeout,
+        "grpc-timeout" => Kind.Timeout,
         "te" => field.ValueText == "trailers" ? Kind.Reserved : Kind.Unusual,
         "content-encoding" or "accept-encoding" or "grpc-encoding" or "grpc-accept-encoding" => Kind.Reserved,
         "host" or "cookie" or "expect" or "connection" or "keep-alive" or "proxy-connection" or "transfer-encoding" or "upgrade" => Kind.Unusual,
@@ -144,7 +149,7 @@ internal sealed class RequestHead
         switch (kind)
         {
             case Kind.Timeout:
-                TimeSpan? timeout = GrpcTimeouts.Parse(field.ValueText);
+                TimeSpan? timeout = ReadTimeout(field.ValueText);
                 Timeout = timeout ?? Timeout;
                 return timeout is not null;
             case Kind.ContentLength:
@@ -156,6 +161,27 @@ internal sealed class RequestHead
             default:
                 return true;
         }
+    }
+
+    /// <summary>A number and a unit; null when that is nothing that a client could mean.</summary>
+    private static TimeSpan? ReadTimeout(string text)
+    {
+        if (text.Length is < 2 or > MaxDigits + 1 || !long.TryParse(text.AsSpan(0, text.Length - 1), NumberStyles.None, CultureInfo.InvariantCulture, out long number))
+        {
+            return null;
+        }
+
+        var timeout = TimeSpan.FromTicks(text[^1] switch
+        {
+            'H' => number * TimeSpan.TicksPerHour,
+            'M' => number * TimeSpan.TicksPerMinute,
+            'S' => number * TimeSpan.TicksPerSecond,
+            'm' => number * TimeSpan.TicksPerMillisecond,
+            'u' => number * TimeSpan.TicksPerMicrosecond,
+            'n' => number / TimeSpan.NanosecondsPerTick,
+            _ => 0,
+        });
+        return timeout > TimeSpan.Zero && timeout <= MaxTimeout ? timeout : null;
     }
 
     /// <summary>What a header is for. Those of HTTP/2 itself come before all others.</summary>

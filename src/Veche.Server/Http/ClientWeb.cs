@@ -87,7 +87,6 @@ internal static class ClientWeb
         }
 
         web.UseBrowserRules(options.Cors, options.HostWhitelist);
-        web.Use(GrpcTimeouts.AllowForTimerError);
         web.UseRouting();
         web.MapGrpcService<KeyValueService>();
         web.MapGrpcService<WatchService>();

@@ -1,3 +1,5 @@
+using System.IO.Hashing;
+using Google.Protobuf;
 using Veche.Api.Replication;
 using Veche.Store.Auth;
 using Veche.Store.Engine;
@@ -60,6 +62,12 @@ public sealed partial class KeyValueStore
             return report;
         }
 
+        if (request.WantsKeysHash)
+        {
+            report.KeysHash = HashKeys(state.View, request.After);
+            return report;
+        }
+
         if (request.After > floor)
         {
             report.Fingerprint = FingerprintOf(state.View, request.After, report.State.Generation);
@@ -99,6 +107,17 @@ public sealed partial class KeyValueStore
         }
 
         return known.Value;
+    }
+
+    private static ulong HashKeys(IEngineView view, long revision)
+    {
+        var hash = new XxHash3();
+        MvccReader.ForEachAt(view, new KeyRange(ByteString.CopyFrom(0), ByteString.CopyFrom(0)), revision, withValues: true, kv =>
+        {
+            hash.Append(kv.ToByteArray());
+            return true;
+        });
+        return hash.GetCurrentHashAsUInt64();
     }
 
     internal static SourceUsers UsersOf(AuthView auth) =>

@@ -29,7 +29,7 @@ internal sealed class VecheSource(RemoteCluster remote, SourceChannels channels,
         int doublings = request.After > 0 ? Math.Min(_failedFetches++, MaxDoublings) : 0;
         SourceReport report = await channels.CallAsync(
             (member, options) => new StandbyClient(member).FetchAsync(request, options).ResponseAsync,
-            (CallTimeout * (1 << doublings)) + TimeSpan.FromMilliseconds(request.WaitMs),
+            request.WantsKeysHash ? HashTimeout : (CallTimeout * (1 << doublings)) + TimeSpan.FromMilliseconds(request.WaitMs),
             cancellationToken).ConfigureAwait(false);
         _failedFetches = 0;
         if (!report.Endpoints.All(static endpoint => endpoint.Length <= Sources.MaxEndpointLength && Sources.IsClientUrl(endpoint)))

@@ -48,16 +48,25 @@ public sealed partial class StandbyDriver
         bool isEnough = _needs == Proof.Fingerprint && own.Fingerprint != 0 && report.Fingerprint != 0 && store.UsedBytes > MaxBytesAlwaysHashed;
         _needs = _needs == Proof.None || isEnough || isArchive || revision == KeyValueStore.FirstRevision ? Proof.None : Proof.Hash;
 
-        // An archive shows neither an interruption nor a lineage. Where it is compacted at this very revision, as after a salvage, it has no fingerprint either.
-        if (isArchive && report.Fingerprint == 0 && report.CompactRevision == revision && report.Revision > revision)
+        // An archive shows neither an interruption nor a lineage. Where its history begins at this revision, as after a salvage, it has no fingerprint either.
+        if (isArchive && report.Fingerprint == 0 && report.CompactRevision >= revision && report.Revision > revision)
         {
             _needs = Proof.Hash;
         }
 
         // A hash needs a revision that the source can still read. etcd hashes the compacted one only while that is its newest.
-        bool isLeftBehind = state.Source.Kind == Kind.Etcd && report.CompactRevision == revision && report.Revision > revision;
-        if (_needs == Proof.None || report.CompactRevision > revision || isLeftBehind)
+        bool isLeftBehind = state.Source.Kind == Kind.Etcd && report.CompactRevision >= revision && report.Revision > revision;
+        if (_needs == Proof.None || isLeftBehind)
         {
+            yield break;
+        }
+
+        // HashKV refuses a compacted revision, but a store that has kept the revisions after it still has its keys.
+        if (report.CompactRevision > revision)
+        {
+            var fetch = new StandbyStep.Fetch(state.Source, new FetchRequest { After = revision, WantsKeysHash = true, AcceptsDeletedRanges = true });
+            yield return fetch;
+            round.Problem = fetch.Error is null ? CompareKeysHash(fetch.Request, fetch.Report!) : $"cannot hash the source: {fetch.Error}";
             yield break;
         }
 
@@ -80,5 +89,24 @@ public sealed partial class StandbyDriver
         report.Revisions.Clear();
         report.Leases.Clear();
         (report.HasInventory, report.Users) = (false, null);
+    }
+
+    /// <summary>Returns why the source's revisions may not be applied, or null.</summary>
+    private string? CompareKeysHash(FetchRequest request, SourceReport report)
+    {
+        // An earlier release answers with revisions. It is compared once the standby has reached its compact revision.
+        if (report.Revisions.Count > 0)
+        {
+            return null;
+        }
+
+        ulong own = report.KeysHash == 0 ? 0 : store.Report(request).KeysHash;
+        if (own == 0)
+        {
+            return $"revision {request.After} was removed during the comparison";
+        }
+
+        (_needs, _divergence) = own == report.KeysHash ? (Proof.None, null) : (Proof.Hash, SourceChecks.HistoryDiffers);
+        return _divergence;
     }
 }

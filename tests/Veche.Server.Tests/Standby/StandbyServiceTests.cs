@@ -52,6 +52,30 @@ public sealed class StandbyServiceTests
     }
 
     [Fact]
+    public async Task A_source_hashes_its_keys_at_a_compacted_revision_and_the_standby_goes_on()
+    {
+        await using Site primary = await StartAsync(), standby = await StartAsync();
+        long lease = (await new Lease.LeaseClient(primary.Calls).LeaseGrantAsync(new LeaseGrantRequest { TTL = 600 })).ID;
+        await primary.PutAsync("a", "1", lease);
+        var request = new FetchRequest { After = await primary.PutAsync("b", new string('x', 100_000)), WantsKeysHash = true };
+        await standby.FollowAsync(primary);
+        ulong own = (await standby.Standby.FetchAsync(request)).KeysHash;
+        await standby.KillAsync();
+
+        // A fetch makes the source keep the history after its revision.
+        await primary.Standby.FetchAsync(request);
+        await primary.Keys.DeleteRangeAsync(new DeleteRangeRequest { Key = B("b") });
+        long revision = await primary.PutAsync("a", "2");
+        await primary.Keys.CompactAsync(new CompactionRequest { Revision = revision });
+        Assert.Equal(own, (await primary.Standby.FetchAsync(request)).KeysHash);
+        Assert.NotEqual(own, (await primary.Standby.FetchAsync(new FetchRequest(request) { After = revision })).KeysHash);
+
+        await standby.RestartAsync();
+        await standby.CatchUpAsync(primary);
+        Assert.Equal("a=2", await standby.ListAsync());
+    }
+
+    [Fact]
     public async Task Without_its_source_a_standby_says_so_and_a_bounded_read_degrades_or_fails()
     {
         await using Site primary = await StartAsync(), standby = await StartAsync();

@@ -117,9 +117,9 @@ public sealed class DriverContinuityTests
     [Theory]
     [InlineData(Kind.Veche, 2, 3)]
     [InlineData(Kind.Veche, 3, 3)]
-    [InlineData(Kind.Veche, 4, 4)]
     [InlineData(Kind.Etcd, 2, 3)]
     [InlineData(Kind.Etcd, 3, 4)]
+    [InlineData(Kind.Etcd, 4, 4)]
     public void Revisions_wait_for_the_hash_unless_the_source_can_no_longer_compute_it(Kind kind, long compacted, long reached)
     {
         using var site = new ScriptedStandby(StandbyOfKind(kind));
@@ -128,6 +128,54 @@ public sealed class DriverContinuityTests
         Assert.Equal(("Fetch Changes", reached, compacted), (site.Round(), site.Own.Store.CurrentRevision, site.Own.Store.CompactRevision));
         Assert.Empty(site.Driver.Upstream);
         Assert.Equal(reached == 3 ? "Fetch Hash Changes" : "Fetch Hash", site.Round());
+    }
+
+    [Theory]
+    [InlineData(Kind.Veche, false)]
+    [InlineData(Kind.Veche, true)]
+    [InlineData(Kind.Archive, true)]
+    public void A_restored_source_that_is_compacted_past_the_standby_is_found_before_its_revisions_are_applied(Kind kind, bool isOwnCompacted)
+    {
+        int stores = 0;
+        using var site = new ScriptedStandby(StandbyOfKind(kind), store =>
+        {
+            store.DoAll([StoreHarness.PutOf("a", $"{++stores}"), StoreHarness.PutOf("b", "1")]);
+            store.Compact(isOwnCompacted ? 3 : 2);
+            store.Store.Tidy();
+        });
+        CompactPastTheStandby(site.Source);
+        site.Round();
+        Assert.Equal((3, SourceChecks.HistoryDiffers), (site.Own.Store.CurrentRevision, site.State.Source.Divergence));
+    }
+
+    [Fact]
+    public void An_intact_source_that_is_compacted_past_the_standby_is_followed_once_its_keys_are_compared()
+    {
+        using var site = new ScriptedStandby(writes: PutAndCompact);
+        site.Source.Put("a", "2");
+        CompactPastTheStandby(site.Source);
+        Assert.Equal("Fetch HashKeys Wait(250)", site.Round(loses: "HashKeys"));
+        Assert.Equal(("Fetch HashKeys Changes", 5), (site.Round(), site.Own.Store.CurrentRevision));
+        Assert.Equal("Fetch", site.Round());
+    }
+
+    [Fact]
+    public void History_that_is_removed_before_the_keys_are_hashed_is_neither_proof_nor_a_divergence()
+    {
+        using var site = new ScriptedStandby();
+        CompactPastTheStandby(site.Source);
+        site.Before["HashKeys"] = site.Source.Store.Tidy;
+        Assert.Equal("Fetch HashKeys Wait(250)", site.Round());
+        Assert.Equal(("revision 3 was removed during the comparison", false), site.Health);
+    }
+
+    [Fact]
+    public void A_source_of_an_earlier_release_is_hashed_once_the_standby_has_reached_its_compaction()
+    {
+        using var site = new ScriptedStandby { SourceHashesKeys = false };
+        CompactPastTheStandby(site.Source);
+        Assert.Equal("Fetch HashKeys Changes", site.Round());
+        Assert.Equal("Fetch Hash", site.Round());
     }
 
     [Fact]
@@ -210,6 +258,12 @@ public sealed class DriverContinuityTests
         site.Source.Put("c", "1");
         site.Round(report => report.Revisions[0].Events[0].Kv.Version++);
         Assert.Equal(SourceChecks.HistoryDiffers, site.State.Source.Divergence);
+    }
+
+    private static void CompactPastTheStandby(StoreHarness source)
+    {
+        source.Put("c", "1");
+        source.Compact(source.Store.CurrentRevision);
     }
 
     private static void PutAndCompact(StoreHarness store)

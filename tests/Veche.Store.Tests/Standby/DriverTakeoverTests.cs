@@ -54,19 +54,19 @@ public sealed class DriverTakeoverTests
     [Fact]
     public void A_history_that_was_not_compared_yet_is_hashed_before_the_promotion()
     {
-        using var site = new ScriptedStandby(TakingOver());
+        using var site = new ScriptedStandby(TakingOver()) { SourceHashesKeys = false };
         site.Before["Fence"] = () => site.Source.Compact(site.Source.Put("c", "1").Header.Revision);
         site.Round();
         site.Round(loses: "Fetch");
-        Assert.Equal("Fetch Changes Hash Promote Wait(50)", site.Round());
+        Assert.Equal("Fetch HashKeys Changes Hash Promote Wait(50)", site.Round());
     }
 
     [Fact]
     public void A_source_is_fenced_only_right_after_a_comparison()
     {
-        using var site = new ScriptedStandby(TakingOver());
+        using var site = new ScriptedStandby(TakingOver()) { SourceHashesKeys = false };
         site.Source.Compact(site.Source.Put("c", "1").Header.Revision);
-        Assert.Equal("Fetch Changes", site.Round());
+        Assert.Equal("Fetch HashKeys Changes", site.Round());
         Assert.Equal("Fetch Hash Wait(50)", site.Round(loses: "Hash"));
         Assert.Equal("Fetch Hash Fence Wait(50)", site.Round(loses: "Fence"));
         Assert.Equal("Fetch Hash Fence", site.Round());

@@ -43,6 +43,9 @@ internal sealed class ScriptedStandby : IDisposable
     /// <summary>Default: one of <see cref="Source"/>.</summary>
     public BackupFile? Snapshot { get; set; }
 
+    /// <summary>False for an earlier release, which ignores that field of the request.</summary>
+    public bool SourceHashesKeys { get; init; } = true;
+
     public long NowMs { get; set; } = 100_000;
 
     public List<SourceContact> Contacts { get; } = [];
@@ -79,7 +82,7 @@ internal sealed class ScriptedStandby : IDisposable
             _done.Add(step);
             _pending = null;
         }
-        while (_done[^1] is not StandbyStep.Wait && Peek() is not StandbyStep.Fetch);
+        while (_done[^1] is not StandbyStep.Wait && NameOf(Peek()) != nameof(StandbyStep.Fetch));
         return string.Join(' ', names);
     }
 
@@ -104,6 +107,7 @@ internal sealed class ScriptedStandby : IDisposable
     private static string NameOf(StandbyStep step) => step switch
     {
         StandbyStep.Propose propose => propose.Command.BodyCase.ToString(),
+        StandbyStep.Fetch { Request.WantsKeysHash: true } => "HashKeys",
         StandbyStep.Wait wait => $"Wait({wait.Ms})",
         _ => step.GetType().Name,
     };
@@ -119,7 +123,7 @@ internal sealed class ScriptedStandby : IDisposable
             case StandbyStep.Propose propose:
                 return Apply(propose.Command);
             case StandbyStep.Fetch fetch:
-                fetch.Report = Source.Store.Report(fetch.Request);
+                fetch.Report = Source.Store.Report(SourceHashesKeys ? fetch.Request : new FetchRequest(fetch.Request) { WantsKeysHash = false });
                 fetch.Report.ClusterId = fetch.Remote.ClusterId;
                 fetch.Report.State = fetch.Remote.Kind == RemoteCluster.Types.Kind.Veche ? SourceState.Clone() : null;
                 edit?.Invoke(fetch.Report);

@@ -38,6 +38,20 @@ public sealed class RuleTests
         told, Scripted.Run("redis-cluster", $"appendonly=yes {settings}", $"clients none / at 10s {steps} / after 45s write y 1 through 2").Told());
 
     [Theory]
+    [InlineData("causalConsistency=true wtimeout=500", 1, "unknown")]
+    [InlineData("causalConsistency=true w=4", 1, "unknown")]
+    [InlineData("causalConsistency=true", 7, "unknown")]
+    [InlineData("wtimeout=500", 1, "0")]
+    public void A_MongoDB_session_waits_for_a_write_whose_concern_has_failed(string settings, int seconds, string read) => Assert.EndsWith(
+        $", unknown, {read}",
+        Scripted.Run(
+            "mongodb",
+            $"readConcern=majority readPreference=nearest {settings}",
+            $"clients none / at 10s write x 0 through 1 / after 1s cut leader from others / after {seconds}s write x 1 through 1"
+            + " / after 20s read x through 1").Told(),
+        StringComparison.Ordinal);
+
+    [Theory]
     [InlineData("slow-disk all by 60s / write x 1 / after 1s heal", "done")]
     [InlineData("slow-disk all by 3s / write x 1 / after 1s heal / after 1s slow-disk all by 60s / write y 1", "done, unknown")]
     public void Heal_ends_the_slow_sync_in_progress_and_no_later_one(string steps, string told) =>

@@ -42,7 +42,7 @@ internal sealed partial class MongoMember
         if (members > set.DataBearing.Count)
         {
             // The write stands; only its concern has failed.
-            Answer(request, Clients.Answer.Unknown("UnsatisfiableWriteConcern"));
+            FailConcern(request, End, "UnsatisfiableWriteConcern");
             return;
         }
 
@@ -98,16 +98,20 @@ internal sealed partial class MongoMember
     /// <summary>M13: wtimeout ends the wait, and the write stands.</summary>
     private void TimeOutWaiting()
     {
-        _waiting.FindAll(waiting => waiting.UntilNs <= NowNs).ForEach(waiting => Answer(waiting.Request, Clients.Answer.Unknown("wtimeout")));
+        _waiting.FindAll(waiting => waiting.UntilNs <= NowNs).ForEach(waiting => FailConcern(waiting.Request, waiting.Index, "wtimeout"));
         _waiting.RemoveAll(waiting => waiting.UntilNs <= NowNs);
     }
 
     /// <summary>M9: the next primary may or may not have these writes.</summary>
     private void AbandonWaiting()
     {
-        _waiting.ForEach(waiting => Answer(waiting.Request, Clients.Answer.Unknown("the primary stepped down")));
+        _waiting.ForEach(waiting => FailConcern(waiting.Request, waiting.Index, "the primary stepped down"));
         _waiting.Clear();
     }
+
+    /// <summary>M16: the error carries the entry's OpTime.</summary>
+    private void FailConcern(Request request, int index, string reason) =>
+        Answer(request, Clients.Answer.Unknown(reason) with { At = (EpochBefore(index), index) });
 
     /// <summary>M16.</summary>
     private void RetryWaitingReads()

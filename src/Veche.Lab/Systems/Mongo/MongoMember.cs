@@ -33,7 +33,8 @@
 //   M13 w: N waits until N members have applied the write, with j until they have journaled it. w: majority waits for the commit point.
 //   M14 local reads show the end of the oplog (dirty reads, by M4). majority reads show the commit point (stale reads, by M9).
 //   M15 linearizable reads write a no-op and wait for its commit, which proves that no later primary had been elected when the read began.
-//   M16 In a causal session a read waits until the member has reached the latest OpTime that the session has seen.
+//   M16 In a causal session a read waits until the member has reached the latest OpTime that the session has seen. That includes a write
+//       whose concern has failed.
 //
 // An empty disk ("Replica Set Member States" in the manual)
 //   M17 The member is in initial sync until it has copied another's oplog. It serves no reads and does not stand, but it votes. So it may help to elect

@@ -19,6 +19,7 @@ internal static class OutputOption
     {
         var option = new Option<string?>("--output", "-o", "--write-out", "-w")
         {
+            HelpName = "format",
             Description = "table, json, or plain, which is etcdctl's simple form. Default: table at a terminal, else plain."
         };
         option.AcceptOnlyFromAmong("table", "json", "plain", "simple");

@@ -16,6 +16,7 @@ internal sealed class SemanticsOptions
 
     private readonly Option<string?> _consistency = new("--consistency")
     {
+        HelpName = "concern",
         Description = "linearizable, lease, session, causal, bounded:revisions=N,ms=M or stale; prints revision, age and token to standard error."
     };
     private readonly Option<string?> _after = new("--after")
@@ -30,6 +31,7 @@ internal sealed class SemanticsOptions
 
     private readonly Option<string?> _concern = new("--write-concern")
     {
+        HelpName = "concern",
         Description = "How far the write must be replicated before it is acknowledged. The level reached goes to standard error.\n"
             + "none, leader, leader+fsync, majority-memory, majority, all, a number, zones:N or any:K(NAME,NAME), each also with +applied."
     };

@@ -1,8 +1,12 @@
+using System.Runtime;
 using Veche.Cli;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Memory;
 using Veche.Cli.Proxies;
+
+// Background collections do not compact the heap.
+GCSettings.LatencyMode = GCLatencyMode.Batch;
 
 using WindowsConsole? console = WindowsConsole.UseUtf8();
 string calledAs = CalledAs.Name;

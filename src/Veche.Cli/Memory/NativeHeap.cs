@@ -29,8 +29,12 @@ internal static partial class NativeHeap
             _ = SetOption(ArenaMax, Pools);
             _ = SetOption(MmapThreshold, LargeBlockBytes);
             _ = SetOption(TrimThreshold, KeptFreeBytes);
+            TrimAfterCollections();
         }
     }
+
+    /// <summary>glibc keeps the memory of closed TLS connections, while the memory budget gives their share to the managed heap.</summary>
+    public static void TrimAfterCollections() => _ = new Trimmer();
 
     /// <summary>Gives what is free back to the system.</summary>
     public static void Trim()
@@ -46,4 +50,23 @@ internal static partial class NativeHeap
 
     [LibraryImport("libc", EntryPoint = "malloc_trim")]
     private static partial int TrimFree(nuint keepBytes);
+
+    /// <summary>An unreferenced object that is soon in the oldest generation. Its finalizer then runs after each full collection.</summary>
+    private sealed class Trimmer
+    {
+        private const long MinIntervalMs = 1000;
+
+        private long _nextMs;
+
+        ~Trimmer()
+        {
+            if (Environment.TickCount64 >= _nextMs)
+            {
+                Trim();
+                _nextMs = Environment.TickCount64 + MinIntervalMs;
+            }
+
+            GC.ReRegisterForFinalize(this);
+        }
+    }
 }

@@ -23,6 +23,9 @@ internal static partial class RoomyCollector
 
         // No collections only to keep the heap small.
         "DOTNET_GCConserveMemory=0",
+
+        // No limit on generation 1.
+        "DOTNET_gcConcurrent=0",
     ];
 
     /// <summary>

@@ -20,7 +20,8 @@ from .site import NGINX_GRPC, NGINX_JSON, Site
 from .verdict import Failure, Outcome
 
 MIN_SECONDS = 5
-PATIENCE_SECONDS = 120
+# Clients arrive for up to 90 s, and the last one may wait 30 s for its connection and 30 s for its watch (day/main.go).
+PATIENCE_SECONDS = {"ready": 180, "done": 120}
 
 
 def run(name: str, command: Sequence[str], logs: Path) -> Outcome:
@@ -55,7 +56,7 @@ def _exits(site: Site) -> str:
 def _live(site: Site) -> Outcome:
     def wait_for_clients(word: str) -> None:
         wait_for(f"the clients to be {word}", lambda: _exits(site) or any(client.poll() for client in clients)
-                 or all(f"{word}\n" in output.read_text() for output in outputs), PATIENCE_SECONDS)
+                 or all(f"{word}\n" in output.read_text() for output in outputs), PATIENCE_SECONDS[word])
         if _exits(site) or any(client.returncode for client in clients):
             raise Stuck("a client could not prepare its keys")
 

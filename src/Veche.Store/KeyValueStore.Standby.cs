@@ -67,17 +67,19 @@ public sealed partial class KeyValueStore
         return writer;
     }
 
+    /// <summary>
+    /// A new copy first saves the revisions after this one; null for none. When an operator has asked for the copy, nothing proves that the source has any of
+    /// them: a restored one may look merely compacted.
+    /// </summary>
+    internal static long? SavesAfter(StandbyState state) =>
+        state.RollbackAfter > 0 ? state.RollbackAfter : state is { Role: ClusterRole.Standby, Source.MayReplace: true } ? FirstRevision : null;
+
     /// <summary>Replaces the state with one without keys, in one step and whatever its size.</summary>
     private void DropData(LogPosition at)
     {
-        if (_standby.RollbackAfter > 0)
+        if (SavesAfter(_standby) is { } shared && CurrentRevision > shared)
         {
-            RollingBack?.Invoke(_standby.RollbackAfter);
-        }
-        else if (_standby is { Role: ClusterRole.Standby, Source.MayReplace: true } && CurrentRevision > FirstRevision)
-        {
-            // An operator has asked for this copy. Nothing proves that the source has any of these revisions: a restored one may look merely compacted.
-            RollingBack?.Invoke(FirstRevision);
+            RollingBack?.Invoke(shared);
         }
 
         using MemoryStream image = _standbyWriter.ImageWithoutData(_standby, at);

@@ -49,8 +49,8 @@ internal sealed class SiteCanon : IEventSink
         Store.EventSink = this;
     }
 
-    /// <summary>The entries at which a new copy replaces writes that the source lacks.</summary>
-    public HashSet<long> DropsOnlyCopyAt { get; } = [];
+    /// <summary>The entries at which a new copy replaces writes that the source lacks, each with the oldest revision of those.</summary>
+    public Dictionary<long, long> DropsOnlyCopyAt { get; } = [];
 
     public KeyValueStore Store { get; } = KeyValueStore.Open(new StoreOptions());
 

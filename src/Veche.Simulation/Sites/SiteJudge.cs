@@ -125,10 +125,10 @@ internal sealed partial class SiteJudge
         _world.Count("standbys stopped by a restored source", error is null && command.Follow?.Source.Divergence.Length > 0 ? 1 : 0);
         _world.Count("second primaries fenced", error is null && command is { Fence: not null, Term: > 0 } ? 1 : 0);
         if (before.Role != ClusterRole.Copying && state.Role == ClusterRole.Copying
-            && canon.Tip.Lineage().Except(site.Source!.Canon.Tip.Lineage()).Any(static made => made.Events.Count > 0))
+            && canon.Tip.Lineage().Except(site.Source!.Canon.Tip.Lineage()).LastOrDefault(static made => made.Events.Count > 0) is { } oldest)
         {
             _world.Count("standbys copied again with writes that the source lacks", before.RollbackAfter == 0 ? 1 : 0);
-            canon.DropsOnlyCopyAt.Add(canon.Store.Applied.Index);
+            canon.DropsOnlyCopyAt.Add(canon.Store.Applied.Index, oldest.Number);
         }
 
         if (error is null && command.Promote is { } promote)

@@ -10,8 +10,8 @@ namespace Veche.Simulation.Sites;
 /// <summary>A store that follows another cluster, or is followed. Raft's own rules are judged in a <see cref="StoreScenario"/>, not here.</summary>
 internal sealed class SiteMember(StandbyScenario world, Site site, MemberHost host) : ServerApplication(host)
 {
-    /// <summary>The batch that is being applied has written a rollback file.</summary>
-    private bool _hasSaved;
+    /// <summary>The batch that is being applied has saved the revisions after this one in a rollback file.</summary>
+    private long _savedAfter;
 
     public Site Site => site;
 
@@ -47,7 +47,7 @@ internal sealed class SiteMember(StandbyScenario world, Site site, MemberHost ho
 
         Store.RollingBack = forkRevision =>
         {
-            _hasSaved = true;
+            _savedAfter = Math.Min(_savedAfter, forkRevision);
             world.Judge.RollsBack(this, forkRevision);
         };
         return Store;
@@ -77,9 +77,9 @@ internal sealed class SiteMember(StandbyScenario world, Site site, MemberHost ho
         }
 
         entries.ForEach(entry => world.Judge.Commits(site, entry));
-        _hasSaved = false;
+        _savedAfter = long.MaxValue;
         Store.Apply(batch);
-        if (!_hasSaved && entries.Exists(entry => site.Canon.DropsOnlyCopyAt.Contains(entry.Index)))
+        if (entries.Exists(entry => site.Canon.DropsOnlyCopyAt.TryGetValue(entry.Index, out long oldest) && oldest <= _savedAfter))
         {
             throw new ViolationException("a standby drops writes that its source lacks without saving them", $"{Id} at {Store.Applied}");
         }

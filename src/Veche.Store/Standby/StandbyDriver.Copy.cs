@@ -43,11 +43,14 @@ public sealed partial class StandbyDriver
             yield break;
         }
 
-        // Revisions that the source's newer epoch lacks must be marked for the rollback file first.
+        // Revisions that the source may lack must be marked for the rollback file first. Only a forced promotion there tells which these are.
+        // Any other need for a copy may come from a restore of either cluster.
         Lineage lineage = Lineage.Of(state, options.Self().ClusterId, before.Report!);
-        if (lineage.ForkRevision > 0 && store.CurrentRevision > lineage.ForkRevision && (state.RollbackAfter == 0 || state.RollbackAfter > lineage.ForkRevision))
+        long shared = lineage.IsForced ? lineage.ForkRevision : KeyValueStore.FirstRevision;
+        if (state.Role != ClusterRole.Copying && shared < (KeyValueStore.SavesAfter(state) ?? store.CurrentRevision))
         {
-            StandbyStep.Propose follow = Propose(state, new StandbyCommand { Follow = SourceChecks.Supersede(state, options.Self().ClusterId, state.Source, lineage) });
+            Follow supersede = SourceChecks.Supersede(state, options.Self().ClusterId, state.Source, lineage with { ForkRevision = shared });
+            StandbyStep.Propose follow = Propose(state, new StandbyCommand { Follow = supersede });
             yield return follow;
             Problem = follow.Error;
             yield break;

@@ -50,6 +50,27 @@ public sealed class StandbyAdviceTests
     }
 
     [Fact]
+    public async Task A_standby_saves_all_its_keys_when_its_source_was_restored_to_before_their_switchovers()
+    {
+        var onDisk = new TestClusterOptions { OnDisk = true };
+        await using var sites = new Sites(await Clusters.StartAsync(onDisk), await Clusters.StartAsync(onDisk));
+        await MustAsync(sites.A, "put before 1");
+        await sites.FollowAsync();
+        await MustAsync(sites.B, "standby promote");
+        await MustAsync(sites.B, "put between 1");
+        await UntilAsync(async () => (await RunAsync(sites.A, "standby promote")).Code == 0);
+        await UntilAsync(() => sites.B.Members[0].Server.Member.Store.Standby.History.Count == 3);
+
+        await sites.A.Members[0].KillAsync();
+        await sites.A.Members[0].StartAsync(options => options with { DataDirectory = Path.Combine(sites.A.Directory, "restored") });
+        await MustAsync(sites.A, "put k restored");
+        await UntilAsync(async () => (await GetAsync(sites.B, "/health")).Body.Contains("--copy-again", StringComparison.Ordinal));
+        await MustAsync(sites.B, "standby follow --copy-again");
+        string saved = Assert.Single(Directory.GetFiles(sites.B.Directory, "*-superseded-*", SearchOption.AllDirectories));
+        Assert.Equal(["before", "between"], Server.Semantics.RollbackRecord.ReadFile(saved).Select(static record => record.Key));
+    }
+
+    [Fact]
     public async Task The_end_of_a_chain_is_told_of_the_primary()
     {
         await using Sites sites = await FollowingAsync();

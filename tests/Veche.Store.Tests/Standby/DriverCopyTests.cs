@@ -13,7 +13,7 @@ public sealed class DriverCopyTests
     {
         using var site = new ScriptedStandby();
         site.Round();
-        site.Do(new() { Follow = new() { Source = Remote(1), NeedsCopy = true } });
+        site.Do(new() { Follow = new() { Source = new(Remote(1)) { MayReplace = true }, NeedsCopy = true } });
         site.Round();
         Assert.Empty(site.Driver.Upstream);
         Assert.Equal("Fetch Download", site.Round());
@@ -87,9 +87,40 @@ public sealed class DriverCopyTests
     [InlineData(0, 3, false)]
     public void Nothing_is_downloaded_until_all_revisions_after_the_fork_are_marked_for_rollback(long marked, long fork, bool marks)
     {
-        using ScriptedStandby site = AboutToCopy(new(StandbyOf(1)) { RollbackAfter = marked });
+        using var site = new ScriptedStandby(new(StandbyOf(1)) { NeedsCopy = true, RollbackAfter = marked });
         site.SourceState = Primary(Forced(9, fork));
         Assert.Equal(marks ? "Fetch Follow Wait(2000)" : "Fetch Download", site.Round(loses: "Follow"));
+    }
+
+    [Theory]
+    [InlineData("older", ClusterRole.Standby, true)]
+    [InlineData("older", ClusterRole.Fenced, true)]
+    [InlineData("same", ClusterRole.Fenced, true)]
+    [InlineData("unrelated", ClusterRole.Fenced, true)]
+    [InlineData("split", ClusterRole.Fenced, true)]
+    [InlineData("newer", ClusterRole.Standby, true)]
+    [InlineData("newer", ClusterRole.Standby, false)]
+    [InlineData("newer", ClusterRole.Fenced, false)]
+    [InlineData("forced", ClusterRole.Standby, true)]
+    public void All_revisions_are_saved_unless_a_forced_promotion_tells_which_are_shared(string source, ClusterRole role, bool mayReplace)
+    {
+        using var site = new ScriptedStandby(new(StandbyOf(1, Planned(8, 2)))
+        {
+            Role = role, NeedsCopy = true, RollbackAfter = role == ClusterRole.Fenced ? 2 : 0, Source = { MayReplace = mayReplace },
+        });
+        site.SourceState = source switch
+        {
+            "older" => Primary(),
+            "same" => Primary(Planned(8, 2)),
+            "unrelated" => Stranger(),
+            "split" => Primary(Planned(9, 2)),
+            "newer" => Primary(Planned(8, 2), Planned(9, 2)),
+            _ => Primary(Planned(8, 2), Forced(9, 2)).Knowing(Remote(OwnId)),
+        };
+        List<long> savedAfter = [];
+        site.Own.Store.RollingBack = savedAfter.Add;
+        Assert.Contains(Enumerable.Range(0, 3), _ => site.Round().EndsWith("EndCopy", StringComparison.Ordinal));
+        Assert.Equal([KeyValueStore.FirstRevision], savedAfter);
     }
 
     [Theory]
@@ -112,12 +143,12 @@ public sealed class DriverCopyTests
     [InlineData(ClusterRole.Standby, false, true, true)]
     public void Another_history_replaces_only_data_that_was_given_up(ClusterRole role, bool isSplit, bool mayReplace, bool copies)
     {
-        using ScriptedStandby site = AboutToCopy(new(StandbyOf(1, Forced(8, 3))) { Role = role, Source = { MayReplace = mayReplace } });
+        using var site = new ScriptedStandby(new(StandbyOf(1, Forced(8, 3))) { Role = role, NeedsCopy = true, Source = { MayReplace = mayReplace } });
         site.SourceState = isSplit ? Primary(Forced(9, 3)) : Stranger();
         Assert.Equal(copies ? "Fetch Download" : "Fetch Wait(2000)", site.Round());
     }
 
-    private static ScriptedStandby AboutToCopy(StandbyState state) => new(new StandbyState(state) { NeedsCopy = true });
+    private static ScriptedStandby AboutToCopy(StandbyState state) => new(new StandbyState(state) { NeedsCopy = true, Source = new(state.Source) { MayReplace = true } });
 
     private static BackupFile WithDamagedUser() => StandbySnapshots.Of((EtcdBuckets.AuthUsers, "alice", [0xFF]), (EtcdBuckets.Leases, "1", [8, 1, 16, 10]));
 }

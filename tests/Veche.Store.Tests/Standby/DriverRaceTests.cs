@@ -113,23 +113,23 @@ public sealed class DriverRaceTests : IDisposable
     }
 
     [Fact]
-    public void A_standby_that_is_about_to_copy_first_saves_what_a_failover_took_back()
+    public void A_standby_that_is_about_to_copy_saves_everything_although_a_failover_comes_first()
     {
         Site c = StandbyAheadOfB();
         Assert.Null(c.Follow(_a, copiesAgain: true));
         Assert.Null(_b.Force());
         _a.Run();
-        AssertRollsBack(c);
+        AssertSavesEverything(c);
     }
 
     [Fact]
-    public void A_standby_that_is_ahead_of_a_planned_promotion_rolls_back()
+    public void A_standby_that_is_ahead_of_a_planned_promotion_saves_everything()
     {
         Assert.Null(_b.BeginTakeover());
         Site c = StandbyAheadOfB();
         Assert.Null(c.Do(new() { Follow = new() { Source = _b.Remote } }));
         Assert.Null(_b.Do(new() { Promote = new() { EpochId = 9, Revision = 2 } }));
-        AssertRollsBack(c);
+        AssertSavesEverything(c);
     }
 
     [Theory]
@@ -230,12 +230,12 @@ public sealed class DriverRaceTests : IDisposable
         return c;
     }
 
-    private void AssertRollsBack(Site c)
+    private void AssertSavesEverything(Site c)
     {
         List<long> forks = [];
         c.Store.RollingBack = forks.Add;
         c.Run();
-        Assert.Equal([2], forks);
+        Assert.Equal([KeyValueStore.FirstRevision], forks);
         Assert.Equal(_b.Describe(), c.Describe());
     }
 }

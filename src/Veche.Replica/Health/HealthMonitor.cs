@@ -19,6 +19,9 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
     /// <summary>A member that has been healthy for less may be in a restart loop, and is no reason for a hand-over.</summary>
     private const int SteadyTimeouts = 3;
 
+    /// <summary>A link with many delays is slow, not lossy, if it has not stalled for so long.</summary>
+    private const int StallMemoryTimeouts = 60;
+
     private readonly WorkTimer _pauses = new(timeoutNs);
     private readonly Symptom _slowDisk = new(timeoutNs * 3 / 4, 2 * timeoutNs);
     private readonly Symptom _slowApply = new(timeoutNs * 3 / 4, 2 * timeoutNs);
@@ -66,8 +69,8 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
             PauseNs = _pauses.WorstNs(nowNs),
             RoundTripNs = OfQuorum(member => peers.WorstRoundTripNs(member, nowNs)),
             Delays = Delays,
-            NearVoters = isSteady ? VotersWithin(LinkMarginNs / 2) : 0,
-            ReachedVoters = isSteady ? VotersWithin(timeoutNs / 2) : 0,
+            NearVoters = isSteady ? MeasuredVoters.Count(IsNear) : 0,
+            ReachedVoters = isSteady ? MeasuredVoters.Count(IsReached) : 0,
         };
     }
 
@@ -150,8 +153,12 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
             && (follower.State == ReplicationState.Snapshot || core.BytesBetween(follower.Match, follower.Next - 1) > BacklogBytes));
 
     /// <summary>A lossy link has good moments. If they counted, the leadership would follow them from member to member.</summary>
-    private int VotersWithin(long roundTripNs) =>
-        MeasuredVoters.Count(voter => peers.WorstRoundTripNs(voter, _nowNs) <= roundTripNs && peers.DelaysOf(voter) < DelayFactor);
+    private bool IsNear(MemberId voter) => peers.WorstRoundTripNs(voter, _nowNs) <= LinkMarginNs / 2 && peers.DelaysOf(voter) < DelayFactor;
+
+    /// <summary>A slow link counts here. If both counts left it out while the leader's included it, it would hide a link that the leader has lost.</summary>
+    private bool IsReached(MemberId voter) =>
+        peers.WorstRoundTripNs(voter, _nowNs) <= peers.StallNs
+        && (peers.DelaysOf(voter) < DelayFactor || !peers.HasStalled(voter, _nowNs - (StallMemoryTimeouts * timeoutNs)));
 
     /// <summary>A round trip, and two syncs each for the candidate and a voter: one is under way already. 0 without a quorum.</summary>
     private long ElectionNs()

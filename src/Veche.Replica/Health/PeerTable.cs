@@ -10,6 +10,9 @@ internal sealed class PeerTable(MemberId self, long timeoutNs, long startedNs)
 
     public long ReportIntervalNs => timeoutNs / 4;
 
+    /// <summary>A longer round trip is a stall.</summary>
+    public long StallNs => timeoutNs / 2;
+
     /// <summary>It may have restarted, with any release.</summary>
     public void Connected(MemberId member, bool sendsReports, long nowNs) =>
         _peers[member] = new Peer { SendsReports = sendsReports, HeardNs = nowNs, AnsweredNs = nowNs };
@@ -72,16 +75,19 @@ internal sealed class PeerTable(MemberId self, long timeoutNs, long startedNs)
 
     public long BestRoundTripNs(MemberId member) => _peers.GetValueOrDefault(member)?.BestRoundTripNs ?? 0;
 
-    /// <summary>Notes which links are slower than at their best by half a retransmission or more. Called once for each report.</summary>
+    /// <summary>Notes which links are slower than at their best by half a retransmission or more, and which stall. Called once for each report.</summary>
     public void SampleDelays(long nowNs)
     {
         foreach ((MemberId member, Peer peer) in _peers)
         {
             peer.Delays = (peer.Delays << 1) | (RoundTripNs(member, nowNs) - peer.BestRoundTripNs > timeoutNs / 10 ? 1UL : 0);
+            peer.StalledNs = RoundTripNs(member, nowNs) > StallNs ? nowNs : peer.StalledNs;
         }
     }
 
     public int DelaysOf(MemberId member) => BitOperations.PopCount(_peers.GetValueOrDefault(member)?.Delays ?? 0);
+
+    public bool HasStalled(MemberId member, long sinceNs) => _peers.GetValueOrDefault(member)?.StalledNs > sinceNs;
 
     /// <summary>Silence is not held against a member of an earlier release.</summary>
     private long SilenceNs(MemberId member, long nowNs) => _peers.GetValueOrDefault(member) switch
@@ -112,5 +118,8 @@ internal sealed class PeerTable(MemberId self, long timeoutNs, long startedNs)
 
         /// <summary>One bit for each sample.</summary>
         public ulong Delays { get; set; }
+
+        /// <summary>When a sample last showed a stall.</summary>
+        public long? StalledNs { get; set; }
     }
 }

@@ -125,9 +125,39 @@ public sealed class HealthMonitorTests
     {
         _member.Step(new ReplicaInput.LevelHeard(Third, level));
         Pass(5000, Fast, null);
-        HealthReport report = Sent<HealthReport>(_member.Step(new ReplicaInput.Resend()))[0];
-        Assert.Equal(2, report.NearVoters);
-        Assert.Equal(2, report.ReachedVoters);
+        Assert.Equal((2, 2), ReportedVoters());
+    }
+
+    /// <summary>The leader counts such a link. While the others did not, it kept its role without a link to another follower, and leases expired.</summary>
+    [Theory]
+    [InlineData(110)]
+    [InlineData(244)]
+    [InlineData(490)]
+    public void A_voter_whose_link_has_become_slow_is_reported_as_reached(int roundTripMs)
+    {
+        Pass(4000, Fast, Fast);
+        Pass(20_000, Fast, Fast, thirdMs: roundTripMs);
+        Assert.Equal((2, 3), ReportedVoters());
+    }
+
+    [Fact]
+    public void A_voter_whose_link_is_delayed_and_has_stalled_is_not_reported_as_reached_for_a_minute()
+    {
+        Pass(4000, Fast, Fast);
+        Pass(1000, Fast, Fast, thirdMs: 600);
+        Pass(59_000, Fast, Fast, thirdMs: 200);
+        Assert.Equal((2, 2), ReportedVoters());
+        Pass(2000, Fast, Fast, thirdMs: 200);
+        Assert.Equal((2, 3), ReportedVoters());
+    }
+
+    [Fact]
+    public void One_stall_of_a_fast_link_is_soon_forgotten()
+    {
+        Pass(4000, Fast, Fast);
+        Pass(1000, Fast, Fast, thirdMs: 600);
+        Pass(1000, Fast, Fast);
+        Assert.Equal((3, 3), ReportedVoters());
     }
 
     [Theory]
@@ -160,8 +190,14 @@ public sealed class HealthMonitorTests
         Assert.Single(leader.TickAt(101 * Ms).Writes);
     }
 
+    private (long Near, long Reached) ReportedVoters()
+    {
+        HealthReport report = Sent<HealthReport>(_member.Step(new ReplicaInput.Resend()))[0];
+        return (report.NearVoters, report.ReachedVoters);
+    }
+
     /// <summary>The second member leads. One without a report is silent. Returns the states that this member went through.</summary>
-    private List<Availability> Pass(int milliseconds, HealthReport? second, HealthReport? third, int roundTripMs = 1)
+    private List<Availability> Pass(int milliseconds, HealthReport? second, HealthReport? third, int roundTripMs = 1, int? thirdMs = null)
     {
         List<Availability> seen = [];
         for (int passed = 0; passed < milliseconds; passed += 50)
@@ -170,12 +206,12 @@ public sealed class HealthMonitorTests
             if (second is not null)
             {
                 _member.Hear();
-                Report(Second, second);
+                Report(Second, second, roundTripMs);
             }
 
             if (third is not null)
             {
-                Report(Third, third);
+                Report(Third, third, thirdMs ?? roundTripMs);
             }
 
             seen.Add(_member.Replica.Availability);
@@ -183,7 +219,7 @@ public sealed class HealthMonitorTests
 
         return [.. seen.Distinct()];
 
-        void Report(MemberId from, HealthReport report) =>
-            _member.Receive(PeerMessage.Of(from, Self, report with { SentNs = _member.NowNs, EchoNs = _member.NowNs - (roundTripMs * Ms) }));
+        void Report(MemberId from, HealthReport report, int ms) =>
+            _member.Receive(PeerMessage.Of(from, Self, report with { SentNs = _member.NowNs, EchoNs = _member.NowNs - (ms * Ms) }));
     }
 }

@@ -62,7 +62,7 @@ internal static class StandbyLines
         ("role", status.RoleName()),
         ("source", status.State.Source?.Describe()),
         ("revision", Texts.Number(status.Revision)),
-        ("lag", status.State.Source is null ? null : status.Lag.Describe(isStopped: status.WhyNotFollowing() is not null)),
+        ("lag", status.State.Source is null ? null : status.Lag?.Describe(isStopped: status.WhyNotFollowing() is not null) ?? "unknown"),
         ("copy", status.Copy is { } copy ? Describe(copy) : null),
         ("promotion", status.State switch
         {

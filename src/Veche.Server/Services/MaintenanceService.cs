@@ -7,6 +7,7 @@ using Veche.Server.Auth;
 using Veche.Server.Membership;
 using Veche.Server.Reads;
 using Veche.Server.Snapshots;
+using Veche.Server.Standby;
 using Veche.Server.Upkeep;
 using Veche.Server.Writes;
 using Veche.Store;
@@ -16,7 +17,7 @@ namespace Veche.Server.Services;
 
 /// <summary>How the member is, and what can be done about it.</summary>
 internal sealed class MaintenanceService(
-    MemberContext member, Proposals proposals, ReadConfirmation confirmation, MemberDirectory directory, ClusterVersion versions)
+    MemberContext member, Proposals proposals, ReadConfirmation confirmation, MemberDirectory directory, ClusterVersion versions, HistoryHold hold)
     : Maintenance.MaintenanceBase
 {
     /// <summary>What etcd calls the compacted revision of a store that never was.</summary>
@@ -75,6 +76,7 @@ internal sealed class MaintenanceService(
 
     public override async Task<HashKVResponse> HashKV(HashKVRequest request, ServerCallContext context)
     {
+        hold.Hashes(context.Peer);
         await CatchUpAsync(context.CancellationToken).ConfigureAwait(false);
         try
         {

@@ -32,6 +32,15 @@ internal sealed class HistoryHold : IAsyncDisposable
         Update();
     }
 
+    /// <summary>A caller asks for a hash. If it is a standby, its next fetch will be late.</summary>
+    public void Hashes(string reader)
+    {
+        lock (_lock)
+        {
+            _readers.Hashes(reader, _member.Clock.NowMs);
+        }
+    }
+
     public ValueTask DisposeAsync() => _timer.DisposeAsync();
 
     private void Update()

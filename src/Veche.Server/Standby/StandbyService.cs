@@ -118,6 +118,11 @@ internal sealed class StandbyService(
             hold.Fetches(context.Peer, request.After);
         }
 
+        if (request.WantsKeysHash)
+        {
+            hold.Hashes(context.Peer);
+        }
+
         if (request.WaitMs > 0 && request.After == member.Store.CurrentRevision)
         {
             using Deadline limit = MemberClock.System.Limit(Math.Min(request.WaitMs, MaxFetchWaitMs), context.CancellationToken, member.Stopping);

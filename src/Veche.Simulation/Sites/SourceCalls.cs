@@ -18,6 +18,11 @@ internal sealed class SourceCalls(StandbyScenario world, SiteMember caller, Site
             member.Standby!.Fetches(caller, request.After);
         }
 
+        if (request.WantsKeysHash)
+        {
+            member.Standby!.Hashes(caller);
+        }
+
         long waitNs = member.Store.CurrentRevision == request.After ? random.Between(0, request.WaitMs * 1_000_000L) : 0;
         member.Host.After(waitNs, () =>
         {
@@ -38,8 +43,11 @@ internal sealed class SourceCalls(StandbyScenario world, SiteMember caller, Site
         reply(BackupFile.Open(file, checkHash: false));
     });
 
-    public void Hash(long revision, Action<Tuple<uint, long>?> done) =>
-        Read(done, (member, reply) => reply(Tuple.Create(member.Store.HashHistory(revision, out _, out long compacted), compacted)));
+    public void Hash(long revision, Action<Tuple<uint, long>?> done) => Read(done, (member, reply) =>
+    {
+        member.Standby!.Hashes(caller);
+        reply(Tuple.Create(member.Store.HashHistory(revision, out _, out long compacted), compacted));
+    });
 
     public void Attach(RemoteCluster standby, Action<StandbyStatus?> done) => Propose(
         new StandbyCommand { SetStandby = new StandbyCommand.Types.SetStandby { Standby = standby, OwnClusterId = site.ClusterId } },

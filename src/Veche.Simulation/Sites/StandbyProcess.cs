@@ -37,6 +37,8 @@ internal sealed class StandbyProcess(StandbyScenario world, SiteMember member, S
         _readers.Update(NowMs);
     }
 
+    public void Hashes(SiteMember reader) => _readers.Hashes(reader.Id.ToString(), NowMs);
+
     /// <summary>Before a primary's member lets clients in.</summary>
     public void AskAtStart()
     {

@@ -10,7 +10,7 @@ public sealed class HistoryReaders(KeyValueStore store)
     private const long MaxSilenceMs = 3000;
     private const long MaxHoldMs = 60_000;
 
-    private readonly SortedDictionary<string, (long After, long AtMs)> _readers = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, (long After, long UntilMs)> _readers = new(StringComparer.Ordinal);
     private long? _holdsSinceMs;
 
     /// <summary>A standby has everything through a revision. Call <see cref="Update"/> next.</summary>
@@ -18,14 +18,23 @@ public sealed class HistoryReaders(KeyValueStore store)
     {
         if (_readers.Count < MaxReaders || _readers.ContainsKey(reader))
         {
-            _readers[reader] = (after, nowMs);
+            _readers[reader] = (after, nowMs + MaxSilenceMs);
+        }
+    }
+
+    /// <summary>A standby compares hashes, and fetches nothing until both sides have read all their keys. Other callers are ignored.</summary>
+    internal void Hashes(string reader, long nowMs)
+    {
+        if (_readers.TryGetValue(reader, out (long After, long UntilMs) known))
+        {
+            _readers[reader] = (known.After, nowMs + MaxHoldMs);
         }
     }
 
     /// <summary>Sets <see cref="KeyValueStore.KeepsHistoryAfter"/>. True while there are readers, and it has to be called again.</summary>
     public bool Update(long nowMs)
     {
-        foreach (string silent in _readers.Where(reader => nowMs - reader.Value.AtMs > MaxSilenceMs).Select(static reader => reader.Key).ToList())
+        foreach (string silent in _readers.Where(reader => nowMs > reader.Value.UntilMs).Select(static reader => reader.Key).ToList())
         {
             _readers.Remove(silent);
         }

@@ -17,6 +17,7 @@ using Veche.Server.Membership;
 using Veche.Server.Options;
 using Veche.Server.Reads;
 using Veche.Server.Services;
+using Veche.Server.Standby;
 using Veche.Server.Upkeep;
 using Veche.Server.Writes;
 using Veche.Store;
@@ -70,13 +71,16 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
         (Confirmation, Proposals) = (confirmation, proposals);
         _keeper = new LeaseKeeper(_member);
         Leases = new LeaseService(_member, _keeper, _authenticator, proposals, confirmation);
-        Maintenance = new MaintenanceService(_member, proposals, confirmation, directory, new ClusterVersion(_member, directory));
+        Hold = new HistoryHold(_member, static () => { });
+        Maintenance = new MaintenanceService(_member, proposals, confirmation, directory, new ClusterVersion(_member, directory), Hold);
         Keys = new KeyValueService(_member, proposals, confirmation, _reads, new ReclaimWaiters(_store));
     }
 
     public LeaseService Leases { get; }
 
     public MaintenanceService Maintenance { get; }
+
+    public HistoryHold Hold { get; }
 
     public KeyValueService Keys { get; }
 
@@ -314,6 +318,7 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
 
     public void Dispose()
     {
+        Hold.DisposeAsync().AsTask().Wait();
         _store.Dispose();
         _stop.Dispose();
     }

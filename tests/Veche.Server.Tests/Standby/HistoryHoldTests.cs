@@ -1,18 +1,20 @@
 using Veche.Api;
+using Veche.Api.Replication;
 using Veche.Server.Standby;
 using Veche.Server.Tests.Auth;
 
 namespace Veche.Server.Tests.Standby;
 
 /// <summary>Compactions while several standbys fetch.</summary>
-public sealed class HistoryHoldTests : IAsyncDisposable
+public sealed class HistoryHoldTests : IDisposable
 {
-    private readonly LaggingMember _member = new();
+    private readonly ScriptedCluster _cluster = new();
+    private readonly LaggingMember _member;
     private readonly HistoryHold _hold;
 
     public HistoryHoldTests()
     {
-        _hold = new HistoryHold(_member.Context, static () => { });
+        (_member, _hold) = (_cluster.Member, _cluster.Member.Hold);
         for (int i = 0; i < 9; i++)
         {
             _member.Do(new() { Put = new PutRequest { Key = B("a") } });
@@ -21,11 +23,7 @@ public sealed class HistoryHoldTests : IAsyncDisposable
         _member.Do(new() { Compact = new CompactionRequest { Revision = 10 } });
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _hold.DisposeAsync();
-        _member.Dispose();
-    }
+    public void Dispose() => _cluster.Dispose();
 
     [Fact]
     public void History_is_kept_for_the_slowest_standby_until_it_falls_silent()
@@ -48,6 +46,35 @@ public sealed class HistoryHoldTests : IAsyncDisposable
             Pass(seconds: 1);
         }
 
+        Assert.Equal(long.MaxValue, _member.Store.KeepsHistoryAfter);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task History_is_kept_for_a_minute_while_a_standby_compares_hashes(bool hashesKeys)
+    {
+        var call = new LaggingMember.CallContext("test", []);
+        await _cluster.NewService().Fetch(new FetchRequest { After = 10, WantsKeysHash = hashesKeys }, call);
+        if (!hashesKeys)
+        {
+            await _member.Maintenance.HashKV(new HashKVRequest(), call);
+        }
+
+        Pass(seconds: 60);
+        Assert.Equal(10, _member.Store.KeepsHistoryAfter);
+        Pass(seconds: 1);
+        Assert.Equal(long.MaxValue, _member.Store.KeepsHistoryAfter);
+    }
+
+    [Fact]
+    public void The_next_fetch_ends_the_wait_for_a_hash_and_the_hash_of_another_caller_begins_none()
+    {
+        _hold.Fetches("standby", after: 3);
+        _hold.Hashes("standby");
+        _hold.Fetches("standby", after: 3);
+        _hold.Hashes("etcdctl");
+        Pass(seconds: 4);
         Assert.Equal(long.MaxValue, _member.Store.KeepsHistoryAfter);
     }
 

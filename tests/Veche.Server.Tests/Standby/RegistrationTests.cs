@@ -1,31 +1,24 @@
 using Grpc.Core;
 using Veche.Api.Replication;
-using Veche.Server.Reads;
 using Veche.Server.Standby;
 using static Veche.Server.Tests.Auth.LaggingMember;
 
 namespace Veche.Server.Tests.Standby;
 
 /// <summary>What a primary stores about other clusters, on their word and on an operator's.</summary>
-public sealed class RegistrationTests : IAsyncDisposable
+public sealed class RegistrationTests : IDisposable
 {
     private readonly ScriptedCluster _others = new() { Answer = static _ => throw new RpcException(new Status(StatusCode.Unavailable, "down")) };
     private readonly CallContext _call = new("test", []);
-    private readonly HistoryHold _hold;
     private readonly StandbyService _service;
 
     public RegistrationTests()
     {
         _others.Member.Context.Metrics = new Hosting.ReplicaMetrics();
-        _hold = new HistoryHold(_others.Member.Context, static () => { });
-        _service = new(_others.Member.Context, _others.Sources, _others.Commands, _hold, _others.Member.Confirmation, new StateWaiters(_others.Member.Store));
+        _service = _others.NewService();
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _hold.DisposeAsync();
-        _others.Dispose();
-    }
+    public void Dispose() => _others.Dispose();
 
     [Fact]
     public async Task Any_order_of_registrations_and_fences_leaves_the_last_word_on_each()

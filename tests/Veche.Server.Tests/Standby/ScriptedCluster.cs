@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using Veche.Api.Replication;
 using Veche.Server.Membership;
+using Veche.Server.Reads;
 using Veche.Server.Standby;
 using Veche.Server.Tests.Auth;
 
@@ -45,6 +46,8 @@ internal sealed class ScriptedCluster : CallInvoker, IDisposable
     /// <summary>The command for the member's present generation.</summary>
     public Api.Commands.Command Entry(StandbyCommand command) =>
         new() { Standby = new StandbyCommand(command) { Generation = Member.Store.Standby.Generation } };
+
+    public StandbyService NewService() => new(Member.Context, Sources, Commands, Member.Hold, Member.Confirmation, new StateWaiters(Member.Store));
 
     public void Do(StandbyCommand command) => Member.Do(Entry(command));
 

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
 using Veche.Api.Replication;
 using Veche.Raft;
-using Veche.Server.Reads;
 using Veche.Server.Standby;
 using Veche.Server.Tests.Auth;
 using Veche.Store.Standby;
@@ -84,8 +83,7 @@ public sealed class SourceRaceTests : IDisposable
     [InlineData(true)]
     public async Task An_operators_command_does_nothing_when_another_came_while_the_source_was_asked(bool promotes)
     {
-        await using var hold = new HistoryHold(Member.Context, static () => { });
-        var service = new StandbyService(Member.Context, _other.Sources, _other.Commands, hold, Member.Confirmation, new StateWaiters(Member.Store));
+        StandbyService service = _other.NewService();
         _other.Follow();
         _other.Answer = request =>
         {

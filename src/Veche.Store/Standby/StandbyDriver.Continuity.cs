@@ -61,15 +61,6 @@ public sealed partial class StandbyDriver
             yield break;
         }
 
-        // HashKV refuses a compacted revision, but a store that has kept the revisions after it still has its keys.
-        if (report.CompactRevision > revision)
-        {
-            var fetch = new StandbyStep.Fetch(state.Source, new FetchRequest { After = revision, WantsKeysHash = true, AcceptsDeletedRanges = true });
-            yield return fetch;
-            round.Problem = fetch.Error is null ? CompareKeysHash(fetch.Request, fetch.Report!) : $"cannot hash the source: {fetch.Error}";
-            yield break;
-        }
-
         if (report.CompactRevision <= own.CompactRevision)
         {
             var hash = new StandbyStep.Hash(state.Source, revision);
@@ -86,6 +77,22 @@ public sealed partial class StandbyDriver
             yield break;
         }
 
+        // HashKV needs the source's compaction first, which would erase the only copy of a history that differs. So the keys are compared before it.
+        if (state.Source.Kind != Kind.Etcd)
+        {
+            var fetch = new StandbyStep.Fetch(state.Source, new FetchRequest { After = revision, WantsKeysHash = true, AcceptsDeletedRanges = true });
+            yield return fetch;
+            round.Problem = fetch.Error is null ? CompareKeysHash(fetch.Request, fetch.Report!) : $"cannot hash the source: {fetch.Error}";
+
+            // HashKV refuses a compacted revision, so equal keys are then the only proof.
+            if (round.Problem is not null || report.CompactRevision > revision)
+            {
+                yield break;
+            }
+
+            _needs = Proof.Hash;
+        }
+
         report.Revisions.Clear();
         report.Leases.Clear();
         (report.HasInventory, report.Users) = (false, null);
@@ -94,8 +101,8 @@ public sealed partial class StandbyDriver
     /// <summary>Returns why the source's revisions may not be applied, or null.</summary>
     private string? CompareKeysHash(FetchRequest request, SourceReport report)
     {
-        // An earlier release answers with revisions. It is compared once the standby has reached its compact revision.
-        if (report.Revisions.Count > 0)
+        // An earlier release could have answered, and has no such hash. It is compared once the standby has reached its compact revision.
+        if (report is { KeysHash: 0, IsCompacted: false } && report.Revision >= request.After && SourceChecks.HasNoData(report) is null)
         {
             return null;
         }

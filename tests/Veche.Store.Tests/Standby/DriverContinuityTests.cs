@@ -125,7 +125,8 @@ public sealed class DriverContinuityTests
         using var site = new ScriptedStandby(StandbyOfKind(kind));
         site.Source.Put("c", "1");
         site.Source.Compact(compacted);
-        Assert.Equal(("Fetch Changes", reached, compacted), (site.Round(), site.Own.Store.CurrentRevision, site.Own.Store.CompactRevision));
+        string steps = kind == Kind.Etcd ? "Fetch Changes" : "Fetch HashKeys Changes";
+        Assert.Equal((steps, reached, compacted), (site.Round(), site.Own.Store.CurrentRevision, site.Own.Store.CompactRevision));
         Assert.Empty(site.Driver.Upstream);
         Assert.Equal(reached == 3 ? "Fetch Hash Changes" : "Fetch Hash", site.Round());
     }
@@ -146,6 +147,47 @@ public sealed class DriverContinuityTests
         CompactPastTheStandby(site.Source);
         site.Round();
         Assert.Equal((3, SourceChecks.HistoryDiffers), (site.Own.Store.CurrentRevision, site.State.Source.Divergence));
+    }
+
+    [Theory]
+    [InlineData(2, 0)]
+    [InlineData(2, 1)]
+    [InlineData(3, 0)]
+    [InlineData(3, 1)]
+    public void A_restored_sources_compaction_does_not_erase_the_standbys_history(long compacted, int laterWrites)
+    {
+        int stores = 0;
+        using var site = new ScriptedStandby(writes: store => store.DoAll([StoreHarness.PutOf("a", $"{++stores}"), StoreHarness.PutOf("b", "1")]));
+        Enumerable.Range(0, laterWrites).ToList().ForEach(_ => site.Source.Put("c", "1"));
+        site.Source.Compact(compacted);
+        site.Round();
+        Assert.Equal((0, SourceChecks.HistoryDiffers), (site.Own.Store.CompactRevision, site.State.Source.Divergence));
+    }
+
+    [Fact]
+    public void An_idle_source_of_an_earlier_release_is_hashed_once_the_standby_has_its_compaction()
+    {
+        using var site = new ScriptedStandby { SourceHashesKeys = false };
+        site.Source.Compact(3);
+        Assert.Equal("Fetch HashKeys Changes", site.Round());
+        Assert.Equal("Fetch Hash", site.Round());
+    }
+
+    [Theory]
+    [InlineData(ClusterRole.Primary, 2)]
+    [InlineData(ClusterRole.Copying, 4)]
+    public void A_source_that_cannot_hash_its_keys_is_not_taken_for_an_earlier_release(ClusterRole role, long revision)
+    {
+        using var site = new ScriptedStandby();
+        CompactPastTheStandby(site.Source);
+        site.Round(report =>
+        {
+            if (report.KeysHash != 0)
+            {
+                (report.KeysHash, report.State.Role, report.Revision) = (0, role, revision);
+            }
+        });
+        Assert.Equal(3, site.Own.Store.CurrentRevision);
     }
 
     [Fact]

@@ -40,14 +40,14 @@ public sealed class RestoredSourceTests : IDisposable
     }
 
     [Theory]
-    [InlineData(0)]
-    [InlineData(4)]
-    public void A_source_that_passed_the_standby_unseen_is_found_by_its_hash(long compacted)
+    [InlineData(0, "HashKV at revision 4")]
+    [InlineData(4, "history differs")]
+    public void A_source_that_passed_the_standby_unseen_is_found_by_its_hash(long compacted, string problem)
     {
         Restore("a other last next");
         _source.Harness.Compact(compacted);
         _source.Store.ReclaimSlice(1000);
-        AssertStoppedUntilCopied("HashKV at revision 4");
+        AssertStoppedUntilCopied(problem);
     }
 
     [Fact]

@@ -31,7 +31,9 @@ public sealed partial class KeyValueStore
     public void ReadRolledBack(long forkRevision, Action<RolledBackChange> visit)
     {
         using OpenState state = OpenReading();
-        bool isWhole = HistoryFloor <= forkRevision;
+
+        // The first revision has no keys, so no compaction can have removed one.
+        bool isWhole = HistoryFloor <= forkRevision || forkRevision <= FirstRevision;
         MvccReader.ForEachChange(state.View, forkRevision + 1, state.Revision, (at, tombstone, bytes) =>
         {
             // The empty key only marks skipped revisions.

@@ -1,4 +1,6 @@
 """What `veche standby` must refuse, with a clear message and without a change."""
+import glob
+
 from harness import wait_for
 from harness.sites import Site
 from .world import World, call, enable_users, put, read, wait_until_following
@@ -43,7 +45,11 @@ def run(world: World) -> None:
 
 
 def compact_past(world: World, source: Site, standby: Site) -> None:
+    revision = put(source, "lost", "1")
+    call(source, "kv/compaction", {"revision": revision, "physical": True})
+    wait_for("the standby to take the compaction", lambda: standby.metric(standby.members[0], "etcd_debugging_mvcc_compact_revision") == revision)
     standby.kill_all()
+    source.must("del", "lost")
     for value in ("1", "2", "latest"):
         revision = put(source, "k", value)
     call(source, "kv/compaction", {"revision": revision, "physical": True})
@@ -56,6 +62,9 @@ def compact_past(world: World, source: Site, standby: Site) -> None:
     wait_until_following(standby)
     world.check("follow --copy-again replaces it", read(standby, "k") == "latest")
     world.check_equal("after the new copy", standby)
+    [file] = glob.glob(f"{standby.members[0].data_dir}/rollback*/*.jsonl")
+    world.expect("a compacted standby's rollback file", source.veche("rollback", "reapply", file), 1, "compacted", "put k: skipped", "put lost: written")
+    world.check("  restores only the key that the source lacks", (read(source, "lost"), read(source, "k")) == ("1", "latest"))
 
 
 def role_of(site: Site) -> list[object]:

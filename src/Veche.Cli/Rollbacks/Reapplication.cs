@@ -14,6 +14,11 @@ internal sealed record Reapplication(RollbackRecord Record, long? ExpectedModRev
     /// <summary>The key, for people.</summary>
     public string Shown => Record.Key ?? (Record.KeyBase64 is { } bytes ? "base64:" + Convert.ToBase64String(bytes) : $"index {Record.Index}");
 
+    /// <summary>Why the write cannot be guarded against a later change of the key; null when it can.</summary>
+    public string? WhyOnlyByForce => ExpectedModRevision is not null ? null
+        : Record.Cause == "fork" ? "left alone: the cluster may have changed the key since the fork; --force overwrites it"
+        : "left alone: the file does not say what was there before; --force writes it anyway";
+
     /// <summary>What a file means: for each key its last state, in the order of the log; and what cannot be written again, with the reason.</summary>
     public static IReadOnlyList<Reapplication> Plan(IReadOnlyList<RollbackRecord> records, bool all, WriterPermissions? permissions = null)
     {

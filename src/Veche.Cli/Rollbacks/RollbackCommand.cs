@@ -131,6 +131,7 @@ internal static class RollbackCommand
                 foreach (Reapplication step in Reapplication.Plan(records, context.Parsed.GetValue(all), permissions))
                 {
                     string outcome = step.WhyNot
+                        ?? (context.Parsed.GetValue(force) ? null : step.WhyOnlyByForce)
                         ?? (context.Parsed.GetValue(dryRun)
                             ? "would be written"
                             : await WriteAsync(context.Connection, step, context.Parsed.GetValue(force), cancellationToken).ConfigureAwait(false));
@@ -151,13 +152,6 @@ internal static class RollbackCommand
 
     private static async Task<string> WriteAsync(Connection connection, Reapplication step, bool force, CancellationToken cancellationToken)
     {
-        if (!force && step.ExpectedModRevision is null)
-        {
-            return step.Record.Cause == "fork"
-                ? "left alone: the cluster may have changed the key since the fork; --force overwrites it"
-                : "left alone: the file does not say what was there before; --force writes it anyway";
-        }
-
         TxnRequest request = step.ToRequest(force);
         TxnResponse response = await connection.WriteAsync(
             (member, options) => new KV.KVClient(member).TxnAsync(request, options),

@@ -65,6 +65,18 @@ public sealed class RollbackCommandTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("superseded", "the file does not say what was there before")]
+    [InlineData("fork", "the cluster may have changed the key")]
+    public async Task A_dry_run_says_what_the_real_run_leaves_alone(string cause, string why)
+    {
+        Write(Record(10, "a", "one") with { ModRevision = null, Cause = cause });
+        Ended dry = await VecheAsync("rollback", "reapply", File, "--dry-run"), real = await VecheAsync("rollback", "reapply", File);
+        Assert.StartsWith($"put a: left alone: {why}", real.Output, StringComparison.Ordinal);
+        Assert.Equal((1, real.Output), (dry.Code, dry.Output));
+        Assert.Equal("put a: would be written\n", (await VecheAsync("rollback", "reapply", File, "--dry-run", "--force")).Output);
+    }
+
+    [Theory]
     [InlineData("utf-8", "")]
     [InlineData("utf-8", "\r\n\r\n\u00a0\r\n")]
     [InlineData("utf-16", "\n\n")]

@@ -80,8 +80,11 @@ public sealed class SupersededRevisionsTests : IDisposable
         Assert.Equal((false, true), (File.Exists(older), File.Exists(newer)));
     }
 
-    [Fact]
-    public void Revisions_that_a_compaction_has_removed_are_named_and_nothing_is_guessed()
+    /// <summary>A new copy saves all revisions. No key existed before them, so reapply can write those that the source lacks.</summary>
+    [Theory]
+    [InlineData(Fork, null)]
+    [InlineData(KeyValueStore.FirstRevision, 0L)]
+    public void Revisions_that_a_compaction_has_removed_are_named_and_nothing_is_guessed(long fork, long? modRevision)
     {
         Do(new Command { Compact = new CompactionRequest { Revision = 6 } });
         while (_store.NeedsTidying)
@@ -89,11 +92,11 @@ public sealed class SupersededRevisionsTests : IDisposable
             _store.Tidy();
         }
 
-        Keep(CancellationToken.None);
+        Keep(CancellationToken.None, fork);
         IReadOnlyList<RollbackRecord> records = RollbackRecord.ReadFile(Assert.Single(Directory.GetFiles(Rollbacks, "*.jsonl")));
         Assert.Equal(["compacted", "put"], records.Select(static record => record.Kind));
-        Assert.StartsWith("revisions 4 to 6 were compacted", records[0].Value, StringComparison.Ordinal);
-        Assert.Equal(("last", null), (records[1].Value, records[1].ModRevision));
+        Assert.StartsWith($"revisions {fork + 1} to 6 were compacted", records[0].Value, StringComparison.Ordinal);
+        Assert.Equal(("last", modRevision), (records[1].Value, records[1].ModRevision));
     }
 
     [Fact]
@@ -121,8 +124,8 @@ public sealed class SupersededRevisionsTests : IDisposable
             AuditText.Of(new Entry(1, 1, EntryKind.Command, CommandHeader.Wrap(new MemberId(1), 1, command))));
     }
 
-    private void Keep(CancellationToken stopping) =>
-        new SupersededRevisions(Rollbacks, 0xA, _store, new ServerLog(NullLogger.Instance), TimeProvider.System).Keep(Fork, stopping);
+    private void Keep(CancellationToken stopping, long fork = Fork) =>
+        new SupersededRevisions(Rollbacks, 0xA, _store, new ServerLog(NullLogger.Instance), TimeProvider.System).Keep(fork, stopping);
 
     private void Put(string key, string value) => Do(new Command { Put = new PutRequest { Key = B(key), Value = B(value) } });
 

@@ -169,6 +169,11 @@ def revoke_early(asked: bytes, send: Send) -> bytes | None:
     return answer
 
 
+def change_value(message: bytes) -> list[bytes]:
+    """Changes the value of the last event if it is a put. The API does not define a value for a deletion, so a drill does not read one."""
+    return [edit(message, (11,), lambda events: [*events[:-1], edit(events[-1], (2, 5), to(b"other"))] if events and not get(events[-1], 1) else events)]
+
+
 def late(message: bytes) -> list[bytes]:
     """Holds up the stream now and then."""
     if get(message, 11, 2, 3) % 40 == 0:
@@ -229,7 +234,7 @@ LIES = {
     "watch-drops": Lie(WATCH, events=lambda message: [] if get(message, 11) else [message]),
     "watch-drops-deletions": Lie(WATCH, events=lambda message: [] if get(message, 11, 1) else [message], once=False, everywhere=True),
     "watch-repeats": stream(WATCH, (11,), lambda events: events * 2),
-    "watch-value": stream(WATCH, (11, 2, 5), to(b"other")),
+    "watch-value": Lie(WATCH, events=change_value),
     "watch-version": stream(WATCH, (11, 2, 4), add(1), once=False, everywhere=True),
     "watch-type": stream(WATCH, (11, 1), lambda kind: [1 - sum(kind)]),
     "watch-previous": stream(WATCH, (11, 3), to()),

@@ -80,8 +80,6 @@ internal sealed class Databases : IAsyncDisposable
     {
         _cutOff = id;
         List<ReplicaHost> others = [.. _names.Keys.Where(other => other != id).Select(HostOf)];
-
-        // It must hear none of them by the time they elect another leader.
         others.ForEach(other => HostOf(id).Disconnect(other.Id));
         others.ForEach(other => other.Disconnect(HostOf(id).Id));
     }

@@ -130,6 +130,16 @@ public sealed class PeerListenerTests : IAsyncDisposable
         await EndedAsync(await ConnectAsync(Two, expected: isCutOff ? null : HandshakeStatus.Welcome));
     }
 
+    [Fact]
+    public async Task A_member_that_is_cut_off_is_not_heard_on_a_connection_that_is_still_open()
+    {
+        NetworkStream stream = await TalkAsync(Two);
+        _unheard = Two;
+        await stream.WriteAsync(EmptyFrame);
+        await HangUpAsync(stream);
+        Assert.Equal([new ReplicaInput.LevelHeard(Two, 0), ReplicaInput.Tick.Instance], _peer.Delivered);
+    }
+
     [Theory]
     [InlineData(HandshakeStatus.Removed, "mine")]
     [InlineData(HandshakeStatus.LostItsDisk, "mine")]

@@ -422,7 +422,7 @@ internal sealed class PeerListener : IAsyncDisposable
         while (true)
         {
             int read = await stream.ReadAsync(buffer.AsMemory(filled), _stop.Token).ConfigureAwait(false);
-            if (read == 0)
+            if (read == 0 || IsCutOff(from))
             {
                 return;
             }

@@ -89,7 +89,10 @@ public sealed partial class RestoreTests : IDisposable
         var seen = new Lines();
         using var error = new StringWriter();
         Task<int> watching = CommandLine.RunAsync(
-            ["watch", "k", "--rev", "3", "--endpoints", member.Endpoint], new InvocationConfiguration { Output = seen, Error = error }, stop.Token);
+            Run.WithoutDeadline("watch", "k", "--rev", "3", "--endpoints", member.Endpoint),
+            new InvocationConfiguration { Output = seen, Error = error },
+            stop.Token);
+        TimeLimit.Report(error.ToString);
         await seen.HasAsync(3);
 
         await member.RestoreAsync(token, "k=1");

@@ -30,7 +30,8 @@ internal static class Run
 
     /// <summary>A command for a cluster has a timeout only where the test gives one. This one is beyond the time limit of any test.</summary>
     public static string[] WithoutDeadline(params string[] args) =>
-        Array.IndexOf(args, "--endpoints") is >= 0 and int at && !args.Contains("--timeout") && !args.Contains("--command-timeout")
+        Array.FindIndex(args, static arg => arg.Split('=')[0] == "--endpoints") is >= 0 and int at
+        && !args.Contains("--timeout") && !args.Contains("--command-timeout")
             ? [.. args[..at], "--command-timeout", "24h", .. args[at..]]
             : args;
 }

@@ -22,17 +22,13 @@ internal sealed class ClientsClosing(CallMetrics calls) : IDisposable
     /// <summary>
     /// How long connections stay open once all calls have ended. Kestrel would wait seconds for clients that do not confirm the end of their streams.
     /// </summary>
-    private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(50);
-
-    /// <summary>The same when calls were open: a call has ended before its status is sent, and its client gets time to close first.</summary>
-    private static readonly TimeSpan LingerAfterCalls = ClientConnection.Linger + TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Linger = ClientConnection.RoundTrip + ClientConnection.Linger;
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(5);
 
     private readonly TaskCompletionSource _told = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _abort = new();
     private Task _stopped = Task.CompletedTask;
-    private bool _hadCalls;
 
     public void Dispose() => _abort.Dispose();
 
@@ -47,7 +43,6 @@ internal sealed class ClientsClosing(CallMetrics calls) : IDisposable
     /// <summary>Returns when nothing new is taken. What goes on goes on.</summary>
     public async Task TakeNothingNewAsync(WebApplication web)
     {
-        _hadCalls = calls.Open > 0;
         _stopped = web.StopAsync(_abort.Token);
 
         // Kestrel tells connections once all listeners are closed. Where there is no connection, it is done then.
@@ -67,7 +62,7 @@ internal sealed class ClientsClosing(CallMetrics calls) : IDisposable
             await Task.WhenAny(_stopped, Pause.ForAsync(LookEvery, CancellationToken.None)).ConfigureAwait(false);
         }
 
-        await Task.WhenAny(_stopped, Pause.ForAsync(_hadCalls ? LingerAfterCalls : Linger, CancellationToken.None)).ConfigureAwait(false);
+        await Task.WhenAny(_stopped, Pause.ForAsync(Linger, CancellationToken.None)).ConfigureAwait(false);
         await _abort.CancelAsync().ConfigureAwait(false);
         await _stopped.ConfigureAwait(false);
     }

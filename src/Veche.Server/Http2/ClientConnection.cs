@@ -26,6 +26,9 @@ internal sealed class ClientConnection
     /// <summary>How long a member that stops waits for a client to close the connection, after the client's last stream has ended.</summary>
     public static readonly TimeSpan Linger = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long a member that stops still takes streams that a client began before it saw the first GOAWAY.</summary>
+    public static readonly TimeSpan RoundTrip = TimeSpan.FromMilliseconds(500);
+
     private static readonly TimeSpan FloodPause = TimeSpan.FromMilliseconds(50);
 
     private readonly ConnectionContext _connection;
@@ -41,7 +44,7 @@ internal sealed class ClientConnection
     private bool _hasPreface;
     private Violation? _error;
     private volatile bool _isDraining;
-    private volatile bool _hadStreamsAtStop;
+    private volatile bool _isStopping;
 
     /// <param name="connection">The client's connection, with a <see cref="ConnectionMemory"/> among its features.</param>
     /// <param name="kestrel">Serves the calls that are not answered directly.</param>
@@ -78,7 +81,9 @@ internal sealed class ClientConnection
         CancellationToken stopping = _connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
         _connection.Features.Get<IConnectionHeartbeatFeature>()?.OnHeartbeat(static state => ((ClientConnection)state).Tick(), this);
         SendPreface();
-        using CancellationTokenRegistration draining = stopping.UnsafeRegister(static state => ((ClientConnection)state!).Drain(), this);
+        using ITimer roundTrip = _time.CreateTimer(
+            static state => ((ClientConnection)state!).EndDrain(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        using CancellationTokenRegistration draining = stopping.UnsafeRegister(_ => Drain(roundTrip), null);
         try
         {
             await ReadAsync(_connection.Transport.Input).ConfigureAwait(false);
@@ -214,7 +219,7 @@ internal sealed class ClientConnection
         SendGoAway(_requests.LastStreamId, error);
         _streams.CloseAll().ForEach(static stream => stream.Call?.Cancel());
         await _streams.SentAsync().ConfigureAwait(false);
-        if (error is null && _hadStreamsAtStop)
+        if (error is null && _isStopping)
         {
             await LingerAsync().ConfigureAwait(false);
         }
@@ -250,10 +255,16 @@ internal sealed class ClientConnection
     }
 
     /// <summary>The member stops. The client must open no more streams, but those that are on their way are served (RFC 9113, 6.8).</summary>
-    private void Drain()
+    private void Drain(ITimer roundTrip)
     {
-        _hadStreamsAtStop = _streams.Count > 0;
+        _isStopping = true;
+        roundTrip.Change(RoundTrip, Timeout.InfiniteTimeSpan);
         SendGoAway(int.MaxValue, error: null);
+    }
+
+    /// <summary>Most clients have closed the connection by now. A stream that the last GOAWAY refuses fails, unless it is small enough for gRPC to repeat.</summary>
+    private void EndDrain()
+    {
         CloseWhenIdle();
         WakeReader();
     }

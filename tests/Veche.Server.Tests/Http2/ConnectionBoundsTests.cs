@@ -327,12 +327,8 @@ public sealed class ConnectionBoundsTests : IDisposable
         lifetime.RequestClose();
         Write(FrameType.RstStream, 0, 1, new byte[4]);
         await _requests.Writer.FlushAsync();
-        int goAways = 0;
-        while (goAways < 2)
-        {
-            _answers.Reader.AdvanceTo((await _answers.Reader.ReadAsync()).Buffer.Start);
-            goAways += Sent().Count(static sent => sent.Frame.Type == FrameType.GoAway);
-        }
+        _time.Advance(ClientConnection.RoundTrip);
+        await AwaitFrameAsync(IsLastGoAway);
 
         // The flush waits until these bytes are read, or the member has closed its end.
         _requests.Writer.Write(new byte[UnreadBytes]);
@@ -351,7 +347,7 @@ public sealed class ConnectionBoundsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_member_that_stops_closes_an_idle_connection_at_once()
+    public async Task A_member_that_stops_takes_a_stream_that_was_on_its_way_to_an_idle_connection()
     {
         using var lifetime = new Lifetime();
         _connection.Features.Set<IConnectionLifetimeNotificationFeature>(lifetime);
@@ -359,8 +355,15 @@ public sealed class ConnectionBoundsTests : IDisposable
         await _requests.Writer.FlushAsync();
         Task serving = ServeAsync();
         lifetime.RequestClose();
+
+        // The PING makes the member read while it has no stream.
+        Write(FrameType.Ping, 0, 0, new byte[8]);
+        await _requests.Writer.FlushAsync();
+        Assert.Equal(FrameType.Ping, (await AwaitFrameAsync(static sent => sent.Frame.Type == FrameType.Ping || IsLastGoAway(sent))).Frame.Type);
+        Write(FrameType.Headers, Frame.EndHeaders, 1, _put);
+        await _requests.Writer.CompleteAsync();
         await serving;
-        Assert.Equal(FrameType.GoAway, Sent()[^1].Frame.Type);
+        Assert.Equal(1, BinaryPrimitives.ReadInt32BigEndian(Assert.Single(Sent(), IsLastGoAway).Payload));
     }
 
     /// <summary>gRPC's clients send a PING and WINDOW_UPDATEs for nearly every DATA frame.</summary>
@@ -482,6 +485,22 @@ public sealed class ConnectionBoundsTests : IDisposable
 
         _answers.Reader.AdvanceTo(buffer.Start);
         return frames;
+    }
+
+    private static bool IsLastGoAway((Frame Frame, byte[] Payload) sent) =>
+        sent.Frame.Type == FrameType.GoAway && BinaryPrimitives.ReadInt32BigEndian(sent.Payload) != int.MaxValue;
+
+    /// <summary>Discards the other frames that have been sent by then.</summary>
+    private async Task<(Frame Frame, byte[] Payload)> AwaitFrameAsync(Predicate<(Frame Frame, byte[] Payload)> isAwaited)
+    {
+        while (true)
+        {
+            _answers.Reader.AdvanceTo((await _answers.Reader.ReadAsync()).Buffer.Start);
+            if (Sent().FindAll(isAwaited) is [var first, ..])
+            {
+                return first;
+            }
+        }
     }
 
     private sealed class Heartbeat : IConnectionHeartbeatFeature

@@ -226,7 +226,7 @@ public sealed class Simulation
     private static string Describe(List<Member> core) => string.Join("; ", core.Select(static member =>
         $"m{member.Number + 1} {(member.IsRunning ? $"{member.Core.Role} term {member.Core.Term} leader {member.Core.Leader} last {member.Core.LastPosition} commit {member.Core.CommitIndex} applied {member.AppliedIndex}{(member.IsStateWrong ? " of a wrong state" : string.Empty)}{(member.IsQuarantined ? " in quarantine" : string.Empty)} {member.Core.Configuration}" : member.State)}"));
 
-    /// <summary>A random set of members that is a majority by every configuration any of the whole members goes by.</summary>
+    /// <summary>A random set of members that is a majority by every configuration any of the whole members goes by, or is about to.</summary>
     private List<Member> ChooseCore()
     {
         List<Member> whole = [.. _world.Members.Where(member =>
@@ -242,6 +242,15 @@ public sealed class Simulation
         if (configurations.Exists(configuration => !whole.Exists(member => configuration.Equals(member.Host.LastConfiguration))))
         {
             _world.Count("configurations that only a damaged member has at the healing");
+        }
+
+        foreach (Member leader in _world.Members.Where(static member => member.IsRunning))
+        {
+            if (leader.Host.Replica!.PendingChange is { } change && change.TryApply(leader.Core.Configuration, out Configuration? next, out _))
+            {
+                _world.Count("changes that wait for their checks at the healing");
+                configurations.Add(next);
+            }
         }
 
         // Where some never lead, one that may must know it: a learner that has not heard of its promotion asks for no votes, and nobody

@@ -42,6 +42,20 @@ public sealed class RegressionPlanTests
     public void Only_a_damaged_member_may_have_a_configuration() => AssertSomeSeedReaches("configurations that only a damaged member has at the healing", static seed =>
         Quiet(seed, FaultPlan.None.With(FaultKind.Membership, 100).With(FaultKind.BitRot, 300).With(FaultKind.Partition, 500)) with { Nodes = 5 });
 
+    /// <summary>A forced cluster grows again by checked changes, in every third world. Few of those that are pending harm a majority that ignores them.</summary>
+    [Fact]
+    public void A_change_may_reach_the_log_after_the_healing()
+    {
+        List<SimulationResult> results = [.. Enumerable.Range(1, 100).Select(static number => Simulation.Run(
+            Quiet(3 * (ulong)number, FaultPlan.None.With(FaultKind.ForceNewCluster, 1000)) with
+            {
+                FaultsMs = 4000,
+                Network = new NetworkPlan { MinDelayUs = 60_000, MeanDelayUs = 61_000 },
+            }))];
+        results.ForEach(WorldTests.AssertClean);
+        Assert.Contains(results, static result => result.Counts.ContainsKey("changes that wait for their checks at the healing"));
+    }
+
     [Fact]
     public void The_voters_may_change_between_a_check_and_its_report() => AssertSomeSeedReaches("reports of a wrong state heard under other voters", static seed =>
         Quiet(seed, FaultPlan.None.With(FaultKind.StateRot, 200).With(FaultKind.Priorities, 100).With(FaultKind.Clog, 300)));

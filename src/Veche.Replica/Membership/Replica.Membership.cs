@@ -25,6 +25,9 @@ public sealed partial class Replica
         }
     }
 
+    /// <summary>The change that waits for its checks, and is not in the log yet.</summary>
+    internal ConfigurationChange? PendingChange => _checking?.Request.Change;
+
     private long CheckDeadline => _checking?.DeadlineNs ?? long.MaxValue;
 
     /// <summary>What members said before the request does not count: one of them may have crashed a moment ago.</summary>

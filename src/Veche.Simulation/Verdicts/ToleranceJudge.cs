@@ -48,7 +48,7 @@ internal sealed class ToleranceJudge(SimulatedCluster cluster, SimulationRandom 
             survivors.Count(host => configuration.MayTakeOver(host.Id) && !behindWitnesses.Contains(host.Id)),
             configuration.Quorums.CommitOf(configuration.Voters.Count),
             configuration.Quorums.ElectionOf(configuration.Voters.Count));
-        if (mayFail <= 0)
+        if (mayFail <= 0 || leader.Replica!.PendingChange is not null)
         {
             return null;
         }

@@ -14,6 +14,11 @@ CAUSES = [
     (r"^zookeeper: crash$", ("failover",),
      "The model's election takes its wait of 200 ms and a few messages. The real servers also spend time on shutting down as followers, "
      "connecting anew and synchronising."),
+    (r"^mongodb arbiters=1 .*: cut$", ("failover",),
+     "The model's members send their heartbeats in step. Real ones do not, so the arbiter may give up on the primary before the secondary does. "
+     "The secondary then wins its first election without waiting for another heartbeat, about 10 s sooner."),
+    (r"^redis [^:]*: wrong-replica$", ("fails over",),
+     "The two Sentinels that are left sometimes split their votes, and then wait six minutes. The old master returns first, with all its writes."),
 ]
 
 

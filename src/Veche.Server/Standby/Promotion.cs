@@ -79,6 +79,11 @@ internal sealed class Promotion(MemberContext member, Sources sources, StandbyCo
 
         if (!request.DryRun)
         {
+            if (RelatedClusters.BeforeFailover(state) is { } note)
+            {
+                await commands.ProposeAsync(note, cancellationToken).ConfigureAwait(false);
+            }
+
             var promote = new StandbyCommand.Types.Promote { EpochId = StandbyCommands.NewEpochId(), Bump = reply.Bump };
             await commands.ProposeAsync(new StandbyCommand { Generation = state.Generation, Promote = promote }, cancellationToken).ConfigureAwait(false);
             reply.Outcome = Outcome.Promoted;

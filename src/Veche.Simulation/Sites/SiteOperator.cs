@@ -136,7 +136,14 @@ internal sealed class SiteOperator(StandbyScenario world, SimulationRandom rando
             Lose(other, random.Exponential(1_500_000_000));
         }
 
-        Propose(member, state, new StandbyCommand { Promote = new Promote { EpochId = random.Next(), Bump = random.Pick([1, 3, 1_000_000_000]) } });
+        var promote = new StandbyCommand { Promote = new Promote { EpochId = random.Next(), Bump = random.Pick([1, 3, 1_000_000_000]) } };
+        if (RelatedClusters.BeforeFailover(state) is { } note)
+        {
+            member.Standby!.Propose(note, error => Propose(member, state, error is null ? promote : null));
+            return;
+        }
+
+        Propose(member, state, promote);
     }
 
     private void ScheduleRemedy() => world.Later(random.Exponential(RemedyNs), () =>

@@ -52,15 +52,26 @@ public readonly record struct Lineage(Relation Relation, long ForkRevision, bool
             return lineage;
         }
 
-        // After a restore, the epochs do not say which revisions the two share.
-        bool mayBeAnyClustersFork = theirs.Count > common + 1 || other.State.Source is not null;
-        bool hasDiverged = own.Standbys.Any(known => (known.ClusterId == other.ClusterId || mayBeAnyClustersFork) && known.Divergence.Length > 0)
-            || other.State.Standbys.Any(known => known.ClusterId == ownClusterId && known.Divergence.Length > 0);
+        // A restored cluster uses its revisions again in the same epoch, and a forced promotion compacts, so no hash can be compared.
+        // The fork counts only if the promoted cluster itself vouches for it.
+        bool isPromotedItself = theirs.Count == common + 1 && other.State.Source is null;
+        RemoteCluster[] links =
+            [.. own.Standbys.Where(known => known.ClusterId == other.ClusterId), .. other.State.Standbys.Where(known => known.ClusterId == ownClusterId)];
 
-        // A forced promotion compacts, so no hash can be compared. A standby relies only on the promoted cluster itself.
-        bool isFollowing = own is { Role: ClusterRole.Standby, NeedsCopy: false, Source.Kind: RemoteCluster.Types.Kind.Veche };
-        bool lacksEvidence = isFollowing && (mayBeAnyClustersFork || !HadSameSource(own, ownClusterId, other));
-        return hasDiverged || lacksEvidence || HasForgotten(own, other) ? lineage with { ForkRevision = KeyValueStore.FirstRevision } : lineage;
+        // A link that is direct at only one end is outdated: one of the two has moved to another source, and may have copied that.
+        bool mayDiffer = links.Any(link => link.Divergence.Length > 0 || link.IsIndirect != links[0].IsIndirect);
+        bool hasEvidence = (lineage.Relation, own) switch
+        {
+            (Relation.Split, _) => ours.Count == common + 1 && HadSameSource(own, ownClusterId, other),
+
+            // A restore drops a primary's standbys. A cluster that followed an archive has no relatives, and was never listed.
+            (_, { Source: null }) => links.Length == 2 || RelativesOf(other.State).Length == 0,
+
+            // The evidence for a pending copy was checked when the cluster turned to that source.
+            _ => own.Source.Kind != RemoteCluster.Types.Kind.Veche || (own.NeedsCopy && own.Source.ClusterId == other.ClusterId)
+                || HadSameSource(own, ownClusterId, other),
+        };
+        return isPromotedItself && hasEvidence && !mayDiffer ? lineage : lineage with { ForkRevision = KeyValueStore.FirstRevision };
     }
 
     /// <summary>Standbys learn of each other from their source, which forgets them when it is restored.</summary>
@@ -71,16 +82,4 @@ public readonly record struct Lineage(Relation Relation, long ForkRevision, bool
 
     private static ulong[] RelativesOf(StandbyState state) =>
         [.. state.Standbys.Append(state.Source).OfType<RemoteCluster>().Select(static known => known.ClusterId)];
-
-    /// <summary>
-    /// A restore drops a primary's standbys. One that knows neither the other cluster nor any of its relatives may have been restored without any of them
-    /// noticing. A cluster that followed an archive has no relatives, and was never known.
-    /// </summary>
-    private static bool HasForgotten(StandbyState own, SourceReport other)
-    {
-        ulong[] relatives = RelativesOf(other.State);
-        return own.Source is null
-            && relatives.Length > 0
-            && !own.Standbys.Any(known => known.ClusterId == other.ClusterId || relatives.Contains(known.ClusterId));
-    }
 }

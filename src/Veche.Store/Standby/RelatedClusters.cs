@@ -38,6 +38,15 @@ public static class RelatedClusters
     public static bool HasGivenWay(StandbyState atStart, StandbyState now) =>
         atStart.Generation != now.Generation && (now.Role != ClusterRole.Primary || !atStart.History.Equals(now.History));
 
+    /// <summary>
+    /// The command that must precede a forced promotion; null for none. A promoted cluster lists its source as one that it agrees with, which is wrong while
+    /// a copy of that source is pending.
+    /// </summary>
+    internal static StandbyCommand? BeforeFailover(StandbyState state) =>
+        state is { NeedsCopy: true, Role: not ClusterRole.Copying, Source.Kind: RemoteCluster.Types.Kind.Veche, Standbys.Count: < RoleChanges.MaxStandbys }
+            ? new StandbyCommand { SetStandby = new() { Standby = new RemoteCluster(AddressOf(state.Source)) { Divergence = NotCompared } } }
+            : null;
+
     /// <summary>Without what one cluster has noted about the other.</summary>
     internal static RemoteCluster AddressOf(RemoteCluster remote) =>
         new() { Kind = remote.Kind, ClusterId = remote.ClusterId, Endpoints = { remote.Endpoints } };

@@ -55,8 +55,9 @@ public static class SourceChecks
         Lineage lineage = Lineage.Of(state, own.ClusterId, report);
         if (lineage.Relation == Relation.OtherIsNewer || (lineage.Relation == Relation.Split && copiesAgain))
         {
-            // If the source was restored before that promotion, this standby may have the only copy of revisions below the fork.
-            if (state is { Role: ClusterRole.Standby, Source: not null } && (copiesAgain || state.Source.Divergence.Length > 0))
+            // If either cluster was restored, this one may have the only copy of revisions below the fork.
+            bool isStandby = state is { Role: ClusterRole.Standby, Source: not null };
+            if (copiesAgain ? isStandby || lineage.Relation == Relation.OtherIsNewer : isStandby && state.Source!.Divergence.Length > 0)
             {
                 lineage = lineage with { ForkRevision = KeyValueStore.FirstRevision };
             }
@@ -99,7 +100,7 @@ public static class SourceChecks
     {
         Source = source,
         IsSuperseded = true,
-        RollbackAfter = state.RollbackAfter > 0 ? Math.Min(state.RollbackAfter, lineage.ForkRevision) : lineage.ForkRevision,
+        RollbackAfter = state.NeedsCopy && KeyValueStore.SavesAfter(state) is { } pending ? Math.Min(pending, lineage.ForkRevision) : lineage.ForkRevision,
         NeedsCopy = lineage.IsForced || lineage.Relation == Relation.Split || state.NeedsCopy,
         History = { Lineage.HistoryOf(state, clusterId) },
     };

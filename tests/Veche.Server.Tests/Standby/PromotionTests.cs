@@ -31,6 +31,19 @@ public sealed class PromotionTests : IDisposable
         Assert.Equal(!isDryRun, reply.Outcome == Outcome.Promoted);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_cluster_that_is_promoted_before_a_pending_copy_lists_its_source_as_not_compared(bool needsCopy)
+    {
+        _source.Do(new() { Follow = new() { Source = _source.Remote, NeedsCopy = needsCopy } });
+        AnswerWith("unreachable");
+
+        PromoteReply reply = await PromoteAsync(new() { Force = true });
+
+        Assert.Equal(needsCopy ? Store.Standby.RelatedClusters.NotCompared : "", Assert.Single(reply.Status.State.Standbys).Divergence);
+    }
+
     [Fact]
     public async Task A_repeated_promotion_changes_nothing()
     {

@@ -143,7 +143,13 @@ public sealed class DriverCopyTests
     [InlineData(ClusterRole.Standby, false, true, true)]
     public void Another_history_replaces_only_data_that_was_given_up(ClusterRole role, bool isSplit, bool mayReplace, bool copies)
     {
-        using var site = new ScriptedStandby(new(StandbyOf(1, Forced(8, 3))) { Role = role, NeedsCopy = true, Source = { MayReplace = mayReplace } });
+        using var site = new ScriptedStandby(new(StandbyOf(1, Forced(8, 3)))
+        {
+            Role = role,
+            NeedsCopy = true,
+            RollbackAfter = role == ClusterRole.Fenced ? 1 : 0,
+            Source = { MayReplace = mayReplace },
+        });
         site.SourceState = isSplit ? Primary(Forced(9, 3)) : Stranger();
         Assert.Equal(copies ? "Fetch Download" : "Fetch Wait(2000)", site.Round());
     }

@@ -16,28 +16,43 @@ public sealed class LineageTests
         Assert.Equal(new Lineage(Relation.Same, 0, false), Of(Promoted, Promoted));
         Assert.Equal(new Lineage(Relation.OtherIsNewer, 20, true), Of(Primary(), Promoted));
         Assert.Equal(new Lineage(Relation.OtherIsOlder, 20, false), Of(Promoted, Primary()));
-        Assert.Equal(new Lineage(Relation.Split, 10, true), Of(Primary(Planned(8, 10)), Promoted));
+        Assert.Equal(new Lineage(Relation.Split, 10, true), Branches([Planned(8, 10)], [Forced(9, 20)]));
         Assert.Equal(new Lineage(Relation.Split, 10, false), Of(Promoted, Primary(Planned(8, 10))));
     }
 
     [Fact]
-    public void A_primary_that_knows_no_relative_of_a_forced_one_shares_no_revision_with_it()
+    public void A_primary_shares_revisions_with_a_forced_one_only_if_they_list_each_other_alike()
     {
         Assert.Equal(1, Of(Primary().Knowing(Remote(4)), Promoted.Knowing(Remote(3))).ForkRevision);
-        Assert.Equal(20, Of(Primary().Knowing(Remote(3)), Promoted.Knowing(Remote(3))).ForkRevision);
+        Assert.Equal(1, Of(Primary().Knowing(Remote(3)), Promoted.Knowing(Remote(3))).ForkRevision);
+        Assert.Equal(1, Of(Primary().Knowing(Indirect(1)), Promoted.Knowing(Remote(3))).ForkRevision);
+        Assert.Equal(1, Of(Primary().Knowing(Remote(1)), Promoted.Knowing(Remote(3), Indirect(OwnId))).ForkRevision);
+        Assert.Equal(20, Of(Primary().Knowing(Indirect(1)), Promoted.Knowing(Remote(3), Indirect(OwnId))).ForkRevision);
         Assert.Equal(20, Of(Primary(), Primary(Planned(9, 20)).Knowing(Remote(3))).ForkRevision);
     }
 
     [Fact]
-    public void A_divergence_counts_if_the_forced_promotion_may_have_been_that_clusters()
+    public void Two_branches_share_revisions_only_if_each_was_a_standby_of_the_same_source_and_was_promoted_once()
+    {
+        Assert.Equal(10, Branches([Forced(8, 10)], [Forced(9, 20)]).ForkRevision);
+        Assert.Equal(1, Branches([Forced(8, 10), Forced(7, 30)], [Forced(9, 20)]).ForkRevision);
+        Assert.Equal(1, Branches([Forced(8, 10)], [Forced(9, 20), Forced(7, 30)]).ForkRevision);
+        Assert.Equal(1, Of(Primary(Forced(8, 10)).Knowing(Remote(1)), Promoted.Knowing(Indirect(OwnId))).ForkRevision);
+        Assert.Equal(1, Of(Primary(Forced(8, 10)).Knowing(Indirect(1)), Promoted.Knowing(Remote(OwnId))).ForkRevision);
+        Assert.Equal(1, Of(Primary(Forced(8, 10)), Promoted).ForkRevision);
+    }
+
+    [Fact]
+    public void Only_the_promoted_cluster_itself_vouches_for_its_fork_and_only_if_neither_has_noted_a_difference()
     {
         StandbyState own = Primary().Knowing(Remote(1), Remote(3, "differs"));
+        Assert.Equal(1, Of(Primary().Knowing(Remote(1, "differs")), Promoted).ForkRevision);
         Assert.Equal(20, Of(own, Promoted).ForkRevision);
         Assert.Equal(1, Of(own, Primary(Forced(9, 20), Planned(10, 30))).ForkRevision);
         Assert.Equal(1, Of(own, StandbyOf(3, Forced(9, 20))).ForkRevision);
         Assert.Equal(20, Of(own, StandbyOf(3, Planned(9, 20))).ForkRevision);
         Assert.Equal(1, Of(own, Promoted.Knowing(Remote(OwnId, "differs"))).ForkRevision);
-        Assert.Equal(20, Of(own, Promoted.Knowing(Remote(4, "differs"))).ForkRevision);
+        Assert.Equal(20, Of(own, Promoted.Knowing(Remote(OwnId), Remote(4, "differs"))).ForkRevision);
     }
 
     [Fact]
@@ -128,6 +143,9 @@ public sealed class LineageTests
     }
 
     private static Lineage Of(StandbyState own, StandbyState other) => Lineage.Of(own, OwnId, ReportOf(other));
+
+    /// <summary>Two primaries that were standbys of one source.</summary>
+    private static Lineage Branches(Epoch[] ours, Epoch[] theirs) => Of(Primary(ours).Knowing(Indirect(1)), Primary(theirs).Knowing(Indirect(OwnId)));
 
     private static RemoteCluster Indirect(ulong id, string divergence = "") => Remote(id, divergence, isIndirect: true);
 

@@ -228,6 +228,26 @@ public sealed class PromotionTests : IDisposable
     }
 
     [Fact]
+    public void Of_two_standbys_that_were_both_promoted_the_one_given_up_saves_only_its_own_writes()
+    {
+        var c = new Site(_sites);
+        Assert.Null(c.Follow(_a));
+        c.Run();
+        _b.Run();
+        Assert.Null(_b.Force());
+        Assert.Null(c.Force());
+        c.Run();
+        _b.Run();
+
+        Assert.Null(c.Follow(_b, copiesAgain: true));
+        List<long> forks = [];
+        c.Store.RollingBack = forks.Add;
+        c.Run();
+        Assert.Equal([2], forks);
+        Assert.Equal(_b.Describe(), c.Describe());
+    }
+
+    [Fact]
     public void Two_clusters_that_both_gave_up_say_how_to_keep_one()
     {
         _a.Harness.Put("only-a", "1");

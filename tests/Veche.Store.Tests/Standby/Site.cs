@@ -88,7 +88,9 @@ internal sealed class Site : IDisposable
 
     public StoreError? BeginTakeover() => Do(new StandbyCommand { BeginTakeover = new() { TimeoutMs = 1000, ComparesHashes = true } });
 
-    public StoreError? Force() => Do(new StandbyCommand { Promote = new() { EpochId = NewEpochId(), Bump = 1000 } });
+    public StoreError? Force() =>
+        (RelatedClusters.BeforeFailover(State) is { } note ? Do(note) : null)
+        ?? Do(new StandbyCommand { Promote = new() { EpochId = NewEpochId(), Bump = 1000 } });
 
     /// <summary>Runs the driver until a condition holds.</summary>
     public void Until(Func<bool> condition)
@@ -138,7 +140,7 @@ internal sealed class Site : IDisposable
                 fence.Revision = site.Store.CurrentRevision;
                 break;
             case StandbyStep.Hash hash when Reach(hash.Remote, step) is { } site:
-                hash.Result = (site.Store.HashHistory(hash.Revision, out _, out long compacted), compacted);
+                site.Answer(hash);
                 break;
         }
 
@@ -166,6 +168,18 @@ internal sealed class Site : IDisposable
         report.Endpoints.AddRange(Remote.Endpoints);
         report.Problem = Driver.IsBroken && State.Source is not null ? Driver.Problem : string.Empty;
         return report;
+    }
+
+    private void Answer(StandbyStep.Hash hash)
+    {
+        try
+        {
+            hash.Result = (Store.HashHistory(hash.Revision, out _, out long compacted), compacted);
+        }
+        catch (StoreException refusal)
+        {
+            hash.Error = refusal.Message;
+        }
     }
 
     private Site? Reach(RemoteCluster remote, StandbyStep step)

@@ -35,10 +35,17 @@ public sealed class SourceChecksTests
             savedAfter, Admit(new(StandbyOf(1)) { Source = { Divergence = divergence } }, Primary(Planned(9, 3)), copiesAgain).Command?.RollbackAfter);
 
     [Theory]
+    [InlineData(false, 3)]
+    [InlineData(true, 1)]
+    public void A_primary_whose_archive_was_followed_saves_all_its_revisions_on_request(bool copiesAgain, long savedAfter) =>
+        Assert.Equal(savedAfter, Admit(Primary(), Primary(Forced(9, 3)), copiesAgain).Command?.RollbackAfter);
+
+    [Theory]
     [InlineData(1, 1)]
     [InlineData(4, 3)]
     public void A_second_command_never_saves_less_than_the_first(long pending, long savedAfter) => Assert.Equal(
-        savedAfter, Admit(new(StandbyOf(1)) { Role = ClusterRole.Fenced, RollbackAfter = pending }, Primary(Planned(9, 3))).Command?.RollbackAfter);
+        savedAfter,
+        Admit(new(StandbyOf(1)) { Role = ClusterRole.Fenced, NeedsCopy = true, RollbackAfter = pending }, Primary(Planned(9, 3))).Command?.RollbackAfter);
 
     [Fact]
     public void A_branch_that_is_given_up_is_always_copied_again() =>

@@ -66,6 +66,12 @@ public sealed class LineageTests
         Assert.Equal(1, Of(own, StandbyOf(3, Forced(9, 20)).Knowing(Remote(OwnId))).ForkRevision);
     }
 
+    [Theory]
+    [InlineData(1UL, 20)]
+    [InlineData(3UL, 1)]
+    public void A_standby_that_waits_for_a_copy_needs_new_evidence_only_from_another_cluster_than_its_source(ulong source, long fork) =>
+        Assert.Equal(fork, Of(new(StandbyOf(source)) { NeedsCopy = true }, Promoted).ForkRevision);
+
     [Fact]
     public void A_cluster_follows_a_longer_history_only_of_the_expected_cluster_and_not_of_a_standby()
     {

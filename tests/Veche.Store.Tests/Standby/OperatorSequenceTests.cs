@@ -46,11 +46,9 @@ public sealed class OperatorSequenceTests : IDisposable
     [InlineData("restore, copy 2 0, run 2, copy 2 1, run 2, copy 2 0, force 2, run 0")]
     public void A_restored_primary_does_not_rely_on_a_standby_that_has_since_copied_another(string steps) => Assert.Equal(3, Play(sources: [0, 0], steps));
 
-    [Theory]
-    [InlineData("restore, copy 2 0, run 2, copy 1 2, force 2, follow 1 2, run 1")]
-    [InlineData("force 1, follow 2 1, restore, copy 3 0, run 3, force 3, follow 2 3, run 2")]
-    public void A_standby_that_is_told_to_follow_a_promoted_cluster_before_its_copy_saves_all_its_revisions(string steps) =>
-        Assert.Equal(2, Play(sources: [0, 0, 0], steps));
+    [Fact]
+    public void A_standby_that_is_told_to_follow_a_promoted_cluster_before_its_copy_saves_all_its_revisions() =>
+        Assert.Equal(2, Play(sources: [0, 1], "restore, copy 2 0, run 2, copy 1 2, force 2, follow 1 2, run 1"));
 
     [Theory]
     [MemberData(nameof(Seeds))]

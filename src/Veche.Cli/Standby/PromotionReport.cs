@@ -76,8 +76,11 @@ internal static class PromotionReport
                 + "Both sides are writable until it is fenced; etcd gets a NOSPACE alarm."
                 + (status.IsBroken ? null : " While the standby follows it, a promotion without --force loses nothing.")
             : $"The source is not known to be writable: {Sentence(dryRun.SourceProblem)} Make sure that no client can still write to it.";
-        return $"A forced promotion keeps the source's writes through revision {Texts.Number(status.Revision)}, and loses all later ones.\n{known}\n"
-            + $"{StandbyHealth.Revisions(dryRun.Bump)} are skipped and the history is compacted, so that watchers notice and list again.\n{source}";
+        string kept = status.State.NeedsCopy
+            ? "This cluster was about to copy the source, and has not done so. "
+                + $"A forced promotion keeps its own data, through revision {Texts.Number(status.Revision)}, and loses every write that only the source has."
+            : $"A forced promotion keeps the source's writes through revision {Texts.Number(status.Revision)}, and loses all later ones.\n{known}";
+        return $"{kept}\n{StandbyHealth.Revisions(dryRun.Bump)} are skipped and the history is compacted, so that watchers notice and list again.\n{source}";
     }
 
     private static PromotionShape Forced(PromoteReply reply) => new(

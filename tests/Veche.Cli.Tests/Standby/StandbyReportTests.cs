@@ -51,6 +51,14 @@ public sealed class StandbyReportTests
     }
 
     [Fact]
+    public void A_cluster_that_has_not_copied_its_source_does_not_claim_to_keep_the_sources_writes()
+    {
+        string loss = PromotionReport.Loss(new PromoteReply { Status = Following(static status => status.State.NeedsCopy = true) });
+        Assert.Contains("loses every write that only the source has", loss, StringComparison.Ordinal);
+        Assert.DoesNotContain("keeps the source's writes", loss, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_loss_that_is_not_known_is_not_called_zero()
     {
         string loss = PromotionReport.Loss(new PromoteReply { Status = Following(static status => status.Lag = null), SourceProblem = "no answer" });

@@ -17,6 +17,8 @@ CAUSES = [
     (r"^mongodb arbiters=1 .*: cut$", ("failover",),
      "The model's members send their heartbeats in step. Real ones do not, so the arbiter may give up on the primary before the secondary does. "
      "The secondary then wins its first election without waiting for another heartbeat, about 10 s sooner."),
+    (r"^mongodb (j=true )?w=1: dies$", ("lost",),
+     "In this cell the model's replicas do not lag. A real one does, so the primary may lose power with a write that only it has."),
     (r"^redis [^:]*: wrong-replica$", ("fails over",),
      "The two Sentinels that are left sometimes split their votes, and then wait six minutes. The old master returns first, with all its writes."),
 ]

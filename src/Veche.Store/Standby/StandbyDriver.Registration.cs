@@ -39,7 +39,9 @@ public sealed partial class StandbyDriver
 
         var attach = new StandbyStep.Attach(state.Source, self);
         yield return attach;
-        _attachProblem = attach.Error is { } error ? $"cannot register with the source: {error}" : null;
-        _attachDueMs = attach.Error is null ? long.MinValue : options.NowMs() + options.PollIntervalMs;
+
+        // The host cancels a call when the role changes. The next round then registers at once.
+        _attachProblem = attach.Error is { } error && store.Standby.Generation == state.Generation ? $"cannot register with the source: {error}" : null;
+        _attachDueMs = _attachProblem is null ? long.MinValue : options.NowMs() + options.PollIntervalMs;
     }
 }

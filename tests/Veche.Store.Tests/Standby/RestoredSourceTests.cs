@@ -86,6 +86,21 @@ public sealed class RestoredSourceTests : IDisposable
     }
 
     [Fact]
+    public void A_registration_that_the_operators_command_cancels_is_no_problem_and_is_repeated_at_once()
+    {
+        Restore("a");
+        _standby.Until(() => _standby.State.Source.Divergence.Length > 0);
+        _standby.Loses = step => step is Veche.Store.Standby.StandbyStep.Attach && _standby.Follow(_source, copiesAgain: true) is null;
+        _standby.Until(() => _standby.State.NeedsCopy);
+        _standby.Loses = null;
+        _standby.Until(() =>
+        {
+            Assert.DoesNotContain("cannot register", _standby.Driver.Problem ?? "", StringComparison.Ordinal);
+            return _source.State.Standbys.Count > 0;
+        });
+    }
+
+    [Fact]
     public void A_source_that_is_superseded_before_the_comparison_saves_all_its_writes()
     {
         Restore("a other last");

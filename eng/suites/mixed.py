@@ -49,14 +49,14 @@ def check_servers(checks: Checks, store: Store, programs: Mapping[str, str]) -> 
 
 def replace_server(checks: Checks, store: Store, programs: Mapping[str, str], each: Round) -> None:
     leader, old, new = f"m{each.leader}", f"m{each.leaving}", f"m{each.leaving + 1}"
-    program, endpoint = programs[RELEASE_OF[each.asked]], f"--endpoints={store.client[f'm{each.asked}']}"
+    program, options = programs[RELEASE_OF[each.asked]], [f"--endpoints={store.client[f'm{each.asked}']}", "--command-timeout=60s"]
     if wait_for("a leader", store.leader) != leader:
-        shell.run(program, "move-leader", leader, endpoint)
+        shell.run(program, "move-leader", leader, *options)
     if each.is_lost:
         store.kill(old)
         store.names.remove(old)
     store.add(new, 2379 + 10 * each.leaving)
-    command = shell.spawn([program, "member", "replace", old, f"--name={new}", f"--peer-urls={store.peer[new]}", endpoint], f"{store.logs}/replace-{old}.log")
+    command = shell.spawn([program, "member", "replace", old, f"--name={new}", f"--peer-urls={store.peer[new]}", *options], f"{store.logs}/replace-{old}.log")
     wait_for(f"the addition of {new}", lambda: "to be started" in store.log_text(f"replace-{old}"))
     store.names.append(new)
     store.start(new, "--initial-cluster-state=existing", command=[programs[RELEASE_OF[each.leaving + 1]], "serve"])

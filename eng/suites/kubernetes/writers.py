@@ -32,6 +32,11 @@ class Writers:
         wanted = len(self.acknowledged) + 5 * WRITERS
         until("more acknowledged writes", lambda: len(self.acknowledged) >= wanted)
 
+    def await_each(self) -> None:
+        """Until each writer has had another write acknowledged, so that none that began earlier can still fail."""
+        before = set(self.acknowledged)
+        until("a write of each writer", lambda: len({name.split("-")[0] for name in set(self.acknowledged) - before}) == WRITERS)
+
     def longest_pause(self, since: float) -> float:
         moments = [since, *sorted(moment for moment in self._times if moment > since)]
         return max(later - earlier for earlier, later in itertools.pairwise(moments))

@@ -31,12 +31,13 @@ def run(part: Part) -> None:
     until("the standby to follow a compaction", lambda: compact_revision() > 0, 1)
     part.succeeds("--dry-run finds no obstacle", world.standby("promote", "--dry-run"))
 
-    writers.await_more()
+    # etcd can drop a write when its leader restarts, and reports that only seconds later.
+    writers.await_each()
     failures, since = errors(server), time.monotonic()
     reply = world.promote(PATIENT)
     if reply["outcome"] != "promoted":
         raise RuntimeError(reply["message"])
-    writers.await_more()
+    writers.await_each()
     pause = writers.longest_pause(since)
     part.check(f"writes pause for less than {MAX_PAUSE_SECONDS} s", pause < MAX_PAUSE_SECONDS, f"{pause:.2f} s between two acknowledged writes")
     part.check("no write fails during the cutover", errors(server) == failures)

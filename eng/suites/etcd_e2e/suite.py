@@ -8,8 +8,8 @@ NOISE = re.compile(r"logger\.go|Changing working|Testing|Generating|Creating|Run
 # A server that did not say what was waited for: what it said instead tells more.
 INSTEAD = re.compile(r"match not found\. Set EXPECT_DEBUG.*?last lines:")
 HOME = re.compile(r"/\S*?/etcd-e2e-\w+/(?:bin/|e2e-\w+/(?:suite/)?)?")
-# The program of 3.4 looks once, right after the last test, whether something in it still ends, and always does so.
-LEFTOVERS = "Too many goroutines running after all test(s)."
+# After its tests have passed, the test program looks once for goroutines of its own, and fails on one that is just ending. No setting turns that off.
+LEFTOVERS = " goroutines running after all test(s)."
 TROUBLE = re.compile(r"\bfail|error|expected|could not|timed out|want|unknown|not found|veche:", re.IGNORECASE)
 
 
@@ -74,7 +74,7 @@ class Result:
 def environment():
     """The tests start servers, which would take settings from here."""
     clean = {name: value for name, value in os.environ.items() if not name.startswith("ETCD") and not name.lower().endswith("_proxy")}
-    # What the test program itself leaves running says nothing about the servers. 3.4 does not know this; see LEFTOVERS.
+    # What the test program itself leaves running says nothing about the servers. This covers only 3.5's check after each test; see LEFTOVERS.
     return {**clean, "ETCD_TEST_NO_LEAK_DETECTION": "1"}
 
 

@@ -2,6 +2,7 @@
 import itertools
 import threading
 import time
+from collections import Counter
 
 from .api import Client, config_map, version_of
 from .part import UNREACHABLE, until
@@ -28,14 +29,13 @@ class Writers:
             thread.start()
 
     def await_more(self) -> None:
-        """Until more writes were acknowledged than can have been in flight."""
-        wanted = len(self.acknowledged) + 5 * WRITERS
-        until("more acknowledged writes", lambda: len(self.acknowledged) >= wanted)
-
-    def await_each(self) -> None:
-        """Until each writer has had another write acknowledged, so that none that began earlier can still fail."""
+        """Waits until each writer has had more writes acknowledged, so that none that began earlier can still fail."""
         before = set(self.acknowledged)
-        until("a write of each writer", lambda: len({name.split("-")[0] for name in set(self.acknowledged) - before}) == WRITERS)
+
+        def all_went_on() -> bool:
+            counts = Counter(name.split("-")[0] for name in set(self.acknowledged) - before)
+            return len(counts) == WRITERS and min(counts.values()) >= 5
+        until("more acknowledged writes of each writer", all_went_on)
 
     def longest_pause(self, since: float) -> float:
         moments = [since, *sorted(moment for moment in self._times if moment > since)]

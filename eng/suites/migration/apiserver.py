@@ -32,12 +32,12 @@ def run(part: Part) -> None:
     part.succeeds("--dry-run finds no obstacle", world.standby("promote", "--dry-run"))
 
     # etcd can drop a write when its leader restarts, and reports that only seconds later.
-    writers.await_each()
+    writers.await_more()
     failures, since = errors(server), time.monotonic()
     reply = world.promote(PATIENT)
     if reply["outcome"] != "promoted":
         raise RuntimeError(reply["message"])
-    writers.await_each()
+    writers.await_more()
     pause = writers.longest_pause(since)
     part.check(f"writes pause for less than {MAX_PAUSE_SECONDS} s", pause < MAX_PAUSE_SECONDS, f"{pause:.2f} s between two acknowledged writes")
     part.check("no write fails during the cutover", errors(server) == failures)

@@ -22,3 +22,13 @@ class VerdictTests(unittest.TestCase):
         self.assertFalse(differences(DAY, outcome(0, "write", "EOF"), Outcome()))
         for veche in (outcome(0, "write", "EOF", at=14), outcome(1, "watch", "etcdserver: no leader"), outcome(1, "watch", "too many requests")):
             self.assertTrue(differences(DAY, veche, Outcome()))
+
+    def test_a_stall_explains_only_a_deadline_that_expires_at_the_stalled_member_by_round_robin(self):
+        def found(route="all", member="10.88.1.2", began=10.1, ended=12.1):
+            veche = Outcome(1, [Failure(0, "read", began, ended, f"context deadline exceeded at {member}:2379")], stalls=[(10, 15)])
+            return differences(Day((Group("calls", 1, route=route, deadline=2),)), veche, Outcome())
+
+        self.assertFalse(found())
+        self.assertFalse(found(began=9.9, ended=11.9))
+        for other in ({"route": "m1"}, {"member": "10.88.2.2"}, {"ended": 11}, {"began": 9, "ended": 11}, {"began": 14, "ended": 16}):
+            self.assertTrue(found(**other), other)

@@ -81,6 +81,7 @@ def _live(site: Site) -> Outcome:
     wait_for_clients("done")
     lines = [json.loads(line) for output in outputs for line in output.read_text().splitlines() if line not in ("ready", "done")]
     outcome = Outcome(sum(line for line in lines if isinstance(line, int)), [Failure(**line) for line in lines if isinstance(line, dict)], site.downtimes)
+    outcome.stalls = site.stalls
     outcome.peak_mib = round(max(figures.resident_mib(process, "VmHWM") for process in site.processes.values()))
     if "serve" in site.command and not wait_until(lambda: not any(map(held_by_clients, site.monitor.values())), 30)[0]:
         outcome.leak = str(list(map(held_by_clients, site.monitor.values())))

@@ -38,6 +38,7 @@ class Site(World):
         super().__init__(home, logs, [*command, "--bcrypt-cost=4", *day.flags], voters=3)
         self.day = day
         self.downtimes: list[tuple[float, float]] = []
+        self.stalls: list[tuple[float, float]] = []
         self._certificates = Certificates(f"{home}/tls")
         self.identity = f"{home}/tls/1"
         # The gateway refuses a certificate with a name while there are users.
@@ -89,10 +90,13 @@ class Site(World):
         else:
             # A stall holds the syncs that begin in its first second.
             delay, seconds = (0.15, 4) if event == "slow-disk" else (int(event.removeprefix("stall-")), 1)
+            began = time.time()
             self.delay_syncs(delay)
             time.sleep(seconds)
             self.delay_syncs(0)
             time.sleep(delay)
+            if event != "slow-disk":
+                self.stalls.append((began, time.time()))
 
     def _restart(self, is_killed: bool) -> None:
         stopped = time.time()

@@ -20,6 +20,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/peer"
 )
 
 const (
@@ -77,7 +78,22 @@ func background() context.Context {
 func call(kind string, act func(context.Context) error) bool {
 	ctx, cancel := context.WithTimeout(background(), time.Duration(plan.Deadline)*time.Second)
 	defer cancel()
-	return record(kind, time.Now(), act(ctx))
+	began, member := time.Now(), &peer.Peer{}
+	err := act(context.WithValue(ctx, memberKey{}, member))
+	if err != nil && member.Addr != nil {
+		err = fmt.Errorf("%w at %s", err, member.Addr)
+	}
+	return record(kind, began, err)
+}
+
+type memberKey struct{}
+
+// Tells a call which endpoint the library has picked for it.
+func noteMember(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+	if member, isAsked := ctx.Value(memberKey{}).(*peer.Peer); isAsked {
+		options = append(options, grpc.Peer(member))
+	}
+	return invoke(ctx, method, request, reply, conn, options...)
 }
 
 // Acts from the beginning of the day to its end.
@@ -120,6 +136,7 @@ func dial(address string, speed int) (net.Conn, error) {
 func connect(speed int, endpoints ...string) (*clientv3.Client, error) {
 	config := clientv3.Config{Endpoints: endpoints, DialTimeout: patience, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{
 		grpc.WithBackoffMaxDelay(time.Second),
+		grpc.WithChainUnaryInterceptor(noteMember),
 		grpc.WithContextDialer(func(_ context.Context, address string) (net.Conn, error) { return dial(address, speed) })}}
 	if strings.HasPrefix(endpoints[0], "https:") {
 		config.TLS = security.Clone()

@@ -120,7 +120,6 @@ public sealed class IdentityTests
         await cluster[1].ProposeAsync(new Count(12));
         cluster.Founders = [1, 2];
         await cluster.StartAsync(2);
-        await UntilAsync(() => cluster[2].Host.IsConnected(new MemberId(1)));
         await cluster[1].AddMemberAsync(2, cluster.AddressOf(2));
         Assert.Equal(12, await cluster[2].ReadAsync(static tally => tally.State));
 

@@ -72,6 +72,12 @@ class RunnerTests(Checkout):
         self.assertEqual(list(self.table.values()), ["FAILED", "passed", "FAILED", "not run", "passed"])
         self.assertIn("-- lint: lint\n-- native-build: native\n", self.output.split("in short")[1])
 
+    def test_a_test_process_that_hangs_or_crashes_is_quoted_at_the_end(self):
+        for status, error in ((124, "failed A.B hangs: it has not ended after 300 s\n    waits at B.cs:7"), (134, "Stack overflow.\n    at A.B()")):
+            with self.subTest(status):
+                self.verdict("check_dotnet", f"Exit code: {status}\n  Error output: {error}\n" + "Other.dll passed\n" * 30 + "  succeeded: 8", status)
+                self.assertIn(error, self.output.split("in short")[1])
+
     def test_an_unknown_stage_runs_nothing(self):
         for name in ("biuld", "", "--lsit", "*", "@"):
             with self.subTest(name):

@@ -120,6 +120,9 @@ public sealed class IdentityTests
         await cluster[1].ProposeAsync(new Count(12));
         cluster.Founders = [1, 2];
         await cluster.StartAsync(2);
+
+        // Member 1 closes the connection at once while member 2 is not added, so only the log shows it.
+        await UntilAsync(() => cluster.Applications.Logged.Any(static line => line.Contains("connected to member 1", StringComparison.Ordinal)));
         await cluster[1].AddMemberAsync(2, cluster.AddressOf(2));
         Assert.Equal(12, await cluster[2].ReadAsync(static tally => tally.State));
 

@@ -129,13 +129,17 @@ public sealed class LargeRequestTests
         await using VecheServer server = await QuickServer.StartAsync(Smallest);
         using GrpcChannel channel = await FillAsync(server);
         var keys = new KV.KVClient(channel);
-        await new Lease.LeaseClient(channel).LeaseGrantAsync(new LeaseGrantRequest { ID = 1, TTL = 1000 });
-        foreach (string key in (string[])["l1", "l2", "l3", "m1", "m2", "m3"])
+        if (call is "lease/timetolive" or "watch")
         {
-            await keys.PutAsync(new PutRequest { Key = B(key.PadRight(1_000_000)), Lease = 1 });
+            await new Lease.LeaseClient(channel).LeaseGrantAsync(new LeaseGrantRequest { ID = 1, TTL = 1000 });
+            foreach (string key in (string[])["l1", "l2", "l3", "m1", "m2", "m3"])
+            {
+                await keys.PutAsync(new PutRequest { Key = B(key.PadRight(1_000_000)), Lease = 1 });
+            }
+
+            await keys.DeleteRangeAsync(new DeleteRangeRequest { Key = B("l"), RangeEnd = B("l3") });
         }
 
-        await keys.DeleteRangeAsync(new DeleteRangeRequest { Key = B("l"), RangeEnd = B("l3") });
         using var http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
         async Task<HttpResponseMessage> PostAsync(string path, string body)
         {

@@ -37,7 +37,10 @@ public abstract class BrokenClusterTests(bool tls, bool users, bool onlyCertific
     {
         await using BrokenCluster cluster = await BrokenCluster.StartAsync(tls, users);
         var tools = new Tools(cluster, users);
-        foreach (Row row in Table.Where(row => BrokenCluster.NeedsTls(row.State) ? tls : !onlyCertificates))
+        IEnumerable<Row> rows = Table.Where(row => BrokenCluster.NeedsTls(row.State) ? tls : !onlyCertificates);
+
+        // The stuck writes leave 17 MiB, which each later restart, snapshot and archive would copy.
+        foreach (Row row in rows.OrderBy(static row => row.State == BrokenState.WritesStuck))
         {
             await cluster.BreakAsync(row.State);
             bool answers = row.State is not (BrokenState.AllDown or BrokenState.ClientCertificateExpired);

@@ -52,6 +52,7 @@ public sealed class AgreementTests : IAsyncDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_member_that_differs_serves_nothing_until_it_is_repaired_also_after_a_restart()
     {
         await Bank.StartAsync(_cluster);

@@ -15,7 +15,7 @@ public sealed class KeptCopyTests : IDisposable
     [Theory]
     [InlineData(1, false, "nobody")]
     [InlineData(2, true, "operator")]
-    [InlineData(3, true, "nobody")]
+    [InlineData(3, true, "nobody", Traits = ["Category", "Slow"])]
     [InlineData(4, true, "logs")]
     public async Task The_writes_of_a_copy_are_applied_again_and_those_of_the_cluster_stay(int seed, bool compacts, string whoKnowsFork)
     {

@@ -8,7 +8,8 @@ namespace Veche.Cli.Tests.Everyday;
 
 public sealed class UndoTests
 {
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(0, 16)];
+    public static IEnumerable<TheoryDataRow<int>> Seeds =>
+        Enumerable.Range(0, 16).Select(static seed => seed < 8 ? new TheoryDataRow<int>(seed) : new TheoryDataRow<int>(seed).WithTrait("Category", "Slow"));
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -156,7 +156,7 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
     }
 
     [Theory]
-    [InlineData(0)]
+    [InlineData(0, Traits = ["Category", "Slow"])]
     [InlineData(5)]
     public async Task A_member_that_lags_behind_its_archive_says_what_that_has_more_and_both_timelines_can_be_restored(int writesBeforeItLooks)
     {

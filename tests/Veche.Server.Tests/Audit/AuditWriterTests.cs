@@ -12,6 +12,7 @@ public sealed class AuditWriterTests : SocketClusterTests
     private const int MoreThanLogsKeep = 5200;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Every_entry_is_told_by_every_member_through_restarts_and_snapshots()
     {
         (string Name, Uri Url)[] places = Places(3);

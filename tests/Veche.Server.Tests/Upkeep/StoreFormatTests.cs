@@ -49,7 +49,7 @@ public sealed partial class StoreFormatTests : SocketClusterTests
     }
 
     [Theory]
-    [InlineData(false)]
+    [InlineData(false, Traits = ["Category", "Slow"])]
     [InlineData(true)]
     public async Task A_compaction_gives_the_space_of_large_values_back(bool hasReader)
     {

@@ -29,7 +29,7 @@ public sealed class ShortcutTests : IEventSink, IDisposable
     [InlineData(1, 0)]
     [InlineData(2, 1000)]
     [InlineData(3, 5000, Traits = ["Category", "Slow"])]
-    [InlineData(4, 20_000)]
+    [InlineData(4, 20_000, Traits = ["Category", "Slow"])]
     public void Generated_requests_get_the_answers_of_a_plain_model(int seed, long maxHeldBytes)
     {
         var random = new Random(seed);

@@ -72,8 +72,8 @@ public sealed class RocksEngineTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    [InlineData(3)]
-    [InlineData(4)]
+    [InlineData(3, Traits = ["Category", "Slow"])]
+    [InlineData(4, Traits = ["Category", "Slow"])]
     public void What_was_flushed_is_found_again_and_nothing_else(int seed)
     {
         var random = new Random(seed);

@@ -34,9 +34,9 @@ public sealed class ListTests : IDisposable
     [Theory]
     [InlineData(0, 0)]
     [InlineData(100_000, 0)]
-    [InlineData(16 << 20, 0)]
+    [InlineData(16 << 20, 0, Traits = ["Category", "Slow"])]
     [InlineData(100_000, 16)]
-    [InlineData(100_000, 1024)]
+    [InlineData(100_000, 1024, Traits = ["Category", "Slow"])]
     public void A_list_equals_single_reads_over_files_memory_transactions_deletions_and_compaction(int windowBytes, int cacheMib)
     {
         using var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { DataDirectory = _directory, ValueCacheBytes = cacheMib << 20 }));

@@ -9,6 +9,7 @@ internal sealed class Lines : TextWriter
     private readonly List<string> _lines = [];
     private readonly StringBuilder _line = new();
     private readonly List<(int Count, TaskCompletionSource Reached)> _waiting = [];
+    private string? _end;
 
     public override Encoding Encoding => Encoding.UTF8;
 
@@ -31,6 +32,16 @@ internal sealed class Lines : TextWriter
             _waiting.Add((count, reached));
             Tell();
             return reached.Task;
+        }
+    }
+
+    /// <summary>No more lines will come. A wait for more fails with this text.</summary>
+    public void End(string text)
+    {
+        lock (_lock)
+        {
+            _end = text;
+            Tell();
         }
     }
 
@@ -57,6 +68,10 @@ internal sealed class Lines : TextWriter
             if (_lines.Count >= count)
             {
                 reached.TrySetResult();
+            }
+            else if (_end is not null)
+            {
+                reached.TrySetException(new InvalidOperationException($"Only {_lines.Count} of {count} lines came. {_end}"));
             }
         }
     }

@@ -87,17 +87,12 @@ public sealed partial class RestoreTests : IDisposable
         await using RestorableMember member = await RestorableMember.StartAsync("first", "k=1", "k=2");
         using var stop = new CancellationTokenSource();
         var seen = new Lines();
-        using var error = new StringWriter();
-        Task<int> watching = CommandLine.RunAsync(
-            Run.WithoutDeadline("watch", "k", "--rev", "3", "--endpoints", member.Endpoint),
-            new InvocationConfiguration { Output = seen, Error = error },
-            stop.Token);
-        TimeLimit.Report(error.ToString);
+        Task<Ended> watching = Run.InvokeAsync(seen, stop.Token, "watch", "k", "--rev", "3", "--endpoints", member.Endpoint);
         await seen.HasAsync(3);
 
         await member.RestoreAsync(token, "k=1");
-        Assert.Equal(1, await watching);
-        Assert.Contains($"the cluster was restored or replaced ({reason}", error.ToString(), StringComparison.Ordinal);
+        Assert.Equal(1, (await watching).Code);
+        Assert.Contains($"the cluster was restored or replaced ({reason}", (await watching).Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -21,8 +21,13 @@ internal static class Run
     }
 
     /// <summary>For commands that go on until they are interrupted.</summary>
-    public static Task<int> InvokeAsync(TextWriter output, CancellationToken cancellationToken, params string[] args) =>
-        CommandLine.RunAsync(WithoutDeadline(args), new InvocationConfiguration { Output = output, Error = TextWriter.Null }, cancellationToken);
+    public static async Task<Ended> InvokeAsync(Lines output, CancellationToken cancellationToken, params string[] args)
+    {
+        using var error = new StringWriter();
+        int code = await CommandLine.RunAsync(WithoutDeadline(args), new InvocationConfiguration { Output = output, Error = error }, cancellationToken);
+        output.End($"The command ended with status {code}: {error}");
+        return new Ended(code, string.Join('\n', output.All), error.ToString());
+    }
 
     /// <summary>One member in memory, on any port.</summary>
     public static Task<VecheServer> MemberAsync(Func<ServerOptions, ServerOptions>? change = null) =>

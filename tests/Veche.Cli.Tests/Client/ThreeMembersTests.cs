@@ -30,11 +30,7 @@ public sealed class ThreeMembersTests : IAsyncLifetime
         string everybody = string.Join(',', new[] { leader }.Concat(Enumerable.Range(0, 3).Where(member => member != leader)).Select(Client));
         using var stop = new CancellationTokenSource();
         var seen = new Lines();
-        using var notes = new StringWriter();
-        Task<int> watching = CommandLine.RunAsync(
-            Run.WithoutDeadline("watch", "--prefix", "w/", "--rev", "1", "--endpoints", everybody),
-            new InvocationConfiguration { Output = seen, Error = notes },
-            stop.Token);
+        Task<Ended> watching = Run.InvokeAsync(seen, stop.Token, "watch", "--prefix", "w/", "--rev", "1", "--endpoints", everybody);
 
         // It watches at the first of its members: there what is written next is seen.
         await PutAsync(everybody, 0);
@@ -47,9 +43,9 @@ public sealed class ThreeMembersTests : IAsyncLifetime
 
         await seen.HasAsync(3 * 20);
         await stop.CancelAsync();
-        Assert.Equal(0, await watching);
+        Assert.Equal(0, (await watching).Code);
         Assert.Equal(Enumerable.Range(0, 20).SelectMany(static i => (string[])["PUT", "w/" + i, "v" + i]), seen.All);
-        Assert.Contains($"{Client(leader)} is unavailable", notes.ToString(), StringComparison.Ordinal);
+        Assert.Contains($"{Client(leader)} is unavailable", (await watching).Error, StringComparison.Ordinal);
     }
 
     [Theory]

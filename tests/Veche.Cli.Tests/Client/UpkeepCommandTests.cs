@@ -192,13 +192,13 @@ public sealed class UpkeepCommandTests : IAsyncLifetime
         await told.HasAsync(1);
         Assert.Equal("4", told.All[0]);
         var changes = new Lines();
-        Task<int> watching = Run.InvokeAsync(changes, limit.Token, "watch", "z/", "--prefix", "--rev", "4", "--endpoints", other.ClientAddresses[0]);
+        Task<Ended> watching = Run.InvokeAsync(changes, limit.Token, "watch", "z/", "--prefix", "--rev", "4", "--endpoints", other.ClientAddresses[0]);
         await VecheAsync("del", "a/gone");
         await VecheAsync("txn", "--then", "put a/1 new", "--then", "put a/3 v3", "--then", "del a/2");
         await changes.HasAsync(12);
         Assert.Equal("z/0\nv0\nz/1\nnew\nz/3\nv3\n", (await Run.CommandAsync("get", "", "--prefix", "--endpoints", other.ClientAddresses[0])).Output);
         await limit.CancelAsync();
-        Assert.All(await Task.WhenAll(mirroring, watching), static code => Assert.Equal(0, code));
+        Assert.Equal((0, 0), (await mirroring, (await watching).Code));
     }
 
     [Fact]
@@ -227,6 +227,6 @@ public sealed class UpkeepCommandTests : IAsyncLifetime
 
     private Task<Ended> VecheAsync(params string[] args) => Run.CommandAsync([.. args, "--endpoints", _endpoint]);
 
-    private Task<int> RunAsync(TextWriter output, CancellationToken cancellationToken, params string[] args) =>
-        Run.InvokeAsync(output, cancellationToken, [.. args, "--endpoints", _endpoint]);
+    private async Task<int> RunAsync(Lines output, CancellationToken cancellationToken, params string[] args) =>
+        (await Run.InvokeAsync(output, cancellationToken, [.. args, "--endpoints", _endpoint])).Code;
 }

@@ -49,7 +49,7 @@ public sealed class LoadTests
 
         using var stop = new CancellationTokenSource();
         using var events = new Lines();
-        Task<int> watch = Run.InvokeAsync(events, stop.Token, shop.Words("watch a/ --prefix --rev 1 --user ann:a"));
+        Task watch = Run.InvokeAsync(events, stop.Token, shop.Words("watch a/ --prefix --rev 1 --user ann:a"));
         await events.HasAsync(1);
         await shop.TryAsync("put b/k x --user ann:a");
         foreach ((string order, string prefix) in new[] { ("watches", "a/"), ("refusals", "b/") })

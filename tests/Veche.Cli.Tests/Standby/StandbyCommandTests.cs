@@ -49,10 +49,10 @@ public sealed class StandbyCommandTests
         await using Sites sites = await FollowingAsync();
         using var stop = new CancellationTokenSource();
         await using var lines = new Lines();
-        Task<int> watch = Run.InvokeAsync(lines, stop.Token, "standby", "status", "--watch", "--endpoints", sites.B.Endpoints[0]);
+        Task<Ended> watch = Run.InvokeAsync(lines, stop.Token, "standby", "status", "--watch", "--endpoints", sites.B.Endpoints[0]);
         await UntilAsync(() => lines.All.Count(static line => line.StartsWith("standby at revision 2, 0 revisions", StringComparison.Ordinal)) >= 2);
         await stop.CancelAsync();
-        Assert.Equal(0, await watch);
+        Assert.Equal(0, (await watch).Code);
     }
 
     [Fact]

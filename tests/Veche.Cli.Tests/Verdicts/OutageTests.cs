@@ -38,14 +38,14 @@ public sealed class OutageTests
         var tools = new Tools(cluster, users: true);
         using var lines = new Lines();
         using var stop = new CancellationTokenSource();
-        Task<int> watch = Run.InvokeAsync(lines, stop.Token, ["watch", BrokenCluster.Key, "--rev", "1", .. tools.Options, .. Tools.Root]);
+        Task<Ended> watch = Run.InvokeAsync(lines, stop.Token, ["watch", BrokenCluster.Key, "--rev", "1", .. tools.Options, .. Tools.Root]);
         await lines.HasAsync(3);
         await cluster.BreakAsync(BrokenState.NoMajority);
         await cluster.RepairAsync();
         Assert.Equal(0, (await tools.RunAsync("put", BrokenCluster.Key, "after")).Code);
-        await Task.WhenAny(watch, lines.HasAsync(6));
+        await lines.HasAsync(6);
         await stop.CancelAsync();
-        Assert.Equal((0, "PUT key kept PUT key after"), (await watch, string.Join(' ', lines.All)));
+        Assert.Equal((0, "PUT key kept PUT key after"), ((await watch).Code, string.Join(' ', lines.All)));
     }
 
     [Fact]

@@ -12,11 +12,14 @@ internal static class Clusters
 {
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
 
-    /// <summary>Returns when the cluster has a leader and all its founders serve.</summary>
+    /// <summary>Returns when the cluster has a leader, and all its founders serve and know each other's names and client URLs.</summary>
     public static async Task<TestCluster> StartAsync(TestClusterOptions options)
     {
         TestCluster cluster = Create(options);
         await cluster.FoundAsync();
+        VecheServer[] founders = [.. cluster.Members.Where(static member => member.IsRunning).Select(static member => member.Server)];
+        long last = founders.Max(static founder => founder.Status.LastIndex);
+        await UntilAsync(() => founders.All(founder => founder.Status.AppliedIndex >= last));
         return cluster;
     }
 

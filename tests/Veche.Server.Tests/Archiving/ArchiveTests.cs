@@ -22,6 +22,9 @@ public sealed class ArchiveTests : SocketClusterTests
         await Task.WhenAll(places.Select(place => StartAsync(place.Name, places)));
         await PutAsync("m0", 0, 20);
         string leader = await LeaderAsync();
+
+        // In an empty archive, the leader that stops and its successor could each begin a timeline.
+        await UntilAsync(() => Servers[leader].Archive!.Through > 0);
         await StopAsync(leader);
         string other = Servers.Keys.First();
         await PutAsync(other, 20, 40);

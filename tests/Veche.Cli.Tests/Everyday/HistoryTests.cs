@@ -35,7 +35,10 @@ public sealed class HistoryTests
             options with { Memory = false, DataDirectory = $"{folder}/data", AuditDirectory = $"{folder}/audit" });
         await shop.AddUsersAsync();
         await shop.DoAsync("put a/1 x --user root:r", "del a/2 --user root:r", "del a/1 --user ann:a", "del a/1 --user root:r");
-        await UntilAsync(() => Server.Audit.AuditReader.Read($"{shop.Folder}/audit").Any(static line => line.Revision == 3));
+
+        // The member writes its trail in the background, and the reader refuses a folder that has no file of it yet.
+        string trail = $"{shop.Folder}/audit";
+        await UntilAsync(() => Directory.EnumerateFiles(trail, "audit-*").Any() && Server.Audit.AuditReader.Read(trail).Any(static line => line.Revision == 3));
         Assert.Equal(["root", "ann"], (await shop.JsonAsync("history a/1 --audit-dir @/audit --user ann:a")).Select(static line => $"{line["user"]}"));
     }
 

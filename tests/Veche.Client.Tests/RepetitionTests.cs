@@ -65,6 +65,7 @@ public sealed class RepetitionTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_read_of_a_member_that_hangs_is_asked_of_another()
     {
         _one.Next.Enqueue(static context => Task.Delay(Timeout.Infinite, context.CancellationToken));

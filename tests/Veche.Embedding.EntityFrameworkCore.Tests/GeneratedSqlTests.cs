@@ -12,6 +12,7 @@ public sealed class GeneratedSqlTests
     public static TheoryData<int> Seeds => [.. Enumerable.Range(Setting("VECHE_FIRST_SEED", 1), Setting("VECHE_SQL_SEEDS", 2))];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public async Task Generated_statements_give_the_results_of_plain_SQLite(int seed)
     {

@@ -52,6 +52,7 @@ public sealed class AutopilotTests : IAsyncDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task The_size_follows_the_configuration_and_a_removed_member_stops_its_application()
     {
         await FormAsync();

@@ -48,6 +48,7 @@ public sealed class InProcessServer : ServerUnderTest, IAsyncLifetime
     protected override Task UnpackSnapshotAsync() => Task.FromResult(SnapshotRestore.Run(SnapshotFile, checkHash: true, Options));
 }
 
+[Trait("Category", "Slow")]
 public sealed class SurvivalTests : SurvivalTable
 {
     protected override ServerUnderTest NewServer() => new InProcessServer();

@@ -34,6 +34,7 @@ public sealed class LargeStateTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_large_state_is_saved_through_a_file_and_again_only_when_the_log_has_grown_by_its_size()
     {
         const int Megabytes = 16;

@@ -101,6 +101,7 @@ public sealed class WatchingTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task One_that_does_not_read_holds_up_nobody_and_misses_nothing()
     {
         await using TestCluster cluster = await TestCluster.StartAsync();

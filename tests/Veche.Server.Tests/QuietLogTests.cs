@@ -12,6 +12,7 @@ namespace Veche.Server.Tests;
 public sealed class QuietLogTests
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Start_clients_probes_a_rolling_restart_and_stop_log_no_warning(bool tls)

@@ -25,6 +25,7 @@ public sealed class WorldTests
         AssertClean(Simulation.Run(Scenarios.Shape(SimulationPlan.Draw(2), name) with { Faults = FaultPlan.Of(FaultPlan.Kinds) }));
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Other_seeds_do_other_things() => Assert.Distinct(Enumerable.Range(1, 8).Select(static seed => Drawn.Result((ulong)seed).EventHash));
 
     /// <summary>Who looks for nothing in particular finds flexible quorums, permissions, sessions, watches and witnesses too.</summary>

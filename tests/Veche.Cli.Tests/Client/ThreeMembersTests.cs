@@ -49,6 +49,7 @@ public sealed class ThreeMembersTests : IAsyncLifetime
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task One_of_three_is_replaced(bool leads)

@@ -19,13 +19,13 @@ public sealed partial class PromiseTableTests
     [Theory]
     [InlineData("majority", Choice.Request, Incident.Cut)]
     [InlineData("all", Choice.Default, Incident.Cut)]
-    [InlineData("all majority+applied", Choice.Prefix, Incident.Cut)]
+    [InlineData("all majority+applied", Choice.Prefix, Incident.Cut, Traits = ["Category", "Slow"])]
     [InlineData("majority+applied", Choice.Request, Incident.HandOver)]
-    [InlineData("zones:2", Choice.Prefix, Incident.Kill)]
+    [InlineData("zones:2", Choice.Prefix, Incident.Kill, Traits = ["Category", "Slow"])]
     [InlineData("linearizable", Choice.Request, Incident.Cut)]
     [InlineData("session", Choice.Request, Incident.Lag)]
     [InlineData("session", Choice.Prefix, Incident.HandOver)]
-    [InlineData("bounded:revisions=1,ms=60000", Choice.Default, Incident.Lag)]
+    [InlineData("bounded:revisions=1,ms=60000", Choice.Default, Incident.Lag, Traits = ["Category", "Slow"])]
     public Task A_promise_holds_where_a_weaker_one_fails(string concern, Choice choice, Incident incident) => CheckAsync(concern, choice, incident);
 
     [Theory]

@@ -57,6 +57,7 @@ public sealed class S3StorageTests : IAsyncLifetime
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("forbidden", "not authorized to assume the role")]
     [InlineData("lost-token", "no-such-token")]
     public async Task A_role_that_cannot_be_assumed_fails_with_the_cause(string profile, string cause)

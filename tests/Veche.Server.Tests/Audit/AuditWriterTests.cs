@@ -52,6 +52,7 @@ public sealed class AuditWriterTests : SocketClusterTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_trail_that_is_begun_later_says_so_and_one_of_another_life_is_refused()
     {
         (string Name, Uri Url)[] places = Places(1);

@@ -176,6 +176,7 @@ public sealed class DirectCallTests : IAsyncLifetime
 
     /// <summary>A client that saw it end in order would take the message for damaged, and not for late.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task An_answer_whose_time_is_over_is_whole_or_nothing_or_broken_off()
     {
         for (int i = 0; i < 6; i++)

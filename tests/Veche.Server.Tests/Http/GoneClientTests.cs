@@ -11,6 +11,7 @@ namespace Veche.Server.Tests.Http;
 public sealed class GoneClientTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_client_that_fell_silent_loses_its_place_in_an_election()
     {
         await using VecheServer server = await QuickServer.StartAsync(

@@ -220,6 +220,7 @@ public sealed class ClientLimitsTests : IAsyncDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Watches_that_are_never_read_give_way_to_a_read_on_their_connection()
     {
         await StartAsync(CallPath.Direct);

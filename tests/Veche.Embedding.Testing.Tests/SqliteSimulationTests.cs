@@ -20,10 +20,12 @@ public sealed class SqliteSimulationTests
     public void An_exception_that_the_test_does_not_allow_fails_it() => AssertFails("CHECK constraint", Simulate().AllowFailure<OverflowException>());
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_value_that_differs_between_members_is_found_in_its_table() =>
         AssertFails("$state.postings", Simulate(static () => $"{Guid.NewGuid()}").AllowFailure<SqliteException>());
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void An_edited_schema_is_found() => AssertFails(
         "table postings",
         Simulate().AllowFailure<SqliteException>().UpgradeTo(static member => new Book(member.Directory, Schema.Replace("TEXT", "BLOB", StringComparison.Ordinal))));

@@ -10,6 +10,7 @@ namespace Veche.Orleans.Tests;
 public sealed class SiloTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_grain_moves_to_the_other_silo_when_its_own_stops()
     {
         await using TestCluster cluster = await Clusters.StartAsync(3);

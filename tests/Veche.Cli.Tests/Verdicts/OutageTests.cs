@@ -32,6 +32,7 @@ public sealed class OutageTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task A_watch_with_a_user_logs_in_again_after_all_members_have_restarted()
     {
         await using BrokenCluster cluster = await BrokenCluster.StartAsync(tls: false, users: true);

@@ -44,7 +44,7 @@ public interface IReplica<TStateMachine>
     /// </summary>
     /// <param name="command">Needs a handler in the state machine.</param>
     /// <param name="leadership">From <see cref="WaitForLeadershipAsync"/>, or the one that a leader's job was given.</param>
-    /// <param name="cancellationToken">Ends the wait at once. The command may still take effect, at most once.</param>
+    /// <param name="cancellationToken">Ends the wait at once, and drops the command. If it has left this member, it may still take effect, at most once.</param>
     /// <exception cref="RefusedException">The command had no effect; with <see cref="RefusalReason.NotLeader"/>, the leadership has ended.</exception>
     /// <exception cref="OutcomeUnknownException">The leadership ended, or the request timeout passed, while the command was in the log.</exception>
     ValueTask<TResult> ProposeAsync<TResult>(ICommand<TResult> command, Leadership leadership, CancellationToken cancellationToken = default) =>
@@ -55,7 +55,7 @@ public interface IReplica<TStateMachine>
     /// member may be asked, and without a leader the command waits for one.
     /// </summary>
     /// <param name="command">The command; a <c>byte[]</c> converts to it, and is copied.</param>
-    /// <param name="cancellationToken">Ends the wait at once. The command may still take effect.</param>
+    /// <param name="cancellationToken">Ends the wait at once, and drops the command. If it has left this member, it may still take effect.</param>
     /// <exception cref="RefusedException">The command had no effect and will have none, so it is safe to retry.</exception>
     /// <exception cref="OutcomeUnknownException">The command may have taken effect, or may still do so.</exception>
     /// <exception cref="InvalidCastException">The result is not a <typeparamref name="TAnswer"/>. The command has been applied.</exception>

@@ -20,16 +20,18 @@ public interface IReplicaHost
     /// forwards it to the leader. Without a leader, the command waits for one until the deadline.
     /// </summary>
     /// <param name="command">The command. Its buffer must not be reused; plain bytes are copied into a new one.</param>
-    /// <param name="cancellationToken">Ends the wait at once. The command may still take effect.</param>
+    /// <param name="cancellationToken">Ends the wait at once, and drops the command. If it has left this member, it may still take effect.</param>
     /// <exception cref="OutcomeUnknownException">The deadline passed or the member stopped after the command may have been proposed: it may
     /// still take effect.</exception>
     /// <exception cref="RefusedException">The command was not proposed, and will not be.</exception>
     ValueTask<object?> ProposeAsync(CommandBuffer command, CancellationToken cancellationToken = default);
 
-    /// <summary>
-    /// The same for a caller that only sends the answer afterwards, and waits for nothing. The thread that applies may run it, when the command came alone.
-    /// </summary>
-    internal ValueTask<object?> ProposeBriefAsync(CommandBuffer command) => ProposeAsync(command);
+    /// <summary>The same with <see cref="ProposalTerms.AwaitsOutcome"/>.</summary>
+    /// <param name="command">The command.</param>
+    /// <param name="isBrief">The caller only sends the answer afterwards, and waits for nothing. The thread that applies may run it, when the command came alone.</param>
+    /// <param name="cancellationToken">Cancelled when the client is gone.</param>
+    internal ValueTask<object?> ProposeForClientAsync(CommandBuffer command, bool isBrief, CancellationToken cancellationToken) =>
+        ProposeAsync(command, CancellationToken.None);
 
     /// <summary>Proposes a command, and returns when the given terms are met. That can be before the commit, or after this member has applied it.</summary>
     /// <exception cref="OutcomeUnknownException">The deadline passed or the member stopped, and the command may still take effect.</exception>

@@ -39,7 +39,8 @@ public sealed partial class ReplicaHost
     {
         if (HasRoom)
         {
-            _loop.Submit(new Submission(_commands.NextSequence(), Clock.NowNs + (_options.RequestTimeoutMs * 1_000_000L), data) { OnlyInTerm = term });
+            long deadlineNs = Clock.NowNs + (_options.RequestTimeoutMs * 1_000_000L);
+            _loop.Post(new ReplicaInput.Submit([new Submission(_commands.NextSequence(), deadlineNs, data) { OnlyInTerm = term }]));
         }
     }
 }

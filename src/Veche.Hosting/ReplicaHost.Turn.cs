@@ -31,14 +31,18 @@ public sealed partial class ReplicaHost
         try
         {
             long nowNs = Clock.NowNs;
+            if (_commands.BeginTurn(submissions, _submissions) is { } withdrawn)
+            {
+                _replica.Step(withdrawn, nowNs, _output);
+            }
+
             foreach (ReplicaInput input in inputs)
             {
                 _replica.Step(input, nowNs, _output);
             }
 
-            if (submissions.Count > 0)
+            if (_submissions.Count > 0)
             {
-                _submissions.AddRange(submissions);
                 _replica.Step(_submit, nowNs, _output);
                 _submissions.Clear();
             }
@@ -79,7 +83,7 @@ public sealed partial class ReplicaHost
 
         // Disk, state and network work side by side: the other threads start first, then this thread sends.
         _logThread.Write(_output.Writes, _output.Rollbacks, leads: _replica.Core.Role == Role.Leader);
-        _commands.Observe(_output, _loop, knowsLeader: _status.Current is { Leader.IsNone: false, CanServe: true });
+        _commands.Observe(_output, knowsLeader: _status.Current is { Leader.IsNone: false, CanServe: true });
         if (_output.Apply is { } apply)
         {
             _state.Apply(apply, _replica.Core.CopiedIndex);

@@ -100,7 +100,8 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
         // Numbers of commands, forwards and calls must never repeat across restarts.
         long firstNumber = storage.Incarnation.FirstNumber;
-        _commands = new CommandTable(new CommandLedger(options.ElectionTimeoutMs * 1_000_000L, options.FailFastOnLeaderChange), firstNumber, _metrics, Clock);
+        var ledger = new CommandLedger(options.ElectionTimeoutMs * 1_000_000L, options.FailFastOnLeaderChange);
+        _commands = new CommandTable(ledger, _loop, firstNumber, _metrics, Clock);
         _reads = new ReadRounds(Clock);
         _batcher = options.ProposalLingerMs > 0 ? new ProposalBatcher(_loop, options.ProposalLingerMs) : null;
         _administration = new AdministrationTable(_loop, _life, Clock, options.RequestTimeoutMs);
@@ -234,10 +235,10 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
     /// <inheritdoc/>
     public ValueTask<object?> ProposeAsync(CommandBuffer command, CancellationToken cancellationToken = default) =>
-        Propose(command, terms: null, early: null, isBrief: false, cancellationToken);
+        Propose(command, terms: null, early: null, isBrief: false, awaitsOutcome: false, cancellationToken);
 
-    ValueTask<object?> IReplicaHost.ProposeBriefAsync(CommandBuffer command) =>
-        Propose(command, terms: null, early: null, isBrief: true, CancellationToken.None);
+    ValueTask<object?> IReplicaHost.ProposeForClientAsync(CommandBuffer command, bool isBrief, CancellationToken cancellationToken) =>
+        Propose(command, terms: null, early: null, isBrief, awaitsOutcome: true, cancellationToken);
 
     /// <inheritdoc/>
     public async ValueTask<ProposalOutcome> ProposeAsync(CommandBuffer command, ProposalTerms terms, CancellationToken cancellationToken = default)
@@ -248,7 +249,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         }
 
         TaskCompletionSource<ProposalOutcome>? early = terms.TracksSettlement ? new(TaskCreationOptions.RunContinuationsAsynchronously) : null;
-        ValueTask<object?> answer = Propose(command, terms, early, isBrief: false, cancellationToken);
+        ValueTask<object?> answer = Propose(command, terms, early, isBrief: false, terms.AwaitsOutcome, cancellationToken);
         if (early is not null)
         {
             Task<object?> settled = answer.AsTask();
@@ -266,7 +267,8 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
     }
 
     private ValueTask<object?> Propose(
-        CommandBuffer command, ProposalTerms? terms, TaskCompletionSource<ProposalOutcome>? early, bool isBrief, CancellationToken cancellationToken)
+        CommandBuffer command, ProposalTerms? terms, TaskCompletionSource<ProposalOutcome>? early, bool isBrief, bool awaitsOutcome,
+        CancellationToken cancellationToken)
     {
         if (command.Length > _options.MaxCommandBytes)
         {
@@ -295,7 +297,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _commands.Add(waiter);
         if (cancellationToken.CanBeCanceled && !waiter.IsAnsweredEarly)
         {
-            waiter.Cancellation = _commands.CancelWith(sequence, cancellationToken);
+            _commands.CancelWith(waiter, awaitsOutcome, cancellationToken);
         }
 
         EndWaitsAgain();

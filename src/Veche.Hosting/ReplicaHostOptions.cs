@@ -70,13 +70,10 @@ public sealed record ReplicaHostOptions
 
     /// <summary>
     /// A command that was lost with its leader is proposed again. Where it may have taken effect, it fails with <see cref="OutcomeUnknownException"/> once this
-    /// member has applied an entry of the next leader, or has known no leader for an election timeout. When false, it may wait for
-    /// <see cref="RequestTimeoutMs"/>. Default true.
+    /// member has applied an entry of the next leader, or has known no leader for an election timeout. When false, it fails two election timeouts after that
+    /// entry, or after <see cref="RequestTimeoutMs"/>. Default true.
     /// </summary>
     public bool FailFastOnLeaderChange { get; init; } = true;
-
-    /// <summary>A command that an earlier leader has lost ends before its deadline, even without <see cref="FailFastOnLeaderChange"/>.</summary>
-    internal bool CallersCanFailOver { get; init; }
 
     /// <summary>Called by the loop with each write of a leader, before it is sent.</summary>
     internal Action<LogWrite>? LeaderAppends { get; init; }

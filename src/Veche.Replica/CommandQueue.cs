@@ -39,6 +39,26 @@ internal sealed class CommandQueue(int maxCommands, long maxBytes)
         return command;
     }
 
+    /// <summary>Removes these commands of one member, and takes those that it finds out of the set.</summary>
+    public void Remove(MemberId origin, HashSet<long> sequences)
+    {
+        // Callers mostly give up in the order they came. Then the rest of a long queue is not touched.
+        while (TryPeek(out WaitingCommand first) && IsRemoved(first))
+        {
+            Take();
+        }
+
+        for (int left = sequences.Count > 0 ? Count : 0; left > 0; left--)
+        {
+            if (Take() is var waiting && !IsRemoved(waiting))
+            {
+                Add(waiting.Origin, waiting.Submission);
+            }
+        }
+
+        bool IsRemoved(in WaitingCommand command) => command.Origin == origin && sequences.Remove(command.Submission.Sequence);
+    }
+
     public bool TryPeek(out WaitingCommand first) => _commands.TryPeek(out first);
 
     public Queue<WaitingCommand>.Enumerator GetEnumerator() => _commands.GetEnumerator();

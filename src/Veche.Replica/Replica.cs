@@ -90,6 +90,9 @@ public sealed partial class Replica
             case ReplicaInput.Submit submit:
                 Enqueue(submit.Submissions, output);
                 break;
+            case ReplicaInput.Withdraw withdraw:
+                _waiting.Remove(Id, withdraw.Sequences);
+                break;
             case ReplicaInput.Received received:
                 Receive(received.Message, output);
                 break;
@@ -119,6 +122,9 @@ public sealed partial class Replica
                 break;
             case ReplicaInput.Reconfigure reconfigure:
                 BeginReconfiguration(reconfigure, output);
+                break;
+            case ReplicaInput.WithdrawChange withdrawn:
+                _checking = _checking?.Request.Token == withdrawn.Token ? null : _checking;
                 break;
             case ReplicaInput.Campaign:
                 Advance(new RaftInput.Campaign(), output);

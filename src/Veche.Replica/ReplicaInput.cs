@@ -26,6 +26,9 @@ public abstract record ReplicaInput
     /// <summary>Commands from this member's own clients. The list is not kept.</summary>
     public sealed record Submit(IReadOnlyList<Submission> Submissions) : ReplicaInput;
 
+    /// <summary>These commands of this member are dropped if they still wait here. There is no answer. The replica may change the set.</summary>
+    internal sealed record Withdraw(HashSet<long> Sequences) : ReplicaInput;
+
     /// <summary>A message from another member.</summary>
     public sealed record Received(PeerMessage Message) : ReplicaInput;
 
@@ -56,6 +59,9 @@ public abstract record ReplicaInput
         /// <summary>Has the change checked first, for up to an election timeout. Default null: the caller has checked it.</summary>
         public MembershipChecks? Checks { get; init; }
     }
+
+    /// <summary>The caller of a <see cref="Reconfigure"/> is gone. The change is dropped if it still waits for its checks. There is no answer.</summary>
+    internal sealed record WithdrawChange(long Token) : ReplicaInput;
 
     /// <summary>Campaign at once.</summary>
     public sealed record Campaign : ReplicaInput;

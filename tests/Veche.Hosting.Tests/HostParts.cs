@@ -33,7 +33,7 @@ internal sealed class HostParts : IAsyncDisposable
         Addresses = new AddressBook<DnsEndPoint>(static _ => []);
         Dialer = new PeerDialer(One, Options.ClusterId, static () => 7, null, (int)Never.TotalMilliseconds, Clock, Log, Refusals.Enqueue);
         Links = new PeerLinks(Options, Roster, Addresses, Dialer, Loop, Metrics, static () => true, static _ => false);
-        Commands = new CommandTable(new CommandLedger(electionTimeoutNs: 0, failsFast: true), 100, Metrics, Clock);
+        Commands = new CommandTable(new CommandLedger(electionTimeoutNs: 0, failsFast: true), Loop, 100, Metrics, Clock);
         var status = new StatusBoard(Storage.CreateReplica(Storage.ReplicaOptions, Clock.NowNs), Clock, Links, Metrics, Log, observer: null);
         Space = new DiskSpace(Options, State, Storage.Log, Disk, status, Life, Metrics, Log, static _ => Task.CompletedTask);
     }

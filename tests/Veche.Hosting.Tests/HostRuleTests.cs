@@ -20,7 +20,7 @@ public sealed class HostRuleTests : IReplicaObserver
         for (int run = 0; run < 20; run++)
         {
             ReplicaHostOptions options = Defaults with { LeaderStallMs = run % 3 == 0 ? null : (run % 3) - 1, InitialWitnesses = [Three] };
-            options = options with { CallersCanFailOver = run % 2 == 0, MemoryDisk = run % 4 == 0 ? new MemoryDisk() : null, LeaseClockDriftBoundMs = 7 };
+            options = options with { MemoryDisk = run % 4 == 0 ? new MemoryDisk() : null, LeaseClockDriftBoundMs = 7 };
             foreach (var option in typeof(ReplicaHostOptions).GetProperties().Where(static one => one.PropertyType.IsPrimitive))
             {
                 int value = random.Next(option.PropertyType == typeof(bool) ? 2 : 100_000);
@@ -36,7 +36,7 @@ public sealed class HostRuleTests : IReplicaObserver
             Assert.Equal((new LogIdentity(options.ClusterId, One), options.LogSegmentBytes), (settings.Log.Identity, settings.Log.SegmentBytes));
             Assert.Equal(options.Join ? Configuration.Empty : Voters(3).WithWitnesses([Three]), settings.Log.InitialBase.Configuration);
             Assert.Equal(options.LeaderStallMs == 0 ? null : options.LeaderStallMs ?? (4 * options.ElectionTimeoutMs), settings.StallBoundMs);
-            Assert.Equal((options.FailFastOnLeaderChange || run % 2 == 0, run % 4 == 0), (settings.ReportsDispatch, settings.LogOutlivesProcess));
+            Assert.Equal(run % 4 == 0, settings.LogOutlivesProcess);
             Assert.Equal(new QueueLimits(options.HeapBytes, options.MaxCommandBytes), settings.Queues);
         }
     }

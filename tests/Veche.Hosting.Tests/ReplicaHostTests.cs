@@ -47,7 +47,7 @@ public sealed class ReplicaHostTests : IAsyncLifetime
             Task<string?> thread;
             lock (counter.Applying)
             {
-                thread = ThreadAfterAsync(isBrief ? ((IReplicaHost)host).ProposeBriefAsync(Add(1)) : host.ProposeAsync(Add(1)));
+                thread = ThreadAfterAsync(((IReplicaHost)host).ProposeForClientAsync(Add(1), isBrief, default));
             }
 
             Assert.Equal(isBrief, await thread == "veche-apply");

@@ -74,7 +74,7 @@ public sealed class StateThreadTests : IAsyncDisposable
         for (int term = 2; term <= 4; term++)
         {
             _ = AwaitCommand(term + 50);
-            _parts.Commands.Observe(new ReplicaOutput { Dispatched = { (term + 150, term) } }, _parts.Loop, knowsLeader: true);
+            _parts.Commands.Observe(new ReplicaOutput { Dispatched = { (term + 150, term) } }, knowsLeader: true);
         }
 
         await InstallAsync(PointAt(20));

@@ -21,7 +21,7 @@ public sealed class WaitingCallerTests : IAsyncDisposable
     [InlineData(false)]
     public void A_command_waits_until_its_first_outcome_and_is_counted_meanwhile(bool failsFast)
     {
-        var table = new CommandTable(new CommandLedger(electionTimeoutNs: MsNs, failsFast), 100, _parts.Metrics, _parts.Clock);
+        var table = new CommandTable(new CommandLedger(electionTimeoutNs: MsNs, failsFast), _parts.Loop, 100, _parts.Metrics, _parts.Clock);
         List<Caller> waiting = [];
         List<(long Term, long DueNs)> newTerms = [];
         long failed = 0, appliedTerm = 0;
@@ -45,7 +45,7 @@ public sealed class WaitingCallerTests : IAsyncDisposable
                     End(some.Contains, "applied");
                     break;
                 case 1:
-                    some.ForEach(caller => table.CancelWith(caller.Sent.Sequence, new CancellationToken(canceled: true)).Dispose());
+                    some.ForEach(caller => table.CancelWith(caller.Waiter, awaitsOutcome: false, new CancellationToken(canceled: true)));
                     End(some.Contains, "cancelled");
                     break;
                 case 3 or 4:
@@ -63,7 +63,7 @@ public sealed class WaitingCallerTests : IAsyncDisposable
                     break;
                 case 7:
                     _parts.Submitted.Clear();
-                    table.Observe(RefusalsOf(some, SubmissionRefusal.NotLeading), _parts.Loop, knowsLeader: true);
+                    table.Observe(RefusalsOf(some, SubmissionRefusal.NotLeading), knowsLeader: true);
                     Assert.Equal(some.Select(static caller => caller.Sent), _parts.Submitted);
                     some.ForEach(static caller => caller.Term = caller.DispatchedNs = null);
                     break;
@@ -72,7 +72,7 @@ public sealed class WaitingCallerTests : IAsyncDisposable
                     End(static _ => true, "unknown");
                     break;
                 default:
-                    some.ForEach(caller => table.Observe(new ReplicaOutput { Dispatched = { (caller.Sent.Sequence, term) } }, _parts.Loop, knowsLeader: true));
+                    some.ForEach(caller => table.Observe(new ReplicaOutput { Dispatched = { (caller.Sent.Sequence, term) } }, knowsLeader: true));
                     some.ForEach(caller => (caller.Term, caller.DispatchedNs) = (term, NowNs));
                     break;
             }
@@ -91,7 +91,7 @@ public sealed class WaitingCallerTests : IAsyncDisposable
     public void A_refused_command_says_why_and_one_without_a_caller_is_counted(SubmissionRefusal refusal, bool knowsLeader, string expected)
     {
         List<Caller> callers = [Propose(_parts.Commands), Propose(_parts.Commands, new ProposalTerms { AwaitsResult = false })];
-        _parts.Commands.Observe(RefusalsOf(callers, refusal), _parts.Loop, knowsLeader);
+        _parts.Commands.Observe(RefusalsOf(callers, refusal), knowsLeader);
         Assert.Equal([expected, expected], callers.ConvertAll(OutcomeOf));
         Assert.Equal((1, false), (_parts.Metrics.UnattendedRefused, _parts.Commands.AnyWaiting));
     }
@@ -103,7 +103,7 @@ public sealed class WaitingCallerTests : IAsyncDisposable
     {
         CommandTable table = _parts.Commands;
         Caller caller = Propose(table, new ProposalTerms { Rule = AckRule.All(AckStage.Durable) }, deadlineNs: NowNs + MsNs);
-        table.Observe(new ReplicaOutput { Dispatched = { (101, 1) } }, _parts.Loop, knowsLeader: true);
+        table.Observe(new ReplicaOutput { Dispatched = { (101, 1) } }, knowsLeader: true);
         table.TakeApplied(101, "result", 7, copiedIndex);
         table.NoteAppliedTerm(2);
         table.Sweep(null);
@@ -116,12 +116,37 @@ public sealed class WaitingCallerTests : IAsyncDisposable
     }
 
     [Fact]
+    public void A_cancelled_caller_that_awaits_the_outcome_is_answered_by_the_next_turn_unless_its_command_has_left()
+    {
+        CommandTable table = _parts.Commands;
+        Caller[] callers = [Propose(table), Propose(table), Propose(table)];
+        table.Observe(new ReplicaOutput { Dispatched = { (102, 1) } }, knowsLeader: true);
+        Array.ForEach(callers[..2], caller => table.CancelWith(caller.Waiter, awaitsOutcome: true, new CancellationToken(canceled: true)));
+        Assert.DoesNotContain(callers, static caller => caller.Answer.IsCompleted);
+        List<Submission> admitted = [];
+        Assert.Equal([101], table.BeginTurn([callers[0].Sent, callers[2].Sent], admitted)!.Sequences);
+        Assert.Equal([callers[2].Sent], admitted);
+        Assert.Equal(("cancelled", false), (OutcomeOf(callers[0]), callers[1].Answer.IsCompleted));
+    }
+
+    [Fact]
+    public async Task An_administrative_change_whose_caller_is_gone_is_withdrawn()
+    {
+        using var cancel = new CancellationTokenSource();
+        var table = new AdministrationTable(_parts.Loop, _parts.Life, _parts.Clock, timeoutMs: 100);
+        Task change = table.ChangeConfigurationAsync(ConfigurationChange.OfPriority(Two, 2), new([], []), cancel.Token);
+        long token = (await _parts.NextAsync<ReplicaInput.Reconfigure>()).Token;
+        await cancel.CancelAsync();
+        Assert.Equal(("cancelled", token), (await OutcomeOfAsync(change), (await _parts.NextAsync<ReplicaInput.WithdrawChange>()).Token));
+    }
+
+    [Fact]
     public void Callers_who_want_no_result_are_answered_when_their_rule_is_reached()
     {
         var terms = new ProposalTerms { Rule = AckRule.All(AckStage.Received), AwaitsResult = false };
         Caller[] callers = [Propose(_parts.Commands, terms), Propose(_parts.Commands, terms), Propose(_parts.Commands, terms)];
         var output = new ReplicaOutput { Acknowledged = { new(999, new LogPosition(1, 1)), new(101, new LogPosition(2, 1)), new(103, new LogPosition(3, 1)) } };
-        _parts.Commands.Observe(output, _parts.Loop, knowsLeader: true);
+        _parts.Commands.Observe(output, knowsLeader: true);
         Assert.Equal([true, false, true], callers.Select(static caller => caller.Answer.IsCompletedSuccessfully));
     }
 
@@ -281,10 +306,10 @@ public sealed class WaitingCallerTests : IAsyncDisposable
         var sent = new Submission(sequence, deadlineNs.Value, CommandHeader.Wrap(One, sequence, new byte[_random.Next(1007, 1011)]));
         var waiter = CommandWaiter.Rent(sent, afterIndex: 5, terms, isBrief: false, _parts.Metrics);
         table.Add(waiter);
-        return new Caller(sent, waiter.Task);
+        return new Caller(sent, waiter, waiter.Task);
     }
 
-    private sealed record Caller(Submission Sent, ValueTask<object?> Answer)
+    private sealed record Caller(Submission Sent, CommandWaiter Waiter, ValueTask<object?> Answer)
     {
         public long? Term { get; set; }
 

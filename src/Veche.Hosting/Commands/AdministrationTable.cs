@@ -25,6 +25,7 @@ internal sealed class AdministrationTable(ReplicaLoop loop, Lifetime life, Membe
     private async Task AskAsync(long token, ReplicaInput input, CancellationToken cancellationToken)
     {
         life.ThrowIfOver();
+        cancellationToken.ThrowIfCancellationRequested();
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _waiting[token] = done;
         loop.Post(input);
@@ -38,7 +39,10 @@ internal sealed class AdministrationTable(ReplicaLoop loop, Lifetime life, Membe
         }
         finally
         {
-            _waiting.TryRemove(token, out _);
+            if (_waiting.TryRemove(token, out _))
+            {
+                loop.Post(new ReplicaInput.WithdrawChange(token));
+            }
         }
     }
 

@@ -20,7 +20,7 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
 
     /// <summary>Proposes a command, waits until it is committed and applied once, and returns its result.</summary>
     /// <param name="command">Needs a handler in the state machine.</param>
-    /// <param name="cancellationToken">Ends the wait at once. The command may still take effect, at most once.</param>
+    /// <param name="cancellationToken">Ends the wait at once, and drops the command. If it has left this member, it may still take effect, at most once.</param>
     /// <exception cref="RefusedException">The command had no effect and will have none.</exception>
     /// <exception cref="OutcomeUnknownException">The outcome was still unknown when the retries ended. The command takes effect at most once.</exception>
     /// <exception cref="CommandFailedException">Its handler has thrown, and it had no effect.</exception>
@@ -72,7 +72,7 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
     /// <param name="command">Needs a handler in the state machine. A retry is recognized by its id and command type; its other content is ignored.</param>
     /// <param name="requestId">A version 7 UUID, such as from <see cref="Guid.CreateVersion7()"/>, at most 5 minutes ahead of this member's clock. Any
     /// other UUID is taken as a string key.</param>
-    /// <param name="cancellationToken">Ends the wait at once. The command may still take effect, at most once.</param>
+    /// <param name="cancellationToken">Ends the wait at once, and drops the command. If it has left this member, it may still take effect, at most once.</param>
     /// <exception cref="RefusedException">This call had no effect.</exception>
     /// <exception cref="OutcomeUnknownException">The outcome is still unknown. Call again with the same id.</exception>
     /// <exception cref="RequestExpiredException">The id is too old to tell whether it was applied.</exception>
@@ -108,7 +108,7 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
     /// </summary>
     /// <param name="command">Needs a handler in the state machine. A retry is recognized by its key and command type; its other content is ignored.</param>
     /// <param name="key">Not empty, of any length. Only its hash is stored.</param>
-    /// <param name="cancellationToken">Ends the wait at once. The command may still take effect, at most once.</param>
+    /// <param name="cancellationToken">Ends the wait at once, and drops the command. If it has left this member, it may still take effect, at most once.</param>
     /// <exception cref="RefusedException">This call had no effect.</exception>
     /// <exception cref="OutcomeUnknownException">The outcome is still unknown. Call again with the same key.</exception>
     /// <exception cref="RequestExpiredException">The key is too old to tell whether it was applied, or its result was too large to keep.</exception>

@@ -3,7 +3,7 @@ using Veche.Replica;
 namespace Veche.Hosting;
 
 /// <summary>Runs the <see cref="CommandLedger"/> under a lock for the callers' threads, the loop, the state machine and the sweep, and completes its waiters.</summary>
-internal sealed class CommandTable(CommandLedger ledger, long firstNumber, ReplicaMetrics metrics, MemberClock clock)
+internal sealed class CommandTable(CommandLedger ledger, ReplicaLoop loop, long firstNumber, ReplicaMetrics metrics, MemberClock clock)
 {
     private readonly Lock _lock = new();
 
@@ -12,6 +12,10 @@ internal sealed class CommandTable(CommandLedger ledger, long firstNumber, Repli
     private readonly List<EndedCommand> _ended = [];
 
     private long _lastSequence = firstNumber;
+
+    // Made once, so that a command with a token costs no closure.
+    private Action<object?, CancellationToken>? _remove;
+    private Action<object?, CancellationToken>? _cancel;
 
     /// <summary>The number of the last command that was made here.</summary>
     public long LastSequence => Interlocked.Read(ref _lastSequence);
@@ -36,8 +40,23 @@ internal sealed class CommandTable(CommandLedger ledger, long firstNumber, Repli
         }
     }
 
+    /// <summary>Called by the loop at the start of a turn. Returns the turn's first input, if any.</summary>
+    public ReplicaInput.Withdraw? BeginTurn(List<Submission> arrived, List<Submission> admitted)
+    {
+        ReplicaInput.Withdraw? withdrawn;
+        lock (_lock)
+        {
+            withdrawn = ledger.Withdraw(_ended);
+            ledger.Admit(arrived, admitted);
+        }
+
+        Complete(_ended);
+        _ended.Clear();
+        return withdrawn;
+    }
+
     /// <summary>Called by the loop, after the output's writes have gone to the log and before its entries go to the state machine.</summary>
-    public void Observe(ReplicaOutput output, ReplicaLoop loop, bool knowsLeader)
+    public void Observe(ReplicaOutput output, bool knowsLeader)
     {
         if (output is { Dispatched: [], Lost: [], Refused: [], Acknowledged: [] })
         {
@@ -80,9 +99,9 @@ internal sealed class CommandTable(CommandLedger ledger, long firstNumber, Repli
 
     public void Sweep(long? leaderlessSinceNs) => Complete(Locked(() => ledger.Sweep(clock.NowNs, leaderlessSinceNs)));
 
-    /// <summary>Ends the wait for a command when the token is cancelled. The command itself goes on.</summary>
-    public CancellationTokenRegistration CancelWith(long sequence, CancellationToken cancellationToken) => cancellationToken.UnsafeRegister(
-        (_, token) => ((CommandWaiter?)Locked(() => ledger.Remove(sequence)))?.Fail(new OperationCanceledException(token)), null);
+    /// <summary>Tells the ledger when the token is cancelled. The wait ends at once, unless the caller <paramref name="awaitsOutcome"/>.</summary>
+    public void CancelWith(CommandWaiter waiter, bool awaitsOutcome, CancellationToken cancellationToken) =>
+        waiter.Cancellation = cancellationToken.UnsafeRegister(awaitsOutcome ? _cancel ??= Cancel : _remove ??= Remove, waiter);
 
     /// <summary>Tells every caller that the outcome is unknown: a command that is already on its way may still be committed by the others.</summary>
     public void FailAll(Exception exception)
@@ -98,6 +117,7 @@ internal sealed class CommandTable(CommandLedger ledger, long firstNumber, Repli
     private static Exception ErrorOf(CommandWaiter waiter, CommandEnd end, bool knowsLeader) => (end, waiter.Refusal) switch
     {
         (CommandEnd.RuleNotReached, _) => new RuleNotReachedException(waiter.Outcome),
+        (CommandEnd.Dropped, _) => new OperationCanceledException("the call was cancelled; the command will not take effect"),
         (CommandEnd.Refused, SubmissionRefusal.TooBusy) => new RefusedException(RefusalReason.TooBusy, "too many requests are waiting"),
         (CommandEnd.Refused, SubmissionRefusal.LeadershipEnded) => new RefusedException(RefusalReason.NotLeader, "this member's leadership has ended"),
         (CommandEnd.Refused, _) when knowsLeader => new RefusedException(RefusalReason.TimedOut, "the leader did not accept the command before the deadline"),
@@ -106,6 +126,18 @@ internal sealed class CommandTable(CommandLedger ledger, long firstNumber, Repli
         (CommandEnd.LeaderLost, _) => Unknown(waiter, "the leader was lost; the command may or may not take effect"),
         _ => Unknown(waiter, "the request timed out; it may or may not take effect"),
     };
+
+    private void Remove(object? waiter, CancellationToken token) =>
+        ((CommandWaiter?)Locked(() => ledger.Remove(((CommandWaiter)waiter!).Submission.Sequence)))?.Fail(new OperationCanceledException(token));
+
+    private void Cancel(object? waiter, CancellationToken token)
+    {
+        if (Locked(() => ledger.Cancel(((CommandWaiter)waiter!).Submission.Sequence)))
+        {
+            // Not on this thread: the waiter's continuation waits until this callback has returned.
+            ThreadPool.UnsafeQueueUserWorkItem(static idle => idle.Wake(), loop, preferLocal: false);
+        }
+    }
 
     /// <summary>Apart from its caller, which would otherwise allocate the closure for each batch.</summary>
     private void EnterTerm(long term) => Complete(Locked(() => ledger.EnterTerm(term, clock.NowNs)));

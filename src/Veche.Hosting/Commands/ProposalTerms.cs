@@ -28,6 +28,12 @@ public sealed record ProposalTerms
 
     /// <summary>Asks for <see cref="ProposalOutcome.Settled"/>. Only without <see cref="AwaitsResult"/>.</summary>
     internal bool TracksSettlement { get; init; }
+
+    /// <summary>
+    /// After a cancellation the wait goes on if the command has left this member. So an <see cref="OperationCanceledException"/> means that the command had no
+    /// effect and will have none.
+    /// </summary>
+    internal bool AwaitsOutcome { get; init; }
 }
 
 /// <summary>The progress of a command when its proposal returns.</summary>

@@ -39,7 +39,6 @@ internal sealed record OpenedStorage(OpenedMember Member, IPeerRoster Roster, Da
         HasManualClock = !options.Clock.IsSystem,
         StallBoundMs = options.LeaderStallMs switch { null => 4 * options.ElectionTimeoutMs, 0 => null, int bound => bound },
         HasAutopilot = options.Autopilot is not null,
-        ReportsDispatch = options.FailFastOnLeaderChange || options.CallersCanFailOver,
         LogOutlivesProcess = options is not { DataDirectory: null, MemoryDisk: null },
         ElectionTimeoutMs = options.ElectionTimeoutMs,
         HeartbeatIntervalMs = options.HeartbeatIntervalMs,

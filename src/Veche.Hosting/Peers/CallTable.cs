@@ -26,6 +26,7 @@ internal sealed class CallTable(
     public async ValueTask<ReadOnlyMemory<byte>> AskAsync(MemberId to, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         life.ThrowIfOver();
+        cancellationToken.ThrowIfCancellationRequested();
         if (to == self)
         {
             return await handler.HandleAsync(self, request, cancellationToken).ConfigureAwait(false);

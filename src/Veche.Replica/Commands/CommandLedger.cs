@@ -5,7 +5,8 @@ internal readonly record struct EndedCommand(PendingCommand Command, CommandEnd 
 
 /// <summary>
 /// Decides what becomes of this member's commands between proposal and answer: which are submitted again, and when and how each ends. A command leaves the
-/// ledger once, so its caller is completed once. Not thread-safe.
+/// ledger once, so its caller is completed once. A command does not leave the member after its caller is gone: it would overwrite what the caller has
+/// written elsewhere since. Not thread-safe.
 /// </summary>
 /// <param name="electionTimeoutNs">This member's.</param>
 /// <param name="failsFast">A command whose leader is lost ends as soon as possible. For callers that can retry safely.</param>
@@ -20,6 +21,9 @@ internal sealed class CommandLedger(long electionTimeoutNs, bool failsFast)
     private readonly Dictionary<long, PendingCommand> _commands = [];
     private readonly Queue<(long Term, long DueNs)> _newTerms = new();
 
+    /// <summary>Commands that waited at this member when their callers went, since the last <see cref="Withdraw"/>.</summary>
+    private readonly List<long> _unwanted = [];
+
     public int Count => _commands.Count;
 
     /// <summary>The last argument of <see cref="EnterTerm"/>.</summary>
@@ -29,14 +33,74 @@ internal sealed class CommandLedger(long electionTimeoutNs, bool failsFast)
 
     public PendingCommand? Find(long sequence) => _commands.GetValueOrDefault(sequence);
 
-    /// <summary>The caller has stopped waiting. An attempt that is under way goes on.</summary>
-    public PendingCommand? Remove(long sequence) => _commands.Remove(sequence, out PendingCommand? command) ? command : null;
+    /// <summary>
+    /// The caller is gone. The command ends as <see cref="CommandEnd.Dropped"/> if it has not left the member, or is lost. Otherwise it stays until its outcome
+    /// is known. A caller that was answered early is not gone: it relies on the command.
+    /// </summary>
+    /// <returns>True when the next <see cref="Withdraw"/> may end it.</returns>
+    public bool Cancel(long sequence)
+    {
+        if (Find(sequence) is not { IsAnsweredEarly: false } command)
+        {
+            return false;
+        }
+
+        command.IsCancelled = true;
+        if (command.Dispatch is null)
+        {
+            _unwanted.Add(sequence);
+        }
+
+        return command.Dispatch is null;
+    }
+
+    /// <summary>The same for a caller that is told at once, and does not learn the outcome.</summary>
+    public PendingCommand? Remove(long sequence)
+    {
+        Cancel(sequence);
+        return _commands.Remove(sequence, out PendingCommand? command) ? command : null;
+    }
 
     public List<PendingCommand> RemoveAll()
     {
         List<PendingCommand> all = [.. _commands.Values];
-        _commands.Clear();
+        all.ForEach(command => Remove(command.Submission.Sequence));
         return all;
+    }
+
+    /// <summary>
+    /// Begins a turn, and returns its first input, if any. Only between turns is it certain that a command has not left, so <see cref="Cancel"/> cannot decide.
+    /// </summary>
+    public ReplicaInput.Withdraw? Withdraw(List<EndedCommand> ended)
+    {
+        if (_unwanted.Count == 0)
+        {
+            return null;
+        }
+
+        foreach (long sequence in _unwanted)
+        {
+            if (Find(sequence) is { Dispatch: null } command)
+            {
+                End(command, CommandEnd.Dropped, ended);
+            }
+        }
+
+        var input = new ReplicaInput.Withdraw([.. _unwanted]);
+        _unwanted.Clear();
+        return input;
+    }
+
+    /// <summary>Follows <see cref="Withdraw"/>. Picks the turn's submissions, without those that have ended on their way to the replica.</summary>
+    public void Admit(List<Submission> arrived, List<Submission> admitted)
+    {
+        foreach (Submission submission in arrived)
+        {
+            if (_commands.ContainsKey(submission.Sequence))
+            {
+                admitted.Add(submission);
+            }
+        }
     }
 
     /// <summary>Takes the output of a turn, before its entries are applied. The retries go into a later turn, behind the inputs that this one has caused.</summary>
@@ -60,7 +124,7 @@ internal sealed class CommandLedger(long electionTimeoutNs, bool failsFast)
             }
             else
             {
-                End(command, CommandEnd.LostTrack, ended);
+                End(command, command.IsCancelled && lost.RetryFromTerm is not null ? CommandEnd.Dropped : CommandEnd.LostTrack, ended);
             }
         }
 
@@ -69,7 +133,7 @@ internal sealed class CommandLedger(long electionTimeoutNs, bool failsFast)
             if (Find(refused.Sequence) is { } command && !(refused.Reason == SubmissionRefusal.NotLeading && TryRetry(command, retries)))
             {
                 command.Refusal = refused.Reason;
-                End(command, CommandEnd.Refused, ended);
+                End(command, command.IsCancelled ? CommandEnd.Dropped : CommandEnd.Refused, ended);
             }
         }
 
@@ -87,7 +151,7 @@ internal sealed class CommandLedger(long electionTimeoutNs, bool failsFast)
     {
         PendingCommand? command = Find(sequence);
         command?.Applied = (result, index, index <= copiedIndex);
-        return command is { IsDone: true } ? Remove(sequence) : null;
+        return command is { IsDone: true } && _commands.Remove(sequence) ? command : null;
     }
 
     /// <summary>The state has reached a term above <see cref="AppliedTerm"/>. What an earlier leader appended has been applied by now, or is lost.</summary>
@@ -109,6 +173,8 @@ internal sealed class CommandLedger(long electionTimeoutNs, bool failsFast)
         {
             if (command.Submission.DeadlineNs <= nowNs - (command.Applied is null ? RefusalGraceNs : 0))
             {
+                // The replica refuses only from the front of its queue, so a command with a short deadline may still wait there.
+                Cancel(command.Submission.Sequence);
                 End(command, command.Applied is null ? CommandEnd.TimedOut : CommandEnd.RuleNotReached, ended);
             }
         }
@@ -116,10 +182,10 @@ internal sealed class CommandLedger(long electionTimeoutNs, bool failsFast)
         return failsFast && nowNs - leaderlessSinceNs >= electionTimeoutNs ? EndLost(command => command.Dispatch?.AtNs <= leaderlessSinceNs, ended) : ended;
     }
 
-    /// <summary>A caller that has its answer may have written again since, and a retry would overwrite that later write.</summary>
+    /// <summary>A caller that has its answer, or is gone, may have written again since, and a retry would overwrite that later write.</summary>
     private static bool TryRetry(PendingCommand command, List<Submission> retries)
     {
-        if (command.IsAnsweredEarly)
+        if (command.IsAnsweredEarly || command.IsCancelled)
         {
             return false;
         }

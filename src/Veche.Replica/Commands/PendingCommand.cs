@@ -24,6 +24,9 @@ internal enum CommandEnd
     /// <summary>It will never take effect. <see cref="PendingCommand.Refusal"/> says why.</summary>
     Refused,
 
+    /// <summary>It will never take effect: its caller has cancelled, and no leader has it.</summary>
+    Dropped,
+
     // After any of the following, it may or may not take effect.
     LostTrack,
     LeaderLost,
@@ -45,6 +48,9 @@ internal abstract class PendingCommand
 
     public bool IsAcknowledged { get; set; }
 
+    /// <summary>See <see cref="CommandLedger.Cancel"/>.</summary>
+    public bool IsCancelled { get; set; }
+
     /// <summary>Null until it is applied here.</summary>
     public (object? Result, long Index, bool IsCopied)? Applied { get; set; }
 
@@ -61,5 +67,5 @@ internal abstract class PendingCommand
 
     /// <summary>Begins another command, so that a host can pool these objects.</summary>
     protected void Reset(in Submission submission, AnswerTime answerTime) =>
-        (Submission, AnswerTime, Dispatch, FirstTerm, IsAcknowledged, Applied) = (submission, answerTime, null, 0, false, null);
+        (Submission, AnswerTime, Dispatch, FirstTerm, IsAcknowledged, IsCancelled, Applied) = (submission, answerTime, null, 0, false, false, null);
 }

@@ -57,8 +57,6 @@ internal sealed record MemberSettings
 
     public bool HasAutopilot { get; init; }
 
-    public bool ReportsDispatch { get; init; } = true;
-
     public bool LogIsRead { get; init; }
 
     public bool LogOutlivesProcess { get; init; } = true;

@@ -84,7 +84,7 @@ internal sealed class OpenedMember : IDisposable
             MaxLeaseMs = Settings.Extensions == ProtocolExtensions.Current ? 1000 : null,
         },
         IsForWitnesses = _stateMachine.IsForWitnesses,
-        ReportsDispatch = Settings.ReportsDispatch,
+        ReportsDispatch = true,
         MonitorsHealth = Settings.Extensions >= ProtocolExtensions.FastFailover,
         HasManualClock = Settings.HasManualClock,
         PollsProgress = Settings.Extensions == ProtocolExtensions.Current,

@@ -36,7 +36,6 @@ internal static class HostSettings
             LeaderStallMs = options.LeaderStallMs,
             RequestTimeoutMs = options.RequestTimeoutMs,
             FailFastOnLeaderChange = false,
-            CallersCanFailOver = true,
             ProposalLingerMs = 0,
             LeaseClockDriftBoundMs = options.LeaseClockDriftMs,
             MaxCommandBytes = options.MaxRequestBytes + (64 << 10),

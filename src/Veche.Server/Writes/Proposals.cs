@@ -49,6 +49,7 @@ internal sealed class Proposals
 
     /// <summary>Has a command committed and applied, and returns its answer with the whole header.</summary>
     /// <exception cref="RpcException">It was refused, or nobody knows whether it will happen.</exception>
+    /// <exception cref="OperationCanceledException">It was dropped: it had no effect and will have none.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<TResponse> ProposeAsync<TResponse>(
         Command command, CancellationToken cancellationToken, Write? write = null, AdmissionTicket ticket = default, ServerCallContext? call = null)
@@ -70,12 +71,12 @@ internal sealed class Proposals
             heldBytes = bytes;
             await _quota.CheckAsync(command, cancellationToken).ConfigureAwait(false);
 
-            // From here on a client that leaves ends nothing: its write still loads the member, and a lock's cleanup must know the outcome.
+            // A command that has left this member is awaited even if its client is gone: it still takes memory, and a lock's cleanup must know the outcome.
             cancellationToken.ThrowIfCancellationRequested();
             object? result;
             if (write is not null)
             {
-                result = await _writes.ProposeAsync<TResponse>(command, write).ConfigureAwait(false);
+                result = await _writes.ProposeAsync<TResponse>(command, write, cancellationToken).ConfigureAwait(false);
             }
             else
             {
@@ -85,8 +86,7 @@ internal sealed class Proposals
                     CommandBuffer buffer = command.ToBuffer();
 
                     // All that follows a direct call is a send that does not wait. gRPC's calls go on in Kestrel, and locks with further requests.
-                    result = await (call is DirectCall ? _host.ProposeBriefAsync(buffer) : _host.ProposeAsync(buffer, CancellationToken.None))
-                        .ConfigureAwait(false);
+                    result = await _host.ProposeForClientAsync(buffer, isBrief: call is DirectCall, cancellationToken).ConfigureAwait(false);
                     isCompleted = true;
                 }
                 catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException)

@@ -49,6 +49,7 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
                 AwaitsResult = !plan.IsEarly,
                 TimeoutMs = timeout is null ? null : TimeoutOf(timeout),
                 RefuseWithoutLeader = !isPlain,
+                AwaitsOutcome = true,
             };
             return plan.IsEarly && member.Store.WouldRefuse(command) is { } refusal
                 ? throw Errors.Of(refusal)
@@ -61,7 +62,7 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
     }
 
     /// <summary>Proposes a command and answers when its concern is met.</summary>
-    public async ValueTask<TResponse> ProposeAsync<TResponse>(Command command, Write write)
+    public async ValueTask<TResponse> ProposeAsync<TResponse>(Command command, Write write, CancellationToken cancellationToken)
         where TResponse : class
     {
         WriteConcern concern = write.Concern;
@@ -80,7 +81,7 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
             CommandBuffer buffer = command.ToBuffer();
             bool outlastsAnswer = !write.Terms.AwaitsResult && buffer.Length > Limits.WriteMemory.FreeBytes;
             ProposalTerms terms = outlastsAnswer ? write.Terms with { TracksSettlement = true } : write.Terms;
-            outcome = await member.Host.ProposeAsync(buffer, terms, CancellationToken.None).ConfigureAwait(false);
+            outcome = await member.Host.ProposeAsync(buffer, terms, cancellationToken).ConfigureAwait(false);
             write.Settled = outcome.Settled;
             await AwaitOtherRulesAsync(command, write, outcome, deadlineMs).ConfigureAwait(false);
             isAnswered = true;

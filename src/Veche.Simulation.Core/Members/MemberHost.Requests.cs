@@ -8,6 +8,9 @@ internal sealed partial class MemberHost
     private readonly Dictionary<long, Action> _reads = [];
     private readonly List<Submission> _retries = [];
     private readonly List<EndedCommand> _ended = [];
+
+    /// <summary>For the judge: the commands of this process whose callers are gone.</summary>
+    private readonly HashSet<long> _gone = [];
     private CommandLedger? _ledger;
     private long _lastRead;
     private long _lastAppliedSequence;
@@ -36,9 +39,29 @@ internal sealed partial class MemberHost
         }
 
         _ledger?.Add(caller);
-        After(0, () => Step(new ReplicaInput.Submit([submission])));
+        After(0, () => Submit([submission]));
         ScheduleSweep();
         return sequence;
+    }
+
+    /// <summary>The caller of a command is gone. Like a server it may await the outcome. Otherwise it is told at once that the outcome is unknown.</summary>
+    public void Cancel(long sequence, bool awaitsOutcome)
+    {
+        if (_ledger?.Find(sequence) is not SimulatedCaller caller)
+        {
+            return;
+        }
+
+        NoteGone(caller);
+        if (!awaitsOutcome && !caller.IsAnsweredEarly)
+        {
+            _ledger.Remove(sequence);
+            caller.Tell(null);
+        }
+        else if (_ledger.Cancel(sequence))
+        {
+            Post(ReplicaInput.Tick.Instance);
+        }
     }
 
     /// <summary>A leader appends an entry of the engine's own. It has no caller, and is not retried.</summary>
@@ -80,6 +103,31 @@ internal sealed partial class MemberHost
         _ledger = new CommandLedger(Plan.ElectionTimeoutMs * 1_000_000L, failsFast: !Application.IsServer);
         _lastAppliedSequence = LastSequence = Opened.Incarnation.FirstNumber;
         (_leaderlessSinceNs, _isSweepDue) = (null, false);
+        _gone.Clear();
+    }
+
+    private void NoteGone(PendingCommand command)
+    {
+        if (!command.IsAnsweredEarly)
+        {
+            _gone.Add(command.Submission.Sequence);
+        }
+    }
+
+    private void Withdraw()
+    {
+        if (_ledger?.Withdraw(_ended) is { } withdrawn)
+        {
+            Step(withdrawn);
+        }
+    }
+
+    private void Submit(List<Submission> arrived)
+    {
+        Withdraw();
+        List<Submission> admitted = [];
+        _ledger?.Admit(arrived, admitted);
+        Step(new ReplicaInput.Submit(admitted));
     }
 
     private void Answer()
@@ -87,6 +135,14 @@ internal sealed partial class MemberHost
         foreach (long read in _output.ReadyReads)
         {
             (_reads.Remove(read, out Action? ready) ? ready : null)?.Invoke();
+        }
+
+        foreach ((long sequence, long term) in _output.Dispatched)
+        {
+            if (_gone.Contains(sequence))
+            {
+                throw new ViolationException("a command left its member after its caller had gone", $"{Id} gives {sequence} to the leader of term {term}");
+            }
         }
 
         foreach (LostSubmission lost in _output.Lost)
@@ -98,7 +154,8 @@ internal sealed partial class MemberHost
         _ledger?.Observe(_output, LocalNow, _retries, _ended);
         if (_retries.Count > 0)
         {
-            Post(new ReplicaInput.Submit([.. _retries]));
+            List<Submission> retries = [.. _retries];
+            Post(() => Submit(retries));
             _retries.Clear();
         }
 
@@ -152,10 +209,19 @@ internal sealed partial class MemberHost
     {
         foreach ((PendingCommand command, CommandEnd end) in ended)
         {
+            if (end == CommandEnd.TimedOut)
+            {
+                NoteGone(command);
+            }
+            else if (end == CommandEnd.Dropped)
+            {
+                _world.Count(command.Dispatch is null ? "cancelled commands dropped before they left" : "cancelled commands dropped when they were lost");
+            }
+
             ((SimulatedCaller)command).Tell(end switch
             {
                 CommandEnd.Done => command.Applied?.Result,
-                CommandEnd.Refused => new RefusedSubmission(command.Submission.Sequence, command.Refusal),
+                CommandEnd.Refused or CommandEnd.Dropped => new RefusedSubmission(command.Submission.Sequence, command.Refusal),
                 _ => null,
             });
         }

@@ -21,6 +21,7 @@ internal sealed partial class MemberHost
     /// <summary>Gives the replica one input, unless no member runs, and carries out its output.</summary>
     public void Step(ReplicaInput input)
     {
+        Withdraw();
         if (Replica is null)
         {
             return;
@@ -61,10 +62,12 @@ internal sealed partial class MemberHost
     }
 
     /// <summary>Leaves an input for a later turn. These keep their order, and inputs from other threads may come before them.</summary>
-    public void Post(ReplicaInput input)
+    public void Post(ReplicaInput input) => Post(() => Step(input));
+
+    private void Post(Action turn)
     {
         _postedUntilNs = Math.Max(_postedUntilNs + 1, _world.NowNs + Random.Exponential(Plan.TurnDelayUs * 1000));
-        After(_postedUntilNs - _world.NowNs, () => Step(input));
+        After(_postedUntilNs - _world.NowNs, turn);
     }
 
     /// <summary>A real member learns the sender's level and timeout when that connects, before its first message.</summary>

@@ -27,6 +27,9 @@ public sealed record WorkloadPlan
     /// <summary>Probability that a read of a member's own state comes with a token: the client's own, or another's.</summary>
     public double Tokens { get; init; }
 
+    /// <summary>Probability that a client cancels a write before its timeout. Above 0, it cancels the others at the timeout.</summary>
+    internal double Cancels { get; init; }
+
     /// <summary>Draws one.</summary>
     public static WorkloadPlan Draw(SimulationRandom random)
     {
@@ -55,10 +58,15 @@ public sealed record WorkloadPlan
         };
     }
 
-    /// <summary>Draws sessions and tokens.</summary>
+    /// <summary>Draws sessions, tokens and cancellations.</summary>
     public WorkloadPlan WithSemantics(ulong seed)
     {
         var random = new SimulationRandom(seed ^ 0x5E55_1075);
-        return this with { Sessions = random.Chance(0.3) ? random.Fraction() : 0, Tokens = random.Chance(0.5) ? random.Fraction() : 0 };
+        return this with
+        {
+            Sessions = random.Chance(0.3) ? random.Fraction() : 0,
+            Tokens = random.Chance(0.5) ? random.Fraction() : 0,
+            Cancels = random.Chance(0.3) ? random.Fraction() * 0.3 : 0,
+        };
     }
 }

@@ -28,12 +28,13 @@ internal sealed partial class Member
     {
         if (operation is null || !Host.Plan.AcknowledgementRules || PlanOf(command, operation) is not { } plan)
         {
-            Host.Propose(command, done, operation);
+            CancelLater(Host.Propose(command, done, operation), operation);
             return;
         }
 
         long sequence = Host.Propose(command, Ended, operation, plan.Rule, plan.IsEarly ? AnswerTime.EarlyAndTracked : AnswerTime.Applied);
         _world.Acknowledgements.Expects(Id, sequence, plan, 0);
+        CancelLater(sequence, operation);
 
         void Ended(object? result)
         {
@@ -43,6 +44,17 @@ internal sealed partial class Member
                 _world.Count("barriers for a further concern");
                 _world.Acknowledgements.Expects(Id, Host.Propose(WritePlan.Barrier().ToByteArray(), done: null, rule: plan.Rules[i]), plan, i);
             }
+        }
+    }
+
+    /// <summary>The client's call ends, after microseconds or seconds. Half of the callers then act as an embedded one does, and half as a server.</summary>
+    private void CancelLater(long sequence, Operation? operation)
+    {
+        if (operation is not null && _world.Plan.Workload is { Cancels: > 0 } workload)
+        {
+            long timeoutNs = workload.TimeoutMs * 1_000_000L;
+            long delayNs = _random.Chance(workload.Cancels) ? _random.Below(timeoutNs >> _random.Below(16)) : timeoutNs;
+            Host.After(delayNs, () => Host.Cancel(sequence, awaitsOutcome: operation.Id % 2 == 0));
         }
     }
 

@@ -40,6 +40,16 @@ public sealed class AdministrationTests
         AssertEnds(Refusal.NotLeader, Following().Step(CheckedRemoval));
     }
 
+    [Theory]
+    [InlineData(7, true)]
+    [InlineData(8, false)]
+    public void A_change_that_waits_for_its_checks_is_dropped_when_its_caller_is_gone(long token, bool isDropped)
+    {
+        _leader.Step(CheckedRemoval);
+        _leader.Step(new ReplicaInput.WithdrawChange(token));
+        Assert.Equal(isDropped, _leader.AcceptedBy(Second).Writes.Count == 0);
+    }
+
     [Fact]
     public void A_change_is_done_when_its_final_configuration_is_applied_and_the_next_is_refused_until_then()
     {

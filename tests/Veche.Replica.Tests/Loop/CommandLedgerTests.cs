@@ -70,6 +70,68 @@ public sealed class CommandLedgerTests
         Assert.Null(_ledger.TakeApplied(1, "late", 1, 1));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_command_whose_caller_is_gone_is_awaited_once_it_has_left_and_is_not_retried(bool isRefused)
+    {
+        Dispatch(null);
+        Assert.False(_ledger.Cancel(1));
+        Assert.Null(_ledger.Withdraw([]));
+        Assert.Equal([CommandEnd.Dropped], Observe(Failure(isRefused)));
+        Assert.Empty(_retries);
+    }
+
+    [Fact]
+    public void A_cancelled_command_that_a_snapshot_may_hold_does_not_count_as_dropped()
+    {
+        Dispatch(null);
+        _ledger.Cancel(1);
+        Assert.Equal([CommandEnd.LostTrack], Observe(new ReplicaOutput { Lost = { new(1, RetryFromTerm: null) } }));
+    }
+
+    [Theory]
+    [InlineData("cancelled")]
+    [InlineData("removed")]
+    [InlineData("failed")]
+    [InlineData("timed out")]
+    public void A_command_that_waits_here_is_withdrawn_however_its_caller_went(string how)
+    {
+        Dispatch(null);
+        Observe(Failure(isRefused: true));
+        _ = how switch
+        {
+            "cancelled" => _ledger.Cancel(1),
+            "removed" => _ledger.Remove(1),
+            "failed" => _ledger.RemoveAll(),
+            _ => (object?)_ledger.Sweep(10 + CommandLedger.RefusalGraceNs, null),
+        };
+        List<EndedCommand> ended = [];
+        List<Submission> admitted = [];
+        Assert.Equal([1], _ledger.Withdraw(ended)!.Sequences);
+        _ledger.Admit(_retries, admitted);
+        Assert.Equal(how == "cancelled" ? [CommandEnd.Dropped] : [], ended.Select(static command => command.End));
+        Assert.Equal((0, 0, null), (admitted.Count, _ledger.Count, _ledger.Withdraw(ended)));
+    }
+
+    [Fact]
+    public void A_command_that_leaves_in_the_turn_of_its_cancellation_does_not_count_as_dropped()
+    {
+        _ledger.Add(new Caller(new Submission(1, 10, default), AnswerTime.Applied));
+        Assert.True(_ledger.Cancel(1));
+        Observe(new ReplicaOutput { Dispatched = { (1, 1) } });
+        _ledger.Withdraw([]);
+        Assert.NotNull(_ledger.TakeApplied(1, "result", 1, 1));
+    }
+
+    [Fact]
+    public void A_command_that_was_answered_early_outlives_its_call()
+    {
+        _ledger.Add(new Caller(new Submission(1, 10, default), AnswerTime.EarlyAndTracked));
+        Assert.False(_ledger.Cancel(1));
+        Assert.Equal((null, 1), (_ledger.Withdraw([]), _ledger.Count));
+    }
+
     private static ReplicaOutput Failure(bool isRefused) =>
         isRefused ? new() { Refused = { new(1, SubmissionRefusal.NotLeading) } } : new() { Lost = { new(1, RetryFromTerm: 2) } };
 

@@ -68,6 +68,22 @@ public sealed class ProposalTests
         Assert.Equal(expected, dispatched);
     }
 
+    [Theory]
+    [InlineData(new long[] { 1, 2 }, "3 4 2")]
+    [InlineData(new long[] { 1, 3 }, "2 4 2")]
+    [InlineData(new long[] { 2, 9 }, "1 3 4 2")]
+    public void Withdrawn_commands_leave_the_queue_and_all_others_keep_their_order(long[] withdrawn, string expected)
+    {
+        ScriptedReplica leader = Leading();
+        leader.Submit(Command(8));
+        leader.Submit(Commands(4));
+        leader.Forwarded(Third, 1, [2]);
+        leader.Step(new ReplicaInput.Withdraw([.. withdrawn]));
+        IEnumerable<long> appended = Assert.Single(leader.Persist().Writes).Entries
+            .Select(static entry => CommandHeader.TryRead(entry.Data, out _, out long sequence, out _) ? sequence : 0);
+        Assert.Equal(expected, string.Join(' ', appended));
+    }
+
     [Fact]
     public void A_follower_refuses_a_command_for_the_leader_of_its_term() =>
         Assert.Equal(SubmissionRefusal.LeadershipEnded, Assert.Single(Following().Submit(Command(1) with { OnlyInTerm = 1 }).Refused).Reason);

@@ -553,7 +553,25 @@ public static class Scenarios
         };
     }
 
-    private static SimulationPlan Witnesses(SimulationPlan plan, SimulationRandom random) => plan with
+    private static SimulationPlan Witnesses(SimulationPlan plan, SimulationRandom random)
+    {
+        plan = WitnessesAndFaults(plan, random);
+        if (!random.Chance(0.25))
+        {
+            return plan;
+        }
+
+        // Distant sites and a near witness: a round trip takes longer than a heartbeat interval, and the log grows during each.
+        int[] onlyPuts = [.. plan.Workload.Weights.Select(static (_, kind) => kind == (int)OperationKind.Put ? 1 : 0)];
+        return plan with
+        {
+            Clients = 40,
+            Workload = plan.Workload with { TimeoutMs = 5000, Weights = onlyPuts },
+            Network = new NetworkPlan { MinDelayUs = plan.Member.HeartbeatIntervalMs * random.Between(550L, 1000), NearMember = plan.Nodes - 1 },
+        };
+    }
+
+    private static SimulationPlan WitnessesAndFaults(SimulationPlan plan, SimulationRandom random) => plan with
     {
         // Most often two with data and one without: each pair of them may be left alone.
         Nodes = random.Pick([3, 3, 3, 4, 5]),

@@ -175,7 +175,8 @@ public sealed class Simulation
 
         var random = new SimulationRandom(_plan.Seed ^ 0x701E_4A7E);
         var judge = new ToleranceJudge(_world.Cluster, random, host => _world.Members[host.Number].IsBelieved && !_world.Atlas.ExpectsRuin(host.Number));
-        List<MemberHost>? survivors = random.Below(5) switch
+        bool hasDistantWitnesses = _plan.Witnesses > 0 && 2 * _plan.Network.MinDelayUs > _plan.Member.HeartbeatIntervalMs * 1000L;
+        List<MemberHost>? survivors = random.Below(hasDistantWitnesses ? 2 : 5) switch
         {
             0 => judge.TestStatus(),
             1 => judge.TestPlan(),

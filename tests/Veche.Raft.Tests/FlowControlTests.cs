@@ -50,6 +50,34 @@ public sealed class FlowControlTests
         Assert.Equal([(1, 2)], node.AppendsTo(M(2)));
     }
 
+    [Fact]
+    public void The_answer_to_any_probe_ends_the_probing_and_the_answer_to_an_earlier_append_does_not()
+    {
+        CoreHarness node = LeaderOf(Voters(3));
+        node.Propose("a");
+        node.Step(new RaftInput.Unreachable(M(2)));
+        foreach (string command in (string[])["b", "c"])
+        {
+            node.Propose(command);
+            node.ReplyFrom(M(2));
+        }
+
+        node.Accept(M(2), 2);
+        Assert.Equal(ReplicationState.Probe, node.Core.FollowerOf(M(2))?.State);
+        node.Accept(M(2), 3);
+        Assert.Equal(ReplicationState.Replicate, node.Core.FollowerOf(M(2))?.State);
+    }
+
+    [Fact]
+    public void A_rejected_probe_does_not_say_which_answers_end_the_probing()
+    {
+        var progress = new Progress(M(2), false, 9, DefaultOptions);
+        progress.Sent(8, 0);
+        progress.Rejected(8, 2);
+        progress.Sent(12, 1);
+        Assert.Equal(12, progress.ProbedThrough);
+    }
+
     [Theory]
     [InlineData(ReplicationState.Probe, 8, 5, true, 6)]
     [InlineData(ReplicationState.Probe, 8, 20, true, 8)]

@@ -117,6 +117,30 @@ public sealed class WitnessTests
     }
 
     [Fact]
+    public void A_witness_waits_again_for_a_distant_follower_that_returns_under_load()
+    {
+        CoreHarness node = With(Voters(3).WithWitnesses([M(3)]));
+        node.Lead();
+        node.Step(new RaftInput.Unreachable(M(2)));
+
+        // The follower accepts each append two heartbeat intervals after it was sent.
+        Queue<long> inFlight = [];
+        for (int heartbeat = 0; heartbeat < 6; heartbeat++)
+        {
+            node.Propose("a");
+            node.Persist();
+            node.ReplyFrom(M(2));
+            inFlight.Enqueue(node.Core.LastPosition.Index);
+            if (inFlight.Count > 2)
+            {
+                node.Accept(M(2), inFlight.Dequeue());
+            }
+        }
+
+        Assert.Empty(node.Core.BehindWitnesses);
+    }
+
+    [Fact]
     public void Where_a_commit_needs_two_copies_a_witness_is_sent_what_two_hold()
     {
         // 3 + 1: a leader that is gone for good must not leave a witness that votes for neither of the two that are left.

@@ -34,8 +34,8 @@ internal sealed class Progress(MemberId member, bool isWitness, long next, RaftO
     public bool ProbeSent { get; set; }
 
     /// <summary>
-    /// While probing: where the append that is on its way ends. Less than that is the answer to an older one, and no reason to send a whole window:
-    /// over a network that reorders and repeats, each such window would bring the answers that set off the next.
+    /// While probing: where the shortest probe since the last rejection ends. Less than that is the answer to an older append, and no reason to send a whole
+    /// window: over a network that reorders and repeats, each such window would bring the answers that set off the next.
     /// </summary>
     public long ProbedThrough { get; private set; }
 
@@ -58,8 +58,10 @@ internal sealed class Progress(MemberId member, bool isWitness, long next, RaftO
         }
         else
         {
+            // Each heartbeat reply repeats the probe, with the entries that have come since. If only the latest counted, a busy follower whose round trip is
+            // longer than a heartbeat interval would be probed for ever, and a witness would stay ahead of it.
             ProbeSent = true;
-            ProbedThrough = lastIndex;
+            ProbedThrough = ProbedThrough == 0 ? lastIndex : Math.Min(ProbedThrough, lastIndex);
         }
     }
 
@@ -92,6 +94,7 @@ internal sealed class Progress(MemberId member, bool isWitness, long next, RaftO
 
         Next = Math.Max(Math.Min(rejectedIndex, furthestThatMayMatch + 1), Match + 1);
         ProbeSent = false;
+        ProbedThrough = 0;
         return true;
     }
 

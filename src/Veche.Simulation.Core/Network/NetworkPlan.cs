@@ -6,6 +6,9 @@ public sealed record NetworkPlan
     /// <summary>Shortest way of a message, in microseconds.</summary>
     public long MinDelayUs { get; init; } = 200;
 
+    /// <summary>The number of a member that messages reach without <see cref="MinDelayUs"/>. Default null: none.</summary>
+    internal int? NearMember { get; init; }
+
     /// <summary>Mean of what is added to it, exponentially distributed, in microseconds.</summary>
     public long MeanDelayUs { get; init; } = 300;
 

@@ -37,7 +37,7 @@ internal sealed class VirtualNetwork
             return null;
         }
 
-        long delayNs = ((Plan.MinDelayUs + _random.Exponential(Plan.MeanDelayUs)) * 1000) + link.ExtraDelayNs;
+        long delayNs = (((to == Plan.NearMember ? 0 : Plan.MinDelayUs) + _random.Exponential(Plan.MeanDelayUs)) * 1000) + link.ExtraDelayNs;
         for (long timeoutNs = MinRetransmissionNs; timeoutNs <= MaxRetransmissionNs && _random.Chance(link.PacketLoss); timeoutNs *= 2)
         {
             delayNs += timeoutNs;

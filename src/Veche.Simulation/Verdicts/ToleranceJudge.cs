@@ -1,6 +1,7 @@
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Simulation.Members;
+using Veche.Simulation.Network;
 
 namespace Veche.Simulation.Verdicts;
 
@@ -18,15 +19,19 @@ internal sealed class ToleranceJudge(SimulatedCluster cluster, SimulationRandom 
     /// <summary>Whatever is broken now. Returns the survivors; null when nothing may fail.</summary>
     public List<MemberHost>? TestStatus() => cluster.Leader is { } leader ? TakeAway(leader, leader.Core.BehindWitnesses, "status") : null;
 
-    /// <summary>A plan speaks of a cluster in which all has been healthy for a while, so this mends the network first. Null when the cluster does not get there.</summary>
+    /// <summary>
+    /// A plan speaks of a cluster in which all has been healthy for a while, so this heals the network first. Distances stay. What the leader thinks of its
+    /// followers is no excuse. Null when the cluster does not get there.
+    /// </summary>
     public List<MemberHost>? TestPlan()
     {
         SimulatedWorld world = cluster.World;
         long whileNs = 4 * cluster.Plan.ElectionTimeoutMs * 1_000_000L;
+        NetworkPlan before = world.Network.Plan;
         cluster.Heal();
+        world.Network.Plan = world.Network.Plan with { MinDelayUs = before.MinDelayUs, NearMember = before.NearMember };
         cluster.Hosts.ForEach(from => cluster.Hosts.ForEach(to => world.Network.Between(from.Number, to.Number).Blocks = 0));
-        bool IsHealthy() => cluster.Leader is { Core: var core } leader && Healthy(leader).Count == core.Configuration.Voters.Count
-            && core.Followers.All(static follower => follower.State == ReplicationState.Replicate);
+        bool IsHealthy() => cluster.Leader is { Core: var core } leader && Healthy(leader).Count == core.Configuration.Voters.Count;
         bool staysHealthy = world.RunUntil(world.NowNs + whileNs, IsHealthy);
         for (int timeouts = 0; staysHealthy && timeouts < 4; timeouts++)
         {

@@ -79,10 +79,24 @@ public sealed partial class VecheClient
     public async Task<TransactionResult> CommitAsync(Transaction transaction, CallSettings? settings = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        AsyncUnaryCall<TxnResponse> Send(CallInvoker member, CallOptions call) => new KV.KVClient(member).TxnAsync(transaction.Request, call);
+        TxnRequest request = transaction.Request;
+        bool onlyCompares = request is { Compare.Count: > 0, Success.Count: 0, Failure.Count: 0 };
+        if (onlyCompares)
+        {
+            // Members answer a transaction without operations from their own state. With a read it gets the read concern of its keys.
+            var read = new RangeRequest { Key = request.Compare[0].Key, CountOnly = true };
+            request = new TxnRequest(request) { Failure = { new RequestOp { RequestRange = read } } };
+        }
+
+        AsyncUnaryCall<TxnResponse> Send(CallInvoker member, CallOptions call) => new KV.KVClient(member).TxnAsync(request, call);
         (TxnResponse response, ReplyInfo info) = await (transaction.IsReadOnly
             ? ReadAsync("transaction", Send, static answer => answer.Header, settings, cancellationToken)
             : WriteAsync("transaction", Send, static answer => answer.Header, settings, cancellationToken, transaction.IsIdempotent)).ConfigureAwait(false);
+        if (onlyCompares)
+        {
+            response.Responses.Clear();
+        }
+
         return TransactionResult.Of(response, info);
     }
 

@@ -51,7 +51,7 @@ public static class RequestValidator
     /// <summary>True when a transaction changes nothing, so that it needs no place in the log.</summary>
     public static bool IsReadOnly(TxnRequest request) => request.Success.All(IsRead) && request.Failure.All(IsRead);
 
-    /// <summary>True when every range of a transaction may be answered from this member's state as it is.</summary>
+    /// <summary>True when a transaction may be answered from this member's state as it is. One with a nested transaction may not: etcd commits it.</summary>
     public static bool IsSerializable(TxnRequest request) => request.Success.All(IsSerializableRead) && request.Failure.All(IsSerializableRead);
 
     private static bool IsRead(RequestOp operation) => operation.RequestCase switch
@@ -61,12 +61,7 @@ public static class RequestValidator
         _ => false,
     };
 
-    private static bool IsSerializableRead(RequestOp operation) => operation.RequestCase switch
-    {
-        RequestOp.RequestOneofCase.RequestRange => operation.RequestRange.Serializable,
-        RequestOp.RequestOneofCase.RequestTxn => IsSerializable(operation.RequestTxn),
-        _ => false,
-    };
+    private static bool IsSerializableRead(RequestOp operation) => operation.RequestRange is { Serializable: true };
 
     private static StoreError? TooLarge(IMessage request, RequestLimits limits) =>
         request.CalculateSize() > limits.MaxRequestBytes ? StoreErrors.RequestTooLarge : null;

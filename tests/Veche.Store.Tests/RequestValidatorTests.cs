@@ -98,7 +98,9 @@ public sealed class RequestValidatorTests
         RequestOp local = ReadOp(new RangeRequest { Serializable = true });
         foreach ((RequestOp one, bool reads, bool isLocal) in new[] { (local, true, true), (ReadOp(new()), true, false), (PutOp("a"), false, false) })
         {
-            TxnRequest[] requests = [Then(local, one), Else(local, one), Then(NestedOp(Else(one)))];
+            TxnRequest[] requests = [Then(local, one), Else(local, one)];
+            TxnRequest nested = Then(NestedOp(Else(one)));
+            Assert.Equal((reads, false), (RequestValidator.IsReadOnly(nested), RequestValidator.IsSerializable(nested)));
             Assert.All(requests, request => Assert.Equal((reads, isLocal), (RequestValidator.IsReadOnly(request), RequestValidator.IsSerializable(request))));
         }
     }

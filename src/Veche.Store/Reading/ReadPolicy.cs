@@ -18,9 +18,9 @@ internal sealed class ReadPolicy
     public static ReadConcern ConcernOf(string? asked, ReadRules rules, RangeRequest range) =>
         Chosen(asked, range.Serializable) ?? (rules.IsPlain ? ReadConcern.Linearizable : rules.For(range.Key, range.RangeEnd));
 
-    /// <summary>The same for a transaction. One that only compares has no range that could ask for a serializable read.</summary>
+    /// <summary>The same for a transaction. One that only compares is serializable, as in etcd, unless the operator has set a default.</summary>
     public static ReadConcern ConcernOf(string? asked, ReadRules rules, TxnRequest transaction) =>
-        Chosen(asked, RequestValidator.IsSerializable(transaction) && (HasRange(transaction) || transaction.CalculateSize() == 0))
+        Chosen(asked, RequestValidator.IsSerializable(transaction) && !(rules.IsSet && OnlyCompares(transaction)))
         ?? (rules.IsPlain ? ReadConcern.Linearizable : rules.For(transaction));
 
     /// <summary>How long a bounded read waits for the leader: an election timeout to notice its loss, and without <c>degrade</c> one to elect the next.</summary>
@@ -55,6 +55,5 @@ internal sealed class ReadPolicy
     private static ReadConcern? Chosen(string? asked, bool isSerializable) =>
         asked is not null ? ReadConcern.Parse(asked) : isSerializable ? new ReadConcern(ReadLevel.Stale) : null;
 
-    private static bool HasRange(TxnRequest transaction) =>
-        transaction.Success.Concat(transaction.Failure).Any(static operation => operation.RequestTxn is not { } nested || HasRange(nested));
+    private static bool OnlyCompares(TxnRequest transaction) => transaction is { Compare.Count: > 0, Success.Count: 0, Failure.Count: 0 };
 }

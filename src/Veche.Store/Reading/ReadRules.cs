@@ -9,7 +9,7 @@ public sealed class ReadRules
     private readonly List<(byte[] Prefix, ReadConcern Concern)> _rules = [];
 
     /// <summary>Everything is linearizable, as in etcd.</summary>
-    public static readonly ReadRules None = new(ReadConcern.Linearizable);
+    public static readonly ReadRules None = new(ReadConcern.Linearizable) { IsSet = false };
 
     /// <summary>Rules without prefixes.</summary>
     public ReadRules(ReadConcern otherwise) => Otherwise = otherwise;
@@ -19,6 +19,9 @@ public sealed class ReadRules
 
     /// <summary>True when every read is linearizable anyway.</summary>
     public bool IsPlain => _rules.Count == 0 && Otherwise == ReadConcern.Linearizable;
+
+    /// <summary>True when the operator has named a concern or a rule, even <c>linearizable</c>.</summary>
+    internal bool IsSet { get; private init; } = true;
 
     /// <summary>Every concern that is named.</summary>
     public IEnumerable<ReadConcern> Concerns => _rules.Select(static rule => rule.Concern).Append(Otherwise);
@@ -51,7 +54,7 @@ public sealed class ReadRules
 
         // The longest prefix first: the first that fits is the one that means the key most closely.
         parsed._rules.Sort(static (left, right) => right.Prefix.Length.CompareTo(left.Prefix.Length));
-        return parsed;
+        return otherwise.Length == 0 && parsed._rules.Count == 0 ? None : parsed;
     }
 
     /// <summary>

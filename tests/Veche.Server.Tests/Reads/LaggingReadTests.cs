@@ -106,9 +106,9 @@ public sealed class LaggingReadTests : IDisposable
             case "range":
                 return await _member.Keys.Range(range, _context);
             case "transaction":
-                var nested = new RequestOp { RequestTxn = new() { Success = { new RequestOp { RequestRange = range } } } };
-                var request = new TxnRequest { Compare = { new Compare { Key = B("missing"), Version = 1 } }, Failure = { nested } };
-                return (await _member.Keys.Txn(request, _context)).Responses[0].ResponseTxn.Responses[0].ResponseRange;
+                var read = new RequestOp { RequestRange = range };
+                var request = new TxnRequest { Compare = { new Compare { Key = B("missing"), Version = 1 } }, Failure = { read } };
+                return (await _member.Keys.Txn(request, _context)).Responses[0].ResponseRange;
             default:
                 var whole = new RangeResponse();
                 await _member.Keys.RangeStream(range, new Writer<RangeStreamResponse>(piece => whole.MergeFrom(piece.RangeResponse)), _context);

@@ -39,6 +39,9 @@ public sealed record MemberStatus
 
     internal Availability Availability { get; init; }
 
+    /// <summary>How long a call may take at a slow member; null when it is not slow, or cannot tell.</summary>
+    internal long? SlowCallMs { get; init; }
+
     /// <summary>Null while this member knows a leader.</summary>
     internal long? LeaderlessSinceNs { get; init; }
 

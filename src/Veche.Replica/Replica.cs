@@ -77,6 +77,9 @@ public sealed partial class Replica
 
     internal Availability Availability => _health.Availability;
 
+    /// <summary>See <see cref="AvailabilityMonitor.SlowCallMs"/>.</summary>
+    internal long? SlowCallMs => _health.SlowCallMs;
+
     private MemberId Id => _core.Id;
 
     private bool Leads => _core.Role == Role.Leader;

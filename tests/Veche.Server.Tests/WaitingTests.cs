@@ -64,6 +64,27 @@ public sealed class WaitingTests : IAsyncStreamReader<WatchRequest>, IServerStre
         Assert.Equal((2, 0), (progress.Header.Revision, progress.Events.Count));
     }
 
+    [Theory]
+    [InlineData(true, 2400L, null, true)]
+    [InlineData(true, 2400L, 3600, true)]
+    [InlineData(true, 3_600_000L, 3600, false)]
+    [InlineData(true, 7_200_000L, null, false)]
+    [InlineData(true, null, null, false)]
+    [InlineData(false, 2400L, null, false)]
+    public async Task A_slow_member_keeps_a_go_clients_call_that_it_can_answer_in_time(bool isGo, long? slowCallMs, int? deadlineSeconds, bool isServed)
+    {
+        // The request timeout is then two hours.
+        using var member = new LaggingMember(static options => options with { ElectionTimeoutMs = 3_597_500 });
+        (member.Availability, member.SlowCallMs) = (Availability.Slow, slowCallMs);
+        var call = new LaggingMember.CallContext("/etcdserverpb.KV/Put", isGo ? GoCall().RequestHeaders : [new(MetadataNames.CanFailOver, "true")])
+        {
+            Until = deadlineSeconds is { } seconds ? DateTime.UtcNow.AddSeconds(seconds) : DateTime.MaxValue,
+        };
+        Exception? refusal = await Record.ExceptionAsync(
+            () => new AvailabilityGate(member.Context).RunAsync(new PutRequest(), call, static (_, _) => Task.FromResult("served")));
+        Assert.Equal(isServed ? null : typeof(RpcException), refusal?.GetType());
+    }
+
     [Fact]
     public void A_slow_member_passes_the_probes_that_etcd_has()
     {

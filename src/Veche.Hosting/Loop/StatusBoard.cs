@@ -78,7 +78,7 @@ internal sealed class StatusBoard
             || old.AppliedIndex != _replica.Applied.Index
             || old.LastIndex != core.LastPosition.Index || old.FirstIndex != core.FirstIndex || old.Ailments != core.Ailments || old.Trust != _replica.Trust
             || old.IsSuspended != _replica.IsSuspended || old.ForkedLeader != _replica.ForkedLeader || output.Lineage is not null
-            || old.Availability != _replica.Availability
+            || old.Availability != _replica.Availability || old.SlowCallMs != _replica.SlowCallMs
             || old.ShortestPeerTimeoutMs != _replica.Core.PeerTimeouts.ShortestMs
             || old.BehindWitnesses.Count != core.BehindWitnesses.Count
             || output.Recovered || (core.Role == Role.Leader && core.Configuration.Learners.Count > 0))
@@ -157,6 +157,7 @@ internal sealed class StatusBoard
         {
             Ailments = core.Ailments,
             Availability = _replica.Availability,
+            SlowCallMs = _replica.SlowCallMs,
             ShortestPeerTimeoutMs = _replica.Core.PeerTimeouts.ShortestMs,
             UncommittedSinceNs = Since(core.LastPosition.Index > core.CommitIndex, old?.CommitIndex == core.CommitIndex ? old.UncommittedSinceNs : null),
             UnappliedSinceNs = Since(core.CommitIndex > appliedIndex, old?.AppliedIndex == appliedIndex ? old.UnappliedSinceNs : null),

@@ -16,6 +16,12 @@ internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, Health
     private const int StalledAfter = 3;
     private const int MaxTargets = 4096;
 
+    /// <summary>A write waits for the sync that is under way, and then for its own. The third is a margin.</summary>
+    private const int LatenciesPerCall = 3;
+
+    /// <summary>Each new value of <see cref="SlowCallMs"/> costs the host a new status.</summary>
+    private const int SlowCallStepMs = 100;
+
     /// <summary>Indexes that a quorum of the others has applied, and when this member should have done so too.</summary>
     private readonly Queue<(long Index, long DueNs)> _targets = new();
     private long _lastTarget;
@@ -34,12 +40,16 @@ internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, Health
 
     public bool ReachesLeader { get; private set; }
 
+    /// <summary>While it is <see cref="Availability.Slow"/>, how long a call may take here. Null otherwise, and while it catches up after a start or a cut.</summary>
+    public long? SlowCallMs { get; private set; }
+
     /// <param name="appliedIndex">Of this member.</param>
     /// <param name="elapsedNs">How long the process has run since the last call.</param>
     /// <param name="nowNs">The time.</param>
     public Availability Judge(long appliedIndex, long elapsedNs, long nowNs)
     {
         _runNs += elapsedNs;
+        SlowCallMs = null;
         LagNs = MeasureLagNs(appliedIndex, nowNs);
         bool reachesQuorum = core.Configuration.HasCommitQuorum(member => peers.Reaches(member, nowNs));
         ReachesLeader = core.Role == Role.Leader ? reachesQuorum : !core.Leader.IsNone && peers.Reaches(core.Leader, nowNs);
@@ -64,8 +74,19 @@ internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, Health
             return Availability.Behind;
         }
 
-        long delayNs = Math.Max(LagNs, core.Comparison.Slower == Ailments.None ? 0 : health.LatencyNs(nowNs));
-        return CatchesUp(appliedIndex, nowNs) || delayNs >= timeoutNs / 2 ? Availability.Slow : Availability.Serving;
+        if (CatchesUp(appliedIndex, nowNs))
+        {
+            return Availability.Slow;
+        }
+
+        if (Math.Max(LagNs, core.Comparison.Slower == Ailments.None ? 0 : health.LatencyNs(nowNs)) < timeoutNs / 2)
+        {
+            return Availability.Serving;
+        }
+
+        long latencyNs = health.LatencyNs(nowNs);
+        SlowCallMs = Math.Max(LagNs + latencyNs, LatenciesPerCall * latencyNs) / 1_000_000 / SlowCallStepMs * SlowCallStepMs;
+        return Availability.Slow;
     }
 
     private bool OthersReachLeader(long nowNs) =>

@@ -27,6 +27,8 @@ internal sealed class HealthExchange
 
     public Availability Availability { get; private set; }
 
+    public long? SlowCallMs => _availability.SlowCallMs;
+
     /// <summary>A suspended member sends no reports.</summary>
     public bool IsSilent { get; set; }
 

@@ -7,7 +7,7 @@ using Veche.Store;
 
 namespace Veche.Server.Services;
 
-/// <summary>A slow or cut-off member sends a new call elsewhere, if its client is sure to retry. Every other call waits here.</summary>
+/// <summary>A slow or cut-off member sends a new call elsewhere, if its client retries. Every other call waits here.</summary>
 internal sealed class AvailabilityGate(MemberContext member)
 {
     private readonly RedirectedCalls _redirected = new();
@@ -18,7 +18,7 @@ internal sealed class AvailabilityGate(MemberContext member)
         MemberStatus status = member.Host.Status;
         if (status.SendsClientsAway && NeedsCluster(request, context) && !member.IsWitness && !status.Configuration.IsLearner(member.Identity.Self)
             && LeaderWatch.RedirectOf(status, context) is { } redirect
-            && (!GoClient.Retries(context) || _redirected.TryRedirect(request!, context.Deadline, DateTime.UtcNow)))
+            && (!GoClient.Retries(context) || (!AnswersInTime(status, context) && _redirected.TryRedirect(request!, context.Deadline, DateTime.UtcNow))))
         {
             throw redirect;
         }
@@ -32,6 +32,10 @@ internal sealed class AvailabilityGate(MemberContext member)
         await LeaderWatch.AwaitLeaderAsync(member, context).ConfigureAwait(false);
         return await continuation(request, context).ConfigureAwait(false);
     }
+
+    /// <summary>A Go client does not say whether its retries are turned off. So a slow member keeps the calls that it can answer, as etcd does.</summary>
+    private bool AnswersInTime(MemberStatus status, ServerCallContext context) =>
+        status.SlowCallMs < Math.Min((context.Deadline - DateTime.UtcNow).TotalMilliseconds, member.Options.RequestTimeoutMs);
 
     private bool NeedsCluster(object? request, ServerCallContext context) => request switch
     {

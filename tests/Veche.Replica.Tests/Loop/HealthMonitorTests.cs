@@ -88,6 +88,23 @@ public sealed class HealthMonitorTests
     }
 
     [Fact]
+    public void A_member_with_slow_syncs_knows_how_long_a_call_takes_and_one_that_catches_up_does_not()
+    {
+        for (int index = 1; index <= 5; index++)
+        {
+            _member.Append(through: index);
+            Pass(800, Fast, Fast);
+            _member.Persist();
+        }
+
+        Assert.Equal((Availability.Slow, 2400), (_member.Replica.Availability, _member.Replica.SlowCallMs));
+        Pass(3500, null, null);
+        Assert.Null(_member.Replica.SlowCallMs);
+        Pass(1000, Fast with { AppliedIndex = 9 }, Fast with { AppliedIndex = 9 });
+        Assert.Equal((Availability.Slow, null), (_member.Replica.Availability, _member.Replica.SlowCallMs));
+    }
+
+    [Fact]
     public void A_slow_member_that_is_idle_does_not_report_itself_as_fast()
     {
         _member.Append(through: 1);

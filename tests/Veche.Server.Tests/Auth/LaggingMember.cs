@@ -115,6 +115,8 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
 
     public Availability Availability { get; set; }
 
+    public long? SlowCallMs { get; set; }
+
     public Ailments Ailments { get; set; }
 
     public long? LeaderlessSinceNs { get; set; }
@@ -156,6 +158,7 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
         AppliedIndex = _index,
         FirstIndex = 1,
         Availability = Availability,
+        SlowCallMs = SlowCallMs,
         Configuration = Configuration.Of([Id]),
     };
 
@@ -379,13 +382,15 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
 
     public sealed class CallContext(string method, Metadata headers, CancellationToken cancellationToken = default) : ServerCallContext
     {
+        public DateTime Until { get; init; } = DateTime.MaxValue;
+
         protected override string MethodCore => method;
 
         protected override string HostCore => "test";
 
         protected override string PeerCore => "test";
 
-        protected override DateTime DeadlineCore => DateTime.MaxValue;
+        protected override DateTime DeadlineCore => Until;
 
         protected override Metadata RequestHeadersCore => headers;
 

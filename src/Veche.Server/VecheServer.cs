@@ -60,14 +60,28 @@ public sealed class VecheServer : IAsyncDisposable
     /// <summary>Where clients are served, with the real ports when 0 was asked for.</summary>
     public IReadOnlyList<string> ClientAddresses => [.. _member.Web.Urls];
 
-    /// <summary>Starts a member.</summary>
+    /// <summary>
+    /// Starts a member. The only voter of a cluster leads and is <see cref="Published"/> when this returns, unless it has failed, its state is damaged, or that
+    /// takes longer than the request timeout.
+    /// </summary>
     /// <param name="options">How to run it.</param>
     /// <param name="loggers">For what an operator should know.</param>
-    /// <param name="cancellationToken">Ends the wait for a running cluster that the member joins; from then on it takes a moment,
-    /// and is not interrupted.</param>
+    /// <param name="cancellationToken">Cancels the wait for a running cluster that the member joins. Later it only ends a lone voter's wait for its
+    /// election, and the running member is returned.</param>
     /// <exception cref="ServerStartException">It cannot start as asked; the message says why and what to do.</exception>
-    public static async Task<VecheServer> StartAsync(ServerOptions options, ILoggerFactory loggers, CancellationToken cancellationToken = default) =>
+    public static async Task<VecheServer> StartAsync(ServerOptions options, ILoggerFactory loggers, CancellationToken cancellationToken = default)
+    {
+        VecheServer server = await BeginAsync(options, loggers, cancellationToken).ConfigureAwait(false);
+        await server.WaitIfAloneAsync(cancellationToken).ConfigureAwait(false);
+        return server;
+    }
+
+    /// <summary>The first half of <see cref="StartAsync"/>. On a manual clock, the caller needs the member to make it campaign.</summary>
+    internal static async Task<VecheServer> BeginAsync(ServerOptions options, ILoggerFactory loggers, CancellationToken cancellationToken) =>
         new(await ServerStart.RunAsync(options, loggers, cancellationToken).ConfigureAwait(false));
+
+    /// <summary>The second half.</summary>
+    internal Task WaitIfAloneAsync(CancellationToken cancellationToken) => LoneVoter.WaitAsync(Host, Published, Member.Options.RequestTimeoutMs, cancellationToken);
 
     /// <summary>Stops: hands leadership over, lets requests in flight end, closes everything.</summary>
     public async Task StopAsync(CancellationToken cancellationToken = default)

@@ -86,13 +86,13 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>For the members' data and other files of a test. It is deleted with the cluster.</summary>
     internal string Directory => _directory.Value;
 
-    /// <summary>Starts a cluster, and returns when it has a leader and all members serve.</summary>
+    /// <summary>Starts a cluster, and returns when it has a leader, and all members serve and know each other's client URLs.</summary>
     /// <param name="members">How many, from 1 to 7. Three keep serving when one is stopped.</param>
     /// <param name="cancellationToken">Cancels the start.</param>
     public static Task<TestCluster> StartAsync(int members = 1, CancellationToken cancellationToken = default) =>
         StartAsync(new TestClusterOptions { Members = members }, cancellationToken);
 
-    /// <summary>Starts a cluster, and returns when it has a leader and all members serve.</summary>
+    /// <summary>Starts a cluster, and returns when it has a leader, and all members serve and know each other's client URLs.</summary>
     /// <exception cref="ArgumentException">A setting is out of its range; the message says which.</exception>
     /// <exception cref="ServerStartException">A member cannot start; the message says why.</exception>
     public static async Task<TestCluster> StartAsync(TestClusterOptions options, CancellationToken cancellationToken = default)
@@ -213,7 +213,12 @@ public sealed class TestCluster : IAsyncDisposable
 
         await ready.ConfigureAwait(false);
         await WaitForLeaderAsync(cancellationToken).ConfigureAwait(false);
-        while (_elections is not null && founders.Any(static member => member.Status is { SendsClientsAway: true }))
+
+        // Each has written its name and URLs to the log. The end of the log falls back when a new leader drops an uncommitted entry.
+        long LastIndex() => founders.Max(static member => member.Server.Status.LastIndex);
+        long published = LastIndex();
+        bool IsReady(MemberStatus status) => status.AppliedIndex >= Math.Min(published, LastIndex()) && !(_elections is not null && status.SendsClientsAway);
+        while (!founders.All(member => IsReady(member.Server.Status)))
         {
             await Pause.ForAsync(LookEvery, cancellationToken).ConfigureAwait(false);
         }

@@ -72,7 +72,7 @@ public sealed class TestMember
 
     internal bool IsStopping => _isStopping;
 
-    /// <summary>Starts the stopped member from its log. It catches up in the background.</summary>
+    /// <summary>Starts the stopped member from its log. It catches up in the background. The only member of a cluster leads when this returns.</summary>
     /// <exception cref="InvalidOperationException">The member is already running.</exception>
     public Task StartAsync(CancellationToken cancellationToken = default) => StartAsync(static options => options, cancellationToken);
 
@@ -141,9 +141,11 @@ public sealed class TestMember
         }
 
         ServerOptions options = change(Options);
-        VecheServer server = await VecheServer.StartAsync(options, Loggers, cancellationToken).ConfigureAwait(false);
+        VecheServer server = await VecheServer.BeginAsync(options, Loggers, cancellationToken).ConfigureAwait(false);
         Id = server.MemberId;
-        return _server = server;
+        _server = server;
+        await server.WaitIfAloneAsync(cancellationToken).ConfigureAwait(false);
+        return server;
     }
 
     /// <summary>A new connection to it without TLS, which is closed with the cluster.</summary>

@@ -33,11 +33,7 @@ public sealed class InProcessServer : ServerUnderTest, IAsyncLifetime
 
     public ValueTask InitializeAsync() => new(StartAsync());
 
-    public override async Task StartAsync()
-    {
-        _server = await QuickServer.StartAsync(Options);
-        await _server.Published;
-    }
+    public override async Task StartAsync() => _server = await QuickServer.StartAsync(Options);
 
     public override VecheClientOptions Patient(VecheClientOptions options) => Clusters.WithoutDeadlines(base.Patient(options));
 

@@ -17,9 +17,6 @@ internal static class Clusters
     {
         TestCluster cluster = Create(options);
         await cluster.FoundAsync();
-        VecheServer[] founders = [.. cluster.Members.Where(static member => member.IsRunning).Select(static member => member.Server)];
-        long last = founders.Max(static founder => founder.Status.LastIndex);
-        await UntilAsync(() => founders.All(founder => founder.Status.AppliedIndex >= last));
         return cluster;
     }
 

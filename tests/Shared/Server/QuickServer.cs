@@ -21,21 +21,13 @@ internal static class QuickServer
         TimeProvider = new FakeTimeProvider(DateTimeOffset.UtcNow),
     };
 
-    /// <summary>
-    /// Starts a member whose state is in the report of a hang. The only voter of a cluster leads when this returns: until then it refuses some calls.
-    /// </summary>
+    /// <summary>Starts a member whose state is in the report of a hang.</summary>
     public static async Task<VecheServer> StartAsync(ServerOptions? options = null, ILoggerFactory? loggers = null)
     {
         options ??= Options;
         VecheServer server = await VecheServer.StartAsync(options, loggers ?? NullLoggerFactory.Instance);
         var weak = new WeakReference<VecheServer>(server);
         TimeLimit.Report(() => $"{options.Name}: {(weak.TryGetTarget(out VecheServer? running) ? Clusters.Describe(running) : "stopped")}");
-        if (server.Status.Configuration.Voters is [var voter] && voter == server.MemberId)
-        {
-            await Task.WhenAny(server.Published, server.Failure);
-            await UntilAsync(() => !server.Status.Leader.IsNone || server.Failure.IsCompleted);
-        }
-
         return server;
     }
 

@@ -28,7 +28,6 @@ internal sealed class Shop(VecheServer server, ServerOptions options, string fol
         string folder = Directory.CreateTempSubdirectory("veche-shop-").FullName;
         ServerOptions options = change?.Invoke(QuickServer.Options, folder) ?? QuickServer.Options;
         VecheServer server = await QuickServer.StartAsync(options);
-        await server.Published;
         return new Shop(server, options, folder);
     }
 

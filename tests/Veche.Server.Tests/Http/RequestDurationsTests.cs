@@ -16,7 +16,6 @@ public sealed class RequestDurationsTests : SocketClusterTests
     public async Task Requests_are_counted_by_etcds_types_and_outcomes()
     {
         VecheServer server = await StartAsync("m0", Places(1));
-        await server.Published;
         var keys = new KV.KVClient(ChannelTo("m0"));
         var put = new PutRequest { Key = B("a") };
         var future = new RangeRequest { Key = B("a"), Revision = 99 };

@@ -76,10 +76,5 @@ public sealed class FullVolumeTests : IDisposable
 
     private void Fill() => _directory.Fail(static path => path.EndsWith("gathered-0", StringComparison.Ordinal), SyncedDirectory.NoSpace);
 
-    private async Task<VecheServer> StartAsync()
-    {
-        VecheServer server = await QuickServer.StartAsync(QuickServer.Options with { Memory = false, DataDirectory = _directory.PathOf("data") }, _log);
-        await server.Published;
-        return server;
-    }
+    private Task<VecheServer> StartAsync() => QuickServer.StartAsync(QuickServer.Options with { Memory = false, DataDirectory = _directory.PathOf("data") }, _log);
 }

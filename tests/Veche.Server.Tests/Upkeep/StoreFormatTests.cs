@@ -54,7 +54,6 @@ public sealed partial class StoreFormatTests : SocketClusterTests
     public async Task A_compaction_gives_the_space_of_large_values_back(bool hasReader)
     {
         VecheServer server = await StartAsync("m0", Places(1));
-        await server.Published;
         long revision = 0;
         for (int i = 0; i < 30; i++)
         {

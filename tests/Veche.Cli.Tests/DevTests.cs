@@ -28,6 +28,40 @@ public sealed class DevTests
     }
 
     [Fact]
+    public async Task A_port_in_time_wait_is_not_blamed_on_a_listener()
+    {
+        Platform.NeedsLinux("other systems bind a port in TIME_WAIT");
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        using Socket client = Connect(listener);
+        int port = PortOf(client.LocalEndPoint), listening = PortOf(listener.LocalEndpoint);
+        using (Socket accepted = listener.AcceptSocket())
+        {
+            client.Close();
+            Assert.Equal(0, accepted.Receive(new byte[1]));
+        }
+
+        Task<string?> WhyNotAsync(int taken) => DevPorts.WaitAsync([new("m1", taken, TestPorts.Free(), null)], TimeSpan.Zero, static _ => { }, default);
+        Assert.Equal($"port {port} is held by a connection, and nothing listens there; try again later", await WhyNotAsync(port));
+        Assert.Equal($"port {listening} is in use; stop what listens there", await WhyNotAsync(listening));
+    }
+
+    [Fact]
+    public async Task A_port_that_a_connection_holds_is_waited_for()
+    {
+        Platform.NeedsLinux("other systems bind a port that a connection holds");
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        using Socket client = Connect(listener);
+        List<string> told = [];
+        Task<string?> waiting = DevPorts.WaitAsync([new("m1", PortOf(client.LocalEndPoint), TestPorts.Free(), null)], TimeSpan.FromHours(1), told.Add, default);
+        Assert.False(waiting.IsCompleted);
+
+        // A reset leaves no TIME_WAIT.
+        client.Close(timeout: 0);
+        Assert.Null(await waiting);
+        Assert.Contains("waiting up to 3600 s", Assert.Single(told), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Lines_tell_each_change_once()
     {
         DevMember member = DevLayout.Of(1, 2379, null)[0];
@@ -127,4 +161,14 @@ public sealed class DevTests
             null,
             null,
             TimeSpan.Zero);
+
+    private static int PortOf(EndPoint? endpoint) => ((IPEndPoint)endpoint!).Port;
+
+    private static Socket Connect(TcpListener listener)
+    {
+        listener.Start();
+        var client = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        client.Connect(listener.LocalEndpoint);
+        return client;
+    }
 }

@@ -56,13 +56,17 @@ internal static class DevCommand
         using DevStandby? standby = hasStandby ? new DevStandby(members) : null;
         try
         {
-            if (WhyNot(nodes, basePort, directory, members) is { } reason)
+            if (await WhyNotAsync(nodes, basePort, directory, members, stop.Token).ConfigureAwait(false) is { } reason)
             {
                 await error.WriteLineAsync($"veche: {reason}").ConfigureAwait(false);
                 return ExitCode.Refused;
             }
 
             cluster.Start();
+        }
+        catch (OperationCanceledException)
+        {
+            return ExitCode.Done;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -85,7 +89,7 @@ internal static class DevCommand
     }
 
     /// <summary>Why the cluster cannot be started as it is asked for, and what to do; null when it can.</summary>
-    private static string? WhyNot(int nodes, int basePort, string? directory, IReadOnlyList<DevMember> members)
+    private static async Task<string?> WhyNotAsync(int nodes, int basePort, string? directory, IReadOnlyList<DevMember> members, CancellationToken stopping)
     {
         DevData? data = DevData.In(directory);
         if (data is not null && data != new DevData(nodes, basePort))
@@ -98,9 +102,8 @@ internal static class DevCommand
             return $"with --base-port {basePort}, the standby's ports would be above {System.Net.IPEndPoint.MaxPort}; choose a lower one";
         }
 
-        IReadOnlyList<int> taken = DevLayout.PortsInUse(members);
-        return taken.Count == 0 ? null
-            : $"port {string.Join(", ", taken)} is in use; stop what listens there, or choose another --base-port{(data is null ? string.Empty : " with another --data-dir")}";
+        return await DevPorts.WaitAsync(members, DevPorts.MaxWait, Tell, stopping).ConfigureAwait(false) is not { } taken ? null
+            : $"{taken}, or choose another --base-port{(data is null ? string.Empty : " with another --data-dir")}";
     }
 
     private static async Task ShowAsync(DevCluster cluster, DevStandby? standby, string? directory, CancellationTokenSource stop)

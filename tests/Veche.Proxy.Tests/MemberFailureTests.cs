@@ -43,6 +43,33 @@ public sealed class MemberFailureTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_write_ends_at_its_deadline_although_its_client_and_its_member_are_silent()
+    {
+        var options = new GrpcProxyOptions { Endpoints = [_member.Address], ListenAddress = "127.0.0.1:0" };
+        await using GrpcProxy proxy = await GrpcProxy.StartAsync(options, NullLoggerFactory.Instance);
+
+        // As a plain header, the timeout starts no timer in the client.
+        using var http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan, DefaultRequestHeaders = { { "grpc-timeout", "50m" } } };
+        using var channel = GrpcChannel.ForAddress(proxy.Addresses[0], new GrpcChannelOptions { HttpClient = http });
+        Task put = new KV.KVClient(channel).PutAsync(new PutRequest { Key = B("k") }).ResponseAsync;
+        Assert.Equal(CallDeadline.Exceeded, (await Assert.ThrowsAsync<RpcException>(() => put)).Status);
+    }
+
+    [Theory]
+    [InlineData("2H", 7_200_000)]
+    [InlineData("2M", 120_000)]
+    [InlineData("2S", 2000)]
+    [InlineData("2m", 2)]
+    [InlineData("2500u", 3)]
+    [InlineData("2500000n", 3)]
+    [InlineData("99999999H", null)]
+    [InlineData("-2S", null)]
+    [InlineData("2x", null)]
+    [InlineData("S", null)]
+    [InlineData("", null)]
+    public void A_timeout_is_read_in_every_unit_of_grpc(string header, int? ms) => Assert.Equal(ms, (int?)CallDeadline.TimeoutOf(header)?.TotalMilliseconds);
+
+    [Fact]
     public async Task A_write_whose_connection_is_lost_is_not_sent_to_another_member()
     {
         var options = new GrpcProxyOptions { Endpoints = [_member.Address, _member.Address], ListenAddress = "127.0.0.1:0" };

@@ -40,6 +40,8 @@ internal sealed class Forwarder(MemberPool members, Translations translations, G
     public async Task InvokeAsync(HttpContext context)
     {
         string path = context.Request.Path.Value!;
+        using CancellationTokenSource deadline = CallDeadline.Of(context.Request);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, deadline.Token);
         await using RelayMemory.Claim claim = RelayMemory.OfProcess.Begin(context.Abort);
         try
         {
@@ -54,7 +56,7 @@ internal sealed class Forwarder(MemberPool members, Translations translations, G
                 ?? throw new RpcException(new Status(StatusCode.Internal, "veche: the call has no message"));
             request = translation?.Request(request) ?? request;
             claim.MayRefuse = Harmless.Contains(path);
-            (MemberLink member, HttpResponseMessage response) = await AskAsync(context, path, request, translation is not null).ConfigureAwait(false);
+            (MemberLink member, HttpResponseMessage response) = await AskAsync(context, path, request, translation is not null, ended.Token).ConfigureAwait(false);
             using (response)
             {
                 if (Reply.SaysUnavailable(response))
@@ -74,13 +76,19 @@ internal sealed class Forwarder(MemberPool members, Translations translations, G
         {
             // The client has given up, and the member has been told.
         }
+        catch (Exception exception) when (deadline.IsCancellationRequested
+            && exception is OperationCanceledException or IOException or HttpRequestException or SocketException)
+        {
+            Reply.Refuse(context, CallDeadline.Exceeded);
+        }
         catch (Exception exception) when (exception is IOException or HttpRequestException)
         {
             Reply.Refuse(context, new Status(StatusCode.Unavailable, $"veche: the member's response was truncated: {exception.Message}"));
         }
     }
 
-    private async Task<(MemberLink Link, HttpResponseMessage Response)> AskAsync(HttpContext context, string path, byte[] message, bool isReadHere)
+    private async Task<(MemberLink Link, HttpResponseMessage Response)> AskAsync(
+        HttpContext context, string path, byte[] message, bool isReadHere, CancellationToken ended)
     {
         for (int left = members.Count; ; left--)
         {
@@ -88,11 +96,11 @@ internal sealed class Forwarder(MemberPool members, Translations translations, G
             using HttpRequestMessage request = Reply.RequestOf(context.Request, member.Address.Url, message, isReadHere);
             try
             {
-                HttpResponseMessage response = await member.Http.SendAsync(request, context.RequestAborted).ConfigureAwait(false);
+                HttpResponseMessage response = await member.Http.SendAsync(request, ended).ConfigureAwait(false);
                 member.HasFailed = false;
                 return (member, response);
             }
-            catch (Exception exception) when (!context.RequestAborted.IsCancellationRequested
+            catch (Exception exception) when (!ended.IsCancellationRequested
                 && exception is HttpRequestException or SocketException or OperationCanceledException)
             {
                 members.MoveOn(member, exception.Message);

@@ -30,7 +30,8 @@ internal sealed class FencedCall(HttpContext context, Fence fence, Upstream etcd
 
     public async Task RunAsync()
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, _kind == CallKind.Short ? default : stopping);
+        using CancellationTokenSource deadline = _isGrpc ? CallDeadline.Of(context.Request) : new CancellationTokenSource();
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, deadline.Token, _kind == CallKind.Short ? default : stopping);
         try
         {
             await RelayAsync(ended).ConfigureAwait(false);
@@ -42,6 +43,10 @@ internal sealed class FencedCall(HttpContext context, Fence fence, Upstream etcd
         catch (RpcException exception) when (exception.StatusCode == StatusCode.ResourceExhausted)
         {
             await RefuseAsync(exception.StatusCode, exception.Status.Detail).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (deadline.IsCancellationRequested)
+        {
+            await RefuseAsync(CallDeadline.Exceeded.StatusCode, CallDeadline.Exceeded.Detail).ConfigureAwait(false);
         }
         catch (Exception exception) when (
             exception is UpstreamException or TimeoutException or OperationCanceledException or IOException or HttpRequestException or RpcException

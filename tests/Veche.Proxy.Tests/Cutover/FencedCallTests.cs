@@ -57,6 +57,16 @@ public sealed class FencedCallTests : IDisposable
     }
 
     [Fact]
+    public async Task A_held_write_is_not_sent_after_its_deadline_although_its_client_is_silent()
+    {
+        await HoldAsync();
+        Client client = Call(Put, timeout: "1m");
+        await client.Running;
+        _fence.Open(Side.Veche);
+        Assert.Equal(("context deadline exceeded", 0, 0), (client.Error, _etcd.Requests.Count, _veche.Requests.Count));
+    }
+
+    [Fact]
     public async Task A_waiting_lock_goes_on_waiting_at_Veche()
     {
         Client client = Call(Lock, new MemoryStream("request"u8.ToArray()));
@@ -241,7 +251,7 @@ public sealed class FencedCallTests : IDisposable
     private Task<int> HoldAsync() => _fence.HoldAsync(TimeSpan.FromSeconds(1), CancellationToken.None);
 
     /// <summary>Returns when the call waits: for its request, at the fence, or for its member.</summary>
-    private Client Call(string path, Stream? request = null)
+    private Client Call(string path, Stream? request = null, string? timeout = null)
     {
         var client = new Client();
         HttpContext context = client.Context;
@@ -251,6 +261,7 @@ public sealed class FencedCallTests : IDisposable
         context.Features.Set<IHttpResponseTrailersFeature>(client);
         (context.Request.Method, context.Request.Path, context.Request.Body) = ("POST", path, request ?? Stream.Null);
         context.Request.ContentType = path.Contains('.', StringComparison.Ordinal) ? "application/grpc" : "application/json";
+        context.Request.Headers["grpc-timeout"] = timeout;
         context.Response.Body = new MemoryStream();
         client.Running = new FencedCall(context, _fence, _toEtcd, _toVeche, _stopping.Token).RunAsync();
         return client;

@@ -32,3 +32,22 @@ class VerdictTests(unittest.TestCase):
         self.assertFalse(found(began=9.9, ended=11.9))
         for other in ({"route": "m1"}, {"member": "10.88.2.2"}, {"ended": 11}, {"began": 9, "ended": 11}, {"began": 14, "ended": 16}):
             self.assertTrue(found(**other), other)
+
+    def test_a_cut_explains_only_the_want_of_a_leader_at_the_member_that_is_cut_off(self):
+        def found(route="all", error="etcdserver: no leader at 10.88.1.2:2379", began=11, ended=11):
+            veche = Outcome(1, [Failure(0, "write", began, ended, error)], cuts=[(10, 15)])
+            return differences(Day((Group("calls", 1, route=route, deadline=2),)), veche, Outcome())
+
+        for same in ({}, {"route": "caddy", "error": "context deadline exceeded", "ended": 13}):
+            self.assertFalse(found(**same), same)
+        for other in ({"route": "m2"}, {"error": "etcdserver: no leader at 10.88.3.2:2379"}, {"error": "too many requests"}, {"began": 16, "ended": 18}):
+            self.assertTrue(found(**other), other)
+
+    def test_an_election_explains_only_a_deadline_that_it_may_outlast(self):
+        def found(deadline=2, began=10.5, ended=12.5):
+            veche = Outcome(1, [Failure(0, "write", began, ended, "failed")], elections=[(10, 12)])
+            return differences(Day((Group("calls", 1, route="m2", deadline=deadline),)), veche, Outcome())
+
+        self.assertFalse(found())
+        for other in ({"ended": 11}, {"began": 13, "ended": 15}, {"deadline": 30, "ended": 40.5}):
+            self.assertTrue(found(**other), other)

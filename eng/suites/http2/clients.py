@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 from harness import Checks
 from .members import Members, Running
-from .tools import CONDA_PYTHON, NODE, PROGRAMS, UNPACKED, java_class_path
+from .tools import CONDA_PYTHON, NODE, PROGRAMS, java_class_path, proxy_program
 
 SECONDS = 600
 PROXY_PORT = 12379
@@ -104,7 +104,7 @@ def proxy_before(running: Running, proxy: str, members: Members) -> Iterator[Non
     settings = members.logs / f"{proxy}.conf"
     settings.write_text((NGINX if proxy == "nginx" else HAPROXY).format(home=members.home, member=running.address, port=PROXY_PORT))
     options = ["-e", "stderr", "-c"] if proxy == "nginx" else ["-f"]
-    command = [str(UNPACKED / "usr/sbin" / proxy), *options, str(settings)]
+    command = [str(proxy_program(proxy)), *options, str(settings)]
     with (members.logs / f"{proxy}.log").open("w") as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
         try:
             while process.poll() is None and not _is_listening():

@@ -23,6 +23,7 @@ DEBIAN = {
     "nghttp": ["nghttp2-client"],
     "nginx": ["libpcre2-8-0", "libssl3", "zlib1g"],
     "haproxy": ["liblua5.3-0", "libopentracing-c-wrapper0", "libpcre2-8-0", "libssl3"],
+    "caddy": [],
 }
 
 
@@ -33,9 +34,13 @@ def java_class_path() -> str:
     return ":".join([str(JAVA_CLASSES), *(str(jar) for pattern in patterns for jar in sorted(jars.glob(pattern)))])
 
 
+def proxy_program(proxy: str) -> Path:
+    return UNPACKED / ("usr/bin" if proxy == "caddy" else "usr/sbin") / proxy
+
+
 def unpack_proxy(proxy: str) -> None:
     harness.install(*DEBIAN[proxy])
-    if not (UNPACKED / "usr/sbin" / proxy).exists():
+    if not proxy_program(proxy).exists():
         CACHE.mkdir(parents=True, exist_ok=True)
         own_release(CACHE / "apt").unpack([proxy], UNPACKED)
 

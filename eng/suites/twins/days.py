@@ -4,10 +4,14 @@ from dataclasses import dataclass
 
 from suites.crowds import plans
 
-ALL, NGINX = "all", "nginx"
-# The one backend of nginx is m1, the member that faults strike.
-ROUTES = [ALL, ALL, "m1", "m1", "m2", NGINX]
-EVENTS = ["kill", "kill", "restart", "hand-over", "compact", "stall-3", "stall-4", "stall-5", "slow-disk"]
+from .proxies import CADDY, HAPROXY, MAX_CADDY_DEPTH, NGINX
+
+ALL = "all"
+# The one backend of each proxy is m1, the member that faults strike.
+ROUTES = [ALL, ALL, "m1", "m1", "m2", NGINX, CADDY, CADDY, HAPROXY]
+# Round robin sends a retry to another member.
+RETRY_ROUTES = [ALL, ALL, ALL, ALL, "m1", "m2", NGINX, CADDY, HAPROXY]
+EVENTS = ["cut", "cut", "cut", "lose-leader", "lose-leader", "kill", "kill", "restart", "hand-over", "compact", "stall-3", "stall-4", "stall-5", "slow-disk"]
 FLAGS = [
     ("--election-timeout=2500", "--heartbeat-interval=250"), ("--election-timeout=5000", "--heartbeat-interval=500"),
     ("--max-request-bytes=10485760",), ("--max-request-bytes=33554432",), ("--snapshot-count=100",), ("--max-txn-ops=1024",),
@@ -19,14 +23,17 @@ MAX_BURST_BYTES = 64_000_000
 
 @dataclass(frozen=True)
 class Group(plans.Group):
-    """Clients of etcd's Go library, or of the JSON gateway. `route` is all endpoints, nginx, or the name of one member."""
+    """Clients of etcd's Go library, or of the JSON gateway. `route` is all endpoints, a proxy, or the name of one member."""
     route: str = ALL
     json: bool = False
     leader: bool = False
     deadline: int = 30
+    # The deadline of each attempt in the groups that retry, in seconds.
+    haste: float = 0
 
     def __str__(self) -> str:
-        return f"{super().__str__()}, {'JSON' if self.json else 'gRPC'} at {self.route}{', leader required' * self.leader}, deadline {self.deadline} s"
+        way = f"{'JSON' if self.json else 'gRPC'} at {self.route}{', leader required' * self.leader}"
+        return f"{super().__str__()}, {way}, deadline {self.haste or self.deadline} s"
 
 
 @dataclass(frozen=True)
@@ -51,6 +58,10 @@ NAMED = {
     "killed-leader": Day((Group("watch", 60, leader=True), Group("calls", 5, leader=True)), ("kill",), victim_leads=True, mib=0),
     "stalled-disk": Day((Group("quiet-watch", 12), Group("quiet-watch", 3, route="m1"), Group("calls", 9, route="m1")), ("compact", "stall-5")),
     "behind-nginx": Day((Group("calls", 3, route=NGINX, deadline=2),), ("slow-disk",)),
+    "retried-locks": Day((Group("retry-locks", 12, haste=0.5),), ("cut", "lose-leader")),
+    "abandoned-writes": Day((Group("retry-writes", 4, route="m1", haste=0.5), Group("retry-writes", 4, route="m2", haste=0.3)), ("cut", "lose-leader")),
+    "behind-caddy": Day((Group("burst", 1, 1_000_000, depth=16, route=CADDY, deadline=10),)),
+    "behind-haproxy": Day((Group("burst", 1, 1_000_000, depth=16, route=HAPROXY, deadline=10), Group("retry-locks", 12, route=HAPROXY, haste=0.5))),
     "idle-clients": Day((Group("session", 1300, route="m1"), Group("calls", 1, 300_000, route="m1"))),
     "waiting-locks": Day((Group("lock", 1, depth=800, route="m1"), Group("session", 1, depth=800, route="m2"))),
     "burst": Day((Group("burst", 1, 1_000_000, depth=16, route="m1"), Group("burst", 1, 100, depth=3000, route="m2"))),
@@ -75,9 +86,11 @@ def draw(seed: int) -> Day:
     crowded = choices.choice(calls[1:])
     # With users, the gateway takes no client certificate that has a name.
     groups = tuple(_group(choices, call, call == crowded, allows_json=not (users and tls == "mutual")) for call in calls)
+    groups += tuple(Group(call, clients, route=choices.choice(RETRY_ROUTES), leader=choices.random() < 0.2, haste=choices.choice([0.3, 0.5, 1]))
+                    for call, clients in (("retry-writes", 4), ("retry-locks", 12)))
     flags = dict(flag.split("=") for setting in choices.sample(FLAGS, choices.randint(0, 2)) for flag in setting)
-    return Day(groups, tuple(choices.sample(EVENTS, choices.randint(0, 3))), choices.random() < 0.6, choices.choice([256, 256, 1024, 0]), tls, users,
-               tuple(map("=".join, flags.items())))
+    events = tuple(choices.sample(EVENTS, choices.choice([0, 1, 1, 1, 1, 2, 2, 3])))
+    return Day(groups, events, choices.random() < 0.6, choices.choice([256, 256, 1024, 0]), tls, users, tuple(map("=".join, flags.items())))
 
 
 def _group(choices: random.Random, call: str, is_crowded: bool, allows_json: bool) -> Group:
@@ -87,6 +100,6 @@ def _group(choices: random.Random, call: str, is_crowded: bool, allows_json: boo
     count = min(choices.randint(300, 1500) if is_crowded else choices.randint(1, 40), MAX_BURST_BYTES // size)
     is_one_connection = call == "lock" or (not json and choices.random() < 0.4)
     is_slow = call in ("list", "burst", "watch") and not is_one_connection and choices.random() < 0.3
-    clients, depth = (1, count) if is_one_connection else (count, 1)
+    clients, depth = (1, min(count, MAX_CADDY_DEPTH) if route == CADDY else count) if is_one_connection else (count, 1)
     return Group(call, clients, size, 300_000 if is_slow else plans.PROMPT, depth, route, json, leader=choices.random() < 0.5,
                  deadline=choices.choice([2, 10]) if call == "calls" else 30)

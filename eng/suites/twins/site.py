@@ -1,9 +1,9 @@
-"""The cluster of a day, with its containers, certificates and nginx, and the events that strike it."""
-import os
+"""The cluster of a day, with its containers, certificates and proxies, and the events that strike it."""
+import socket
 import time
+import urllib.request
 from collections.abc import Sequence
 from contextlib import closing
-from pathlib import Path
 
 from harness import shell, wait_for
 from harness.api import PASSWORD, Connection, Json
@@ -11,24 +11,19 @@ from harness.certificates import Certificates
 from harness.members import is_healthy
 from harness.network import address_of
 from suites.gray.world import VICTIM, World
-from suites.http2.tools import UNPACKED
 
+from . import proxies
 from .days import Day
+from .effects import CANCEL_SECONDS, Leaderless
 from .verdict import RECONNECT_SECONDS
 
-NGINX_PROGRAM = UNPACKED / "usr/sbin/nginx"
-NGINX_GRPC, NGINX_JSON = "http://127.0.0.1:8080", "http://127.0.0.1:8081"
-NGINX = """daemon off; user root; pid {home}/nginx.pid; error_log stderr crit;
-events {{ worker_connections 16000; }}
-http {{
-    access_log off; client_max_body_size 0; keepalive_requests 1000000; http2_max_concurrent_streams 4000; client_body_timeout 1h;
-    client_body_temp_path {home}; proxy_temp_path {home}; fastcgi_temp_path {home}; uwsgi_temp_path {home}; scgi_temp_path {home};
-    grpc_ssl_certificate {identity}.crt; grpc_ssl_certificate_key {identity}.key; grpc_read_timeout 1h;
-    proxy_ssl_certificate {identity}.crt; proxy_ssl_certificate_key {identity}.key; proxy_read_timeout 1h; proxy_http_version 1.1; proxy_buffering off;
-    server {{ listen 127.0.0.1:8080 http2 backlog=4096; location / {{ grpc_pass grpc{secure}://{member}; }} }}
-    server {{ listen 127.0.0.1:8081 backlog=4096; location / {{ proxy_pass http{secure}://{member}; }} }}
-}}
-"""
+VICTIM_LINKS = [(1, 2), (1, 3)]
+_DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def _listens(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
 class Site(World):
@@ -39,6 +34,9 @@ class Site(World):
         self.day = day
         self.downtimes: list[tuple[float, float]] = []
         self.stalls: list[tuple[float, float]] = []
+        self.cuts: list[tuple[float, float]] = []
+        self.elections: list[tuple[float, float]] = []
+        self.leaderless: list[Leaderless] = []
         self._certificates = Certificates(f"{home}/tls")
         self.identity = f"{home}/tls/1"
         # The gateway refuses a certificate with a name while there are users.
@@ -75,14 +73,24 @@ class Site(World):
                 self.post(VICTIM, "/v3/auth/user/add", {"name": user, "password": PASSWORD})
                 self.post(VICTIM, "/v3/auth/user/grant", {"user": user, "role": "root"})
             self.post(VICTIM, "/v3/auth/enable")
-        settings = Path(self.home, "nginx.conf")
-        settings.write_text(NGINX.format(home=self.home, identity=self.identity, secure="s" * bool(self.day.tls), member=f"{address_of(1)}:2379"))
-        self.helpers.append(shell.spawn([os.fspath(NGINX_PROGRAM), "-e", "stderr", "-c", os.fspath(settings)], f"{self.logs}/nginx.log"))
-        wait_for("nginx", Path(self.home, "nginx.pid").exists)
+        for proxy in sorted({group.route for group in self.day.groups} & proxies.PORTS.keys()):
+            command = proxies.configure(proxy, self.home, f"{address_of(1)}:2379", self.identity, bool(self.day.tls))
+            self.helpers.append(shell.spawn(command, f"{self.logs}/{proxy}.log"))
+            wait_for(proxy, lambda: _listens(proxies.PORTS[proxy]) and _listens(proxies.PORTS[proxy] + 1), 30, 0.05)
 
     def strike(self, event: str) -> None:
         if event in ("kill", "restart"):
-            self._restart(is_killed=event == "kill")
+            stopped = time.time()
+            if event == "kill":
+                self.kill(VICTIM)
+            else:
+                self.stop(VICTIM)
+            time.sleep(1)
+            self._start_again(stopped)
+        elif event == "cut":
+            self._cut()
+        elif event == "lose-leader":
+            self._lose_leader()
         elif event == "hand-over":
             self.make_leader("m3" if wait_for("a leader", self.leader, 30) == VICTIM else VICTIM)
         elif event == "compact":
@@ -98,13 +106,55 @@ class Site(World):
             if event != "slow-disk":
                 self.stalls.append((began, time.time()))
 
-    def _restart(self, is_killed: bool) -> None:
+    def _says(self, name: str, gauge: str) -> bool:
+        """Metrics need no login, which a member without a leader could not grant."""
+        with _DIRECT.open(f"{self.monitor[name]}/metrics", timeout=10) as response:
+            return f"\netcd_server_{gauge}\n".encode() in response.read()
+
+    def _await_election(self, began: float) -> float:
+        """Until m2 or m3 leads. Returns the last moment at which neither did for certain."""
+        vacant = began
+
+        def has_ended() -> bool:
+            nonlocal vacant
+            asked = time.time()
+            if any(self._says(name, "is_leader 1") for name in ("m2", "m3")):
+                return True
+            vacant = asked
+            return False
+
+        wait_for("another leader", has_ended, 60, 0.1, (OSError,))
+        if vacant > began:
+            self.elections.append((began, time.time()))
+        return vacant
+
+    def _cut(self) -> None:
+        """Clients still reach m1."""
+        began = time.time()
+        self.network.cut(VICTIM_LINKS)
+        self._await_election(began)
+        wait_for(f"{VICTIM} to miss its leader", lambda: self._says(VICTIM, "has_leader 0"), 60, 0.1, (OSError,))
+        noticed = time.time()
+        # Long enough that each client that retries begins a call and gives it up.
+        time.sleep(2 * max(group.haste for group in self.day.groups) + 2 * CANCEL_SECONDS)
+        self.leaderless.append(Leaderless(VICTIM, noticed, time.time()))
+        self.network.heal()
+        wait_for(f"{VICTIM} to be healthy", lambda: self.healthy(VICTIM, 1), 60, 0.1)
+        self.cuts.append((began, time.time()))
+
+    def _lose_leader(self) -> None:
+        """The other members hear nothing more of m1, not even a reset. Its clients see their connections break, as they would behind a load balancer."""
+        self.make_leader(VICTIM)
         stopped = time.time()
-        if is_killed:
-            self.kill(VICTIM)
-        else:
-            self.stop(VICTIM)
-        time.sleep(1)
+        self.network.cut(VICTIM_LINKS)
+        self.kill(VICTIM)
+        lost = time.time()
+        vacant = self._await_election(stopped)
+        self.leaderless += [Leaderless(name, lost, vacant) for name in ("m2", "m3")]
+        self.network.heal()
+        self._start_again(stopped)
+
+    def _start_again(self, stopped: float) -> None:
         self.start(VICTIM)
         wait_for(f"{VICTIM} to listen", self.victim_listens, 30)
         self.downtimes.append((stopped, time.time()))

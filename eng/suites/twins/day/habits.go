@@ -46,7 +46,9 @@ var habits = map[string]func(client, int){
 	},
 	"list": func(c client, _ int) {
 		for i := 0; i < plan.Depth; i++ {
-			every(0, crowdPause(), func() { call("read", func(ctx context.Context) error { return c.list(ctx, prefix+"listed/", listedKeys) }) })
+			every(0, crowdPause(), func() {
+				call("read", func(ctx context.Context) error { return c.list(ctx, prefix+"listed/", listedKeys) })
+			})
 		}
 	},
 	"watch":       watchAll,
@@ -55,7 +57,9 @@ var habits = map[string]func(client, int){
 		watchAll(c, number)
 		keepLease(c.(library), number)
 	},
-	"lock": func(c client, _ int) { contend(c.(library)) },
+	"lock":         func(c client, _ int) { contend(c.(library)) },
+	"retry-writes": retryWrites,
+	"retry-locks":  retryLocks,
 }
 
 // Keeps a group at about 10 MB and 300 messages a second.
@@ -174,6 +178,8 @@ func contend(c library) {
 	running.Go(func() {
 		<-over
 		unlocking.Unlock()
-		call("unlock", func(ctx context.Context) error { return failure(locks.Unlock(ctx, &v3lockpb.UnlockRequest{Key: held.Key})) })
+		call("unlock", func(ctx context.Context) error {
+			return failure(locks.Unlock(ctx, &v3lockpb.UnlockRequest{Key: held.Key}))
+		})
 	})
 }

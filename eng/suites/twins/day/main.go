@@ -1,5 +1,5 @@
 // Runs one group of clients through a day. A line of input begins the day, and another ends it.
-// Writes "ready", a line of JSON for each failure, the number of calls that were served, and "done".
+// Writes "ready", a line of JSON for each failure and each effect to be judged, the number of calls that were served, and "done".
 package main
 
 import (
@@ -37,6 +37,10 @@ var (
 		Endpoints                                     []string
 		Number, Clients, Depth, Size, Speed, Deadline int
 		JSON, Leader, Users                           bool
+		// The deadline of an attempt that is retried, in seconds.
+		Haste float64
+		// How long the members get at the end to remove the keys of waiters that gave up.
+		CleanupSeconds int
 	}
 	begun, over = make(chan struct{}), make(chan struct{})
 	// What the day waits for before it is done.
@@ -61,11 +65,17 @@ func record(kind string, began time.Time, err error) bool {
 		served.Add(1)
 		return true
 	}
-	failure := map[string]any{"group": plan.Number, "kind": kind, "began": seconds(began), "ended": seconds(time.Now()), "error": err.Error()}
+	emit("failure", fields{"group": plan.Number, "kind": kind, "began": seconds(began), "ended": seconds(time.Now()), "error": err.Error()})
+	return false
+}
+
+type fields = map[string]any
+
+func emit(kind string, record fields) {
+	record["record"] = kind
 	output.Lock()
 	defer output.Unlock()
-	fmt.Printf("%s\n", must(json.Marshal(failure)))
-	return false
+	fmt.Printf("%s\n", must(json.Marshal(record)))
 }
 
 func background() context.Context {
@@ -136,7 +146,7 @@ func dial(address string, speed int) (net.Conn, error) {
 func connect(speed int, endpoints ...string) (*clientv3.Client, error) {
 	config := clientv3.Config{Endpoints: endpoints, DialTimeout: patience, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{
 		grpc.WithBackoffMaxDelay(time.Second),
-		grpc.WithChainUnaryInterceptor(noteMember),
+		grpc.WithChainUnaryInterceptor(noteMember, noteDeletion),
 		grpc.WithContextDialer(func(_ context.Context, address string) (net.Conn, error) { return dial(address, speed) })}}
 	if strings.HasPrefix(endpoints[0], "https:") {
 		config.TLS = security.Clone()

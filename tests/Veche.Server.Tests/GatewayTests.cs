@@ -200,6 +200,23 @@ public sealed class GatewayTests : IAsyncLifetime
         Assert.Contains($"\"key\":\"{Convert.ToBase64String("l/b"u8)}\"", await second, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("/v3/lock/lock")]
+    [InlineData("/v3/election/campaign")]
+    public async Task A_waiter_that_disconnects_leaves_no_key(string path)
+    {
+        await PostAsync("/v3/lease/grant", """{"ID":"10","TTL":100}""");
+        await PostAsync("/v3/lease/grant", """{"ID":"11","TTL":100}""");
+        await PostAsync(path, """{"name":"bA==","lease":"10"}""");
+        using var gone = new CancellationTokenSource();
+        Task waiting = _http.PostAsync(path, new StringContent("""{"name":"bA==","lease":"11"}"""), gone.Token);
+        await UntilAsync(() => _server.Member.Store.Keys == 2);
+
+        await gone.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+        await UntilAsync(() => _server.Member.Store.Keys == 1);
+    }
+
     [Fact]
     public async Task An_election_is_won_proclaimed_and_resigned()
     {

@@ -18,7 +18,7 @@ internal sealed record LockQueue(long Revision, List<KeyValue> Queue, KeyValue? 
 
     public static async Task<LockQueue> ReadAsync(Connection connection, ByteString name, CancellationToken cancellationToken)
     {
-        KeyRange below = KeyRange.Of(Server.Locks.Queue.PrefixOf(name), null, prefix: true, fromKey: false);
+        KeyRange below = KeyRange.Of(Server.Locks.QueueKeys.PrefixOf(name), null, prefix: true, fromKey: false);
         long revision = (await connection.HeaderAsync(below, cancellationToken).ConfigureAwait(false)).Revision;
         var state = new KeyState(revision, request => connection.RangeAsync(request, cancellationToken));
         var cursor = new KeyCursor(state, below);

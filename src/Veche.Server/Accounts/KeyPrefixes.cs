@@ -19,8 +19,8 @@ internal static class KeyPrefixes
         DeleteRangeRequest delete => delete.Key,
         RequestOp op => op.RequestPut?.Key ?? op.RequestRange?.Key ?? op.RequestDeleteRange?.Key ?? KeyOf(op.RequestTxn),
         WatchRequest watch => watch.CreateRequest?.Key,
-        LockRequest wanted => Locks.Queue.PrefixOf(wanted.Name),
-        CampaignRequest campaign => Locks.Queue.PrefixOf(campaign.Name),
+        LockRequest wanted => Locks.QueueKeys.PrefixOf(wanted.Name),
+        CampaignRequest campaign => Locks.QueueKeys.PrefixOf(campaign.Name),
         UnlockRequest unlock => unlock.Key,
         _ => null,
     };

@@ -1,33 +1,40 @@
 using Grpc.Core;
+using Veche.Server.Auth;
 
 namespace Veche.Server.Locks;
 
-/// <summary>The same call, with a life of its own: what must be cleaned up after a client that is gone is still done in its name.</summary>
-internal sealed class DetachedCallContext(ServerCallContext inner, CancellationToken cancellationToken) : ServerCallContext
+/// <summary>The cleanup after a call, in its caller's name. It may outlive the call, so it keeps nothing of the context that Kestrel reuses.</summary>
+internal sealed class DetachedCallContext : ServerCallContext
 {
-    protected override string MethodCore => inner.Method;
+    public DetachedCallContext(ServerCallContext call, CancellationToken cancellationToken)
+    {
+        (MethodCore, CancellationTokenCore) = (call.Method, cancellationToken);
+        this.SetCaller(call.Caller());
+    }
 
-    protected override string HostCore => inner.Host;
+    protected override string MethodCore { get; }
 
-    protected override string PeerCore => inner.Peer;
+    protected override string HostCore => string.Empty;
 
-    protected override DateTime DeadlineCore => inner.Deadline;
+    protected override string PeerCore => string.Empty;
 
-    protected override Metadata RequestHeadersCore => inner.RequestHeaders;
+    protected override DateTime DeadlineCore => DateTime.MaxValue;
 
-    protected override CancellationToken CancellationTokenCore => cancellationToken;
+    protected override Metadata RequestHeadersCore => Metadata.Empty;
 
-    protected override Metadata ResponseTrailersCore => inner.ResponseTrailers;
+    protected override CancellationToken CancellationTokenCore { get; }
 
-    protected override Status StatusCore { get => inner.Status; set => inner.Status = value; }
+    protected override Metadata ResponseTrailersCore { get; } = [];
 
-    protected override WriteOptions? WriteOptionsCore { get => inner.WriteOptions; set => inner.WriteOptions = value; }
+    protected override Status StatusCore { get; set; }
 
-    protected override AuthContext AuthContextCore => inner.AuthContext;
+    protected override WriteOptions? WriteOptionsCore { get; set; }
 
-    protected override IDictionary<object, object> UserStateCore => inner.UserState;
+    protected override AuthContext AuthContextCore { get; } = new(null, []);
 
-    protected override Task WriteResponseHeadersAsyncCore(Metadata responseHeaders) => inner.WriteResponseHeadersAsync(responseHeaders);
+    protected override IDictionary<object, object> UserStateCore { get; } = new Dictionary<object, object>();
 
-    protected override ContextPropagationToken CreatePropagationTokenCore(ContextPropagationOptions? options) => inner.CreatePropagationToken(options);
+    protected override Task WriteResponseHeadersAsyncCore(Metadata responseHeaders) => throw new NotSupportedException();
+
+    protected override ContextPropagationToken CreatePropagationTokenCore(ContextPropagationOptions? options) => throw new NotSupportedException();
 }

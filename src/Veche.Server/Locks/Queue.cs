@@ -1,16 +1,14 @@
-using System.Globalization;
+using System.Diagnostics.CodeAnalysis;
 using System.Threading.Channels;
 using Google.Protobuf;
 using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Hosting;
-using Veche.Server.Auth;
-using Veche.Server.Direct;
 using Veche.Server.Leases;
 using Veche.Server.Limits;
 using Veche.Server.Services;
-using Veche.Store.Auth;
+using Veche.Store;
 using Veche.Store.Watching;
 
 namespace Veche.Server.Locks;
@@ -24,90 +22,32 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
     /// <summary>Time to live of a lease that is made for a caller who brings none, as etcd has it.</summary>
     private const long DefaultTtlSeconds = 60;
 
-    /// <summary>Marks a call whose lease this member has granted. The mark outlives a retry of the call after a change of users.</summary>
-    private static readonly object OwnsLease = new();
-
-    /// <summary>Notes the place that a call has created, until it is given up.</summary>
-    private static readonly object CreatedPlace = new();
-
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The place of a contender.</summary>
-    /// <param name="Key">Its key.</param>
-    /// <param name="Revision">When it was created.</param>
-    /// <param name="Lease">Its lease.</param>
-    /// <param name="Existing">What it held already, when it was there before.</param>
-    public sealed record Place(ByteString Key, long Revision, long Lease, KeyValue? Existing);
-
-    public static ByteString PrefixOf(ByteString name) => ByteString.CopyFrom([.. name.Span, (byte)'/']);
-
-    /// <summary>Takes the place of a lease, or finds it taken by the same lease before.</summary>
-    public async Task<Place> EnterAsync(ByteString name, long lease, ByteString value, ServerCallContext context)
-    {
-        if (lease == 0)
-        {
-            lease = (await leases.LeaseGrant(new LeaseGrantRequest { TTL = DefaultTtlSeconds }, context).ConfigureAwait(false)).ID;
-            context.UserState[OwnsLease] = true;
-        }
-
-        ByteString key = ByteString.CopyFrom(
-            [.. PrefixOf(name).Span, .. System.Text.Encoding.ASCII.GetBytes(lease.ToString("x", CultureInfo.InvariantCulture))]);
-        var transaction = new TxnRequest();
-        transaction.Compare.Add(CreatedAt(key, 0));
-        transaction.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = key, Value = value, Lease = lease } });
-        transaction.Failure.Add(new RequestOp { RequestRange = new RangeRequest { Key = key } });
-        TxnResponse response = await keyValues.Txn(transaction, context).ConfigureAwait(false);
-
-        // This answer is not sent, and the call may now wait for a long time.
-        CallMemory.Of(context)?.EndResponse();
-        if (response.Succeeded)
-        {
-            var created = new Place(key, response.Header.Revision, lease, null);
-            context.UserState[CreatedPlace] = created;
-            return created;
-        }
-
-        KeyValue existing = response.Responses[0].ResponseRange.Kvs[0];
-        return new Place(key, existing.CreateRevision, lease, existing);
-    }
-
     /// <summary>
-    /// Waits until no contender is before a place. When the caller is gone or the member stops, the place is given up. Only a lease that this member has
-    /// granted for the call is renewed meanwhile: renewing the caller's would keep the other keys and locks of a process that hangs.
+    /// Enters the queue, and waits until no contender is ahead. When this fails, <see cref="QueueCleanup"/> gives the place up. Only a lease that this member
+    /// has granted for the call is renewed meanwhile: renewing the caller's would keep the other keys and locks of a process that hangs.
     /// </summary>
-    public async Task<ResponseHeader> WaitForTurnAsync(ByteString name, Place place, ServerCallContext context)
+    /// <param name="name">Of the lock or election.</param>
+    /// <param name="lease">0 for a new one.</param>
+    /// <param name="value">Of the key. Null leaves an existing key's as it is.</param>
+    /// <param name="context">The call.</param>
+    public async Task<(Place Place, ResponseHeader Header)> AcquireAsync(ByteString name, long lease, ByteString? value, ServerCallContext context)
     {
+        // After a change of users the call is run again, and must keep its place instead of queueing behind it with another lease.
+        Place place = Place.Of(context) ?? (await NewPlaceAsync(name, lease, context).ConfigureAwait(false)).NoteIn(context);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
-        Task alive = context.Noted(OwnsLease) is null ? Task.CompletedTask : KeepAliveAsync(place.Lease, ended.Token);
+        Task alive = place.OwnsLease ? KeepAliveAsync(place.Lease, ended.Token) : Task.CompletedTask;
         try
         {
-            while (true)
-            {
-                RangeResponse before = await ReadAsync(
-                    new RangeRequest
-                    {
-                        Key = PrefixOf(name),
-                        RangeEnd = EndOf(PrefixOf(name)),
-                        MaxCreateRevision = place.Revision - 1,
-                        SortTarget = RangeRequest.Types.SortTarget.Create,
-                        SortOrder = RangeRequest.Types.SortOrder.Descend,
-                        Limit = 1,
-                    },
-                    context).ConfigureAwait(false);
-                if (before.Kvs.Count == 0)
-                {
-                    RangeResponse own = await ReadAsync(new RangeRequest { Key = place.Key }, context).ConfigureAwait(false);
-                    return own.Kvs.Count > 0 && own.Kvs[0].CreateRevision == place.Revision
-                        ? own.Header
-                        : throw new RpcException(new Status(StatusCode.Unknown, "mutex: session is expired"));
-                }
+            ResponseHeader header = await WaitForTurnAsync(place, value, context, ended.Token).ConfigureAwait(false);
 
-                await WaitForChangeAsync(before.Kvs[0].Key, ByteString.Empty, before.Header.Revision + 1, ended.Token).ConfigureAwait(false);
-            }
+            // A caller that is gone would never release the lock.
+            context.CancellationToken.ThrowIfCancellationRequested();
+            return (place, member.Complete(header));
         }
         catch (OperationCanceledException)
         {
-            await GiveUpAsync(place, context).ConfigureAwait(false);
             member.ThrowIfStopping();
             throw;
         }
@@ -118,55 +58,56 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
         }
     }
 
-    /// <summary>Removes the key that a failed call has created.</summary>
-    public Task UndoAsync(ServerCallContext context) => context.Noted(CreatedPlace) is Place place ? GiveUpAsync(place, context) : Task.CompletedTask;
-
-    /// <summary>Gives a place up, if it is still the same one.</summary>
-    public async Task<ResponseHeader> LeaveAsync(ByteString key, long revision, ServerCallContext context)
+    /// <summary>
+    /// Deletes a key as this member has seen it while the caller was waiting. A caller that has given up may have been granted the lock again since, and
+    /// that grant has a later mod revision.
+    /// </summary>
+    /// <param name="key">A contender's.</param>
+    /// <param name="createRevision">A key with another one stays. Null for any.</param>
+    /// <param name="context">The call. Once it is cancelled, no further transaction is proposed.</param>
+    public async Task<ResponseHeader> ReleaseAsync(ByteString key, long? createRevision, ServerCallContext context)
     {
-        var transaction = new TxnRequest();
-        transaction.Compare.Add(CreatedAt(key, revision));
-        transaction.Success.Add(new RequestOp { RequestDeleteRange = new DeleteRangeRequest { Key = key } });
-        return (await keyValues.Txn(transaction, context).ConfigureAwait(false)).Header;
+        bool IsMeant([NotNullWhen(true)] KeyValue? found) => found is not null && found.CreateRevision == (createRevision ?? found.CreateRevision);
+
+        // This member may be behind. Then the transaction tells the present revision.
+        KeyValue? seen = Peek(key);
+        TxnResponse response;
+        do
+        {
+            TxnRequest deletion = QueueKeys.IfUnchanged(key, IsMeant(seen) ? seen.ModRevision : 0, QueueKeys.Delete(key));
+            response = await CommitAsync(deletion, context).ConfigureAwait(false);
+            seen = QueueKeys.Found(response);
+        }
+        while (IsMeant(seen));
+        return response.Header;
     }
 
     /// <summary>Who is first.</summary>
     public async Task<(ResponseHeader Header, KeyValue? First)> FirstAsync(ByteString name, ServerCallContext context)
     {
-        RangeResponse response = await keyValues.ReadWithConcernAsync(
-            new RangeRequest
-            {
-                Key = PrefixOf(name),
-                RangeEnd = EndOf(PrefixOf(name)),
-                SortTarget = RangeRequest.Types.SortTarget.Create,
-                SortOrder = RangeRequest.Types.SortOrder.Ascend,
-                Limit = 1
-            },
-            context).ConfigureAwait(false);
-        return (response.Header, response.Kvs.Count > 0 ? response.Kvs[0] : null);
+        RangeResponse response = await keyValues.ReadWithConcernAsync(QueueKeys.First(name), context).ConfigureAwait(false);
+        return (response.Header, response.Kvs.FirstOrDefault());
     }
 
-    /// <summary>Waits until something in a range has changed, from a revision on.</summary>
-    public async Task WaitForChangeAsync(ByteString key, ByteString rangeEnd, long fromRevision, CancellationToken cancellationToken)
+    /// <summary>Waits for the first event of a watch. Null when its past was compacted: then it is time to look again.</summary>
+    public async Task<Event?> NextEventAsync(WatchCreateRequest watch, CancellationToken cancellationToken)
     {
         Channel<byte> signal = Channel.CreateBounded<byte>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
         using WatchStream stream = member.Watches.OpenStream(() => signal.Writer.TryWrite(0), member.Options.MaxRequestBytes);
 
-        // Whoever waits has just read the same range, and was allowed to.
-        stream.Create(new WatchCreateRequest { Key = key, RangeEnd = rangeEnd, StartRevision = fromRevision }, new Caller { IsMember = true });
+        // The caller has just read the same range, and was allowed to.
+        stream.Create(watch, new Caller { IsMember = true });
         List<WatchResponse> batch = [];
-        while (await signal.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(false))
+        while (true)
         {
-            signal.Reader.TryRead(out _);
+            await signal.Reader.ReadAsync(cancellationToken).ConfigureAwait(false);
             bool more;
             do
             {
                 more = stream.Pump(batch);
-
-                // Also when the past was compacted meanwhile: then it is time to look again.
-                if (batch.Any(static response => response.Events.Count > 0 || response.Canceled))
+                if (batch.Find(static response => response.Events.Count > 0 || response.Canceled) is { } first)
                 {
-                    return;
+                    return first.Events.FirstOrDefault();
                 }
 
                 batch.Clear();
@@ -175,23 +116,139 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
         }
     }
 
-    public static Compare CreatedAt(ByteString key, long revision) =>
-        new() { Key = key, Target = Compare.Types.CompareTarget.Create, Result = Compare.Types.CompareResult.Equal, CreateRevision = revision };
+    private async Task<Place> NewPlaceAsync(ByteString name, long lease, ServerCallContext context) => lease != 0
+        ? new Place(name, lease)
+        : new Place(name, (await leases.LeaseGrant(new LeaseGrantRequest { TTL = DefaultTtlSeconds }, context).ConfigureAwait(false)).ID) { OwnsLease = true };
 
-    /// <summary>The end of the range of everything that begins with a prefix.</summary>
-    public static ByteString EndOf(ByteString prefix)
+    private async Task<ResponseHeader> WaitForTurnAsync(Place place, ByteString? value, ServerCallContext context, CancellationToken cancellationToken)
     {
-        byte[] end = prefix.ToByteArray();
-        for (int i = end.Length - 1; i >= 0; i--)
+        if (place.ModRevision == 0)
         {
-            if (end[i] < 0xFF)
-            {
-                end[i]++;
-                return ByteString.CopyFrom(end, 0, i + 1);
-            }
+            await EnterAsync(place, value, context).ConfigureAwait(false);
         }
 
-        return ByteString.CopyFrom(0);
+        while (true)
+        {
+            RangeResponse ahead = await ReadAsync(QueueKeys.Ahead(place), context).ConfigureAwait(false);
+            if (ahead.Kvs.Count > 0)
+            {
+                var change = new WatchCreateRequest { Key = ahead.Kvs[0].Key, StartRevision = ahead.Header.Revision + 1 };
+                await NextEventAsync(change, cancellationToken).ConfigureAwait(false);
+                continue;
+            }
+
+            RangeResponse read = await ReadAsync(new RangeRequest { Key = place.Key }, context).ConfigureAwait(false);
+            if (read.Kvs is not [KeyValue own] || own.CreateRevision != place.CreateRevision)
+            {
+                place.IsRemovable = false;
+                if (!await WasGivenUpByAnotherCallAsync(place, context, cancellationToken).ConfigureAwait(false))
+                {
+                    throw new RpcException(new Status(StatusCode.Unknown, "mutex: session is expired"));
+                }
+
+                await EnterAsync(place, value, context).ConfigureAwait(false);
+            }
+            else if (own.ModRevision == place.ModRevision)
+            {
+                return read.Header;
+            }
+            else if (await TakeOverAsync(place, own, value: null, context).ConfigureAwait(false) is { Succeeded: true } taken)
+            {
+                // Granted without another read, or two calls of one lease could take the key from each other forever.
+                return taken.Header;
+            }
+        }
+    }
+
+    /// <summary>Creates the key, or takes it over from an earlier call. An entry that arrives after its caller has gone only finds the key.</summary>
+    private async Task EnterAsync(Place place, ByteString? value, ServerCallContext context)
+    {
+        TxnResponse response;
+        KeyValue? found = null;
+        do
+        {
+            response = await (found is null ? CreateAsync(place, value, context) : TakeOverAsync(place, found, value, context)).ConfigureAwait(false);
+            found = QueueKeys.Found(response);
+        }
+        while (!response.Succeeded);
+    }
+
+    private async Task<TxnResponse> CreateAsync(Place place, ByteString? value, ServerCallContext context)
+    {
+        TxnResponse response = await WriteAsync(place, QueueKeys.IfUnchanged(place.Key, 0, QueueKeys.Put(place, value)), context).ConfigureAwait(false);
+        if (response.Succeeded)
+        {
+            (place.CreateRevision, place.ModRevision, place.IsRemovable) = (response.Header.Revision, response.Header.Revision, true);
+        }
+
+        return response;
+    }
+
+    private async Task<TxnResponse> TakeOverAsync(Place place, KeyValue found, ByteString? value, ServerCallContext context)
+    {
+        RequestOp put = value is null ? QueueKeys.Touch(place.Key) : QueueKeys.Put(place, value);
+        TxnRequest takeOver = QueueKeys.IfUnchanged(place.Key, found.ModRevision, QueueKeys.UnlessFirst(place.Name, found), put);
+        TxnResponse response = await WriteAsync(place, takeOver, context).ConfigureAwait(false);
+        if (response.Succeeded)
+        {
+            bool isFirst = response.Responses[0].ResponseTxn.Succeeded;
+            (place.CreateRevision, place.ModRevision, place.IsRemovable) = (found.CreateRevision, response.Header.Revision, !isFirst);
+        }
+
+        return response;
+    }
+
+    /// <summary>
+    /// Whether another call took the key over, and the key was deleted before its turn. Otherwise its lease has ended or it was unlocked, and a call that
+    /// entered again might take the lock for a client that has finished with it.
+    /// </summary>
+    private async Task<bool> WasGivenUpByAnotherCallAsync(Place place, ServerCallContext context, CancellationToken cancellationToken)
+    {
+        var watch = new WatchCreateRequest
+        {
+            Key = place.Key,
+            StartRevision = place.ModRevision,
+            PrevKv = true,
+            Filters = { WatchCreateRequest.Types.FilterType.Noput },
+        };
+        return await NextEventAsync(watch, cancellationToken).ConfigureAwait(false) is { PrevKv: { } deleted } deletion
+            && deleted.ModRevision != place.ModRevision
+            && (await ReadAsync(QueueKeys.Ahead(place, deletion.Kv.ModRevision), context).ConfigureAwait(false)).Kvs.Count > 0;
+    }
+
+    private async Task<TxnResponse> WriteAsync(Place place, TxnRequest transaction, ServerCallContext context)
+    {
+        try
+        {
+            return await CommitAsync(transaction, context).ConfigureAwait(false);
+        }
+        catch (RpcException exception) when (exception.Status.Detail == Errors.TimedOut().Status.Detail)
+        {
+            place.HasWriteInDoubt = true;
+            throw;
+        }
+    }
+
+    private async Task<TxnResponse> CommitAsync(TxnRequest transaction, ServerCallContext context)
+    {
+        TxnResponse response = await keyValues.Txn(transaction, context).ConfigureAwait(false);
+
+        // This answer is not sent, and the call may now wait for a long time.
+        CallMemory.Of(context)?.EndResponse();
+        return response;
+    }
+
+    /// <summary>Reads a key from this member's state. The transaction that follows checks the caller's permissions.</summary>
+    private KeyValue? Peek(ByteString key)
+    {
+        try
+        {
+            return member.Store.Range(new RangeRequest { Key = key, KeysOnly = true }, new Caller { IsMember = true }).Kvs.FirstOrDefault();
+        }
+        catch (StoreException exception)
+        {
+            throw Errors.Of(exception.Error);
+        }
     }
 
     /// <summary>A waiter keeps its place while this member cannot reach the leader, and so keeps waiting.</summary>
@@ -208,37 +265,6 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
                 member.Stopping.ThrowIfCancellationRequested();
                 await Pause.ForAsync(RetryPause, context.CancellationToken).ConfigureAwait(false);
             }
-        }
-    }
-
-    /// <exception cref="RpcException">The key may have stayed, so the call's outcome is unknown.</exception>
-    private async Task GiveUpAsync(Place place, ServerCallContext context)
-    {
-        context.UserState.Remove(CreatedPlace);
-        using Deadline limit = member.Clock.Limit(TimeSpan.FromSeconds(5));
-        try
-        {
-            await AbandonAsync(place, new DetachedCallContext(context, limit.Token)).ConfigureAwait(false);
-        }
-        catch (RpcException)
-        {
-            throw Errors.TimedOut();
-        }
-    }
-
-    /// <summary>Gives up the place of a caller that is gone. A place that stayed would hold the lock for as long as its lease lives.</summary>
-    private async Task AbandonAsync(Place place, DetachedCallContext context)
-    {
-        try
-        {
-            await LeaveAsync(place.Key, place.Revision, context).ConfigureAwait(false);
-        }
-        catch (RpcException refusal) when (refusal.StatusCode == StatusCode.PermissionDenied
-            || refusal.Status.Detail == AuthErrors.OldRevision.Message || refusal.Status.Detail == AuthErrors.UserEmpty.Message)
-        {
-            // Users changed, or authentication was turned on, during the wait. The caller was allowed to write this key, so the member removes it.
-            context.SetCaller(new Caller { IsMember = true });
-            await LeaveAsync(place.Key, place.Revision, context).ConfigureAwait(false);
         }
     }
 

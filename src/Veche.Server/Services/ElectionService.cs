@@ -1,8 +1,6 @@
-using Google.Protobuf;
 using Grpc.Core;
 using Veche.Api;
 using Veche.Server.Locks;
-using Place = Veche.Server.Locks.Queue.Place;
 
 namespace Veche.Server.Services;
 
@@ -11,27 +9,22 @@ internal sealed class ElectionService(MemberContext member, Queue queue, KeyValu
 {
     public override async Task<CampaignResponse> Campaign(CampaignRequest request, ServerCallContext context)
     {
-        Place place = await queue.EnterAsync(request.Name, request.Lease, request.Value, context).ConfigureAwait(false);
-
-        // After a change of users the call is run again, and must find this place instead of queueing behind it with another lease.
-        request.Lease = place.Lease;
-        if (place.Existing is { } existing && existing.Value != request.Value)
-        {
-            await ProclaimAsync(place.Key, place.Revision, place.Lease, request.Value, context).ConfigureAwait(false);
-        }
-
-        ResponseHeader header = await queue.WaitForTurnAsync(request.Name, place, context).ConfigureAwait(false);
+        (Place place, ResponseHeader header) = await queue.AcquireAsync(request.Name, request.Lease, request.Value, context).ConfigureAwait(false);
         return new CampaignResponse
         {
-            Header = member.Complete(header),
-            Leader = new LeaderKey { Name = request.Name, Key = place.Key, Rev = place.Revision, Lease = place.Lease }
+            Header = header,
+            Leader = new LeaderKey { Name = request.Name, Key = place.Key, Rev = place.CreateRevision, Lease = place.Lease }
         };
     }
 
     public override async Task<ProclaimResponse> Proclaim(ProclaimRequest request, ServerCallContext context)
     {
         LeaderKey leader = request.Leader ?? throw LeaderMissing();
-        return new ProclaimResponse { Header = await ProclaimAsync(leader.Key, leader.Rev, leader.Lease, request.Value, context).ConfigureAwait(false) };
+        var transaction = new TxnRequest();
+        transaction.Compare.Add(QueueKeys.CreatedAt(leader.Key, leader.Rev));
+        transaction.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = leader.Key, Value = request.Value, Lease = leader.Lease } });
+        TxnResponse response = await keyValues.Txn(transaction, context).ConfigureAwait(false);
+        return response.Succeeded ? new ProclaimResponse { Header = response.Header } : throw Refused("election: not leader");
     }
 
     public override async Task<LeaderResponse> Leader(LeaderRequest request, ServerCallContext context)
@@ -42,7 +35,6 @@ internal sealed class ElectionService(MemberContext member, Queue queue, KeyValu
 
     public override async Task Observe(LeaderRequest request, IServerStreamWriter<LeaderResponse> responseStream, ServerCallContext context)
     {
-        ByteString prefix = Queue.PrefixOf(request.Name);
         long sent = 0;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
         try
@@ -56,7 +48,13 @@ internal sealed class ElectionService(MemberContext member, Queue queue, KeyValu
                     await responseStream.WriteAsync(new LeaderResponse { Header = header, Kv = first }, ended.Token).ConfigureAwait(false);
                 }
 
-                await queue.WaitForChangeAsync(prefix, Queue.EndOf(prefix), header.Revision + 1, ended.Token).ConfigureAwait(false);
+                var change = new WatchCreateRequest
+                {
+                    Key = QueueKeys.PrefixOf(request.Name),
+                    RangeEnd = QueueKeys.EndOf(request.Name),
+                    StartRevision = header.Revision + 1,
+                };
+                await queue.NextEventAsync(change, ended.Token).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException)
@@ -69,16 +67,7 @@ internal sealed class ElectionService(MemberContext member, Queue queue, KeyValu
     public override async Task<ResignResponse> Resign(ResignRequest request, ServerCallContext context)
     {
         LeaderKey leader = request.Leader ?? throw LeaderMissing();
-        return new ResignResponse { Header = await queue.LeaveAsync(leader.Key, leader.Rev, context).ConfigureAwait(false) };
-    }
-
-    private async Task<ResponseHeader> ProclaimAsync(ByteString key, long revision, long lease, ByteString value, ServerCallContext context)
-    {
-        var transaction = new TxnRequest();
-        transaction.Compare.Add(Queue.CreatedAt(key, revision));
-        transaction.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = key, Value = value, Lease = lease } });
-        TxnResponse response = await keyValues.Txn(transaction, context).ConfigureAwait(false);
-        return response.Succeeded ? response.Header : throw Refused("election: not leader");
+        return new ResignResponse { Header = await queue.ReleaseAsync(leader.Key, leader.Rev, context).ConfigureAwait(false) };
     }
 
     private static RpcException LeaderMissing() => Refused("\"leader\" field must be provided");

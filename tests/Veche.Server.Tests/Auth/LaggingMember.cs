@@ -104,6 +104,9 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
     /// <summary>While it is there, commands wait for it before they are committed. Default none.</summary>
     public TaskCompletionSource? Held { get; set; }
 
+    /// <summary>How many commands have had to wait for <see cref="Held"/>.</summary>
+    public int HeldCommands { get; private set; }
+
     /// <summary>While it is there, barriers wait for it. Default none.</summary>
     public TaskCompletionSource? HeldBarriers { get; set; }
 
@@ -193,6 +196,7 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
         cancellationToken.ThrowIfCancellationRequested();
         if (Held is { } held)
         {
+            HeldCommands++;
             await held.Task;
         }
 

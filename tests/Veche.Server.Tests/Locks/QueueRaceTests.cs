@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Commands;
+using Veche.Server.Locks;
 using Veche.Server.Services;
 using Veche.Server.Tests.Auth;
 using static Veche.Server.Tests.Auth.LaggingMember;
@@ -18,11 +19,13 @@ public sealed class QueueRaceTests : IDisposable
     private readonly CancellationTokenSource _gone = new();
     private readonly LockService _locks;
     private readonly ElectionService _elections;
+    private readonly QueueCleanup _cleanup;
 
     public QueueRaceTests()
     {
-        _locks = new LockService(_member.Context, _member.NewQueue(), _member.Keys);
+        _locks = new LockService(_member.NewQueue(), _member.Keys);
         _elections = new ElectionService(_member.Context, _member.NewQueue(), _member.Keys);
+        _cleanup = new QueueCleanup(_member.Context, _member.Proposals);
         _member.AddUsers();
         for (long lease = 1; lease <= 3; lease++)
         {
@@ -36,6 +39,7 @@ public sealed class QueueRaceTests : IDisposable
 
     public void Dispose()
     {
+        _cleanup.Dispose();
         _gone.Dispose();
         _member.Dispose();
     }
@@ -141,8 +145,9 @@ public sealed class QueueRaceTests : IDisposable
         using var member = new LaggingMember(static options => options with { WriteDelayBoundMs = 0 });
         member.Do(new() { LeaseGrant = new() { ID = 2, TTL = TtlSeconds } });
         member.Do(new() { Put = new() { Key = B("l/1") } });
-        Task waiting = new LockService(member.Context, member.NewQueue(), member.Keys)
-            .Lock(new() { Name = B("l"), Lease = 2 }, new CallContext("/v3lockpb.Lock/Lock", [], _gone.Token));
+        using var cleanup = new QueueCleanup(member.Context, member.Proposals);
+        (LockRequest request, CallContext call) = (new() { Name = B("l"), Lease = 2 }, Context());
+        Task waiting = cleanup.GuardAsync(request, call, new LockService(member.NewQueue(), member.Keys).Lock(request, call));
         Task<RangeResponse> OwnKey() => member.CallAsync("/etcdserverpb.KV/Range", new RangeRequest { Key = B("l/2") }, member.Keys.Range);
         Assert.Single((await OwnKey()).Kvs);
 
@@ -203,6 +208,7 @@ public sealed class QueueRaceTests : IDisposable
         _member.Acknowledge(new AuthCommand { UserRevokeRole = new() { Name = "alice", Role = "r" } });
         Delete(1);
         Assert.Equal(StatusCode.PermissionDenied, (await RefusedAsync(() => waiting)).Code);
+        Assert.Empty(Keys());
     }
 
     [Fact]
@@ -240,8 +246,11 @@ public sealed class QueueRaceTests : IDisposable
 
     private CallContext Context(Metadata? headers = null) => new("/v3lockpb.Lock/Lock", headers ?? [], _gone.Token);
 
-    private Task<LockResponse> LockAsync(long lease, Metadata? headers = null) =>
-        _member.Gate.RunAsync(new LockRequest { Name = B("l"), Lease = lease }, Context(headers), _locks.Lock);
+    private Task<LockResponse> LockAsync(long lease, Metadata? headers = null)
+    {
+        (LockRequest request, CallContext call) = (new() { Name = B("l"), Lease = lease }, Context(headers));
+        return _cleanup.GuardAsync(request, call, _member.Gate.RunAsync(request, call, _locks.Lock));
+    }
 
     private async Task CancelAsync(Task call)
     {

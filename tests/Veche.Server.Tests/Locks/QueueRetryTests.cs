@@ -1,4 +1,7 @@
+using System.Net;
+using System.Net.Sockets;
 using Grpc.Core;
+using Microsoft.AspNetCore.Connections.Features;
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Hosting;
@@ -254,6 +257,25 @@ public abstract class QueueRetryTests : IDisposable
     }
 
     [Fact]
+    public async Task A_release_whose_connection_is_closed_deletes_nothing_even_before_its_token_is_cancelled()
+    {
+        Platform.NeedsLinux("the state of a TCP connection");
+        LeaderKey held = await Acquire(2).Done;
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var client = new TcpClient();
+        await client.ConnectAsync((IPEndPoint)listener.LocalEndpoint);
+        using Socket accepted = await listener.AcceptSocketAsync();
+        client.Client.Shutdown(SocketShutdown.Send);
+        Assert.Equal(0, await accepted.ReceiveAsync(new byte[1]));
+
+        var call = new CallContext("/v3lockpb.Lock/Unlock", []);
+        call.GetHttpContext().Features.Set<IConnectionSocketFeature>(new SocketFeature(accepted));
+        Assert.Equal(StatusCode.Cancelled, (await Assert.ThrowsAsync<RpcException>(() => ReleaseAsync(held, call))).StatusCode);
+        Assert.Equal("l/2", Keys());
+    }
+
+    [Fact]
     public async Task A_member_that_is_behind_releases_the_present_key()
     {
         LeaderKey held = await Acquire(2).Done;
@@ -339,15 +361,15 @@ public abstract class QueueRetryTests : IDisposable
         ? (await ServeAsync(new CampaignRequest { Name = B("l"), Lease = lease }, call, _elections.Campaign)).Leader
         : new LeaderKey { Key = (await ServeAsync(new LockRequest { Name = B("l"), Lease = lease }, call, _locks.Lock)).Key });
 
-    private Call Release(LeaderKey held, Metadata? headers = null) => new(
-        async call =>
-        {
-            await (_campaigns
-                ? ServeAsync(new ResignRequest { Leader = held }, call, _elections.Resign)
-                : (Task)ServeAsync(new UnlockRequest { Key = held.Key }, call, _locks.Unlock));
-            return held;
-        },
-        headers);
+    private Call Release(LeaderKey held, Metadata? headers = null) => new(call => ReleaseAsync(held, call), headers);
+
+    private async Task<LeaderKey> ReleaseAsync(LeaderKey held, ServerCallContext call)
+    {
+        await (_campaigns
+            ? ServeAsync(new ResignRequest { Leader = held }, call, _elections.Resign)
+            : (Task)ServeAsync(new UnlockRequest { Key = held.Key }, call, _locks.Unlock));
+        return held;
+    }
 
     private Task<TResponse> ServeAsync<TRequest, TResponse>(TRequest request, ServerCallContext call, Func<TRequest, ServerCallContext, Task<TResponse>> method)
         where TRequest : class => _cleanup.GuardAsync(request, call, _member.Gate.RunAsync(request, call, method));
@@ -389,6 +411,8 @@ public abstract class QueueRetryTests : IDisposable
         ' ',
         _member.Store.Range(new RangeRequest { Key = B("l/"), RangeEnd = B("l0") }, new Caller { IsMember = true }).Kvs
             .OrderBy(static kv => kv.CreateRevision).Select(static kv => kv.Key.ToStringUtf8()));
+
+    private sealed record SocketFeature(Socket Socket) : IConnectionSocketFeature;
 
     private sealed class Call
     {

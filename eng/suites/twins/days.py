@@ -90,7 +90,16 @@ def draw(seed: int) -> Day:
                     for call, clients in (("retry-writes", 4), ("retry-locks", 12)))
     flags = dict(flag.split("=") for setting in choices.sample(FLAGS, choices.randint(0, 2)) for flag in setting)
     events = tuple(choices.sample(EVENTS, choices.choice([0, 1, 1, 1, 1, 2, 2, 3])))
-    return Day(groups, events, choices.random() < 0.6, choices.choice([256, 256, 1024, 0]), tls, users, tuple(map("=".join, flags.items())))
+    victim_leads, mib = choices.random() < 0.6, choices.choice([256, 256, 1024, 0])
+    if "burst" not in calls and choices.random() < 0.5:
+        groups += (_bulk_import(choices),)
+    return Day(groups, events, victim_leads, mib, tls, users, tuple(map("=".join, flags.items())))
+
+
+def _bulk_import(choices: random.Random) -> Group:
+    """One client sends 10 to 20 MB at once through a proxy. The other groups seldom draw large values and a proxy together."""
+    size = choices.choice([100_000, 500_000, 1_000_000])
+    return Group("burst", 1, size, depth=choices.randint(10, 20) * 1_000_000 // size, route=choices.choice([NGINX, CADDY, CADDY, HAPROXY]))
 
 
 def _group(choices: random.Random, call: str, is_crowded: bool, allows_json: bool) -> Group:

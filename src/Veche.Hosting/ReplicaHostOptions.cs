@@ -183,9 +183,9 @@ public sealed record ReplicaHostOptions
     /// <summary><see cref="TimeProvider"/>, as it is read.</summary>
     internal MemberClock Clock { get; init; } = MemberClock.System;
 
-    internal long HeapBytes { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+    internal long ReplicationBytes { get; init; } = Replica.Start.QueueLimits.ShareOf(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
-    internal Replica.Start.QueueLimits Queues => new(HeapBytes, MaxCommandBytes);
+    internal Replica.Start.QueueLimits Queues => new(ReplicationBytes, MaxCommandBytes);
 
     /// <summary>Called before the log is opened. Default: the roster in the file <c>peers</c>.</summary>
     internal Func<ReplicaHostOptions, IDisk, HostLog, IPeerRoster> OpenRoster { get; init; } = PeerFileRoster.Open;

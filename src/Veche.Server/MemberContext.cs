@@ -16,7 +16,8 @@ using Veche.Store.Watching;
 namespace Veche.Server;
 
 /// <summary>What the services share: one member and its data.</summary>
-internal sealed class MemberContext(ServerOptions options, ClusterIdentity identity, KeyValueStore store, WatchHub watches, Lessor lessor, StateGuard guard)
+internal sealed class MemberContext(
+    ServerOptions options, MemoryBudget budget, ClusterIdentity identity, KeyValueStore store, WatchHub watches, Lessor lessor, StateGuard guard)
 {
     /// <summary>Used for a quota of 0, as etcd has it.</summary>
     private const long DefaultQuotaBytes = 2L << 30;
@@ -44,7 +45,7 @@ internal sealed class MemberContext(ServerOptions options, ClusterIdentity ident
     public Lessor Lessor => lessor;
 
     public RequestLimits Limits { get; } =
-        new() { MaxRequestBytes = new MemoryBudget(options).MaxRequestBytes, MaxTransactionOperations = options.MaxTransactionOperations };
+        new() { MaxRequestBytes = budget.MaxRequestBytes, MaxTransactionOperations = options.MaxTransactionOperations };
 
     /// <summary>
     /// What etcd calls the size of the database: what the files take, or the data in them when compression makes those smaller. Never less than what is in use.
@@ -59,14 +60,18 @@ internal sealed class MemberContext(ServerOptions options, ClusterIdentity ident
         long bytes => bytes,
     };
 
-    public MemoryBudget Budget { get; } = new(options);
+    public MemoryBudget Budget => budget;
 
-    public WriteMemory WriteMemory { get; } = new(new MemoryBudget(options).WriteBytes, options);
+    /// <summary>The commands that this member has proposed and not yet applied, and with them their copies in the log, for the peers and in the store.</summary>
+    public MemoryQueue WriteMemory { get; } = MemoryQueue.Within(() => budget.WriteBytes);
 
     /// <summary>For writes that may wait for a member outside the majority. One that is down must not hold up the other writes.</summary>
-    public WriteMemory WideWriteMemory { get; } = new(new MemoryBudget(options).WriteBytes / 2, options);
+    public MemoryQueue WideWriteMemory { get; } = MemoryQueue.Within(() => budget.WriteBytes / 2);
 
-    public StateMemory StateMemory { get; } = new(new MemoryBudget(options), store);
+    /// <summary>The backups that clients are reading.</summary>
+    public MemoryQueue Backups { get; } = new((taken, bytes, _) => taken + bytes <= budget.BackupBytes);
+
+    public StateMemory StateMemory { get; } = new(budget, store);
 
     public Meters Meters { get; } = new();
 

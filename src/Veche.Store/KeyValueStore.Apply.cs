@@ -15,9 +15,6 @@ namespace Veche.Store;
 /// <summary>Committed commands into the state. A batch goes to the engine as one, together with the position it ends at.</summary>
 public sealed partial class KeyValueStore : IReportsWaits
 {
-    /// <summary>The answers of one batch may take so many times <see cref="StoreOptions.MaxAnswerBytes"/>.</summary>
-    private const int AnswersPerBatch = 3;
-
     private readonly byte[] _metaBytes = new byte[StoreMeta.Length];
     private MvccWriter? _writer;
 
@@ -28,8 +25,6 @@ public sealed partial class KeyValueStore : IReportsWaits
 
     /// <summary>See <see cref="MvccWriter.MaxHeldBytes"/>. Default 12 MiB.</summary>
     internal long MaxHeldBytes { get; set; } = 12 << 20;
-
-    private long MaxBatchAnswerBytes => long.CreateSaturating(AnswersPerBatch * (Int128)_options.MaxAnswerBytes);
 
     /// <inheritdoc/>
     public void Apply(ApplyBatch batch)
@@ -64,7 +59,6 @@ public sealed partial class KeyValueStore : IReportsWaits
     {
         MvccWriter writer = _writer ??= new MvccWriter(_engine, _leases, _recent, _caches);
         BeginBatch(writer);
-        long answerBytes = MaxBatchAnswerBytes;
         long term = Applied.Term;
         for (int i = 0; i < batch.Count; i++)
         {
@@ -83,14 +77,15 @@ public sealed partial class KeyValueStore : IReportsWaits
 
             if (entry.Kind == EntryKind.Command)
             {
-                writer.Budget.Reset(entry.WantsResult ? answerBytes : 0);
+                long before = writer.Revision;
+                writer.Budget.Reset(entry.WantsResult ? _options.MaxWriteAnswerBytes : 0);
                 object result = ApplyEntry(writer, entry, i > 0 ? batch.Entries[i - 1].Position : null);
                 Counters.CountResult(result);
                 EntryApplied?.Invoke(entry.Position.Index, writer.Revision, result as StoreError);
                 if (entry.WantsResult)
                 {
-                    answerBytes -= writer.Budget.IsExceeded ? 0 : writer.Budget.UsedBytes;
-                    batch.SetResult(i, result is DroppedAnswer dropped ? StoreErrors.AnswerDropped(dropped.Revision) : result);
+                    bool isLate = writer.Budget.UsedBytes > _options.MaxWriteAnswerBytes || writer.Budget.IsExceeded;
+                    batch.SetResult(i, isLate && result is not StoreError ? OpenLateAnswer(writer, entry, before) : result);
                 }
 
                 if (_standbyWriter.Effects != StandbyEffects.None)
@@ -105,6 +100,15 @@ public sealed partial class KeyValueStore : IReportsWaits
         }
 
         CommitBatch(writer, batch.Last);
+    }
+
+    /// <summary>The batch ends here, before a later entry can compact the history that the answer is read from.</summary>
+    private LateAnswer OpenLateAnswer(MvccWriter writer, in Committed entry, long before)
+    {
+        CutBatch(writer, entry.Position);
+
+        // A copy, because the entry's buffer is used again.
+        return new LateAnswer(Command.Parser.ParseFrom(entry.Data.Span), OpenReading(), before);
     }
 
     /// <summary>A few entries can change millions of keys, so the limit of memory holds within a batch too.</summary>

@@ -180,10 +180,10 @@ public sealed partial class KeyValueStore
 
     /// <summary>
     /// The bytes of memory that the answer to a write would take if it were applied now; 0 for one that the caller may not make;
-    /// null when they are more than <paramref name="memoryBytes"/>. With <paramref name="countsBothBranches"/>, whichever way its comparisons go.
+    /// null when they are more than <paramref name="memoryBytes"/>.
     /// </summary>
     /// <exception cref="StoreException">They are more than <see cref="StoreOptions.MaxAnswerBytes"/>.</exception>
-    internal long? EstimateAnswerBytes(Command command, long memoryBytes = long.MaxValue, bool countsBothBranches = false)
+    internal long? EstimateAnswerBytes(Command command, long memoryBytes = long.MaxValue)
     {
         using OpenState state = OpenReading();
         if ((CheckRecent(state.Auth, command.Caller) ?? RequestPermissions.Check(state.Auth, command, static (_, _) => [])) is not null)
@@ -203,10 +203,6 @@ public sealed partial class KeyValueStore
         if (command.Put is { } put)
         {
             estimate.Add(put);
-        }
-        else if (countsBothBranches && command.Txn is not null)
-        {
-            estimate.AddBothBranches(command.Txn);
         }
         else if (command.Txn is { } transaction)
         {

@@ -35,7 +35,7 @@ public sealed partial class KeyValueStore
 
     /// <summary>The same for another cluster's request: the revisions may take three times <see cref="StoreOptions.MaxAnswerBytes"/>.</summary>
     /// <exception cref="StoreException">The next revision alone takes more.</exception>
-    internal SourceReport ReportWithinLimit(FetchRequest request) => Report(request, MaxBatchAnswerBytes);
+    internal SourceReport ReportWithinLimit(FetchRequest request) => Report(request, long.CreateSaturating(3 * (Int128)_options.MaxAnswerBytes));
 
     private SourceReport Report(FetchRequest request, long maxMemoryBytes)
     {

@@ -64,8 +64,10 @@ public sealed class RangeMessage : IAnswerMessage
     /// <summary>The largest key-value that <see cref="Measure"/> has found. It is in memory whole, whatever <see cref="MaxBeginningBytes"/> is.</summary>
     internal int MaxKeyValueBytes { get; private set; }
 
+    internal long BytesWritten => _bytesWritten;
+
     /// <summary>The next <see cref="WriteNext"/> needs nothing from the store.</summary>
-    internal bool NextPieceIsRead => _window.Length > 0 || _keysWritten == _keys;
+    private bool NextPieceIsRead => _window.Length > 0 || _keysWritten == _keys;
 
     /// <inheritdoc/>
     public long Measure()
@@ -142,6 +144,18 @@ public sealed class RangeMessage : IAnswerMessage
         }
 
         return _bytesWritten == _length ? false : throw new InvalidOperationException($"The message has {_bytesWritten} bytes; it was measured as {_length}.");
+    }
+
+    /// <summary>Like <see cref="WriteNext"/>, but it writes all that it has read, and so keeps no memory.</summary>
+    internal bool WriteWindow(IBufferWriter<byte> into, int pieceBytes)
+    {
+        bool more;
+        do
+        {
+            more = WriteNext(into, pieceBytes);
+        }
+        while (more && NextPieceIsRead);
+        return more;
     }
 
     /// <inheritdoc/>

@@ -130,10 +130,4 @@ public static class StoreErrors
         StoreErrorCode.ResourceExhausted,
         FormattableString.Invariant($"veche: a response of this kind may have {maxBytes} bytes, and this one would have more; nothing has changed: ")
         + "ask for less (read with a limit, delete in parts or without prev_kv), or raise --veche-client-memory-bytes at every member");
-
-    /// <summary>The same, found only when the write was applied.</summary>
-    internal static StoreError AnswerDropped(long revision) => new(
-        StoreErrorCode.FailedPrecondition,
-        FormattableString.Invariant($"veche: the request happened, at revision {revision} but the member had no memory for its answer; ")
-        + "read the keys at that revision in pages");
 }

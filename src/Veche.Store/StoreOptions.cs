@@ -14,10 +14,12 @@ public sealed record StoreOptions
 
     /// <summary>
     /// Bytes of memory for an answer that is made whole; each key-value counts 160 bytes more than its encoding. A larger read is refused, and a watch is
-    /// cancelled at a larger revision that it cannot get in pieces. The answers of writes that are applied together may take three times as much;
-    /// beyond that, a write happens and is answered with an error that says so. The state never depends on it. Default: no limit.
+    /// cancelled at a larger revision that it cannot get in pieces. The state never depends on it. Default: no limit.
     /// </summary>
     public long MaxAnswerBytes { get; init; } = long.MaxValue;
+
+    /// <summary>A write with a larger answer has a <see cref="LateAnswer"/> as its result. Default: no limit.</summary>
+    internal long MaxWriteAnswerBytes { get; init; } = long.MaxValue;
 }
 
 /// <summary>Bounds on requests.</summary>

@@ -8,7 +8,7 @@ namespace Veche.Store;
 
 /// <summary>
 /// The answer to a transaction that only reads, a <see cref="TxnResponse"/>, made piece by piece: all of the one state it was opened on. Each range is
-/// walked over twice, as in <see cref="RangeMessage"/>, and what comes between the ranges is a few bytes. Not for several threads at once.
+/// walked over twice, as in <see cref="RangeMessage"/>, and what comes between the ranges is a few bytes. It keeps no key-values between its pieces. Not for several threads at once.
 /// </summary>
 public sealed class TransactionMessage : IAnswerMessage
 {
@@ -16,19 +16,12 @@ public sealed class TransactionMessage : IAnswerMessage
     private const uint RangeTag = (1 << 3) | 2;
     private const uint NestedTag = (4 << 3) | 2;
 
-    /// <summary>What each range may keep of its beginning: a transaction may have many, and small ones need no second walk.</summary>
-    private const int MaxBeginningBytes = 16 << 10;
-
-    /// <summary>Later ranges keep nothing.</summary>
-    private const int MaxBeginnings = 64;
-
     private readonly Transaction _transaction;
     private readonly CommittedKeyValues _source;
     private readonly IEngineView _view;
     private readonly ReadCaches _caches;
     private readonly Queue<Piece> _pieces = new();
     private readonly long _maxAnswerBytes;
-    private int _ranges;
 
     internal TransactionMessage(Transaction transaction, CommittedKeyValues source, IEngineView view, ReadCaches caches, long maxAnswerBytes)
     {
@@ -61,11 +54,12 @@ public sealed class TransactionMessage : IAnswerMessage
         {
             if (piece.Range is { } range)
             {
-                if (range.WriteNext(into, maxBytes))
+                if (range.WriteWindow(into, maxBytes))
                 {
                     return true;
                 }
 
+                written += range.BytesWritten;
                 range.Dispose();
             }
             else
@@ -133,7 +127,7 @@ public sealed class TransactionMessage : IAnswerMessage
             return ([new Piece(null, request)], RunWhole(request).CalculateSize());
         }
 
-        var range = new RangeMessage(request, _source, _view, _caches, ownsView: false) { MaxBeginningBytes = _ranges++ < MaxBeginnings ? MaxBeginningBytes : 0 };
+        var range = new RangeMessage(request, _source, _view, _caches, ownsView: false) { MaxBeginningBytes = 0 };
         return ([new Piece(null, Range: range)], range.Measure());
     }
 

@@ -37,7 +37,7 @@ public sealed class HostRuleTests : IReplicaObserver
             Assert.Equal(options.Join ? Configuration.Empty : Voters(3).WithWitnesses([Three]), settings.Log.InitialBase.Configuration);
             Assert.Equal(options.LeaderStallMs == 0 ? null : options.LeaderStallMs ?? (4 * options.ElectionTimeoutMs), settings.StallBoundMs);
             Assert.Equal(run % 4 == 0, settings.LogOutlivesProcess);
-            Assert.Equal(new QueueLimits(options.HeapBytes, options.MaxCommandBytes), settings.Queues);
+            Assert.Equal(new QueueLimits(options.ReplicationBytes, options.MaxCommandBytes), settings.Queues);
         }
     }
 
@@ -71,9 +71,9 @@ public sealed class HostRuleTests : IReplicaObserver
     [InlineData(0, 1024, false)]
     [InlineData(0, 1025, true)]
     [InlineData(1, 1025, false)]
-    public async Task Large_commands_are_refused_once_those_under_way_fill_a_sixteenth_of_the_heap(int bytesLeft, int bytes, bool isRefused)
+    public async Task Large_commands_are_refused_once_those_under_way_fill_three_quarters_of_the_share(int bytesLeft, int bytes, bool isRefused)
     {
-        await using var cluster = new HostCluster(3) { Configure = options => options with { MaxCommandBytes = 2000, HeapBytes = 16 * (10_000 + bytesLeft) } };
+        await using var cluster = new HostCluster(3) { Configure = options => options with { MaxCommandBytes = 2000, ReplicationBytes = 13_334 + bytesLeft } };
         ReplicaHost host = cluster.Start(1);
         Task Propose(int length) => host.ProposeAsync(new byte[length], new ProposalTerms()).AsTask();
         Assert.All(Enumerable.Repeat(2000 - CommandHeader.Length, 5).Select(Propose), static waiting => Assert.False(waiting.IsCompleted));

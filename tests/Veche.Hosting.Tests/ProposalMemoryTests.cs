@@ -10,7 +10,7 @@ public sealed class ProposalMemoryTests
     [Fact]
     public async Task Large_commands_beyond_the_share_are_refused_until_earlier_ones_are_applied_and_small_ones_pass()
     {
-        await using var cluster = new HostCluster(1) { Configure = static options => options with { HeapBytes = 0, MaxCommandBytes = Large.Length } };
+        await using var cluster = new HostCluster(1) { Configure = static options => options with { ReplicationBytes = 0, MaxCommandBytes = Large.Length } };
         var mayApply = new TaskCompletionSource();
         ReplicaHost host = await StartAsync(cluster, mayApply.Task);
         List<Task> accepted = [.. Enumerable.Range(0, 4).Select(_ => host.ProposeAsync(Large).AsTask())];

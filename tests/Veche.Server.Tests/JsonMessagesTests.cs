@@ -1,8 +1,8 @@
-using System.IO.Pipelines;
 using System.Text;
 using Google.Protobuf;
 using Veche.Api;
 using Veche.Server.Gateway;
+using Veche.Server.Http;
 
 namespace Veche.Server.Tests;
 
@@ -11,18 +11,14 @@ public sealed class JsonMessagesTests
     [Fact]
     public async Task Space_before_a_text_is_not_kept()
     {
-        var body = new Pipe(new PipeOptions(useSynchronizationContext: false));
+        RequestBody body = BodyOf("          "u8, isLast: false);
         using var stop = new CancellationTokenSource();
-        await body.Writer.WriteAsync("          "u8.ToArray());
 
         // It has looked at them when it comes back to wait for more.
-        Task next = new JsonMessages(body.Reader, maxBytes: 100).NextAsync(PutRequest.Descriptor, stop.Token);
+        Task next = new JsonMessages(body, maxBytes: 100).NextAsync(PutRequest.Descriptor, stop.Token);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => next);
-
-        await body.Writer.WriteAsync("{"u8.ToArray());
-        Assert.True(body.Reader.TryRead(out ReadResult left));
-        Assert.Equal(1, left.Buffer.Length);
+        Assert.Equal(0, body.Length);
     }
 
     /// <summary>Cut at each place: within a name, an escape, base64, a number and between two messages.</summary>
@@ -40,12 +36,10 @@ public sealed class JsonMessagesTests
         };
         for (int cut = 1; cut < text.Length; cut++)
         {
-            var body = new Pipe(new PipeOptions(useSynchronizationContext: false));
-            var messages = new JsonMessages(body.Reader, maxBytes: 1000);
-            await body.Writer.WriteAsync(text.AsMemory(0, cut));
+            RequestBody body = BodyOf(text.AsSpan(0, cut), isLast: false);
+            var messages = new JsonMessages(body, maxBytes: 1000);
             Task<IMessage?> next = messages.NextAsync(PutRequest.Descriptor, default);
-            await body.Writer.WriteAsync(text.AsMemory(cut));
-            await body.Writer.CompleteAsync();
+            body.Receive(text.AsSpan(cut), isLast: true);
             Assert.Equal(first, await next);
             Assert.Equal(new PutRequest { Lease = 7609312345678901237 }, await messages.NextAsync(PutRequest.Descriptor, default));
             Assert.Null(await messages.NextAsync(PutRequest.Descriptor, default));
@@ -59,8 +53,15 @@ public sealed class JsonMessagesTests
     [InlineData("{\"key\":null}", "")]
     public async Task Bytes_come_as_other_libraries_write_them(string text, string bytes)
     {
-        var request = (PutRequest?)await new JsonMessages(PipeReader.Create(new MemoryStream(Encoding.UTF8.GetBytes(text))), maxBytes: 100)
+        var request = (PutRequest?)await new JsonMessages(BodyOf(Encoding.UTF8.GetBytes(text), isLast: true), maxBytes: 100)
             .NextAsync(PutRequest.Descriptor, default);
         Assert.Equal(bytes, Convert.ToHexStringLower(request!.Key.Span));
+    }
+
+    private static RequestBody BodyOf(ReadOnlySpan<byte> text, bool isLast)
+    {
+        RequestBody body = Limits.ClientMemoryTests.Create(new() { HeapBytes = 1 << 30 }).Open(client: null, static () => { }).TryBeginCall(0)!.Body;
+        body.Receive(text, isLast);
+        return body;
     }
 }

@@ -89,17 +89,6 @@ public sealed class AnswerMessageTests
         Assert.Equal(bypasses, _home.Engine.UncachedReads > 0);
     }
 
-    [Theory]
-    [InlineData(64, false)]
-    [InlineData(65, true)]
-    public void The_first_small_ranges_of_a_transaction_are_read_only_once(int ranges, bool readsAgain)
-    {
-        _store.Put("a", "1");
-        using TransactionMessage message = _store.Store.OpenTransactionMessage(Then(Enumerable.Repeat(ReadOp(AllKeys()), ranges)));
-        Assert.False(message.MakesWholeRanges);
-        Assert.Equal(readsAgain, Steps(message, 1000).Contains("read", StringComparison.Ordinal));
-    }
-
     [Fact]
     public void A_piece_of_a_transaction_ends_when_it_has_the_bytes_that_were_asked_for()
     {

@@ -102,18 +102,6 @@ public sealed class StoreReadRuleTests
     }
 
     [Fact]
-    public void The_answers_of_one_batch_share_three_times_the_limit()
-    {
-        StoreHarness store = _home.Open(maxAnswerBytes: 71_000);
-        store.Txn(Puts("k", 1, 70_000));
-        Command read = new() { Txn = Then(ReadOp(AllKeys())) };
-        Command huge = new() { Txn = Then(Enumerable.Repeat(ReadOp(AllKeys()), 4)) };
-        StoreError dropped = StoreErrors.AnswerDropped(2);
-        Assert.Equal([dropped, null, null, null, dropped], store.DoAll([huge, read, read, read, read]).Select(static result => result as StoreError));
-        Assert.Equal(6, store.Store.Counters.Transactions);
-    }
-
-    [Fact]
     public void A_retry_needs_no_memory_for_its_answer()
     {
         _store.DoAll([OpenOf(7), InSession(7, 1, new() { Txn = Puts("k", 2) })]);

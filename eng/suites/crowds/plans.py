@@ -50,6 +50,8 @@ NAMED = {
     "weak-puts": Crowd([Group("weak-put", 90, 1_000_000)]),
     "every-share": Crowd([Group("grant", 12, depth=100), Group("many-watches", 10, depth=20), Group("put", 40, 1_000_000), Group("get", 40, 1_400_000, 300_000),
                           Group("watch-own", 40, 200_000, STOPPED)], only_at_leader=True, seconds=30),
+    "backups": Crowd([Group("backup", 60, speed=300_000), Group("list", 10, 1_000_000), Group("put", 20, 1_000_000)], only_at_leader=True),
+    "slow-sorted-lists": Crowd([Group("sorted-list", 200, 100_000, 300_000), Group("sorted-list", 4, 100_000)], only_at_leader=True),
     "proxy": Crowd([Group("put", 200, 1_000_000), Group("list", 300, 100_000, STOPPED)], only_at_leader=True, through_proxy=True),
     "proxy-watches": Crowd([Group("watch-shared", 200, 1_000_000, STOPPED), Group("watch-own", 50, 100_000)], only_at_leader=True,
                            through_proxy=True, seconds=20),

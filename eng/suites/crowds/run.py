@@ -147,7 +147,8 @@ def _counted(metrics: dict[str, float]) -> float:
 def held_by_clients(url: str) -> str:
     """The accounts of a member that have not returned to zero. The connection that asks is counted too."""
     metrics = _metrics(url)
-    held = {use: metrics.get(f'{USED}use="{use}"}}', 0) for use in ("connections", "requests", "responses", "writes", "events", "watches")}
+    held = {use: metrics.get(f'{USED}use="{use}"}}', 0) for use in ("connections", "requests", "responses", "buffers", "writes", "events", "watches")}
+    held["scratch"] = metrics.get("veche_scratch_bytes", 0)
     return "no answer" if not metrics else str(held) if sum(held.values()) > CONNECTION_BYTES else ""
 
 

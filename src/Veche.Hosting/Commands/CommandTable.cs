@@ -84,8 +84,14 @@ internal sealed class CommandTable(CommandLedger ledger, ReplicaLoop loop, long 
     {
         lock (_lock)
         {
-            return (CommandWaiter?)ledger.TakeApplied(sequence, result, index, copiedIndex);
+            if (result is not IHeldResult || ledger.Find(sequence) is not null)
+            {
+                return (CommandWaiter?)ledger.TakeApplied(sequence, result, index, copiedIndex);
+            }
         }
+
+        ((IHeldResult)result).Dispose();
+        return null;
     }
 
     /// <summary>Called by the state machine's thread alone, after each batch and snapshot.</summary>

@@ -80,6 +80,7 @@ internal sealed class CommandWaiter : PendingCommand, IValueTaskSource<object?>
         // One that did not reach its rule in time has been applied.
         _metrics?.ProposalsFailed(exception is RuleNotReachedException ? 0 : 1);
         _metrics?.AddProposed(-Data.Length);
+        (Applied?.Result as IHeldResult)?.Dispose();
         _core.SetException(exception);
     }
 

@@ -1,6 +1,9 @@
 using System.Collections.Concurrent;
 using Grpc.Core;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Veche.Api.Commands;
+using Veche.Server.Accounts;
 using Veche.Server.Direct;
 
 namespace Veche.Server.Admission;
@@ -13,6 +16,14 @@ internal sealed class ClientShares
 
     private readonly ConcurrentDictionary<string, ClientShare> _users = new(StringComparer.Ordinal);
     private readonly ClientShare _others = new();
+
+    /// <summary>Gives each connection a share of its own, that all its calls find.</summary>
+    public static void Use(ListenOptions listen) => listen.Use(static next => connection =>
+    {
+        var origin = new ClientOrigin(connection.RemoteEndPoint, connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate);
+        connection.Features.Set(new ClientShare { Origin = origin });
+        return next(connection);
+    });
 
     public ClientShare Of(Caller? caller, ServerCallContext context)
     {

@@ -1,52 +1,54 @@
 namespace Veche.Server.Admission;
 
-/// <summary>
-/// How many writes a member completes in a second: the best of the last whole seconds, so that a moment without a leader does not look like a slow cluster.
-/// Safe to use from any thread; counting is one interlocked add.
-/// </summary>
-internal sealed class CompletionRate
+/// <summary>How many writes a member has completed in each of the last seconds, and whether they waited too long. Thread-safe, without a lock.</summary>
+/// <param name="boundMs">What is too long.</param>
+internal sealed class CompletionRate(int boundMs)
 {
-    private const int Kept = 16;
+    private const int KeptSeconds = 16;
+    private const int MinSlowSeconds = 3;
 
-    /// <summary>The most seconds that may be asked for.</summary>
-    public const int Window = 10;
+    private readonly long[] _second = new long[KeptSeconds];
+    private readonly long[] _count = new long[KeptSeconds];
+    private long _quickestMs = long.MaxValue;
+    private int _slowSeconds;
+    private volatile bool _isBehind;
 
-    private readonly long[] _second = new long[Kept];
-    private readonly long[] _count = new long[Kept];
+    /// <summary>
+    /// Even the quickest write of three seconds took longer than the bound, which a burst or an election does not cause. Admitted writes then wait about as
+    /// long as the bound, so this lasts until one takes less than a quarter of it.
+    /// </summary>
+    public bool IsBehind => _isBehind;
 
-    /// <summary>One more was completed.</summary>
-    /// <param name="nowMs">By a clock that does not jump, in milliseconds.</param>
-    public void Completed(long nowMs)
+    public void Completed(long tookMs, long nowMs)
     {
         long second = (nowMs / 1000) + 1;
-        int place = (int)(second % Kept);
+        int place = (int)(second % KeptSeconds);
         long before = Volatile.Read(ref _second[place]);
 
-        // Whoever comes first in a second clears what was counted sixteen seconds ago; a count that slips in beside it is not missed.
+        // The first write of a second clears its place and judges the last second. A write that ends at the same moment may count for either.
         if (before != second && Interlocked.CompareExchange(ref _second[place], second, before) == before)
         {
             Volatile.Write(ref _count[place], 0);
+            long lastMs = Interlocked.Exchange(ref _quickestMs, long.MaxValue);
+            _slowSeconds = lastMs != long.MaxValue && lastMs > boundMs ? _slowSeconds + 1 : 0;
+            _isBehind = _slowSeconds >= MinSlowSeconds || (_isBehind && lastMs >= boundMs / 4);
         }
 
         Interlocked.Increment(ref _count[place]);
+        for (long quickestMs = Volatile.Read(ref _quickestMs); tookMs < quickestMs; quickestMs = Volatile.Read(ref _quickestMs))
+        {
+            Interlocked.CompareExchange(ref _quickestMs, tookMs, quickestMs);
+        }
     }
 
-    /// <summary>The most that were completed in one of the last whole seconds; 0 when there was none.</summary>
-    /// <param name="nowMs">By the same clock.</param>
-    /// <param name="seconds">How many of them, at most <see cref="Window"/>.</param>
-    public long Best(long nowMs, int seconds = Window)
+    /// <summary>
+    /// The most writes in one of the last whole seconds, so that a moment without a leader does not look like a slow cluster. While writes wait, only the
+    /// last three seconds count: they show what the cluster can do now.
+    /// </summary>
+    public long Best(long nowMs)
     {
         long second = (nowMs / 1000) + 1;
-        long best = 0;
-        for (int place = 0; place < Kept; place++)
-        {
-            long of = Volatile.Read(ref _second[place]);
-            if (of < second && of >= second - seconds)
-            {
-                best = Math.Max(best, Volatile.Read(ref _count[place]));
-            }
-        }
-
-        return best;
+        long first = second - (IsBehind ? MinSlowSeconds : 10);
+        return Enumerable.Range(0, KeptSeconds).Max(place => _second[place] < second && _second[place] >= first ? Volatile.Read(ref _count[place]) : 0);
     }
 }

@@ -21,11 +21,7 @@ internal sealed class WriteAdmission(int delayBoundMs)
     private const long MostRoom = 1 << 20;
     private const long RenewedEveryMs = 100;
 
-    /// <summary>Where writes wait, the last seconds say how fast the cluster is now; in others they say how little was asked of it.</summary>
-    private const int SecondsBehind = 3;
-
-    private readonly Backlog _backlog = new(delayBoundMs);
-    private readonly CompletionRate _rate = new();
+    private readonly CompletionRate _rate = new(delayBoundMs);
     private long _underWay;
     private long _clients;
     private long _room = LeastRoom;
@@ -59,7 +55,6 @@ internal sealed class WriteAdmission(int delayBoundMs)
     /// <param name="nowMs">By a clock that does not jump, in milliseconds.</param>
     public bool TryEnter(ClientShare client, long nowMs)
     {
-        Renew(nowMs);
         long underWay = Interlocked.Increment(ref _underWay);
         int own = client.Begin();
         if (own == 1)
@@ -67,57 +62,17 @@ internal sealed class WriteAdmission(int delayBoundMs)
             Interlocked.Increment(ref _clients);
         }
 
-        if (delayBoundMs == 0)
+        bool isRefused = Refuses(underWay, own, nowMs);
+        if (isRefused)
         {
-            return true;
+            End(client);
         }
 
-        long room = Room;
-        if (IsFull(underWay, own, room))
-        {
-            Interlocked.Increment(ref _refusedForRoom);
-        }
-        else if (underWay > room / 2 && own > ShareOf(room))
-        {
-            Interlocked.Increment(ref _refusedForShare);
-        }
-        else
-        {
-            return true;
-        }
-
-        End(client);
-        return false;
+        return !isRefused;
     }
 
-    /// <summary>Refuses a write that <see cref="TryEnter"/> would refuse now, before anybody has looked at it.</summary>
-    /// <param name="client">Whose it is.</param>
-    /// <param name="nowMs">By a clock that does not jump, in milliseconds.</param>
-    public bool RefusesAtOnce(ClientShare client, long nowMs)
-    {
-        Renew(nowMs);
-        long room = Room;
-        long underWay = UnderWay;
-        if (delayBoundMs == 0 || underWay < room / 2)
-        {
-            return false;
-        }
-
-        int own = client.UnderWay;
-        if (IsFull(underWay + 1, own + 1, room))
-        {
-            Interlocked.Increment(ref _refusedForRoom);
-            return true;
-        }
-
-        if (own >= ShareOf(room))
-        {
-            Interlocked.Increment(ref _refusedForShare);
-            return true;
-        }
-
-        return false;
-    }
+    /// <summary>Refuses a write that <see cref="TryEnter"/> would refuse now, before its request is read.</summary>
+    public bool RefusesAtOnce(ClientShare client, long nowMs) => Refuses(UnderWay + 1, client.UnderWay + 1, nowMs);
 
     /// <summary>A write that was let in has ended.</summary>
     /// <param name="client">Whose it was.</param>
@@ -128,8 +83,7 @@ internal sealed class WriteAdmission(int delayBoundMs)
     {
         if (isCompleted)
         {
-            _rate.Completed(nowMs);
-            _backlog.Completed(nowMs - beganMs, nowMs);
+            _rate.Completed(nowMs - beganMs, nowMs);
         }
 
         End(client);
@@ -144,7 +98,20 @@ internal sealed class WriteAdmission(int delayBoundMs)
         _ => room,
     };
 
-    private long ShareOf(long room) => Math.Max(LeastShare, room / Math.Max(1, Clients));
+    /// <summary>The counts include the write that asks.</summary>
+    private bool Refuses(long underWay, int own, long nowMs)
+    {
+        Renew(nowMs);
+        long room = Room;
+        bool isFull = IsFull(underWay, own, room);
+        if (delayBoundMs == 0 || !(isFull || (underWay > room / 2 && own > Math.Max(LeastShare, room / Math.Max(1, Clients)))))
+        {
+            return false;
+        }
+
+        Interlocked.Increment(ref isFull ? ref _refusedForRoom : ref _refusedForShare);
+        return true;
+    }
 
     private void End(ClientShare client)
     {
@@ -161,9 +128,7 @@ internal sealed class WriteAdmission(int delayBoundMs)
         if (nowMs - renewed >= RenewedEveryMs && Interlocked.CompareExchange(ref _renewedAtMs, nowMs, renewed) == renewed)
         {
             // By Little's law: so many under way wait for the bound, at this rate.
-            bool isBehind = _backlog.IsThere;
-            long rate = _rate.Best(nowMs, isBehind ? SecondsBehind : CompletionRate.Window);
-            Volatile.Write(ref _room, Math.Clamp(rate * delayBoundMs / 1000, isBehind ? LeastRoomBehind : LeastRoom, MostRoom));
+            Volatile.Write(ref _room, Math.Clamp(_rate.Best(nowMs) * delayBoundMs / 1000, _rate.IsBehind ? LeastRoomBehind : LeastRoom, MostRoom));
         }
     }
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Net;
@@ -6,7 +5,9 @@ using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
+using Veche.Hosting;
 using Veche.Server.Admission;
+using Veche.Server.Http;
 using Veche.Server.Http2;
 using Veche.Server.Limits;
 
@@ -23,20 +24,24 @@ internal sealed class DirectCall : ServerCallContext
 
     private static readonly RpcException Exceeded = new(new Status(StatusCode.DeadlineExceeded, "Deadline Exceeded"));
 
+    /// <summary>How long after its deadline a client may take to reset a call whose answer is half sent.</summary>
+    private static readonly TimeSpan ResetDelay = TimeSpan.FromSeconds(2);
+
     private readonly ConnectionContext _connection;
     private readonly ClientStreams _streams;
     private readonly ClientStream _stream;
     private readonly RunningCalls _running;
     private readonly Timer? _timer;
     private readonly int _maxMessageBytes;
-    private byte[]? _body;
-    private int _bodyBytes;
+
+    /// <summary>The length of a request that comes in pieces, with its prefix; 0 until that has come.</summary>
+    private long _framedBytes;
+    private bool _isSpooled;
     private Metadata? _trailers;
     private Dictionary<object, object>? _state;
     private CancellationTokenSource? _cancel;
     private DirectBody? _answer;
     private volatile bool _isCancelled;
-    private bool _hasAskedForMemory;
     private int _hasEnded;
 
     public DirectCall(ConnectionContext connection, ClientStreams streams, ClientStream stream, RequestHead head, DirectCalls calls, RunningCalls running)
@@ -62,9 +67,6 @@ internal sealed class DirectCall : ServerCallContext
     }
 
     public RequestHead Head { get; }
-
-    /// <summary>What has come of the body, where it did not come in one piece, or has to be read by somebody else.</summary>
-    public ReadOnlySpan<byte> Body => _body is null ? default : _body.AsSpan(0, _bodyBytes);
 
     /// <summary>The member is overloaded. The body is dropped as it comes.</summary>
     public bool IsRefused { get; }
@@ -120,17 +122,10 @@ internal sealed class DirectCall : ServerCallContext
 
     protected override IDictionary<object, object> UserStateCore => _state ??= [];
 
-    private int WindowBytes => Memory.Connection.Budget.WindowBytes;
-
-    /// <summary>The length of the message that begins so, with its prefix.</summary>
-    public static long FramedLengthOf(ReadOnlySequence<byte> start)
-    {
-        Span<byte> prefix = stackalloc byte[PrefixBytes];
-        start.Slice(0, PrefixBytes).CopyTo(prefix);
-        return PrefixBytes + (long)LengthOf(prefix);
-    }
-
-    /// <summary>Takes a piece of the body, and has the call answered when it was the last. False when it is not a usual one; then nothing has happened.</summary>
+    /// <summary>
+    /// Takes a piece of the body, and has the call answered when it was the last. False when the request is not a usual one; then it is in the call's spool.
+    /// Only with a reference to <see cref="Memory"/>.
+    /// </summary>
     public bool Take(ReadOnlySpan<byte> data, bool isLast)
     {
         if (IsRefused)
@@ -143,29 +138,34 @@ internal sealed class DirectCall : ServerCallContext
             return true;
         }
 
-        Memory.Arrived(data.Length, isLast);
-        ReadOnlySpan<byte> all = _body is null && isLast ? data : Keep(data);
-        if (isLast ? IsWhole(all) && Head.Method!.TryAnswer(all[PrefixBytes..], _body, this) : all.Length < PrefixBytes || IsPlain(all))
+        if (isLast && !_isSpooled && IsWhole(data))
         {
-            if (!isLast && !_hasAskedForMemory && all.Length >= WindowBytes / 2 && Memory.TryShare())
+            if (!Memory.TryHoldRequest(data.Length))
             {
-                _hasAskedForMemory = true;
-                _ = ReserveAsync(PrefixBytes + LengthOf(all));
+                Refuse(Errors.TooManyRequests());
+            }
+            else if (TryBegin())
+            {
+                Head.Method!.Answer(data[PrefixBytes..], default, this);
             }
 
             return true;
         }
 
-        if (_body is null)
+        _isSpooled = true;
+        Memory.Body.Receive(data, isLast);
+        if (!IsUsual(Memory.Body, isLast))
         {
-            Keep(data);
+            return false;
         }
 
-        return false;
-    }
+        if (isLast && TryBegin())
+        {
+            _ = AnswerSpooledAsync();
+        }
 
-    /// <summary>The memory that the request takes once <see cref="Take"/> has had this piece.</summary>
-    public int BufferBytesWith(ReadOnlySpan<byte> data, bool isLast) => _body is null && isLast ? data.Length : CapacityWith(data);
+        return true;
+    }
 
     /// <summary>A handler begins. False when the call has ended meanwhile, at its deadline.</summary>
     public bool TryBegin()
@@ -175,7 +175,6 @@ internal sealed class DirectCall : ServerCallContext
             return false;
         }
 
-        _body = null;
         _running.Begin();
         return true;
     }
@@ -228,60 +227,58 @@ internal sealed class DirectCall : ServerCallContext
     protected override ContextPropagationToken CreatePropagationTokenCore(ContextPropagationOptions? options) =>
         throw new NotSupportedException("Calls are not passed on.");
 
-    private static uint LengthOf(ReadOnlySpan<byte> body) => BinaryPrimitives.ReadUInt32BigEndian(body[1..]);
+    /// <summary>Not compressed, and with nothing behind it.</summary>
+    private static bool IsWhole(ReadOnlySpan<byte> body) =>
+        body.Length >= PrefixBytes && body[0] == 0 && body.Length == PrefixBytes + (long)BinaryPrimitives.ReadUInt32BigEndian(body[1..]);
 
-    /// <summary>Not compressed, within the limit, and with nothing behind it.</summary>
-    private bool IsPlain(ReadOnlySpan<byte> body) => body[0] == 0 && LengthOf(body) <= _maxMessageBytes && body.Length <= PrefixBytes + LengthOf(body);
-
-    /// <summary>Memory follows what has come: five bytes can announce more than a mebibyte.</summary>
-    private int CapacityWith(ReadOnlySpan<byte> data)
+    /// <summary>The same for what has come of a spooled request. gRPC reports what is wrong with any other.</summary>
+    private bool IsUsual(RequestBody body, bool isLast)
     {
-        int needed = Body.Length + data.Length;
-        if (needed <= _body?.Length)
+        try
         {
-            return _body.Length;
+            if (_framedBytes == 0 && body.Length >= PrefixBytes)
+            {
+                _framedBytes = body.Peek(0)[0] == 0 ? GrpcRequestReader.FramedLengthOf(body) : long.MaxValue;
+            }
+        }
+        catch (IOException)
+        {
+            // The handler finds the same when it reads the request.
+            return false;
         }
 
-        ReadOnlySpan<byte> start = Body.IsEmpty ? data : Body;
-        int announced = start.Length >= PrefixBytes && IsPlain(start) ? PrefixBytes + (int)LengthOf(start) : 0;
-        long allowed = Math.Max(Memory.ReservedRequestBytes, Math.Min((Body.IsEmpty ? 4 : 8) * needed, needed > WindowBytes ? ushort.MaxValue : WindowBytes));
-        return (int)Math.Max(needed, Math.Min(announced, allowed));
+        return body.Refusal is not null || (_framedBytes == 0
+            ? !isLast
+            : _framedBytes - PrefixBytes <= _maxMessageBytes && (isLast ? body.Length == _framedBytes : body.Length <= _framedBytes));
     }
 
-    /// <summary>The client gets the window for the rest of its request when there is memory for it.</summary>
-    private async Task ReserveAsync(long bytes)
+    /// <summary>It runs on the connection's reader, which flushes, unless it has to wait for memory.</summary>
+    private async Task AnswerSpooledAsync()
     {
-        using CallMemory memory = Memory;
-        Task reserved = memory.ReserveRequestAsync(bytes, CancellationToken);
-        await reserved.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (reserved.IsCompletedSuccessfully)
+        bool waits = false;
+        try
         {
-            _streams.OpenWindow(_stream, bytes + WindowBytes);
+            ValueTask<byte[]> taking = Memory.Body.Refusal is { } refusal ? throw refusal : Memory.Body.TakeAsync((int)_framedBytes, CancellationToken);
+            waits = !taking.IsCompleted;
+            byte[] framed = await taking.ConfigureAwait(false);
+            Head.Method!.Answer(framed.AsSpan(PrefixBytes), framed, this);
+        }
+        catch (Exception exception) when (exception is RpcException or OperationCanceledException)
+        {
+            End(exception as RpcException ?? Exceeded);
+        }
+
+        if (waits)
+        {
+            Flush();
         }
     }
 
     private void EndHandler()
     {
+        Memory.EndWork();
         Memory.Dispose();
         _running.End();
-    }
-
-    private bool IsWhole(ReadOnlySpan<byte> body) =>
-        body.Length >= PrefixBytes && IsPlain(body) && body.Length == PrefixBytes + LengthOf(body) && (Head.BodyBytes < 0 || Head.BodyBytes == body.Length);
-
-    private ReadOnlySpan<byte> Keep(ReadOnlySpan<byte> data)
-    {
-        int capacity = CapacityWith(data);
-        if (capacity != _body?.Length)
-        {
-            byte[] larger = GC.AllocateUninitializedArray<byte>(capacity);
-            Body.CopyTo(larger);
-            _body = larger;
-        }
-
-        data.CopyTo(_body.AsSpan(_bodyBytes));
-        _bodyBytes += data.Length;
-        return Body;
     }
 
     private void Refuse(RpcException refusal)
@@ -327,11 +324,21 @@ internal sealed class DirectCall : ServerCallContext
         }
         else
         {
-            // An answer that is half sent is broken off: a client that saw it end in order would take it for damaged.
-            _streams.ResetAfterResponse(_stream, Http2Error.Cancel);
+            _ = BreakOffAsync(Head.Method is DirectStream ? TimeSpan.Zero : ResetDelay);
         }
 
         _streams.Flush();
         Cancel();
+    }
+
+    /// <summary>
+    /// A client that saw a half-sent answer end in order would take it for damaged. gRPC's Go client does so after a reset too, if that comes before it
+    /// has noticed its own deadline.
+    /// </summary>
+    private async Task BreakOffAsync(TimeSpan delay)
+    {
+        await Pause.ForAsync(delay, CancellationToken.None).ConfigureAwait(false);
+        _streams.ResetAfterResponse(_stream, Http2Error.Cancel);
+        _streams.Flush();
     }
 }

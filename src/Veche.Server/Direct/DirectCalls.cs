@@ -10,7 +10,7 @@ namespace Veche.Server.Direct;
 
 /// <summary>
 /// The methods that are called most. They are answered from the connection itself, without the layers between it and gRPC, which cost more than a small read. They
-/// pass the same guards. A call that is unusual in any way goes to gRPC, and so does what cannot be read: nobody has acted on it yet.
+/// pass the same guards. A call that is unusual in any way goes to gRPC: no handler has seen it yet.
 /// </summary>
 internal sealed class DirectCalls(
     MemberContext member, CallGuards guards, KeyValueService keys, WatchService watches, LeaseService leases, AuthService auth, EarlyRefusal refusal,

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Veche.Server.Services;
 
 namespace Veche.Server.Direct;
 
@@ -11,11 +12,11 @@ internal abstract class DirectMethod(string path)
 
     public string Path => path;
 
-    /// <summary>Has a call answered. False when the message cannot be read; then nothing has happened.</summary>
+    /// <summary>Has a unary call answered, once <see cref="DirectCall.TryBegin"/> has counted it.</summary>
     /// <param name="message">The request.</param>
     /// <param name="owner">The call's own buffer, if the message is in it: large values are then not copied. Otherwise empty.</param>
     /// <param name="call">The call.</param>
-    public virtual bool TryAnswer(ReadOnlySpan<byte> message, ReadOnlyMemory<byte> owner, DirectCall call) => false;
+    public virtual void Answer(ReadOnlySpan<byte> message, ReadOnlyMemory<byte> owner, DirectCall call) => throw new NotSupportedException();
 }
 
 /// <param name="path">Its name.</param>
@@ -28,22 +29,17 @@ internal sealed class DirectMethod<TRequest, TResponse>(
     where TRequest : class, IMessage<TRequest>
     where TResponse : class, IMessage<TResponse>
 {
-    public override bool TryAnswer(ReadOnlySpan<byte> message, ReadOnlyMemory<byte> owner, DirectCall call)
+    public override void Answer(ReadOnlySpan<byte> message, ReadOnlyMemory<byte> owner, DirectCall call)
     {
         TRequest request;
         try
         {
             request = parse(message, owner);
         }
-        catch (InvalidProtocolBufferException)
+        catch (InvalidProtocolBufferException exception)
         {
-            return false;
-        }
-
-        // Counted before it waits for a thread: the connection must not end without it.
-        if (!call.TryBegin())
-        {
-            return true;
+            call.End(ServiceMethods.Unreadable(exception));
+            return;
         }
 
         if (!isShort(request) || call.HasToWait)
@@ -52,7 +48,7 @@ internal sealed class DirectMethod<TRequest, TResponse>(
                 static work => _ = FinishAsync(work.This.Begin(work.Request, work.Call), work.Call),
                 (This: this, Request: request, Call: call),
                 preferLocal: false);
-            return true;
+            return;
         }
 
         Task<TResponse> answer = Begin(request, call);
@@ -65,8 +61,6 @@ internal sealed class DirectMethod<TRequest, TResponse>(
         {
             _ = FinishAsync(answer, call);
         }
-
-        return true;
     }
 
     private Task<TResponse> Begin(TRequest request, DirectCall call) => method(request, call);

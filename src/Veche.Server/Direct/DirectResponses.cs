@@ -37,16 +37,17 @@ internal sealed class DirectResponses(ServerCallContext call, ClientStreams stre
         }
 
         bool mayGoOn = DirectAnswer.SendOne(streams, stream, (IMessage)message);
+        if (WriteOptions?.Flags.HasFlag(WriteFlags.BufferHint) == true)
+        {
+            return Task.CompletedTask;
+        }
+
         if (!mayGoOn || cancellationToken.IsCancellationRequested)
         {
             return streams.DrainAsync(stream, cancellationToken);
         }
 
-        if (WriteOptions?.Flags.HasFlag(WriteFlags.BufferHint) != true)
-        {
-            streams.Flush();
-        }
-
+        streams.Flush();
         return Task.CompletedTask;
     }
 
@@ -57,6 +58,7 @@ internal sealed class DirectResponses(ServerCallContext call, ClientStreams stre
         await call.WriteResponseHeadersAsync(Metadata.Empty).ConfigureAwait(false);
         await headers.WaitAsync(cancellationToken).ConfigureAwait(false);
         _hasBegun = true;
+        stream.Memory.Flush = token => streams.DrainAsync(stream, token);
         await WriteAsync(message, cancellationToken).ConfigureAwait(false);
     }
 }

@@ -7,16 +7,13 @@ namespace Veche.Server.Direct;
 /// <summary>A streaming method that is called directly. An idle client then takes less than half the memory that it would take in Kestrel.</summary>
 internal sealed class DirectStream(string path, MessageParser parser, DuplexStreamingServerMethod<object, object> method) : DirectMethod(path)
 {
-    /// <summary>Starts the handler, and returns what takes its requests.</summary>
-    public DirectRequests Begin(DirectCall call, ClientStreams streams, ClientStream stream)
+    /// <summary>Starts the handler.</summary>
+    public void Begin(DirectCall call, ClientStreams streams, ClientStream stream)
     {
-        var requests = new DirectRequests(parser, call, bytes => streams.OpenWindow(stream, bytes));
         if (call.TryBegin())
         {
-            _ = RunAsync(requests, call, streams, stream);
+            _ = RunAsync(new DirectRequests(parser, call.Memory), call, streams, stream);
         }
-
-        return requests;
     }
 
     private async Task RunAsync(DirectRequests requests, DirectCall call, ClientStreams streams, ClientStream stream)

@@ -38,6 +38,9 @@ internal sealed class RequestHead
                 : Method;
         }
 
+        BodyBytes = Malformed is null && Array.Find(fields, static field => field.NameText == "content-length") is { } length
+            ? long.Parse(length.Value, CultureInfo.InvariantCulture)
+            : null;
         ReadOnlySpan<char> target = Method?.Path ?? Array.Find(fields, static field => field.NameText == ":path")?.ValueText;
         Precedence = CallMemory.PrecedenceOf(target.IndexOf('?') is >= 0 and int query ? target[..query] : target);
         IsGrpc = Method is not null || Array.Exists(fields, static field =>
@@ -68,8 +71,8 @@ internal sealed class RequestHead
     /// <summary>How long the client waits; infinite when it does not say.</summary>
     public TimeSpan Timeout { get; private set; } = System.Threading.Timeout.InfiniteTimeSpan;
 
-    /// <summary>How long the body will be; -1 when the client does not say.</summary>
-    public long BodyBytes { get; private set; } = -1;
+    /// <summary>How long the body will be; null when the client does not say.</summary>
+    public long? BodyBytes { get; }
 
     public string Authority { get; private set; } = string.Empty;
 
@@ -152,9 +155,6 @@ internal sealed class RequestHead
                 TimeSpan? timeout = ReadTimeout(field.ValueText);
                 Timeout = timeout ?? Timeout;
                 return timeout is not null;
-            case Kind.ContentLength:
-                BodyBytes = int.TryParse(field.ValueText, NumberStyles.None, CultureInfo.InvariantCulture, out int bytes) ? bytes : -1;
-                return BodyBytes >= 0;
             case Kind.Authority:
                 Authority = field.ValueText;
                 return true;

@@ -9,6 +9,9 @@ internal sealed class GatewayCallContext(HttpContext http, string method, Cancel
 {
     private const string MetadataPrefix = "Grpc-Metadata-";
 
+    /// <summary>Of a unary call, for a service that writes its answer itself.</summary>
+    public GatewayWire? Wire { get; init; }
+
     protected override string MethodCore => method;
 
     protected override string HostCore => http.Request.Host.Value ?? string.Empty;

@@ -6,6 +6,7 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Veche.Hosting;
+using Veche.Server.Limits;
 using Veche.Server.Services;
 
 namespace Veche.Server.Gateway;
@@ -39,7 +40,7 @@ internal sealed class GatewayMethods(CallGuards guards, int maxBodyBytes) : Guar
         _calls[method.FullName] = wire => RunAsync(wire, isStream: false, async () =>
         {
             object request = await OnlyRequestAsync(wire, DescriptorOf(method)).ConfigureAwait(false);
-            var context = new GatewayCallContext(wire.Http, method.FullName, wire.Aborted);
+            var context = new GatewayCallContext(wire.Http, method.FullName, wire.Aborted) { Wire = wire };
             object response;
             try
             {
@@ -50,7 +51,10 @@ internal sealed class GatewayMethods(CallGuards guards, int maxBodyBytes) : Guar
                 context.WriteTrailers();
             }
 
-            await wire.AnswerAsync((IMessage)response).ConfigureAwait(false);
+            if (LargeAnswer.SentBytes(context) == 0)
+            {
+                wire.Write((IMessage)response, asResult: false);
+            }
         });
     }
 
@@ -82,30 +86,27 @@ internal sealed class GatewayMethods(CallGuards guards, int maxBodyBytes) : Guar
 
     private static async Task RunAsync(GatewayWire wire, bool isStream, Func<Task> call)
     {
+        bool IsGone(Exception exception) => exception is OperationCanceledException or IOException or WebSocketException && wire.Aborted.IsCancellationRequested;
         try
         {
-            await call().ConfigureAwait(false);
-        }
-        catch (Exception exception) when (exception is OperationCanceledException or IOException or WebSocketException && wire.Aborted.IsCancellationRequested)
-        {
-            // The client is gone.
-        }
-        catch (Exception exception) when (exception is not OutOfMemoryException)
-        {
-            Status status = (exception as RpcException)?.Status ?? new Status(StatusCode.Unknown, exception.Message);
-            await FailAsync(wire, status, isStream && wire.Requests.HasRead).ConfigureAwait(false);
-        }
-    }
+            try
+            {
+                await call().ConfigureAwait(false);
+            }
+            catch (Exception exception) when (exception is not OutOfMemoryException && !IsGone(exception))
+            {
+                wire.WriteError((exception as RpcException)?.Status ?? new Status(StatusCode.Unknown, exception.Message), isStream && wire.Requests.HasRead);
+            }
 
-    private static async Task FailAsync(GatewayWire wire, Status status, bool inStream)
-    {
-        try
-        {
-            await wire.FailAsync(status, inStream).ConfigureAwait(false);
+            await wire.EndAsync().ConfigureAwait(false);
         }
-        catch (Exception exception) when (exception is OperationCanceledException or IOException or WebSocketException && wire.Aborted.IsCancellationRequested)
+        catch (Exception exception) when (IsGone(exception))
         {
-            // It has not waited for this.
+            // The client has not waited for the rest.
+        }
+        finally
+        {
+            wire.Dispose();
         }
     }
 
@@ -160,7 +161,8 @@ internal sealed class GatewayMethods(CallGuards guards, int maxBodyBytes) : Guar
                 context.WriteTrailers();
             }
 
-            return wire.SendAsync((IMessage)message, cancellationToken);
+            wire.Write((IMessage)message, asResult: true);
+            return WriteOptions?.Flags.HasFlag(WriteFlags.BufferHint) == true ? Task.CompletedTask : CallMemory.Of(context)!.SendAsync(cancellationToken);
         }
     }
 }

@@ -3,67 +3,95 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Veche.Server.Limits;
+using Veche.Store;
 
 namespace Veche.Server.Gateway;
 
 /// <summary>Where the JSON of one call comes from and goes to: the bodies of an HTTP request and its response, or the messages of a WebSocket.</summary>
-internal abstract class GatewayWire(HttpContext http, JsonMessages requests, CancellationToken aborted)
+internal abstract class GatewayWire : IDisposable
 {
-    /// <summary>What is written at once is copied whole.</summary>
-    protected const int SliceBytes = 256 << 10;
+    /// <summary>Each message has a spool of its own, because there are clients that take each chunk of a response for a message.</summary>
+    private readonly Queue<Spool> _unsent = new();
+    private readonly CallMemory _call;
 
-    public HttpContext Http => http;
+    protected GatewayWire(HttpContext http, int maxBodyBytes, CancellationToken aborted)
+    {
+        (Http, Aborted) = (http, aborted);
+        _call = http.Features.GetRequiredFeature<CallMemory>();
+        _call.Flush = FlushAsync;
+        Requests = new JsonMessages(_call.Body, maxBodyBytes);
+    }
 
-    public JsonMessages Requests => requests;
+    public HttpContext Http { get; }
+
+    public JsonMessages Requests { get; }
 
     /// <summary>Ends when the client is gone.</summary>
-    public CancellationToken Aborted => aborted;
+    public CancellationToken Aborted { get; }
 
-    /// <summary>The answer of a call that has one.</summary>
-    public async Task AnswerAsync(IMessage message)
+    /// <summary>Spools the answer of a call, or one of the answers of a stream.</summary>
+    public void Write(IMessage message, bool asResult, LateAnswer? late = null)
     {
-        using PooledText text = TextOf(message, asResult: false);
-
-        // It is sent in slices, and those are all that the connection would be charged for.
-        ConnectionMemory connection = http.Features.GetRequiredFeature<CallMemory>().Connection;
-        long chargedBytes = text.Written.Length > SliceBytes ? text.Written.Length : 0;
-        connection.Add(0, unreadBytes: chargedBytes);
-        try
+        Spool text = BeginText();
+        MessageToJson.Write(text, message, asResult, late);
+        if (asResult)
         {
-            await SendWholeAsync(text.Written).ConfigureAwait(false);
+            EndResult(text);
         }
-        finally
+
+        text.EndWriting();
+    }
+
+    /// <summary>Spools why the call ends without an answer. In a call that is not a stream, it takes the place of an answer that is half made.</summary>
+    public virtual void WriteError(Status status, bool inStream)
+    {
+        if (!inStream)
         {
-            connection.Add(0, unreadBytes: -chargedBytes);
+            Dispose();
+        }
+
+        MessageToJson.WriteError(BeginText(), status, inStream);
+    }
+
+    /// <summary>The handler has ended. Sends what is left.</summary>
+    public virtual Task EndAsync()
+    {
+        _call.EndWork();
+        return FlushAsync(Aborted);
+    }
+
+    public void Dispose()
+    {
+        while (_unsent.TryDequeue(out Spool? text))
+        {
+            text.Dispose();
         }
     }
 
-    /// <summary>One of the answers of a stream. Each goes out by itself, and as one piece: there are clients that take each piece for an answer.</summary>
-    public async Task SendAsync(IMessage message, CancellationToken cancellationToken)
+    /// <summary>The length of the only text that is spooled; null when there are more or fewer.</summary>
+    protected long? OnlyLength => _unsent.Count == 1 ? _unsent.Peek().Length : null;
+
+    /// <summary>Sends one message. After a cancellation it is called again with the rest.</summary>
+    protected abstract Task SendAsync(Spool text, CancellationToken cancellationToken);
+
+    protected virtual void EndResult(Spool text)
     {
-        using PooledText text = TextOf(message, asResult: true);
-        await SendPieceAsync(text, cancellationToken).ConfigureAwait(false);
+        // Only some transports separate their messages.
     }
 
-    /// <summary>Why the call ends without an answer.</summary>
-    public async Task FailAsync(Status status, bool inStream)
+    private Spool BeginText()
     {
-        using var text = new PooledText();
-        MessageToJson.WriteError(text, status, inStream);
-        await SendFailureAsync(status, text.Written).ConfigureAwait(false);
-    }
-
-    protected abstract Task SendWholeAsync(ReadOnlyMemory<byte> text);
-
-    protected abstract Task SendPieceAsync(PooledText text, CancellationToken cancellationToken);
-
-    protected abstract Task SendFailureAsync(Status status, ReadOnlyMemory<byte> text);
-
-    private static PooledText TextOf(IMessage message, bool asResult)
-    {
-        // Base64, and some more for the names.
-        var text = new PooledText((int)Math.Min(message.CalculateSize() * 3L / 2, Array.MaxLength));
-        MessageToJson.Write(text, message, asResult);
+        var text = new Spool(_call.Connection);
+        _unsent.Enqueue(text);
         return text;
+    }
+
+    private async Task FlushAsync(CancellationToken cancellationToken)
+    {
+        while (_unsent.TryPeek(out Spool? text))
+        {
+            await SendAsync(text, cancellationToken).ConfigureAwait(false);
+            _unsent.Dequeue().Dispose();
+        }
     }
 }

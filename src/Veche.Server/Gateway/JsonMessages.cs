@@ -1,16 +1,14 @@
 using System.Buffers;
-using System.IO.Pipelines;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
+using Veche.Server.Http;
 
 namespace Veche.Server.Gateway;
 
 /// <summary>Messages one after the other, as they come as JSON in the body of a request.</summary>
-internal sealed class JsonMessages(PipeReader body, long maxBytes)
+internal sealed class JsonMessages(RequestBody body, long maxBytes)
 {
-    private JsonTextEnd _end;
-
     /// <summary>True once a message was read: what goes wrong from then on is the call's.</summary>
     public bool HasRead { get; private set; }
 
@@ -20,55 +18,38 @@ internal sealed class JsonMessages(PipeReader body, long maxBytes)
     /// <exception cref="RpcException">It is no such message, or too long.</exception>
     public async Task<IMessage?> NextAsync(MessageDescriptor descriptor, CancellationToken cancellationToken)
     {
-        while (true)
+        JsonTextEnd end = default;
+        for (int seen = 0; ;)
         {
-            ReadResult read = await body.ReadAsync(cancellationToken).ConfigureAwait(false);
-            ReadOnlySequence<byte> rest = SkipSpace(read.Buffer);
-            if (!rest.IsEmpty && rest.FirstSpan[0] != (byte)'{')
+            if (await body.WaitAsync(seen + 1, cancellationToken).ConfigureAwait(false) == seen)
             {
-                throw Refused($"a request must be a JSON object, but this one begins with '{(char)rest.FirstSpan[0]}'");
+                return seen == 0 ? null : throw Refused("unexpected EOF");
             }
 
-            if (!rest.IsEmpty && _end.TryFind(rest, out long length))
+            ReadOnlySpan<byte> part = body.Peek(seen);
+            if (seen == 0 && part[0] != (byte)'{')
             {
-                IMessage message = JsonToMessage.Read(rest.Slice(0, length), descriptor);
-                body.AdvanceTo(rest.GetPosition(length));
-                HasRead = true;
-                return message;
+                // Space before a text is dropped at once, or a body of nothing else would be kept without a limit.
+                int space = part.IndexOfAnyExcept(" \t\r\n"u8);
+                body.Skip(space == 0 ? throw Refused($"a request must be a JSON object, but this one begins with '{(char)part[0]}'") : space < 0 ? part.Length : space);
+                continue;
             }
 
-            if (read.IsCompleted)
-            {
-                body.AdvanceTo(read.Buffer.End);
-                return rest.IsEmpty ? null : throw Refused("unexpected EOF");
-            }
-
-            if (rest.Length > maxBytes)
+            int last = end.FindIn(part);
+            seen += last > 0 ? last : part.Length;
+            if (seen > maxBytes)
             {
                 throw Refused("etcdserver: request is too large");
             }
 
-            // Space before a text is given back at once, or a body of nothing else would be kept without a limit.
-            body.AdvanceTo(rest.Start, read.Buffer.End);
+            if (last > 0)
+            {
+                IMessage message = JsonToMessage.Read(new ReadOnlySequence<byte>(await body.TakeAsync(seen, cancellationToken).ConfigureAwait(false)), descriptor);
+                HasRead = true;
+                return message;
+            }
         }
     }
 
     private static RpcException Refused(string why) => new(new Status(StatusCode.InvalidArgument, why));
-
-    private static ReadOnlySequence<byte> SkipSpace(ReadOnlySequence<byte> buffer)
-    {
-        long length = 0;
-        foreach (ReadOnlyMemory<byte> part in buffer)
-        {
-            int space = part.Span.IndexOfAnyExcept(" \t\r\n"u8);
-            if (space >= 0)
-            {
-                return buffer.Slice(length + space);
-            }
-
-            length += part.Length;
-        }
-
-        return buffer.Slice(buffer.End);
-    }
 }

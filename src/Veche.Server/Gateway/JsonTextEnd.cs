@@ -6,37 +6,12 @@ namespace Veche.Server.Gateway;
 internal struct JsonTextEnd
 {
     private static readonly SearchValues<byte> Marks = SearchValues.Create("{}[]\""u8);
-    private long _seen;
     private int _depth;
     private bool _isInText;
     private bool _isEscaped;
 
-    /// <summary>Goes on where the last call stopped. The text begins where it began then, and may have grown.</summary>
-    /// <param name="text">From the first brace on.</param>
-    /// <param name="length">How long the object is; 0 when it has no end yet.</param>
-    public bool TryFind(in ReadOnlySequence<byte> text, out long length)
-    {
-        length = 0;
-        long position = _seen;
-        foreach (ReadOnlyMemory<byte> part in text.Slice(_seen))
-        {
-            int end = FindIn(part.Span);
-            if (end > 0)
-            {
-                length = position + end;
-                this = default;
-                return true;
-            }
-
-            position += part.Length;
-        }
-
-        _seen = position;
-        return false;
-    }
-
-    /// <summary>The place behind the last brace; 0 when it is not in this part.</summary>
-    private int FindIn(ReadOnlySpan<byte> part)
+    /// <summary>Takes the next part of a text that begins with a brace. Returns the place behind the last brace; 0 when it is not in this part.</summary>
+    public int FindIn(ReadOnlySpan<byte> part)
     {
         int i = 0;
         while (i < part.Length)

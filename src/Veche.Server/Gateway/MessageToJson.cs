@@ -7,6 +7,8 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
+using Veche.Api;
+using Veche.Store;
 
 namespace Veche.Server.Gateway;
 
@@ -15,8 +17,8 @@ internal static class MessageToJson
 {
     private static readonly JsonWriterOptions Compact = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
 
-    /// <summary>The answer to a call, or one of several.</summary>
-    public static void Write(IBufferWriter<byte> output, IMessage message, bool asResult)
+    /// <summary>The answer to a call, or one of several. With <paramref name="late"/>, the message is its outline.</summary>
+    public static void Write(IBufferWriter<byte> output, IMessage message, bool asResult, LateAnswer? late = null)
     {
         using var writer = new Utf8JsonWriter(output, Compact);
         if (asResult)
@@ -25,7 +27,7 @@ internal static class MessageToJson
             writer.WritePropertyName("result");
         }
 
-        Write(writer, message);
+        Write(writer, message, late);
         if (asResult)
         {
             writer.WriteEndObject();
@@ -73,18 +75,14 @@ internal static class MessageToJson
         _ => StatusCodes.Status500InternalServerError,
     };
 
-    private static void Write(Utf8JsonWriter writer, IMessage message)
+    private static void Write(Utf8JsonWriter writer, IMessage message, LateAnswer? late)
     {
         writer.WriteStartObject();
         foreach (FieldDescriptor field in message.Descriptor.Fields.InFieldNumberOrder())
         {
-            if (field.HasPresence && !field.Accessor.HasValue(message))
-            {
-                continue;
-            }
-
-            object value = field.Accessor.GetValue(message);
-            if (!field.HasPresence && IsEmpty(value))
+            IEnumerable<KeyValue>? keyValues = late?.KeyValuesOf(message, field.FieldNumber);
+            object value = keyValues is null ? field.Accessor.GetValue(message) : field.IsRepeated ? keyValues : keyValues.First();
+            if (keyValues is null && (field.HasPresence ? !field.Accessor.HasValue(message) : IsEmpty(value)))
             {
                 continue;
             }
@@ -95,14 +93,14 @@ internal static class MessageToJson
                 writer.WriteStartArray();
                 foreach (object item in (IEnumerable)value)
                 {
-                    Write(writer, field, item);
+                    Write(writer, field, item, late);
                 }
 
                 writer.WriteEndArray();
             }
             else
             {
-                Write(writer, field, value);
+                Write(writer, field, value, late);
             }
         }
 
@@ -123,12 +121,12 @@ internal static class MessageToJson
         _ => false,
     };
 
-    private static void Write(Utf8JsonWriter writer, FieldDescriptor field, object value)
+    private static void Write(Utf8JsonWriter writer, FieldDescriptor field, object value, LateAnswer? late)
     {
         switch (value)
         {
             case IMessage message:
-                Write(writer, message);
+                Write(writer, message, late);
                 break;
             case ByteString bytes:
                 writer.WriteBase64StringValue(bytes.Span);

@@ -1,6 +1,5 @@
 using System.IO.Pipelines;
 using System.Net.WebSockets;
-using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Veche.Hosting;
@@ -18,8 +17,8 @@ internal sealed class SocketWire : GatewayWire
     private static readonly TimeSpan LastSendLimit = TimeSpan.FromSeconds(2);
     private readonly WebSocket _socket;
 
-    private SocketWire(HttpContext http, WebSocket socket, PipeReader received, int maxBodyBytes, CancellationToken aborted)
-        : base(http, new JsonMessages(received, maxBodyBytes), aborted) => _socket = socket;
+    private SocketWire(HttpContext http, WebSocket socket, int maxBodyBytes, CancellationToken aborted)
+        : base(http, maxBodyBytes, aborted) => _socket = socket;
 
     /// <summary>Takes the socket, and runs a call over it until the call or the client ends it.</summary>
     public static async Task RunAsync(HttpContext http, int maxBodyBytes, Func<GatewayWire, Task> call)
@@ -29,8 +28,8 @@ internal sealed class SocketWire : GatewayWire
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
         var received = new Pipe(new PipeOptions(useSynchronizationContext: false));
         Task receiving = ReceiveAsync(socket, received.Writer, ended);
-        var requests = new MeteredRequestBody(received.Reader, http.Features.GetRequiredFeature<CallMemory>());
-        await call(new SocketWire(http, socket, requests, maxBodyBytes, ended.Token)).ConfigureAwait(false);
+        http.Features.GetRequiredFeature<CallMemory>().Body.Open(received.Reader, ended.Token);
+        await call(new SocketWire(http, socket, maxBodyBytes, ended.Token)).ConfigureAwait(false);
         if (socket.State is WebSocketState.Open or WebSocketState.CloseReceived)
         {
             // Before the receiving is given up, which would cut the connection off without a word.
@@ -42,11 +41,15 @@ internal sealed class SocketWire : GatewayWire
         await receiving.ConfigureAwait(false);
     }
 
-    protected override Task SendWholeAsync(ReadOnlyMemory<byte> text) => SendAsync(text, Aborted);
-
-    protected override Task SendPieceAsync(PooledText text, CancellationToken cancellationToken) => SendAsync(text.Written, cancellationToken);
-
-    protected override Task SendFailureAsync(Status status, ReadOnlyMemory<byte> text) => SendAsync(text, Aborted);
+    /// <summary>Cancelling a send aborts the socket without the close handshake. So a send under way may finish.</summary>
+    protected override async Task SendAsync(Spool text, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        using Deadline limit = MemberClock.System.Limit(Timeout.InfiniteTimeSpan);
+        using CancellationTokenRegistration registration =
+            cancellationToken.UnsafeRegister(static source => ((Deadline)source!).Restart(LastSendLimit), limit);
+        await text.DrainAsync((piece, isLast) => _socket.SendAsync(piece, WebSocketMessageType.Text, isLast, limit.Token)).ConfigureAwait(false);
+    }
 
     /// <summary>
     /// Scripts in browsers can set no headers: as in etcd, a token comes as a protocol behind "Bearer", or in a cookie. Returns the protocol that is
@@ -106,20 +109,5 @@ internal sealed class SocketWire : GatewayWire
         {
             // It was the client that closed it.
         }
-    }
-
-    /// <summary>Cancelling a send aborts the socket without the close handshake. So a send under way may finish.</summary>
-    private async Task SendAsync(ReadOnlyMemory<byte> text, CancellationToken cancellationToken)
-    {
-        cancellationToken.ThrowIfCancellationRequested();
-        using Deadline limit = MemberClock.System.Limit(Timeout.InfiniteTimeSpan);
-        using CancellationTokenRegistration registration =
-            cancellationToken.UnsafeRegister(static source => ((Deadline)source!).Restart(LastSendLimit), limit);
-        for (; text.Length > SliceBytes; text = text[SliceBytes..])
-        {
-            await _socket.SendAsync(text[..SliceBytes], WebSocketMessageType.Text, endOfMessage: false, limit.Token).ConfigureAwait(false);
-        }
-
-        await _socket.SendAsync(text, WebSocketMessageType.Text, endOfMessage: true, limit.Token).ConfigureAwait(false);
     }
 }

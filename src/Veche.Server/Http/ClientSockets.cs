@@ -22,7 +22,7 @@ internal static class ClientSockets
     /// <summary>Least time that Kestrel takes for its pings.</summary>
     private static readonly TimeSpan LeastPingTime = TimeSpan.FromSeconds(1);
 
-    public static void AddClientSockets(this IServiceCollection services, ServerOptions options) =>
+    public static void AddClientSockets(this IServiceCollection services, ServerOptions options, MemoryBudget budget) =>
         services.Configure<SocketTransportOptions>(sockets =>
         {
             sockets.CreateBoundListenSocket = endpoint => HostSockets.Bind(endpoint, options.SocketReusePort);
@@ -30,7 +30,7 @@ internal static class ClientSockets
             // Kestrel would wake another thread for each read and each send. PacedInput and FrameSender do so only while other work waits.
             // All of it runs on the pool, never on the thread that watches the sockets.
             sockets.UnsafePreferInlineScheduling = true;
-            sockets.MaxReadBufferSize = new MemoryBudget(options).ReadAheadBytes;
+            sockets.MaxReadBufferSize = budget.ReadAheadBytes;
         });
 
     /// <summary>Has the system watch over connections.</summary>

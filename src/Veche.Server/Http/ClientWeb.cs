@@ -40,11 +40,11 @@ internal static class ClientWeb
         var rejected = new RejectedConnections(log);
         rejected.Listen(builder.Logging);
         var memory = new ClientMemory(
-            member.Budget, () => member.StateMemory.LeaseBytes + member.StateMemory.UserBytes, new LimitReport(member.Meters.Registry, log), member.Clock.Time);
+            member.Budget, () => member.StateMemory.ChargedBytes + member.Backups.Bytes, new LimitReport(member.Meters.Registry, log), new ScratchSpace(options));
         MemoryMetrics.Add(member, memory);
         member.Budget.Lowered.ToList().ForEach(log.SettingLowered);
         builder.WebHost.ConfigureKestrel(kestrel => Configure(kestrel, options, memory, closing, rejected, member.Certificates.Client));
-        builder.Services.AddClientSockets(options);
+        builder.Services.AddClientSockets(options, member.Budget);
         builder.Services.AddRoutingCore();
         builder.Services.AddSingleton(closing);
         builder.Services.Configure<Microsoft.Extensions.Hosting.HostOptions>(static host => host.ShutdownTimeout = Timeout.InfiniteTimeSpan);
@@ -145,7 +145,7 @@ internal static class ClientWeb
                 bool secured = place.Any(Urls.IsSecured);
                 bool plain = !place.All(Urls.IsSecured);
                 int tlsBytes = !secured ? 0 : MemoryCosts.Tls + (source!.Files.RequireClientCertificate ? MemoryCosts.ClientCertificate : 0);
-                listen.UseConnectionMemory(memory, tlsBytes + (secured && options.KestrelOnly ? MemoryCosts.LargeTlsWrites : 0));
+                listen.UseConnectionMemory(memory, tlsBytes + (secured && options.KestrelOnly ? MemoryCosts.LargeTlsWrites : 0), options.Clock.Time);
                 if (secured && plain)
                 {
                     listen.UseHttpsWhenAsked(() => rejected.UseHttps(listen, tls!));
@@ -157,7 +157,7 @@ internal static class ClientWeb
 
                 listen.UseHttpTwoSniffer();
                 listen.UsePacedInput();
-                listen.UseConnectionShares();
+                ClientShares.Use(listen);
                 if (!options.KestrelOnly)
                 {
                     listen.UseHttp2Front(options, servesGrpc: offer is Offer.Everything or Offer.Grpc);

@@ -52,7 +52,7 @@ internal static class WaitingProbes
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Listen(kestrel, options));
-        builder.Services.AddClientSockets(options);
+        builder.Services.AddClientSockets(options, new Limits.MemoryBudget(options));
         WebApplication web = builder.Build();
         web.Run(context =>
         {

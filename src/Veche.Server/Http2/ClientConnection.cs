@@ -107,7 +107,7 @@ internal sealed class ClientConnection
     {
         Span<byte> settings = stackalloc byte[3 * Settings.EntryBytes];
         Settings.Write(settings, Setting.MaxConcurrentStreams, _limits.MaxStreams);
-        Settings.Write(settings[Settings.EntryBytes..], Setting.InitialWindowSize, _memory.Budget.WindowBytes);
+        Settings.Write(settings[Settings.EntryBytes..], Setting.InitialWindowSize, ConnectionLimits.StreamWindow(_memory.Budget));
         Settings.Write(settings[(2 * Settings.EntryBytes)..], Setting.MaxHeaderListSize, HeaderDecoder.MaxListBytes);
         _streams.Write(FrameType.Settings, 0, 0, settings);
         _streams.Write(FrameType.WindowUpdate, 0, ConnectionLimits.ConnectionWindow - ClientStreams.DefaultWindow);
@@ -188,7 +188,7 @@ internal sealed class ClientConnection
     {
         if (_streams.IsBehind)
         {
-            await _streams.SentAsync().ConfigureAwait(false);
+            await _streams.CaughtUpAsync().ConfigureAwait(false);
         }
 
         if (_streams.Fallback is { IsBehind: true } fallback)
@@ -309,11 +309,6 @@ internal sealed class ClientConnection
         if (_pings.IsOverdue(nowMs) || nowMs - _frames.WaitingSinceMs > HeadersTimeoutMs)
         {
             Abort("The client does not respond.");
-        }
-
-        if (_memory.Responses.Waiters > 0 || (_memory.IsFull && _memory.Member.Responses.Waiters > 0))
-        {
-            _streams.ResetStalledWatches();
         }
 
         _streams.Flush();

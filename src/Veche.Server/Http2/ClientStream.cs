@@ -6,21 +6,21 @@ namespace Veche.Server.Http2;
 /// <summary>One stream of a client's connection (RFC 9113, 5.1). What concerns sending belongs to <see cref="ClientStreams"/>, under its lock.</summary>
 internal sealed class ClientStream(int id, CallMemory memory)
 {
-    private int _receiveWindow = memory.Connection.Budget.WindowBytes;
+    private int _receiveWindow = ConnectionLimits.StreamWindow(memory.Connection.Budget);
 
     public int Id => id;
 
     /// <summary>The stream owns a reference until it is closed.</summary>
     public CallMemory Memory => memory;
 
-    /// <summary>The request has gRPC's content type.</summary>
-    public bool IsGrpc { get; set; }
+    /// <summary>What the request's content-length still announces; null without one.</summary>
+    public long? AnnouncedBytes { get; set; }
+
+    /// <summary>Bytes of the request that were consumed, and not yet returned to the client's window.</summary>
+    public int ConsumedBytes { get; set; }
 
     /// <summary>The call, when it is answered directly; null when Kestrel has it.</summary>
     public DirectCall? Call { get; set; }
-
-    /// <summary>Takes the DATA of a direct call that streams.</summary>
-    public DirectRequests? Requests { get; set; }
 
     /// <summary>The stream's identifier on the fallback connection; 0 when it is not there.</summary>
     public int FallbackId { get; set; }
@@ -30,9 +30,6 @@ internal sealed class ClientStream(int id, CallMemory memory)
 
     /// <summary>Its DATA comes from Kestrel, which must be told of the client's window.</summary>
     public bool IsRelayed => FallbackId != 0 && HeadersSent is null;
-
-    /// <summary>The response headers are sent or queued.</summary>
-    public bool HasResponseHeaders { get; set; }
 
     /// <summary>END_STREAM is sent or queued.</summary>
     public bool IsResponseComplete { get; set; }
@@ -53,16 +50,16 @@ internal sealed class ClientStream(int id, CallMemory memory)
     /// <summary>The client's flow-control window for the stream. SETTINGS can make it negative.</summary>
     public long SendWindow { get; set; }
 
-    /// <summary>Frames that wait for a window, in order; null when none ever did.</summary>
-    public Queue<QueuedFrame>? Queued { get; set; }
+    /// <summary>DATA that waits for a window or for the socket; null when none ever did.</summary>
+    public Spool? Queued { get; set; }
 
-    public bool HasQueued => Queued is { Count: > 0 };
+    /// <summary>The field block that follows <see cref="Queued"/>.</summary>
+    public byte[]? QueuedTrailers { get; set; }
 
-    /// <summary>It is in the queue for the connection's window.</summary>
-    public bool WaitsForConnectionWindow { get; set; }
+    public bool HasQueued => Queued is { Length: > 0 };
 
-    /// <summary>Seconds in which other calls waited for memory while this stream sent nothing.</summary>
-    public int StalledSeconds { get; set; }
+    /// <summary>It is in the queue for the connection's window and socket.</summary>
+    public bool WaitsForConnection { get; set; }
 
     /// <summary>Completes when nothing is queued any more.</summary>
     public TaskCompletionSource? Drained { get; set; }

@@ -11,11 +11,11 @@ internal sealed partial class ClientStreams
     /// <summary>Unsent bytes are charged in these steps, so that a client that keeps up costs no accounting.</summary>
     private const int ChargeStepBytes = 16 << 10;
 
-    /// <summary>Streams with DATA that waits for the connection's window.</summary>
+    /// <summary>Streams with DATA that waits for the connection's window or socket.</summary>
     private readonly Queue<ClientStream> _blocked = new();
 
     private long _connectionWindow = DefaultWindow;
-    private long _queuedBytes;
+    private bool _isBlocked;
     private long _chargedBytes;
     private bool _owesTableUpdate;
 
@@ -67,7 +67,7 @@ internal sealed partial class ClientStreams
 
             AddMessage(stream, length, state, write);
             UpdateCharge();
-            return !stream.HasQueued && !_sender.IsBehind;
+            return !stream.HasQueued;
         }
     }
 
@@ -81,12 +81,11 @@ internal sealed partial class ClientStreams
                 return;
             }
 
-            stream.HasResponseHeaders = true;
             stream.IsResponseComplete = isLast;
             stream.HeadersSent?.TrySetResult();
             if (stream.HasQueued)
             {
-                Enqueue(stream, block, isData: false, isLast);
+                stream.QueuedTrailers = block.ToArray();
             }
             else
             {
@@ -109,12 +108,11 @@ internal sealed partial class ClientStreams
             }
 
             stream.IsResponseComplete = isLast;
-            bool isBehindOthers = stream.HasQueued;
-            int sent = isBehindOthers ? 0 : AddData(stream, data, isLast);
-            if (isBehindOthers || sent < data.Length)
+            int sent = stream.HasQueued ? 0 : AddData(stream, data, isLast, isNew: true);
+            if (sent < data.Length)
             {
-                Enqueue(stream, data[sent..], isData: true, isLast);
-                WaitForConnectionWindow(stream);
+                (stream.Queued ??= new Spool(_memory)).Append(data[sent..]);
+                WaitForConnection(stream);
             }
 
             UpdateCharge();
@@ -128,22 +126,6 @@ internal sealed partial class ClientStreams
         {
             AddFieldBlock(streamId, block, isLast: true);
             UpdateCharge();
-        }
-    }
-
-    /// <summary>Ends an open stream with a response without a body. False when another response has begun.</summary>
-    public bool TryRefuse(ClientStream stream, ReadOnlySpan<byte> block)
-    {
-        lock (_lock)
-        {
-            if (stream.IsClosed || stream.HasResponseHeaders)
-            {
-                return false;
-            }
-
-            SendRefusal(stream.Id, block);
-            Reset(stream.Id, Http2Error.NoError);
-            return true;
         }
     }
 
@@ -166,11 +148,6 @@ internal sealed partial class ClientStreams
             await drained.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        if (_sender.IsBehind)
-        {
-            await _sender.SentAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
-        }
-
         cancellationToken.ThrowIfCancellationRequested();
         if (stream.TakesNoMoreData)
         {
@@ -185,12 +162,7 @@ internal sealed partial class ClientStreams
         {
             _connectionWindow += increment;
             Violation.Require(_connectionWindow <= int.MaxValue, Violation.ConnectionWindowOverflow);
-            for (int turns = _blocked.Count; turns > 0 && _connectionWindow > 0; turns--)
-            {
-                ClientStream next = _blocked.Dequeue();
-                next.WaitsForConnectionWindow = false;
-                SendQueued(next);
-            }
+            SendBlocked();
         }
     }
 
@@ -206,6 +178,7 @@ internal sealed partial class ClientStreams
             }
 
             SendQueued(stream);
+            UpdateCharge();
             return true;
         }
     }
@@ -232,12 +205,14 @@ internal sealed partial class ClientStreams
                 Violation.Require(stream.SendWindow <= int.MaxValue, Violation.SettingsOverflowWindow);
                 SendQueued(stream);
             }
+
+            UpdateCharge();
         }
     }
 
     private void AddMessage<T>(ClientStream stream, int length, T state, Action<T, Span<byte>> write)
     {
-        if (!stream.HasQueued && length <= Math.Min(Frame.MaxPayloadBytes, Math.Min(_connectionWindow, stream.SendWindow)))
+        if (!stream.HasQueued && length <= Frame.MaxPayloadBytes && SendableBytes(stream, length, isNew: true) == length)
         {
             write(state, _sender.AddFrame(FrameType.Data, 0, stream.Id, length));
             OnDataSent(stream, length);
@@ -250,69 +225,72 @@ internal sealed partial class ClientStreams
         ResponseBuffers.Return(message);
     }
 
-    private void Enqueue(ClientStream stream, ReadOnlySpan<byte> bytes, bool isData, bool isLast)
+    /// <summary>The streams that wait for the connection take turns.</summary>
+    private void SendBlocked()
     {
-        stream.Queued ??= new Queue<QueuedFrame>();
-        _queuedBytes += bytes.Length;
-        for (; isData && bytes.Length > QueuedFrame.PooledBytes; bytes = bytes[QueuedFrame.PooledBytes..])
+        for (int turns = _blocked.Count; turns > 0 && _connectionWindow > 0 && _sender.WaitingBytes < _memory.Member.SendBytes; turns--)
         {
-            stream.Queued.Enqueue(new QueuedFrame(bytes[..QueuedFrame.PooledBytes], isData: true, isLast: false));
+            ClientStream next = _blocked.Dequeue();
+            next.WaitsForConnection = false;
+            SendQueued(next);
         }
 
-        stream.Queued.Enqueue(new QueuedFrame(bytes, isData, isLast));
+        UpdateCharge();
     }
 
     private void SendQueued(ClientStream stream)
     {
-        if (stream.Queued is { Count: > 1 } pieces && pieces.Peek().Bytes == QueuedFrame.PooledBytes)
+        if (stream.Queued is not { Length: > 0 } queued)
         {
-            ExpectData(stream, Math.Min(_queuedBytes, (long)pieces.Count * QueuedFrame.PooledBytes));
+            return;
         }
 
-        while (stream.Queued is { } queued && queued.TryPeek(out QueuedFrame? next))
+        try
         {
-            if (next.IsData && next.Unsent.Length > Math.Max(0, Math.Min(_connectionWindow, stream.SendWindow)))
+            ExpectData(SendableBytes(stream, queued.Length, isNew: false));
+            while (queued.Length > 0 && SendableBytes(stream, 1, isNew: false) > 0)
             {
-                next.Unsent = next.Unsent[AddData(stream, next.Unsent.Span, next.IsLast)..];
-                WaitForConnectionWindow(stream);
-                UpdateCharge();
-                return;
+                queued.Skip(AddData(stream, queued.Peek(), isLast: false, isNew: false));
             }
-
-            queued.Dequeue();
-            _queuedBytes -= next.Bytes;
-            if (next.IsData)
-            {
-                AddData(stream, next.Unsent.Span, next.IsLast);
-            }
-            else
-            {
-                AddHeaders(stream, next.Unsent.Span, next.IsLast);
-            }
-
-            next.Release();
+        }
+        catch (IOException)
+        {
+            _memory.Report(Limit.ScratchFailure);
+            Reset(stream.Id, Http2Error.InternalError);
+            return;
         }
 
-        UpdateCharge();
+        if (queued.Length > 0)
+        {
+            WaitForConnection(stream);
+            return;
+        }
+
+        if (stream.QueuedTrailers is { } trailers)
+        {
+            AddHeaders(stream, trailers, isLast: true);
+        }
+        else if (stream.IsResponseComplete)
+        {
+            AddData(stream, default, isLast: true, isNew: false);
+        }
+
         stream.Drained?.TrySetResult();
         stream.Drained = null;
     }
 
     private void DropQueued(ClientStream stream)
     {
-        while (stream.Queued is { } queued && queued.TryDequeue(out QueuedFrame? dropped))
+        if (stream.Queued is { Length: > 0 } queued)
         {
-            _queuedBytes -= dropped.Bytes;
-            ReturnToKestrel(stream, dropped.IsData ? dropped.Unsent.Length : 0);
-            dropped.Release();
+            ReturnToKestrel(stream, (int)queued.Length);
+            queued.Dispose();
         }
-
-        UpdateCharge();
     }
 
-    private void WaitForConnectionWindow(ClientStream stream)
+    private void WaitForConnection(ClientStream stream)
     {
-        if (stream.WaitsForConnectionWindow || stream.SendWindow <= 0)
+        if (stream.WaitsForConnection || stream.SendWindow <= 0)
         {
             return;
         }
@@ -325,14 +303,15 @@ internal sealed partial class ClientStreams
             open.ForEach(_blocked.Enqueue);
         }
 
-        stream.WaitsForConnectionWindow = true;
+        stream.WaitsForConnection = true;
         _blocked.Enqueue(stream);
     }
 
-    /// <summary>Writes DATA frames as far as the windows allow; returns the bytes written.</summary>
-    private int AddData(ClientStream stream, ReadOnlySpan<byte> data, bool isLast)
+    /// <summary>Writes DATA frames as far as the windows and the socket allow; returns the bytes written.</summary>
+    private int AddData(ClientStream stream, ReadOnlySpan<byte> data, bool isLast, bool isNew)
     {
-        int fits = ExpectData(stream, data.Length);
+        int fits = SendableBytes(stream, data.Length, isNew);
+        ExpectData(fits);
         bool ends = isLast && fits == data.Length;
         if (fits == 0 && !ends)
         {
@@ -357,26 +336,28 @@ internal sealed partial class ClientStreams
         return sent;
     }
 
-    /// <summary>Grows the sender's buffer once for as much of the data as the windows allow, and returns that.</summary>
-    private int ExpectData(ClientStream stream, long bytes)
+    /// <summary>Frames stay in memory until the socket takes them, so only a few are made ahead. While memory is ample, a new message saves the copy to its spool.</summary>
+    private int SendableBytes(ClientStream stream, long bytes, bool isNew)
     {
-        int fits = (int)Math.Clamp(Math.Min(_connectionWindow, stream.SendWindow), 0, bytes);
-        _sender.Expect(fits + (((fits / Frame.MaxPayloadBytes) + Math.Sign(fits)) * Frame.HeaderBytes));
-        return fits;
+        int waiting = _sender.WaitingBytes;
+        long room = ClientMemory.MinSendBytes - waiting;
+        if (bytes > room)
+        {
+            room = _memory.Member.SendBytes - waiting;
+            room = isNew && room > 0 && bytes > room && bytes <= Math.Min(_memory.SpareBytes, ResponseBuffers.MaxPooledBytes / 4 * 3) ? bytes : room;
+        }
+
+        return (int)Math.Clamp(Math.Min(room, Math.Min(_connectionWindow, stream.SendWindow)), 0, bytes);
     }
+
+    /// <summary>Grows the sender's buffer once for several frames.</summary>
+    private void ExpectData(int bytes) => _sender.Expect(bytes + (((bytes / Frame.MaxPayloadBytes) + Math.Sign(bytes)) * Frame.HeaderBytes));
 
     private void OnDataSent(ClientStream stream, int bytes)
     {
         FramesSent++;
         _connectionWindow -= bytes;
         stream.SendWindow -= bytes;
-        stream.StalledSeconds = 0;
-        if (stream.HasQueued)
-        {
-            // A queued frame stays charged until all of it is sent.
-            _memory.Reading.Moved();
-        }
-
         ReturnToKestrel(stream, bytes);
     }
 
@@ -424,18 +405,23 @@ internal sealed partial class ClientStreams
     /// <summary>The socket has taken a batch of frames. Under the lock.</summary>
     private void OnSent()
     {
-        UpdateCharge();
         Fallback?.ReturnWindow(0);
+        SendBlocked();
     }
 
-    /// <summary>Charges the connection for what waits for a window or for the socket.</summary>
+    /// <summary>Charges the connection for the frames that wait for the socket, and tells it whether it is behind.</summary>
     private void UpdateCharge()
     {
-        long bytes = _queuedBytes + (_sender.UnsentBytes / ChargeStepBytes * ChargeStepBytes);
+        long bytes = _sender.UnsentBytes / ChargeStepBytes * ChargeStepBytes;
         if (bytes != _chargedBytes)
         {
-            _memory.Add(0, unreadBytes: bytes - _chargedBytes);
+            _memory.Add(0, bytes - _chargedBytes);
             _chargedBytes = bytes;
+        }
+
+        if (_isBlocked != _blocked.Count > 0)
+        {
+            _memory.SetBlocked(_isBlocked = !_isBlocked);
         }
     }
 }

@@ -10,9 +10,6 @@ internal sealed partial class ClientStreams
     /// <summary>The initial flow-control window of a connection and of a stream (RFC 9113, 6.9.2).</summary>
     public const int DefaultWindow = 65_535;
 
-    /// <summary>How long a watch may go unread while other calls of its connection wait for the memory that it holds.</summary>
-    public const int MaxStalledSeconds = 5;
-
     private const int RememberedResets = 64;
 
     private readonly Lock _lock = new();
@@ -138,25 +135,6 @@ internal sealed partial class ClientStreams
         }
     }
 
-    /// <summary>
-    /// To be called once a second while calls wait for memory. It resets the watches that the client does not read although it reads the connection. Clients
-    /// resume a watch after INTERNAL_ERROR.
-    /// </summary>
-    public void ResetStalledWatches()
-    {
-        lock (_lock)
-        {
-            foreach (ClientStream stream in _open.Values.Where(static stream => stream is { HeadersSent: not null, HasQueued: true, SendWindow: <= 0 }).ToList())
-            {
-                if (++stream.StalledSeconds > MaxStalledSeconds)
-                {
-                    _memory.Report(Limit.StalledResponse);
-                    Reset(stream.Id, Http2Error.InternalError);
-                }
-            }
-        }
-    }
-
     /// <summary>Notes a stream's identifier on the fallback connection.</summary>
     /// <returns>How far the client has raised its window above the initial one.</returns>
     public int HandOver(ClientStream stream, int fallbackId)
@@ -178,28 +156,23 @@ internal sealed partial class ClientStreams
         }
     }
 
-    /// <summary>Lets the client send more on a stream.</summary>
-    public void SendWindowUpdate(ClientStream stream, int increment)
+    /// <summary>Returns bytes of a request that were consumed or dropped to its stream's window.</summary>
+    public void ReturnWindow(ClientStream stream, int bytes)
     {
         lock (_lock)
         {
-            if (!stream.IsClosed)
+            stream.ConsumedBytes += bytes;
+            if (stream.ConsumedBytes < ConnectionLimits.WindowStepBytes || stream.HasReceivedEnd || stream.IsClosed)
             {
-                stream.AddReceiveWindow(increment);
-                Write(FrameType.WindowUpdate, stream.Id, increment);
+                return;
             }
-        }
-    }
 
-    /// <summary>Raises a stream's window for requests to so many bytes, unless the step would be small.</summary>
-    public void OpenWindow(ClientStream stream, long bytes)
-    {
-        long increment = bytes - stream.AddReceiveWindow(0);
-        if (increment >= _memory.Budget.WindowBytes / 2 && !stream.HasReceivedEnd)
-        {
-            SendWindowUpdate(stream, (int)increment);
-            Flush();
+            stream.AddReceiveWindow(stream.ConsumedBytes);
+            Write(FrameType.WindowUpdate, stream.Id, stream.ConsumedBytes);
+            stream.ConsumedBytes = 0;
         }
+
+        Flush();
     }
 
     /// <summary>Writes a frame that is not part of a response.</summary>
@@ -225,6 +198,9 @@ internal sealed partial class ClientStreams
 
     /// <summary>Returns when the socket has taken everything that is written.</summary>
     public Task SentAsync() => _sender.SentAsync();
+
+    /// <summary>Returns when <see cref="IsBehind"/> has been false.</summary>
+    public Task CaughtUpAsync() => _sender.CaughtUpAsync();
 
     private void OnEndSent(ClientStream stream)
     {

@@ -1,3 +1,5 @@
+using Veche.Server.Limits;
+
 namespace Veche.Server.Http2;
 
 /// <summary>The limits of one HTTP/2 connection that are not about memory.</summary>
@@ -9,6 +11,12 @@ internal sealed record ConnectionLimits(int MaxStreams, TimeSpan PingAfter, Time
     /// <summary>The flow-control window for requests on a connection. It is returned at once, so that one stream cannot stall the others.</summary>
     public const int ConnectionWindow = 4 << 20;
 
+    /// <summary>A stream's window is returned in steps of this size.</summary>
+    public const int WindowStepBytes = 128 << 10;
+
     /// <summary>Calls that are open, or reset and still running. The margin is for handlers that end a moment after their response.</summary>
     public long MaxCalls => (long)MaxStreams + Math.Max(MaxStreams, 16);
+
+    /// <summary>The flow-control window for requests on a stream. The largest request always fits, so none waits for the member to read it.</summary>
+    public static int StreamWindow(MemoryBudget budget) => budget.MaxJsonBytes + (2 * WindowStepBytes);
 }

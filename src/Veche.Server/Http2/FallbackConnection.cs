@@ -7,7 +7,7 @@ namespace Veche.Server.Http2;
 
 /// <summary>
 /// An HTTP/2 connection in memory to Kestrel, for the calls of a client that are not answered directly. The front is the client on it. The stream windows for
-/// responses pass through; all other windows, settings and pings do not. Its lock is taken after that of <see cref="ClientStreams"/>.
+/// responses pass through; all other windows, settings and pings do not. Nor do request bodies: handlers read them from the call's spool. Its lock is taken after that of <see cref="ClientStreams"/>.
 /// </summary>
 internal sealed class FallbackConnection : IAsyncDisposable
 {
@@ -92,7 +92,7 @@ internal sealed class FallbackConnection : IAsyncDisposable
         // Identifiers must increase, and a call that turns out not to be direct comes late.
         _lastId += 2;
         int extraWindow = _client.HandOver(stream, _lastId);
-        ReadOnlySpan<byte> block = HeaderWriter.Block(fields);
+        ReadOnlySpan<byte> block = HeaderWriter.Block(Array.FindAll(fields, static field => field.NameText != "content-length"));
         lock (_lock)
         {
             _streams.Add(_lastId, stream);
@@ -116,23 +116,15 @@ internal sealed class FallbackConnection : IAsyncDisposable
         }
     }
 
-    /// <summary>Passes on a piece of a request body.</summary>
-    public void SendData(ClientStream stream, ReadOnlySpan<byte> data, bool isLast)
+    /// <summary>Passes on the end of a request.</summary>
+    public void EndRequest(ClientStream stream)
     {
         lock (_lock)
         {
-            if (!_streams.ContainsKey(stream.FallbackId))
+            if (_streams.ContainsKey(stream.FallbackId))
             {
-                return;
+                Add(FrameType.Data, Frame.EndStream, stream.FallbackId, default);
             }
-
-            do
-            {
-                ReadOnlySpan<byte> piece = data[..Math.Min(data.Length, Frame.MaxPayloadBytes)];
-                data = data[piece.Length..];
-                Add(FrameType.Data, isLast && data.IsEmpty ? Frame.EndStream : (byte)0, stream.FallbackId, piece);
-            }
-            while (!data.IsEmpty);
         }
     }
 

@@ -8,7 +8,7 @@ namespace Veche.Server.Http2;
 /// </summary>
 /// <param name="transport">The connection.</param>
 /// <param name="shared">The lock under which frames are written.</param>
-/// <param name="progressed">Called, under the lock, when <see cref="UnsentBytes"/> or <see cref="IsBehind"/> may have fallen.</param>
+/// <param name="progressed">Called, under the lock, when <see cref="UnsentBytes"/> or <see cref="IsBehind"/> may have fallen. It may add frames.</param>
 /// <param name="memory">The connection's account.</param>
 internal sealed class FrameSender(PipeWriter transport, Lock shared, Action progressed, ConnectionMemory memory) : IThreadPoolWorkItem
 {
@@ -25,11 +25,15 @@ internal sealed class FrameSender(PipeWriter transport, Lock shared, Action prog
     private int _sendingBytes;
     private bool _isSending;
     private TaskCompletionSource? _sent;
+    private TaskCompletionSource? _caughtUp;
 
     /// <summary>The transport has failed, and frames are dropped. Only for the task that sends.</summary>
     private bool _isBroken;
 
     public bool IsBehind => _length > MaxWaitingBytes;
+
+    /// <summary>The frames behind the send in progress. Under the lock.</summary>
+    public int WaitingBytes => _length;
 
     /// <summary>What the transport has not taken. Under the lock.</summary>
     public long UnsentBytes => (long)_length + _sendingBytes;
@@ -95,6 +99,19 @@ internal sealed class FrameSender(PipeWriter transport, Lock shared, Action prog
         return sent;
     }
 
+    /// <summary>Returns when the frames that wait are being sent. Unlike <see cref="SentAsync"/>, it does not wait for those that follow.</summary>
+    public Task CaughtUpAsync()
+    {
+        Task caughtUp;
+        lock (shared)
+        {
+            caughtUp = IsBehind ? (_caughtUp ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task : Task.CompletedTask;
+        }
+
+        Flush();
+        return caughtUp;
+    }
+
     private async Task SendAsync()
     {
         while (Take() is (byte[] frames, int length))
@@ -109,10 +126,6 @@ internal sealed class FrameSender(PipeWriter transport, Lock shared, Action prog
                     frames.AsSpan(at, bytes).CopyTo(transport.GetSpan(bytes));
                     transport.Advance(bytes);
                     _isBroken = (await transport.FlushAsync().ConfigureAwait(false)).IsCompleted;
-                    if (bytes < length)
-                    {
-                        memory.Reading.Moved();
-                    }
                 }
             }
 #pragma warning disable CA1031 // Each transport has its own exception for a client that is gone. The connection's reader finds out, and ends the connection.
@@ -139,11 +152,12 @@ internal sealed class FrameSender(PipeWriter transport, Lock shared, Action prog
         {
             (byte[] Frames, int Length) taken = (_frames, _length);
             _sendingBytes = _length;
-            _length = 0;
+            (_frames, _length) = (_length > 0 ? [] : _frames, 0);
+            _caughtUp?.SetResult();
+            _caughtUp = null;
             progressed();
             if (taken.Length > 0)
             {
-                _frames = [];
                 return taken;
             }
 

@@ -24,7 +24,7 @@ internal static class Http2Front
         limits.MaxRequestHeaderCount = MaxFields;
         limits.Http2.MaxRequestHeaderFieldSize = HeaderDecoder.MaxListBytes;
         limits.Http2.InitialConnectionWindowSize = FallbackWindow;
-        limits.Http2.InitialStreamWindowSize = options.KestrelOnly ? Math.Max(memory.Budget.WindowBytes, ClientStreams.DefaultWindow) : FallbackWindow;
+        limits.Http2.InitialStreamWindowSize = options.KestrelOnly ? Math.Max(memory.Budget.ScaledMessageBytes, ClientStreams.DefaultWindow) : FallbackWindow;
 
         // Kestrel alone does not tell when a short response has left, so there the number of streams has to bound their memory.
         limits.Http2.MaxStreamsPerConnection = options.KestrelOnly

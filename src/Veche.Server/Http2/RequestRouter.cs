@@ -69,18 +69,16 @@ internal sealed class RequestRouter(
         {
             FailStream(frame.StreamId, Violation.FrameAfterEndStream);
         }
-        else if (stream.AddReceiveWindow(-frame.Length) < Math.Min(0, _memory.Budget.WindowBytes - ClientStreams.DefaultWindow))
+        else if (stream.AddReceiveWindow(-frame.Length) < 0)
         {
-            // A client goes by the default window until it has the member's settings.
             FailStream(frame.StreamId, Violation.StreamWindowExceeded);
         }
         else
         {
-            // The body of a refused call is dropped. It may be longer than the window, and the call is answered at its end.
-            int droppedBytes = stream.Call is { IsRefused: true } ? frame.Length : frame.Length - data.Length;
-            if (droppedBytes > 0 && !frame.EndsStream)
+            // Padding is dropped, and so is the body of a refused call. That is answered at its end, which a proxy expects.
+            if ((stream.Call is { IsRefused: true } ? frame.Length : frame.Length - data.Length) is > 0 and int droppedBytes)
             {
-                streams.SendWindowUpdate(stream, droppedBytes);
+                streams.ReturnWindow(stream, droppedBytes);
             }
 
             OnBody(stream, data, frame.EndsStream);
@@ -134,7 +132,7 @@ internal sealed class RequestRouter(
             return;
         }
 
-        if ((selfDependency ?? head.Malformed ?? CheckStreamLimits()) is { } violation)
+        if ((selfDependency ?? head.Malformed ?? CheckLength(head.BodyBytes, frame.EndsStream) ?? CheckStreamLimits()) is { } violation)
         {
             FailStream(frame.StreamId, violation);
             return;
@@ -149,12 +147,22 @@ internal sealed class RequestRouter(
         }
 
         ClientStream stream = streams.Open(frame.StreamId, memory);
-        stream.IsGrpc = head.IsGrpc;
+        stream.AnnouncedBytes = head.BodyBytes;
+        if (head.Method is DirectStream || !isDirect)
+        {
+            memory.Body.Consumed = WindowOf(stream);
+        }
+
         if (isDirect)
         {
             stream.Call = new DirectCall(connection, streams, stream, head, calls!, _running);
-            stream.Requests = (head.Method as DirectStream)?.Begin(stream.Call, streams, stream);
+            (head.Method as DirectStream)?.Begin(stream.Call, streams, stream);
             return;
+        }
+
+        if (frame.EndsStream)
+        {
+            memory.Body.Receive(default, isLast: true);
         }
 
         Fallback.Open(stream, head.Fields, frame.EndsStream);
@@ -163,6 +171,11 @@ internal sealed class RequestRouter(
             streams.EndReceiving(stream);
         }
     }
+
+    private static Violation? CheckLength(long? leftBytes, bool isLast) => leftBytes < 0 || (isLast && leftBytes > 0) ? Violation.WrongContentLength : null;
+
+    /// <summary>A method of its own, so that other calls allocate no closure.</summary>
+    private Action<int> WindowOf(ClientStream stream) => bytes => streams.ReturnWindow(stream, bytes);
 
     private Violation? CheckStreamLimits()
     {
@@ -216,74 +229,57 @@ internal sealed class RequestRouter(
 
     private void OnBody(ClientStream stream, ReadOnlySpan<byte> data, bool isLast)
     {
-        if (stream is { Call: { } call, Requests: null })
+        stream.AnnouncedBytes -= data.Length;
+        if (CheckLength(stream.AnnouncedBytes, isLast) is { } violation)
         {
-            OnDirectBody(stream, call, data, isLast);
-        }
-        else if (stream.Memory.TryReceive(data.Length))
-        {
-            if (stream.Requests is { } requests)
-            {
-                requests.Receive(data, isLast);
-            }
-            else
-            {
-                Fallback.SendData(stream, data, isLast);
-            }
-
-            if (isLast)
-            {
-                streams.EndReceiving(stream);
-            }
-        }
-        else
-        {
-            RefuseBody(stream);
-        }
-    }
-
-    private void OnDirectBody(ClientStream stream, DirectCall call, ReadOnlySpan<byte> data, bool isLast)
-    {
-        if (!call.IsRefused && !stream.Memory.TryHoldRequest(call.BufferBytesWith(data, isLast)))
-        {
-            RefuseBody(stream);
+            FailStream(stream.Id, violation);
             return;
         }
 
+        // Another thread may close the stream at any moment.
+        if (!stream.Memory.TryShare())
+        {
+            return;
+        }
+
+        using CallMemory memory = stream.Memory;
         if (isLast)
         {
             streams.EndReceiving(stream);
         }
 
-        // TryEnd is false when the deadline has passed meanwhile: then the call has its answer.
-        if (!call.Take(data, isLast) && call.TryEnd())
+        if (stream.Call is { Head.Method: not DirectStream } call)
         {
-            HandOver(stream, call, isLast);
-        }
-    }
+            // TryEnd is false when the deadline has passed meanwhile: then the call has its answer.
+            if (!call.Take(data, isLast) && call.TryEnd())
+            {
+                HandOver(stream, call, isLast);
+            }
 
-    /// <summary>Gives Kestrel a call that began like a direct one. No handler has seen it yet.</summary>
-    private void HandOver(ClientStream stream, DirectCall call, bool isLast)
-    {
-        stream.Call = null;
-        if (!stream.Memory.TryReceive(MemoryCosts.KestrelCall + call.Body.Length))
-        {
-            RefuseBody(stream);
             return;
         }
 
-        Fallback.Open(stream, call.Head.Fields, isLast: false);
-        Fallback.SendData(stream, call.Body, isLast);
+        if (isLast)
+        {
+            streams.Fallback?.EndRequest(stream);
+        }
+
+        memory.Body.Receive(data, isLast);
     }
 
-    /// <summary>There is no memory for more of a request. A unary call has not begun, because its request is incomplete.</summary>
-    private void RefuseBody(ClientStream stream)
+    /// <summary>Gives Kestrel a call that began like a direct one. No handler has seen it yet, and its body is in its spool.</summary>
+    private void HandOver(ClientStream stream, DirectCall call, bool isLast)
     {
-        stream.Call?.Cancel();
-        budget.Spend(1 + ControlFrameBudget.TokensPerFrameSent);
-        if (!stream.IsGrpc || !streams.TryRefuse(stream, DirectAnswer.TooManyRequests))
+        stream.Call = null;
+        if (stream.Memory.TryHoldRequest(MemoryCosts.KestrelCall))
         {
-            streams.Reset(stream.Id, Violation.RequestHoldsTooMuch.Error);
+            stream.Memory.Body.Consumed = WindowOf(stream);
+            Fallback.Open(stream, call.Head.Fields, isLast);
+        }
+        else
+        {
+            streams.SendHeaders(stream, DirectAnswer.TooManyRequests, isLast: true);
+            streams.ResetAfterResponse(stream, Http2Error.NoError);
         }
     }
 }

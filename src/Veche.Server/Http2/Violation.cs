@@ -59,6 +59,7 @@ internal sealed record Violation(Http2Error Error, string Reason, string Section
     public static readonly Violation TrailersWithoutEndStream = new(ProtocolError, "trailers without END_STREAM", "RFC 9113, 8.1");
     public static readonly Violation PseudoHeaderInTrailers = new(ProtocolError, "pseudo-header field in trailers", "RFC 9113, 8.1");
     public static readonly Violation InvalidContentLength = new(ProtocolError, "content-length repeated or not a number", "RFC 9113, 8.1.1");
+    public static readonly Violation WrongContentLength = new(ProtocolError, "content-length differs from the DATA", "RFC 9113, 8.1.1");
     public static readonly Violation InvalidFieldName = new(ProtocolError, "field name empty, in upper case or not a token", "RFC 9113, 8.2.1");
     public static readonly Violation InvalidFieldValue = new(ProtocolError, "NUL, CR or LF in a field value", "RFC 9113, 8.2.1");
     public static readonly Violation ConnectionSpecificField = new(ProtocolError, "connection-specific field", "RFC 9113, 8.2.2");
@@ -67,7 +68,6 @@ internal sealed record Violation(Http2Error Error, string Reason, string Section
     public static readonly Violation RepeatedPseudoHeader = new(ProtocolError, "repeated pseudo-header field", "RFC 9113, 8.3");
     public static readonly Violation MissingPseudoHeader = new(ProtocolError, ":method, :scheme or :path missing or empty", "RFC 9113, 8.3.1");
     public static readonly Violation TooManyCancelledCalls = new(RefusedStream, "too many reset streams are still being served", "RFC 9113, 10.5");
-    public static readonly Violation RequestHoldsTooMuch = new(EnhanceYourCalm, "no memory for more of the request", "RFC 9113, 10.5");
 
     /// <summary>Kestrel has ended the fallback connection. The front checks all that it passes on, so this is a bug.</summary>
     public static Violation FallbackFailed(Http2Error error) => new(error, "the fallback connection to Kestrel has failed", "RFC 9113, 5.4.1");

@@ -1,38 +1,36 @@
 using Grpc.Core;
 using Veche.Server.Direct;
+using Veche.Server.Http;
 
 namespace Veche.Server.Limits;
 
 /// <summary>
 /// The memory that one call holds. The stream and the handler each own a reference, so a cancelled call stays charged for as long as its handler runs.
+/// Invariant: a call holds no reservation while it waits for its client. So other calls, which wait for reservations, wait only for the member.
 /// </summary>
-internal sealed class CallMemory(ConnectionMemory connection, int fixedBytes, Precedence precedence) : IDisposable
+internal sealed class CallMemory(ConnectionMemory connection, int fixedBytes, Precedence precedence, bool isBrief) : IDisposable
 {
-    /// <summary>A response up to this size does not queue behind larger ones.</summary>
-    public const int SmallResponseBytes = 16 << 10;
-
     /// <summary>Included in the fixed charge of a call.</summary>
     private const int FreeRequestBytes = 1 << 10;
-    private const int LargeRequestBytes = 8 << 10;
 
     private int _references = 1;
 
-    /// <summary>The most that was buffered of the request. It is not released early: the parsed message takes as much.</summary>
+    /// <summary>The largest request that has no reservation. It stays charged, because the parsed message takes as much.</summary>
     private long _requestBytes = FreeRequestBytes;
-    private long _unconsumedBytes;
-    private long _reservedRequestBytes;
-
-    /// <summary>The reservation of a request that is still arriving; -1 once it is whole.</summary>
-    private long _awaitedBytes;
-    private long _unmeasuredBytes;
-    private long _reservedBytes;
-    private LargeResponses.Turn? _turn;
+    private Reservation _request;
+    private Reservation _response;
+    private RequestBody? _body;
 
     public ConnectionMemory Connection => connection;
 
-    public long ReservedRequestBytes => Volatile.Read(ref _reservedRequestBytes);
+    /// <summary>The call has one request, and ends by itself.</summary>
+    public bool IsBrief => isBrief;
 
-    public long UnconsumedBytes => Volatile.Read(ref _unconsumedBytes);
+    /// <summary>Only with a reference.</summary>
+    public RequestBody Body => _body ?? Interlocked.CompareExchange(ref _body, new RequestBody(this), null) ?? _body;
+
+    /// <summary>Set by the transport. Sends what the handler has written, and returns when the client has taken it.</summary>
+    public Func<CancellationToken, Task> Flush { private get; set; } = null!;
 
     /// <summary>Of a path of gRPC or HTTP.</summary>
     public static Precedence PrecedenceOf(ReadOnlySpan<char> path) => path[(path.LastIndexOf('/') + 1)..] switch
@@ -61,127 +59,93 @@ internal sealed class CallMemory(ConnectionMemory connection, int fixedBytes, Pr
         return false;
     }
 
-    /// <summary>Charges a request buffer of this size, unless a larger one was charged. False when the call must be refused.</summary>
+    /// <summary>Charges a request of this size, unless a larger one was charged. False when the call must be refused.</summary>
     public bool TryHoldRequest(long bytes)
     {
-        // The connection's reader owns no reference, and the call may end at any moment.
-        bytes -= ReservedRequestBytes;
-        if (bytes <= _requestBytes || !TryShare())
-        {
-            return true;
-        }
-
-        if (bytes >= LargeRequestBytes)
-        {
-            connection.HoldLargeReads();
-        }
-
-        bool isHeld = connection.TryHold(bytes - _requestBytes, Precedence.Brief);
-        if (isHeld)
-        {
-            _requestBytes = bytes;
-        }
-
-        Dispose();
+        bool isHeld = bytes <= _requestBytes || connection.TryHold(bytes - _requestBytes, Precedence.Brief);
+        _requestBytes = isHeld ? Math.Max(bytes, _requestBytes) : _requestBytes;
         return isHeld;
     }
 
-    /// <summary>More of the request has arrived. False when the call must be refused.</summary>
-    public bool TryReceive(long bytes) => TryHoldRequest(Interlocked.Add(ref _unconsumedBytes, bytes));
-
-    /// <summary>Waits until there is memory for the whole of a large request. Once for a call, and only with a reference.</summary>
-    public async Task ReserveRequestAsync(long bytes, CancellationToken cancellationToken)
+    /// <summary>Finds the memory for a request that has arrived whole. A call that may last gets no reservation, which would hold up others.</summary>
+    /// <exception cref="RpcException">There is no memory for it.</exception>
+    public async ValueTask ReserveRequestAsync(long bytes, CancellationToken cancellationToken)
     {
-        await connection.Requests.TakeAsync(bytes, cancellationToken).ConfigureAwait(false);
-        Volatile.Write(ref _reservedRequestBytes, bytes);
-        connection.AddAwaited(Interlocked.CompareExchange(ref _awaitedBytes, bytes, 0) == 0 ? bytes : 0);
-    }
+        bool isReserved = bytes > MemoryBudget.SmallMessageBytes && IsBrief && _request.Queue is null;
+        _request = isReserved ? await connection.Requests.TakeAsync(bytes, cancellationToken).ConfigureAwait(false) : _request;
 
-    /// <summary>Notes the sender's progress. A trickle does not count.</summary>
-    public void Arrived(long bytes, bool isWhole)
-    {
-        if ((isWhole ? Interlocked.Exchange(ref _awaitedBytes, -1) : _awaitedBytes) is > 0 and long awaited && (isWhole || bytes >= FreeRequestBytes))
+        // A reservation becomes a charge if the client is slow to read, so the connection must be within its limit.
+        if (!(isReserved ? connection.TryHold(0) : TryHoldRequest(bytes)))
         {
-            connection.AddAwaited(isWhole ? -awaited : 0);
+            throw Errors.TooManyRequests();
         }
     }
 
-    /// <summary>The handler has taken bytes of the request out of their buffer.</summary>
-    public void Consume(long bytes) => Interlocked.Add(ref _unconsumedBytes, -bytes);
-
-    /// <inheritdoc cref="ClientMemory.TryAddUnmeasured"/>
-    public bool TryAddUnmeasured(long bytes)
-    {
-        bool isAdded = connection.Member.TryAddUnmeasured(bytes);
-        _unmeasuredBytes += isAdded ? bytes : 0;
-        return isAdded;
-    }
-
-    /// <summary>Charges a response. False when the client has too much to read already, or the member has no memory for it.</summary>
+    /// <summary>Reserves memory for a response, in place of an earlier reservation. False when <see cref="ReserveResponseAsync"/> would wait or refuse.</summary>
     public bool TryReserveResponse(long bytes)
     {
-        bool isReserved = connection.Responses.TryGrow(_reservedBytes, _reservedBytes + bytes);
-        _reservedBytes += isReserved ? bytes : 0;
-        return isReserved;
+        if (!connection.HasSpoolRoom || !connection.Responses.TryTake(bytes, out Reservation taken))
+        {
+            return false;
+        }
+
+        _response.Dispose();
+        _response = taken;
+        return true;
     }
 
-    /// <summary>Waits until the client has read enough and the member has the memory, and charges a response that will be made.</summary>
-    /// <exception cref="OperationCanceledException">The call or the connection has ended.</exception>
+    /// <summary>Waits until the connection can send and the member has the memory, and reserves it for a response that will be made.</summary>
+    /// <exception cref="RpcException">The response could not be spooled.</exception>
     public async Task ReserveResponseAsync(long bytes, CancellationToken cancellationToken)
     {
-        // A call that waits with a reservation could wait for itself.
-        SetResponseBytes(0);
-        EndTurn();
+        EndWork(keepsRequest: true);
         if (connection.IsFull)
         {
             connection.Report(Limit.UnreadResponses);
         }
 
-        await connection.Responses.TakeAsync(bytes, cancellationToken).ConfigureAwait(false);
-        _reservedBytes = bytes;
+        _response = await connection.Responses.TakeAsync(bytes, cancellationToken).ConfigureAwait(false);
+        connection.RequireSpoolRoom();
+    }
+
+    /// <summary>Reserves memory for a part of a response that must go on, and makes that part. Null bytes stand for a large whole response.</summary>
+    public async ValueTask<T> MakeAsync<T>(long? bytes, Func<T> scan, CancellationToken cancellationToken)
+    {
+        EndResponse();
+        MemoryQueue queue = bytes is null ? connection.Member.LargeResponses : connection.Member.Responses;
+        _response = await queue.TakeAsync(bytes ?? connection.Budget.MaxWholeResponseBytes, cancellationToken).ConfigureAwait(false);
+        return await connection.Scans.RunAsync(scan, isLong: true, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Corrects the reservation to what the response takes.</summary>
-    public void SetResponseBytes(long bytes) => Resize(connection.Responses, ref _reservedBytes, bytes);
+    public void SetResponseBytes(long bytes) => _response = _response.Queue?.Resize(_response, bytes) ?? default;
 
-    /// <summary>Runs a scan that may make a large whole response, in the member's turn for these. The turn lasts until the call ends or waits again.</summary>
-    /// <exception cref="OperationCanceledException">The call or the connection has ended.</exception>
-    public async Task<T> MakeLargeAsync<T>(Func<T> scan, CancellationToken cancellationToken)
+    /// <summary>The handler has written its messages with <see cref="WriteFlags.BufferHint"/>, and keeps none. Returns when the client has taken them.</summary>
+    public Task SendAsync(CancellationToken cancellationToken)
     {
-        long reservedBytes = _reservedBytes;
-
-        // It must not hold the turn while it waits for its own client.
-        do
-        {
-            await ReserveResponseAsync(0, cancellationToken).ConfigureAwait(false);
-            _turn = await connection.Member.LargeResponses.WaitAsync(cancellationToken).ConfigureAwait(false);
-        }
-        while (connection.IsFull);
-
-        SetResponseBytes(reservedBytes);
-        try
-        {
-            return await connection.Scans.RunAsync(scan, cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            _turn.BeginSending();
-        }
+        EndWork(keepsRequest: true);
+        return Flush(cancellationToken);
     }
 
-    /// <summary>The large response has been sent.</summary>
-    public void EndTurn() => _turn?.Dispose();
-
-    /// <summary>Gives back all that was set aside for a response.</summary>
+    /// <summary>The response is spooled, or will not be sent.</summary>
     public void EndResponse()
     {
-        EndTurn();
-        SetResponseBytes(0);
-        if (_unmeasuredBytes > 0)
+        _response.Dispose();
+        _response = default;
+    }
+
+    /// <summary>Ends both reservations. A request that the handler still needs is charged to the connection instead, with a late answer's copy.</summary>
+    public void EndWork(bool keepsRequest = false)
+    {
+        EndResponse();
+        if (keepsRequest && _request.Bytes > 0)
         {
-            connection.Member.RemoveUnmeasured(_unmeasuredBytes);
-            _unmeasuredBytes = 0;
+            connection.Add(2 * _request.Bytes);
+            _requestBytes += 2 * _request.Bytes;
         }
+
+        _request.Dispose();
+        _request = default;
     }
 
     /// <summary>Gives up a reference.</summary>
@@ -189,20 +153,10 @@ internal sealed class CallMemory(ConnectionMemory connection, int fixedBytes, Pr
     {
         if (Interlocked.Decrement(ref _references) == 0)
         {
-            EndResponse();
-            Arrived(0, isWhole: true);
-            Resize(connection.Requests, ref _reservedRequestBytes, 0);
+            EndWork();
+            _body?.Dispose();
             connection.CountCall(-1, precedence);
             connection.Add(FreeRequestBytes - fixedBytes - _requestBytes);
-        }
-    }
-
-    private void Resize(MemoryQueue queue, ref long reservedBytes, long bytes)
-    {
-        if (reservedBytes != bytes)
-        {
-            queue.Resize(Interlocked.Exchange(ref reservedBytes, bytes), bytes);
-            connection.Member.Serve();
         }
     }
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
@@ -19,13 +18,13 @@ internal static class ClientLimitsMiddleware
     /// <summary>A connection that there is no lasting memory for gets this long, for a probe or a revocation.</summary>
     public static readonly TimeSpan SpareConnectionTime = TimeSpan.FromSeconds(5);
 
-    public static void UseConnectionMemory(this ListenOptions listen, ClientMemory member, int tlsBytes) => listen.Use(next => async connection =>
+    public static void UseConnectionMemory(this ListenOptions listen, ClientMemory member, int tlsBytes, TimeProvider time) => listen.Use(next => async connection =>
     {
         void Abort() => connection.Abort(new ConnectionAbortedException("The member has no memory for the connection."));
         using ConnectionMemory memory = member.Open(connection.RemoteEndPoint, Abort, tlsBytes);
         using ITimer? spare = member.TryMakeRoom(0, Precedence.Connection)
             ? null
-            : member.Time.CreateTimer(_ => memory.Evict(), null, SpareConnectionTime, Timeout.InfiniteTimeSpan);
+            : time.CreateTimer(_ => memory.Evict(), null, SpareConnectionTime, Timeout.InfiniteTimeSpan);
         if (memory.TryHold(MemoryCosts.Connection, Precedence.Urgent))
         {
             connection.Features.Set(memory);
@@ -49,21 +48,18 @@ internal static class ClientLimitsMiddleware
             return;
         }
 
-        var response = new MeteredResponseBody(context.Features.GetRequiredFeature<IHttpResponseBodyFeature>(), connection);
+        var response = new SpooledResponseBody(context.Features.GetRequiredFeature<IHttpResponseBodyFeature>(), connection);
         context.Response.RegisterForDispose(call);
         context.Response.RegisterForDispose(response);
         context.Features.Set(call);
+        context.Features.Set(response);
         context.Features.Set<IHttpResponseBodyFeature>(response);
-        long LengthOf(ReadOnlySequence<byte> start) =>
-            GrpcRequests.IsGrpc(context.Request) ? DirectCall.FramedLengthOf(start) : context.Request.ContentLength ?? long.MaxValue;
-        Action<long>? openWindow = stream is null ? null : bytes => fallback!.Client.OpenWindow(stream, bytes);
-        context.Features.Set<IRequestBodyPipeFeature>(
-            new MeteredRequestBody(context.Request.BodyReader, call, openWindow, precedence == Precedence.Brief ? LengthOf : null)
-            {
-                Aborted = context.RequestAborted,
-            });
+        call.Flush = response.SendAsync;
+        call.Body.Open(fallback is null ? context.Request.BodyReader : null, context.RequestAborted);
+        context.Features.Set<IRequestBodyPipeFeature>(new GrpcRequestReader(call));
         await next(context).ConfigureAwait(false);
-        await response.DrainAsync().ConfigureAwait(false);
+        call.EndWork();
+        await response.FinishAsync().ConfigureAwait(false);
     });
 
     private static int HeaderBytes(HttpRequest request) =>

@@ -18,74 +18,79 @@ internal enum Precedence
 }
 
 /// <summary>
-/// The share of a member's clients. Requests and responses pass through it, so they wait for memory. Connections, open calls, watches and leases stay for as
-/// long as their clients like, so they are refused once it is used up. Thread-safe.
+/// The share of a member's clients, which has three kinds of use. Connections, open calls, watches and leases stay for as long as their clients like, so they
+/// are refused once it is used up. Bytes that wait for a client are in a <see cref="Spool"/>, which overflows to disk. Calls wait only for the memory of
+/// requests that the member is running and of responses that it is making. Thread-safe.
 /// </summary>
 internal sealed class ClientMemory
 {
-    /// <summary>How long a client may read nothing while others wait for the memory of its responses. A sender gets five times as long.</summary>
-    public static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(2);
+    public const int MinSendBytes = 8 << 10;
 
     private readonly ConcurrentDictionary<ConnectionMemory, int> _tlsBytesOf = [];
     private readonly Lock _evicting = new();
     private readonly Func<long> _stateBytes;
-    private readonly ITimer _stallCheck;
     private readonly long _minTransitBytes;
-    private bool _isCheckDue;
     private long _heldBytes;
     private long _tlsBytes;
-    private long _unreadBytes;
-    private long _unmeasuredBytes;
+    private long _bufferedBytes;
+    private long _scratchBytes;
 
     /// <param name="budget">The shares.</param>
-    /// <param name="stateBytes">What leases and users take.</param>
+    /// <param name="stateBytes">What leases, users and backups take.</param>
     /// <param name="report">Counts refusals.</param>
-    /// <param name="time">The member's clock.</param>
-    public ClientMemory(MemoryBudget budget, Func<long> stateBytes, LimitReport report, TimeProvider time)
+    /// <param name="scratch">Takes what the spools have no memory for.</param>
+    public ClientMemory(MemoryBudget budget, Func<long> stateBytes, LimitReport report, ScratchSpace scratch)
     {
-        (Budget, _stateBytes, Report, Time) = (budget, stateBytes, report, time);
-        _minTransitBytes = Math.Min(budget.ClientBytes / 10, budget.TransitBytes);
-        MaxHeldBytes = Math.Min(budget.ClientBytes - _minTransitBytes, 3 * budget.TransitBytes);
-        LargeResponses = new LargeResponses(time);
-        Requests = new MemoryQueue(Fits);
-        Responses = new MemoryQueue((taken, bytes, isFirst) => Fits(taken + Volatile.Read(ref _unreadBytes), bytes, isFirst));
-        _stallCheck = time.CreateTimer(_ => CloseStalled(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        (Budget, _stateBytes, Report, Scratch) = (budget, stateBytes, report, scratch);
+        _minTransitBytes = Math.Min(budget[Share.Clients] / 10, budget.TransitBytes);
+        MaxHeldBytes = Math.Min(budget[Share.Clients] - _minTransitBytes, 3 * budget.TransitBytes);
+        Requests = MemoryQueue.Within(() => MaxWorkBytes);
+        Responses = MemoryQueue.Within(() => MaxWorkBytes);
     }
 
     public MemoryBudget Budget { get; }
 
     public LimitReport Report { get; }
 
-    public TimeProvider Time { get; }
+    public ScratchSpace Scratch { get; }
 
-    public LargeResponses LargeResponses { get; }
-
+    /// <summary>Requests that have arrived whole, until their handlers end.</summary>
     public MemoryQueue Requests { get; }
 
-    /// <summary>The responses that handlers make, or hold until they are sent.</summary>
+    /// <summary>Responses, from when they are made until they are spooled.</summary>
     public MemoryQueue Responses { get; }
 
+    /// <summary>The same for large whole responses, one at a time: their size is known too late to refuse them.</summary>
+    public MemoryQueue LargeResponses { get; } = new(static (taken, _, _) => taken == 0);
+
     /// <summary>Connections, open calls and watches, with what TLS takes beyond its own share.</summary>
-    public long HeldBytes => Volatile.Read(ref _heldBytes) + Math.Max(0, TlsBytes - Budget.TlsBytes);
+    public long HeldBytes => Volatile.Read(ref _heldBytes) + Math.Max(0, TlsBytes - Budget[Share.Tls]);
 
     public long MaxHeldBytes { get; }
 
     public long TlsBytes => Volatile.Read(ref _tlsBytes);
 
-    public long ResponseBytes => Volatile.Read(ref _unreadBytes) + Responses.Bytes;
+    /// <summary>The memory of spools, and of frames that sockets have not taken.</summary>
+    public long BufferedBytes => Volatile.Read(ref _bufferedBytes);
 
-    public long TransitBytes => Requests.Bytes + ResponseBytes;
+    public long ScratchBytes => Volatile.Read(ref _scratchBytes);
+
+    public long TransitBytes => Requests.Bytes + Responses.Bytes + LargeResponses.Bytes + BufferedBytes;
 
     /// <summary>Half of what is left, so that there is memory for new clients meanwhile.</summary>
     public long MaxTransitBytes => Math.Clamp(LeftBytes / 2, _minTransitBytes, Budget.TransitBytes);
 
-    /// <summary>Connections then get their large responses one at a time.</summary>
-    public bool IsScarce => Responses.Waiters > 0 || TransitBytes > MaxTransitBytes / 2;
+    public long MaxBufferedBytes => MaxTransitBytes / 2;
 
-    /// <summary>A restored store may have more leases than its share. Clients must still be able to revoke them.</summary>
-    private long LeftBytes => Budget.ClientBytes - HeldBytes - Math.Min(_stateBytes(), Budget.StateBytes);
+    /// <summary>For <see cref="Requests"/>, and as much for <see cref="Responses"/>.</summary>
+    public long MaxWorkBytes => MaxTransitBytes / 4;
 
-    private bool HasTooMuchUnread => Volatile.Read(ref _unreadBytes) > Math.Min(Math.Max(LeftBytes, 2 * _minTransitBytes), Budget.TransitBytes * 3 / 2);
+    /// <summary>How much a transport gets at a time. It keeps that in memory until its client reads.</summary>
+    public int SendBytes => BufferedBytes < MaxBufferedBytes / 2 ? 112 << 10 : BufferedBytes < MaxBufferedBytes * 3 / 4 ? 48 << 10 : MinSendBytes;
+
+    private long LeftBytes => Budget[Share.Clients] - HeldBytes - _stateBytes();
+
+    private bool BuffersTooMuch => BufferedBytes > MaxTransitBytes + (2 * Budget.MaxWholeResponseBytes);
 
     /// <param name="client">The client's address, for the log.</param>
     /// <param name="abort">Closes the connection. Called on the thread pool.</param>
@@ -111,83 +116,49 @@ internal sealed class ClientMemory
     public bool TryMakeRoom(long bytes, Precedence precedence, long ownBytes = 0) =>
         HasRoom(bytes, precedence, ownBytes) || (!HasRoom(bytes, precedence) && TryDisplace(bytes, precedence, ownBytes));
 
-    public void Add(long heldBytes, long unreadBytes)
+    /// <summary>Whether the scratch files are within their limit. At the limit, a modest client displaces a greedy one.</summary>
+    public bool TryMakeScratchRoom(ConnectionMemory connection)
+    {
+        if (ScratchBytes >= Budget.MaxScratchBytes && connection.ScratchBytes < Budget.MaxScratchBytes / 4)
+        {
+            long greedyBytes = Math.Max(4 * connection.ScratchBytes, Budget.PerConnectionBytes);
+            Close(one => one.ScratchBytes > greedyBytes ? one.ScratchBytes : 0, () => ScratchBytes >= Budget.MaxScratchBytes);
+        }
+
+        return ScratchBytes < Budget.MaxScratchBytes;
+    }
+
+    public void Add(long heldBytes, long bufferedBytes, long scratchBytes)
     {
         Interlocked.Add(ref _heldBytes, heldBytes);
-        if (unreadBytes != 0)
+        if ((bufferedBytes | scratchBytes) != 0)
         {
-            Interlocked.Add(ref _unreadBytes, unreadBytes);
-            Serve();
+            Interlocked.Add(ref _bufferedBytes, bufferedBytes);
+            Interlocked.Add(ref _scratchBytes, scratchBytes);
         }
 
-        // Small responses are not reserved, and cannot be refused once they exist.
-        if (unreadBytes > 0 && HasTooMuchUnread)
+        // Frames and small responses cannot be refused once they exist, even if the disk is full.
+        if (bufferedBytes > 0 && BuffersTooMuch)
         {
-            Close(static one => one.UnreadBytes, _ => HasTooMuchUnread);
+            Close(static one => one.BufferedBytes, () => BuffersTooMuch);
         }
     }
-
-    /// <summary>Requests and responses wait for each other's memory.</summary>
-    public void Serve()
-    {
-        Responses.Serve();
-        Requests.Serve();
-    }
-
-    /// <summary>Counts the most that the answer to a write can take. False when there are so many of these that its real size must be found out.</summary>
-    public bool TryAddUnmeasured(long bytes)
-    {
-        if (Interlocked.Add(ref _unmeasuredBytes, bytes) <= Budget.MaxWholeResponseBytes)
-        {
-            return true;
-        }
-
-        RemoveUnmeasured(bytes);
-        return false;
-    }
-
-    public void RemoveUnmeasured(long bytes) => Interlocked.Add(ref _unmeasuredBytes, -bytes);
 
     /// <summary>A modest client displaces a greedy one. Leases that other members have granted cannot be refused, and displace any.</summary>
     private bool TryDisplace(long bytes, Precedence precedence, long ownBytes)
     {
         long greedyBytes = !HasRoom(-MaxHeldBytes / 256, Precedence.Urgent) ? 0 : Math.Max(4 * (ownBytes + bytes), 256 << 10);
-        Close(one => one.HeldBytes > greedyBytes ? one.HeldBytes : 0, _ => !HasRoom(bytes, precedence));
+        Close(one => one.HeldBytes > greedyBytes ? one.HeldBytes : 0, () => !HasRoom(bytes, precedence));
         return HasRoom(bytes, precedence, ownBytes);
     }
 
-    /// <summary>Requests and responses each always get an eighth, and the last quarter is for the first demand of each size.</summary>
-    private bool Fits(long ownBytes, long bytes, bool isFirst)
-    {
-        long maxBytes = MaxTransitBytes;
-        bool fits = ownBytes < maxBytes / 8 || TransitBytes + (isFirst ? 0 : bytes + (maxBytes / 4)) < maxBytes;
-        if (!fits && !Interlocked.Exchange(ref _isCheckDue, true))
-        {
-            _stallCheck.Change(MaxStall / 4, Timeout.InfiniteTimeSpan);
-        }
-
-        return fits;
-    }
-
-    /// <summary>Only while such connections hold enough to be the reason why others wait.</summary>
-    private void CloseStalled()
-    {
-        Close(static one => one.StalledBytes(), bytes => bytes > MaxTransitBytes / 16 && Requests.Waiters + Responses.Waiters > 0);
-        Interlocked.Exchange(ref _isCheckDue, false);
-        Serve();
-    }
-
-    /// <summary>Closes the largest connections by a measure, for as long as a condition holds for the sum of those that are left.</summary>
-    private void Close(Func<ConnectionMemory, long> measure, Func<long, bool> isTooMuch)
+    /// <summary>Closes the largest connections by a measure, for as long as a condition holds.</summary>
+    private void Close(Func<ConnectionMemory, long> measure, Func<bool> isTooMuch)
     {
         lock (_evicting)
         {
-            List<(ConnectionMemory Connection, long Bytes)> holders =
-                [.. _tlsBytesOf.Select(one => (one.Key, Bytes: measure(one.Key))).Where(static one => one.Bytes > 0)];
-            long sum = holders.Sum(static one => one.Bytes);
-            foreach ((ConnectionMemory largest, long bytes) in holders.OrderByDescending(static one => one.Bytes).TakeWhile(_ => isTooMuch(sum)))
+            foreach (ConnectionMemory largest in _tlsBytesOf.Keys.Where(one => measure(one) > 0).OrderByDescending(measure).TakeWhile(_ => isTooMuch()))
             {
-                sum -= bytes;
                 largest.Evict();
             }
         }

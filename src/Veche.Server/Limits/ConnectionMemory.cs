@@ -1,22 +1,22 @@
 using System.Net;
+using Grpc.Core;
 
 namespace Veche.Server.Limits;
 
 /// <summary>One connection's part of the <see cref="ClientMemory"/>. Thread-safe.</summary>
 internal sealed class ConnectionMemory : IDisposable
 {
-    /// <summary>Takes the place of <see cref="MemoryBudget.PerConnectionBytes"/> while the member's memory is scarce.</summary>
-    private const int ScarceUnreadBytes = 64 << 10;
     private const int MaxUrgentCalls = 32;
 
     private readonly Lock _lock = new();
     private readonly EndPoint? _client;
     private readonly Action _abort;
     private long _heldBytes;
-    private long _unreadBytes;
-    private long _awaitedBytes;
+    private long _bufferedBytes;
+    private long _scratchBytes;
     private int _calls;
     private int _urgentCalls;
+    private volatile bool _isBlocked;
     private bool _isClosed;
     private bool _hasLargeTlsWrites;
     private bool _hasLargeTlsReads;
@@ -25,7 +25,7 @@ internal sealed class ConnectionMemory : IDisposable
     {
         (Member, _client, _abort) = (member, client, abort);
         Requests = new MemoryQueue((taken, _, isFirst) => isFirst || taken < Budget.PerConnectionBytes, member.Requests);
-        Responses = new MemoryQueue((taken, _, _) => !IsFullWith(taken + UnreadBytes), member.Responses);
+        Responses = new MemoryQueue((taken, _, isFirst) => !IsFull && (isFirst || taken < Budget.PerConnectionBytes), member.Responses);
     }
 
     public ClientMemory Member { get; }
@@ -41,27 +41,58 @@ internal sealed class ConnectionMemory : IDisposable
     /// <summary>The connection itself, its calls and its watches.</summary>
     public long HeldBytes => Volatile.Read(ref _heldBytes);
 
-    public long UnreadBytes => Volatile.Read(ref _unreadBytes);
+    public long BufferedBytes => Volatile.Read(ref _bufferedBytes);
 
-    /// <summary>Moves when the client takes some of its responses.</summary>
-    public IdleClock Reading { get; } = new();
-
-    /// <summary>Moves when the client sends more of a request that memory is reserved for.</summary>
-    public IdleClock Sending { get; } = new();
+    public long ScratchBytes => Volatile.Read(ref _scratchBytes);
 
     /// <summary>Calls that are open, or cancelled and still running.</summary>
     public int Calls => Volatile.Read(ref _calls);
 
-    /// <summary>A small response may be sent without a reservation.</summary>
-    public bool TakesSmallResponses => ResponseBytes < 2 * Budget.PerConnectionBytes;
-
     /// <summary>Takes turns among the reads of many keys.</summary>
     public ScanQueue Scans { get; } = new();
 
-    /// <summary>The client has so much to read that reads and watches wait.</summary>
-    public bool IsFull => IsFullWith(ResponseBytes);
+    /// <summary>
+    /// The connection is behind, so its large responses need not be made yet. A stream that is behind does not count: behind a proxy, the connection's other
+    /// streams belong to other clients.
+    /// </summary>
+    public bool IsFull => _isBlocked && (ScratchBytes > 0 || BufferedBytes >= Budget.PerConnectionBytes / 2);
 
-    private long ResponseBytes => UnreadBytes + Responses.Bytes;
+    /// <summary>A connection leaves as much of the memory for spools as it has.</summary>
+    public bool HasBufferRoom => Member.BufferedBytes + BufferedBytes < Member.MaxBufferedBytes;
+
+    public bool HasSpoolRoom => HasBufferRoom || (Member.TryMakeScratchRoom(this) && Member.Scratch.HasRoom);
+
+    /// <summary>What a response may take beyond its needs, to be faster.</summary>
+    public long SpareBytes => Math.Min(
+        (Budget.PerConnectionBytes / 2) - BufferedBytes, (Member.MaxBufferedBytes / 2) - Member.BufferedBytes - Member.Responses.Bytes);
+
+    /// <summary>Whether responses wait for the socket or for the connection's flow-control window.</summary>
+    public void SetBlocked(bool isBlocked)
+    {
+        _isBlocked = isBlocked;
+        Responses.Serve();
+    }
+
+    /// <summary>Whether a spool should grow in memory. Large ones leave half of it to small ones.</summary>
+    public bool MayBuffer(int bytes, bool isSmall) =>
+        isSmall ? Member.BufferedBytes + bytes <= Member.MaxBufferedBytes : Member.BufferedBytes + BufferedBytes + bytes <= Member.MaxBufferedBytes / 2;
+
+    /// <exception cref="RpcException">A large response could not be spooled.</exception>
+    public void RequireSpoolRoom()
+    {
+        if (!HasSpoolRoom)
+        {
+            throw RefuseSpool();
+        }
+    }
+
+    public RpcException RefuseSpool()
+    {
+        Report(Limit.Scratch);
+        return new RpcException(new Status(
+            StatusCode.ResourceExhausted,
+            "veche: this member's memory and scratch space for messages are full; retry with fewer large calls at a time, or free some of its disk"));
+    }
 
     /// <summary>Counts that the client has reached a limit, and tells the operator.</summary>
     public void Report(Limit limit) => Member.Report.Reached(limit, _client);
@@ -72,6 +103,7 @@ internal sealed class ConnectionMemory : IDisposable
     /// <summary>Admits a call; null when there is no memory for it.</summary>
     public CallMemory? TryBeginCall(int bytes, Precedence precedence = Precedence.Brief)
     {
+        bool isBrief = precedence == Precedence.Brief;
         precedence = precedence == Precedence.Urgent && _urgentCalls >= MaxUrgentCalls ? Precedence.Brief : precedence;
         if (!TryHold(bytes, precedence))
         {
@@ -79,7 +111,7 @@ internal sealed class ConnectionMemory : IDisposable
         }
 
         CountCall(1, precedence);
-        return new CallMemory(this, bytes, precedence);
+        return new CallMemory(this, bytes, precedence, isBrief);
     }
 
     public void CountCall(int change, Precedence precedence)
@@ -101,7 +133,7 @@ internal sealed class ConnectionMemory : IDisposable
     }
 
     /// <summary>Charges bytes that exist already, or releases them with a negative number. False when the connection is closed.</summary>
-    public bool Add(long heldBytes, long unreadBytes = 0)
+    public bool Add(long heldBytes, long bufferedBytes = 0, long scratchBytes = 0)
     {
         lock (_lock)
         {
@@ -111,31 +143,15 @@ internal sealed class ConnectionMemory : IDisposable
             }
 
             _heldBytes += heldBytes;
-            _unreadBytes += unreadBytes;
+            _bufferedBytes += bufferedBytes;
+            _scratchBytes += scratchBytes;
         }
 
-        Member.Add(heldBytes, unreadBytes);
-        if (unreadBytes < 0)
-        {
-            Reading.Moved();
-            Responses.Serve();
-        }
-
+        Member.Add(heldBytes, bufferedBytes, scratchBytes);
         return true;
     }
 
-    /// <summary>Counts reserved requests that have not arrived whole.</summary>
-    public void AddAwaited(long bytes)
-    {
-        Sending.Moved();
-        Interlocked.Add(ref _awaitedBytes, bytes);
-    }
-
-    /// <summary>Whether a response may take more memory than it needs, to be faster.</summary>
-    public bool HasPlentyFor(long bytes) =>
-        ResponseBytes + bytes <= Budget.PerConnectionBytes / 2 && Member.TransitBytes + bytes <= Member.MaxTransitBytes / 4;
-
-    /// <summary>The same for the buffers of TLS. For the connection's sender alone.</summary>
+    /// <summary>Whether the buffers of TLS may grow, to be faster. For the connection's sender alone.</summary>
     public bool TakesLargeWrites() =>
         !HasTls || (_hasLargeTlsWrites = _hasLargeTlsWrites || (Member.HeldBytes < Member.MaxHeldBytes / 8 && Add(MemoryCosts.LargeTlsWrites)));
 
@@ -147,11 +163,6 @@ internal sealed class ConnectionMemory : IDisposable
             Evict();
         }
     }
-
-    /// <summary>What the client holds up by not reading or not sending.</summary>
-    public long StalledBytes() =>
-        (UnreadBytes > 0 && Reading.Look(Member.Time) >= ClientMemory.MaxStall ? ResponseBytes : 0)
-        + (Sending.Look(Member.Time) >= 5 * ClientMemory.MaxStall ? Volatile.Read(ref _awaitedBytes) : 0);
 
     /// <summary>Closes the connection to free its memory.</summary>
     public void Evict()
@@ -170,8 +181,6 @@ internal sealed class ConnectionMemory : IDisposable
         }
 
         Member.Remove(this);
-        Member.Add(-Interlocked.Exchange(ref _heldBytes, 0), -Interlocked.Exchange(ref _unreadBytes, 0));
+        Member.Add(-Interlocked.Exchange(ref _heldBytes, 0), -Interlocked.Exchange(ref _bufferedBytes, 0), -Interlocked.Exchange(ref _scratchBytes, 0));
     }
-
-    private bool IsFullWith(long bytes) => bytes >= ScarceUnreadBytes && (bytes >= Budget.PerConnectionBytes || Member.IsScarce);
 }

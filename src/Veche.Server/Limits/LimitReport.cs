@@ -16,6 +16,8 @@ internal enum Limit
     StalledResponse,
     Eviction,
     Watches,
+    Scratch,
+    ScratchFailure,
 }
 
 /// <summary>Counts the limits that clients reach, and logs each kind at most once a minute.</summary>
@@ -36,6 +38,8 @@ internal sealed class LimitReport
         [Limit.StalledResponse] = ("stalled_response", "ended a call whose client does not read the response"),
         [Limit.Eviction] = ("eviction", "closed a connection: other clients need its memory"),
         [Limit.Watches] = ("watches", "refused a watch: the memory for clients is used up; give the member more"),
+        [Limit.Scratch] = ("scratch", "refused a call: the memory and the scratch space for messages are full; check the free space of the data directory"),
+        [Limit.ScratchFailure] = ("scratch_failure", "ended a call: its scratch file could not be read back; check the disk of the data directory"),
     };
 
     private readonly ServerLog _log;

@@ -13,11 +13,13 @@ internal static class MemoryMetrics
         Gauge limit = metrics.CreateGauge("veche_memory_limit_bytes", "The share of each use in the member's memory budget.", "use");
         Gauge waiting = metrics.CreateGauge("veche_memory_waiting", "Calls that wait for the member's memory, by use.", "use");
         Use("connections", () => clients.MaxHeldBytes, () => clients.HeldBytes - member.StateMemory.WatchBytes);
-        Use("tls", () => budget.TlsBytes, () => Math.Min(clients.TlsBytes, budget.TlsBytes));
-        Use("requests", () => clients.MaxTransitBytes, () => clients.Requests.Bytes);
-        Use("responses", () => clients.MaxTransitBytes, () => clients.ResponseBytes);
+        Use("backups", () => budget.BackupBytes, () => member.Backups.Bytes);
+        Use("tls", () => budget[Share.Tls], () => Math.Min(clients.TlsBytes, budget[Share.Tls]));
+        Use("requests", () => clients.MaxWorkBytes, () => clients.Requests.Bytes);
+        Use("responses", () => clients.MaxWorkBytes + budget.MaxWholeResponseBytes, () => clients.Responses.Bytes + clients.LargeResponses.Bytes);
+        Use("buffers", () => clients.MaxBufferedBytes, () => clients.BufferedBytes);
         Use("writes", () => budget.WriteBytes * 3 / 2, () => member.WriteMemory.Bytes + member.WideWriteMemory.Bytes);
-        Use("events", () => budget.EventBytes, () => member.Watches.Memory.Bytes);
+        Use("events", () => budget[Share.Events], () => member.Watches.Memory.Bytes);
         Use("watches", () => clients.MaxHeldBytes, () => member.StateMemory.WatchBytes);
         Use("leases", () => budget.StateBytes, () => member.StateMemory.LeaseBytes);
         Use("users", () => member.StateMemory.MaxUserBytes, () => member.StateMemory.UserBytes);
@@ -33,8 +35,9 @@ internal static class MemoryMetrics
             metrics.CreateGauge("veche_heap_live_bytes", "Bytes that survived the last full garbage collection."),
             static () => GC.GetGCMemoryInfo(GCKind.FullBlocking).PromotedBytes);
 
+        Follow(metrics.CreateGauge("veche_scratch_bytes", "Bytes of requests and responses that wait for clients in scratch files."), () => clients.ScratchBytes);
         metrics.CreateGauge("veche_client_memory_limit_bytes", "Bytes that all client connections together may hold.")
-            .Set(Math.Min(budget.ClientBytes, clients.MaxHeldBytes + budget.TransitBytes));
+            .Set(Math.Min(budget[Share.Clients], clients.MaxHeldBytes + budget.TransitBytes));
         Follow(
             metrics.CreateGauge("veche_client_memory_bytes", "Bytes that client connections hold in calls, requests and unread responses."),
             () => clients.HeldBytes + clients.TransitBytes);

@@ -1,5 +1,11 @@
 namespace Veche.Server.Limits;
 
+/// <summary>Memory that a <see cref="MemoryQueue"/> has handed out. The default holds none.</summary>
+internal readonly record struct Reservation(MemoryQueue? Queue, long Bytes) : IDisposable
+{
+    public void Dispose() => Queue?.Resize(this, 0);
+}
+
 /// <summary>
 /// Hands out memory, and lets callers wait for it. Demands of about one size are served in order, and the size that holds least goes next. So neither large
 /// nor small demands starve. Thread-safe.
@@ -18,22 +24,30 @@ internal sealed class MemoryQueue(Func<long, long, bool, bool> fits, MemoryQueue
 
     public int Waiters => Volatile.Read(ref _waiting);
 
-    /// <summary>Raises what a holder has. False when it would have to wait.</summary>
-    public bool TryGrow(long from, long to)
+    /// <summary>A queue with a limit. The first demand of each size passes as long as anything is left.</summary>
+    public static MemoryQueue Within(Func<long> maxBytes) => new((taken, bytes, isFirst) => taken + (isFirst ? 0 : bytes) < maxBytes());
+
+    /// <summary>False when the caller would have to wait.</summary>
+    public bool TryTake(long bytes, out Reservation taken)
     {
         lock (_sizes)
         {
-            SizeClass size = SizeOf(to);
-            bool isFirst = size is { Bytes: 0, Waiters.Count: 0 };
-            bool isTaken = (_waiting == 0 || isFirst) && fits(_bytes - from, to - from, isFirst) && parent?.TryGrow(from, to) != false;
-            Move(from, isTaken ? to : from);
+            bool isFirst = SizeOf(bytes) is { Bytes: 0, Waiters.Count: 0 };
+            bool isTaken = (_waiting == 0 || isFirst) && fits(_bytes, bytes, isFirst) && parent?.TryTake(bytes, out _) != false;
+            Move(0, isTaken ? bytes : 0);
+            taken = isTaken ? new Reservation(this, bytes) : default;
             return isTaken;
         }
     }
 
     /// <exception cref="OperationCanceledException">Nothing is taken.</exception>
-    public async Task TakeAsync(long bytes, CancellationToken cancellationToken)
+    public async ValueTask<Reservation> TakeAsync(long bytes, CancellationToken cancellationToken)
     {
+        if (TryTake(bytes, out Reservation taken))
+        {
+            return taken;
+        }
+
         LinkedListNode<(long, TaskCompletionSource Taken)> waiter = new((bytes, new(TaskCreationOptions.RunContinuationsAsynchronously)));
         lock (_sizes)
         {
@@ -45,7 +59,12 @@ internal sealed class MemoryQueue(Func<long, long, bool, bool> fits, MemoryQueue
         try
         {
             await waiter.Value.Taken.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
-            await (parent is null || bytes == 0 ? Task.CompletedTask : parent.TakeAsync(bytes, cancellationToken)).ConfigureAwait(false);
+            if (parent is not null && bytes > 0)
+            {
+                await parent.TakeAsync(bytes, cancellationToken).ConfigureAwait(false);
+            }
+
+            return new Reservation(this, bytes);
         }
         catch (OperationCanceledException)
         {
@@ -62,15 +81,16 @@ internal sealed class MemoryQueue(Func<long, long, bool, bool> fits, MemoryQueue
     }
 
     /// <summary>Changes what a holder has, whether that fits or not.</summary>
-    public void Resize(long from, long to)
+    public Reservation Resize(Reservation held, long bytes)
     {
-        parent?.Resize(from, to);
+        parent?.Resize(held, bytes);
         lock (_sizes)
         {
-            Move(from, to);
+            Move(held.Bytes, bytes);
         }
 
         Serve();
+        return new Reservation(this, bytes);
     }
 
     /// <summary>More may fit now.</summary>

@@ -16,7 +16,7 @@ internal static class PacedReads
     public static bool MayTry(CallMemory call) => call.Connection.Responses.Waiters < LongQueue;
 
     /// <summary>
-    /// The size of a response is known only when it is made. If there is no memory for it, the response is dropped, and made again when the client has read others.
+    /// The size of a response is known only when it is made. If there is no memory for it, the response is dropped, and made again when there is.
     /// </summary>
     /// <param name="call">The call that reads.</param>
     /// <param name="read">Returns null for a response that is too large to be made at once.</param>
@@ -57,8 +57,9 @@ internal static class PacedReads
     public static async ValueTask<T> RunLargeAsync<T>(CallMemory call, Func<T> read, CancellationToken cancellationToken)
         where T : class, IMessage
     {
-        T response = await call.MakeLargeAsync(read, cancellationToken).ConfigureAwait(false);
-        call.SetResponseBytes(SizeOf(call, response));
+        await call.ReserveResponseAsync(0, cancellationToken).ConfigureAwait(false);
+        T response = await call.MakeAsync(bytes: null, read, cancellationToken).ConfigureAwait(false);
+        call.SetResponseBytes(Math.Max(1, SizeOf(call, response)));
         return response;
     }
 
@@ -66,7 +67,7 @@ internal static class PacedReads
     public static bool TryKeep(CallMemory call, IMessage? response)
     {
         int bytes = SizeOf(call, response);
-        return bytes == 0 || (bytes <= CallMemory.SmallResponseBytes && call.Connection.TakesSmallResponses) || call.TryReserveResponse(bytes);
+        return bytes <= MemoryBudget.SmallMessageBytes || call.TryReserveResponse(bytes);
     }
 
     /// <exception cref="RpcException">Sending the response would cost the connection.</exception>

@@ -29,7 +29,8 @@ internal sealed class ScanQueue
     /// <exception cref="OperationCanceledException">The call was cancelled before its turn.</exception>
     public ValueTask<T> RunAsync<T>(Func<T> scan, CancellationToken cancellationToken) => RunAsync(scan, isLong: _slowScans >= 3, cancellationToken);
 
-    private async ValueTask<T> RunAsync<T>(Func<T> scan, bool isLong, CancellationToken cancellationToken)
+    /// <summary>Long and short scans take turns on the <see cref="ScanThreads"/>.</summary>
+    public async ValueTask<T> RunAsync<T>(Func<T> scan, bool isLong, CancellationToken cancellationToken)
     {
         await _turns.WaitAsync(cancellationToken).ConfigureAwait(false);
         try

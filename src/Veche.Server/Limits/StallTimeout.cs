@@ -10,16 +10,16 @@ internal static class StallTimeout
 {
     /// <summary>Waits until the client has taken a piece.</summary>
     /// <param name="write">Sends the piece, and ends when <paramref name="ended"/> is cancelled.</param>
-    /// <param name="timeout">How long the client may take.</param>
-    /// <param name="time">The clock of the timeout.</param>
+    /// <param name="member">Has the timeout and its clock.</param>
     /// <param name="ended">Ends the response.</param>
     /// <param name="call">The call, if it came over a client connection.</param>
     /// <exception cref="RpcException">The client took too long.</exception>
-    public static async Task WaitAsync(Task write, TimeSpan timeout, TimeProvider time, CancellationTokenSource ended, CallMemory? call)
+    public static async Task WaitAsync(Task write, MemberContext member, CancellationTokenSource ended, CallMemory? call)
     {
+        TimeSpan timeout = member.Options.ResponseStallTimeout;
         try
         {
-            await write.WaitAsync(timeout, time, CancellationToken.None).ConfigureAwait(false);
+            await write.WaitAsync(timeout, member.Clock.Time, CancellationToken.None).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

@@ -13,6 +13,9 @@ internal sealed class StateMemory(MemoryBudget budget, KeyValueStore store)
 
     public long LeaseBytes => (long)store.LeaseCount * MemoryCosts.Lease;
 
+    /// <summary>A restored store may have more leases than their share. Clients must still be able to revoke them.</summary>
+    public long ChargedBytes => Math.Min(LeaseBytes + UserBytes, budget.StateBytes);
+
     /// <summary>For the metrics: watches are charged to their connections.</summary>
     public long WatchBytes => Volatile.Read(ref _watchBytes);
 

@@ -107,7 +107,6 @@ internal sealed class QueueCleanup(MemberContext member, Proposals proposals) : 
         }
     }
 
-    /// <summary>Waits for the commit alone: a write concern that cannot be reached would keep it retrying.</summary>
     private async Task<TxnResponse> CommitAsync(TxnRequest transaction, DetachedCallContext context)
     {
         while (true)
@@ -115,8 +114,7 @@ internal sealed class QueueCleanup(MemberContext member, Proposals proposals) : 
             context.CancellationToken.ThrowIfCancellationRequested();
             try
             {
-                var command = new Command { Txn = transaction, Caller = context.Caller() };
-                return await proposals.ProposeAsync<TxnResponse>(command, context.CancellationToken, call: context).ConfigureAwait(false);
+                return await proposals.ProposeAsync<TxnResponse>(new Command { Txn = transaction }, context).ConfigureAwait(false);
             }
             catch (RpcException exception) when (exception.StatusCode is StatusCode.Unavailable or StatusCode.ResourceExhausted)
             {

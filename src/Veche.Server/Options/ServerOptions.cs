@@ -215,7 +215,13 @@ public sealed record ServerOptions
     /// <summary>Serve HTTP/2 through Kestrel alone, without Veche's own front (<c>--veche-kestrel-only</c>). Default false.</summary>
     public bool KestrelOnly { get; init; }
 
-    /// <summary>How long a client may leave a piece of a large range unread.</summary>
+    /// <summary>The limit of the scratch files for requests and responses.</summary>
+    internal long MaxScratchBytes { get; init; } = 2L << 30;
+
+    /// <summary>Those files leave so much of the volume free: more than the reserves for puts and for large deletions.</summary>
+    internal long ScratchReserveBytes { get; init; } = 256 << 20;
+
+    /// <summary>How long a client may leave a piece of a large range or of a backup unread.</summary>
     internal TimeSpan ResponseStallTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
     /// <summary>Least weight of what is logged (<c>--log-level</c>): debug, info, warn or error. Default info.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Google.Protobuf;
 using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Commands;
@@ -15,7 +16,7 @@ using Veche.Store.Mvcc;
 namespace Veche.Server.Services;
 
 /// <summary>Keys and values. Every member answers every request: writes are forwarded to the leader, reads are confirmed by it.</summary>
-internal sealed class KeyValueService(MemberContext member, Proposals proposals, ReadConfirmation confirmation, ReadGate reads, ReclaimWaiters reclaims)
+internal sealed class KeyValueService(MemberContext member, Proposals proposals, ReadGate reads, ReclaimWaiters reclaims)
     : KV.KVBase
 {
     /// <summary>
@@ -29,7 +30,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
     /// <summary>The same for a transaction. It is higher because each single key of a larger answer is read three times.</summary>
     private const int LargeTransactionBytes = 1 << 20;
 
-    private readonly WriteAnswers _answers = new(member, confirmation);
+    private static readonly WriteOptions Buffered = new(WriteFlags.BufferHint);
 
     public override Task<RangeResponse> Range(RangeRequest request, ServerCallContext context) =>
         AnswerAsync(request, context is GatewayCallContext ? long.MaxValue : LargeAnswerBytes, CallMemory.Of(context), context);
@@ -86,7 +87,7 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
     /// <summary>A read of one key does not take turns, unless its response has to wait.</summary>
     private ValueTask<RangeResponse?> ReadWithinAsync(long maxBytes, RangeRequest request, CallMemory? call, ServerCallContext context)
     {
-        if (request.Revision > 0 && context is DirectCall && RangeQuery.IsInOrder(request) && call?.Connection.HasPlentyFor(LargeAnswerBytes) == true)
+        if (request.Revision > 0 && context is DirectCall && RangeQuery.IsInOrder(request) && call?.Connection.SpareBytes >= LargeAnswerBytes)
         {
             // A list of the past is sent as it is read. Finding out whether it is large would read its versions twice.
             member.Store.Counters.CountRange();
@@ -120,8 +121,11 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
         return null;
     }
 
-    private Task SendLargeAsync(Func<IAnswerMessage> open, ReadGate.Pass pass, ServerCallContext context) =>
-        LargeAnswer.SendAsync(member, open, header => reads.Say(pass, member.Complete(header), context), context);
+    private async Task SendLargeAsync(Func<IAnswerMessage> open, ReadGate.Pass pass, ServerCallContext context)
+    {
+        await CallMemory.Of(context)!.ReserveResponseAsync(0, context.CancellationToken).ConfigureAwait(false);
+        await LargeAnswer.SendAsync(member, open, header => reads.Say(pass, member.Complete(header), context), context).ConfigureAwait(false);
+    }
 
     public override async Task RangeStream(RangeRequest request, IServerStreamWriter<RangeStreamResponse> responseStream, ServerCallContext context)
     {
@@ -132,24 +136,28 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
         CallMemory? call = CallMemory.Of(context);
         try
         {
-            if (call is not null)
-            {
-                await call.ReserveResponseAsync(StreamedPieceBytes + member.Options.MaxRequestBytes, ended.Token).ConfigureAwait(false);
-            }
-
+            await (call?.ReserveResponseAsync(0, ended.Token) ?? Task.CompletedTask).ConfigureAwait(false);
             using RangeScan scan = member.Store.OpenRange(request, context.Caller());
-            while (!scan.IsComplete)
+            RangeResponse Next() => scan.Next(StreamedPieceBytes);
+            async Task WriteNextAsync()
             {
-                RangeResponse piece = await ScanQueue.RunAsync(context, () => scan.Next(StreamedPieceBytes), ended.Token).ConfigureAwait(false);
-                call?.SetResponseBytes(Math.Max(StreamedPieceBytes, piece.CalculateSize()));
+                RangeResponse piece = call is null
+                    ? Next()
+                    : await call.MakeAsync(StreamedPieceBytes + member.Budget.MaxRequestBytes, Next, ended.Token).ConfigureAwait(false);
                 if (piece.Header is { } header)
                 {
                     member.Complete(header);
                     reads.Say(pass, header, context);
                 }
 
-                Task write = responseStream.WriteAsync(new RangeStreamResponse { RangeResponse = piece }, ended.Token);
-                await StallTimeout.WaitAsync(write, member.Options.ResponseStallTimeout, member.Clock.Time, ended, call).ConfigureAwait(false);
+                await responseStream.WriteAsync(new RangeStreamResponse { RangeResponse = piece }, ended.Token).ConfigureAwait(false);
+            }
+
+            responseStream.WriteOptions = call is null ? null : Buffered;
+            while (!scan.IsComplete)
+            {
+                await WriteNextAsync().ConfigureAwait(false);
+                await StallTimeout.WaitAsync(call?.SendAsync(ended.Token) ?? Task.CompletedTask, member, ended, call).ConfigureAwait(false);
             }
         }
         catch (StoreException exception)
@@ -163,44 +171,18 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
         }
     }
 
-    public override async Task<PutResponse> Put(PutRequest request, ServerCallContext context)
-    {
-        Refuse(RequestValidator.Check(request, member.Limits));
-        var command = new Command { Put = request };
-        await _answers.AdmitAsync(command, context).ConfigureAwait(false);
-        PutResponse response = await proposals.ProposeAsync<PutResponse>(command, context).ConfigureAwait(false);
-        member.Complete(response.Header);
-        reads.SayWritten(response.Header, context);
-        return response;
-    }
+    public override Task<PutResponse> Put(PutRequest request, ServerCallContext context) =>
+        WriteAsync<PutResponse>(RequestValidator.Check(request, member.Limits), new Command { Put = request }, static put => put.Header, context);
 
-    public override async Task<DeleteRangeResponse> DeleteRange(DeleteRangeRequest request, ServerCallContext context)
-    {
-        Refuse(RequestValidator.Check(request, member.Limits));
-        var command = new Command { DeleteRange = request };
-        await DeletionSpace.RequireAsync(member, command, context).ConfigureAwait(false);
-        await _answers.AdmitAsync(command, context).ConfigureAwait(false);
-        DeleteRangeResponse response = await proposals.ProposeAsync<DeleteRangeResponse>(command, context).ConfigureAwait(false);
-        member.Complete(response.Header);
-        reads.SayWritten(response.Header, context);
-        return response;
-    }
+    public override Task<DeleteRangeResponse> DeleteRange(DeleteRangeRequest request, ServerCallContext context) => WriteAsync<DeleteRangeResponse>(
+        RequestValidator.Check(request, member.Limits), new Command { DeleteRange = request }, static deletion => deletion.Header, context);
 
-    public override async Task<TxnResponse> Txn(TxnRequest request, ServerCallContext context)
+    public override Task<TxnResponse> Txn(TxnRequest request, ServerCallContext context)
     {
-        Refuse(RequestValidator.Check(request, member.Limits));
-        if (RequestValidator.IsReadOnly(request))
-        {
-            return await ReadAsync(request, context).ConfigureAwait(false);
-        }
-
-        var command = new Command { Txn = request };
-        await DeletionSpace.RequireAsync(member, command, context).ConfigureAwait(false);
-        await _answers.AdmitAsync(command, context).ConfigureAwait(false);
-        TxnResponse response = await proposals.ProposeAsync<TxnResponse>(command, context).ConfigureAwait(false);
-        member.Complete(response.Header);
-        reads.SayWritten(response.Header, context);
-        return response;
+        StoreError? invalid = RequestValidator.Check(request, member.Limits);
+        return invalid is null && RequestValidator.IsReadOnly(request)
+            ? ReadAsync(request, context)
+            : WriteAsync<TxnResponse>(invalid, new Command { Txn = request }, static transaction => transaction.Header, context);
     }
 
     public override async Task<CompactionResponse> Compact(CompactionRequest request, ServerCallContext context)
@@ -213,6 +195,40 @@ internal sealed class KeyValueService(MemberContext member, Proposals proposals,
 
         member.Complete(response.Header);
         return response;
+    }
+
+    private async Task<TResponse> WriteAsync<TResponse>(StoreError? invalid, Command command, Func<TResponse, ResponseHeader> headerOf, ServerCallContext context)
+        where TResponse : class, IMessage<TResponse>, new()
+    {
+        Refuse(invalid);
+        object answer = await proposals.ProposeAsync<object>(command, context).ConfigureAwait(false);
+        if (answer is LateAnswer late)
+        {
+            return await AnswerLateAsync<TResponse>(late, context).ConfigureAwait(false);
+        }
+
+        reads.SayWritten(member.Complete(headerOf((TResponse)answer)), context);
+        return (TResponse)answer;
+    }
+
+    /// <summary>A lock or an election reads at most a few keys, and wants the answer itself.</summary>
+    private async Task<TResponse> AnswerLateAsync<TResponse>(LateAnswer late, ServerCallContext context)
+        where TResponse : class, IMessage<TResponse>, new()
+    {
+        // This may be the thread that applies.
+        await Task.Yield();
+        using (late)
+        {
+            void Complete(ResponseHeader header) => reads.SayWritten(member.Complete(header), context);
+            if (!context.Method.StartsWith("/etcdserverpb.KV/", StringComparison.Ordinal) || CallMemory.Of(context) is null)
+            {
+                Complete(late.Header);
+                return late.ReadWhole<TResponse>();
+            }
+
+            await LargeAnswer.SendAsync(member, () => late, Complete, context).ConfigureAwait(false);
+            return new TResponse();
+        }
     }
 
     private async Task<TxnResponse> ReadAsync(TxnRequest request, ServerCallContext context)

@@ -6,22 +6,22 @@ using Microsoft.AspNetCore.Http.Features;
 using Veche.Api;
 using Veche.Server.Accounts;
 using Veche.Server.Direct;
+using Veche.Server.Gateway;
 using Veche.Server.Limits;
 using Veche.Store;
+using Veche.Store.Mvcc;
+using Veche.Store.Watching;
 
 namespace Veche.Server.Services;
 
 /// <summary>
 /// Sends the one message of a unary call as it is made, no faster than the client takes it, so that its length costs no memory. gRPC's own way is to make
 /// all of it first; so the bytes go out here, and what the call then returns goes nowhere. The status and the trailers are gRPC's as always.
+/// Each step reserves its memory, reads a part, spools it, and frees the memory before it waits for the client.
 /// </summary>
 internal static class LargeAnswer
 {
-    /// <summary>With the heads of its frames it stays below 64 KiB: the most that Linux sends as one packet, and a size of the pool's buffers.</summary>
-    private const int PieceBytes = 63 << 10;
-
-    private const int MinBufferBytes = 256 << 10;
-    private const int MaxBufferBytes = 4 << 20;
+    private const int MinWindowBytes = 256 << 10;
     private const int PrefixBytes = 5;
     private static readonly object SentKey = new();
 
@@ -29,7 +29,7 @@ internal static class LargeAnswer
     public static long SentBytes(ServerCallContext context) => context.Noted(SentKey) as long? ?? 0;
 
     /// <param name="member">The member that answers.</param>
-    /// <param name="open">Opens the message, once the client has read enough of its other responses.</param>
+    /// <param name="open">Opens the message.</param>
     /// <param name="complete">Completes the message's header.</param>
     /// <param name="context">The call.</param>
     /// <exception cref="RpcException">The message is longer than a message can be, the client does not read it, or the member stops.</exception>
@@ -40,25 +40,19 @@ internal static class LargeAnswer
         try
         {
             CallMemory call = CallMemory.Of(context) ?? throw new InvalidOperationException("A large answer needs a client connection.");
-            Task WaitAsync(Task write) => StallTimeout.WaitAsync(write, member.Options.ResponseStallTimeout, member.Clock.Time, ended, call);
-            for (long neededBytes = MinBufferBytes, trailers = context.ResponseTrailers.Count; neededBytes > 0;)
+            using IAnswerMessage message = open();
+            complete(message.Header);
+            long length = await call.MakeAsync(StepBytesOf(message, call), () => Measure(message, call), ended.Token).ConfigureAwait(false);
+            if (context is GatewayCallContext { Wire: { } wire } && message is LateAnswer late)
             {
-                // Its values may turn out larger than there is memory for. Then it waits for that much, and begins again.
-                await call.ReserveResponseAsync(neededBytes, ended.Token).ConfigureAwait(false);
-                while (context.ResponseTrailers.Count > trailers)
-                {
-                    context.ResponseTrailers.RemoveAt((int)trailers);
-                }
-
-                using IAnswerMessage message = open();
-                complete(message.Header);
-                (long length, neededBytes) = await ScanAsync(message, () => Measure(message, call, neededBytes), context, ended.Token).ConfigureAwait(false);
-                if (neededBytes == 0)
-                {
-                    await WriteAsync(message, length, context, WaitAsync, ended.Token).ConfigureAwait(false);
-                    EndBody(context, length);
-                }
+                await call.MakeAsync(StepBytesOf(message, call), () => WriteJson(late, wire), ended.Token).ConfigureAwait(false);
             }
+            else
+            {
+                await WriteAsync(member, message, length, context, ended).ConfigureAwait(false);
+            }
+
+            EndBody(context, length);
         }
         catch (OperationCanceledException)
         {
@@ -73,75 +67,98 @@ internal static class LargeAnswer
     public static async Task SendInStreamAsync(MemberContext member, IAnswerMessage message, ServerCallContext context, CancellationToken cancellationToken)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task WaitAsync(Task write) => StallTimeout.WaitAsync(write, member.Options.ResponseStallTimeout, member.Clock.Time, ended, CallMemory.Of(context));
         member.Complete(message.Header);
         long length = message.Measure();
         StreamAccount.Of(context)?.Sent(message, length);
-        await WriteAsync(message, length, context, WaitAsync, ended.Token).ConfigureAwait(false);
+        await WriteAsync(member, message, length, context, ended).ConfigureAwait(false);
     }
 
-    private static ValueTask<T> ScanAsync<T>(IAnswerMessage message, Func<T> step, ServerCallContext context, CancellationToken cancellationToken) =>
-        message is TransactionMessage { MakesWholeRanges: true }
-            ? new(CallMemory.Of(context)!.MakeLargeAsync(step, cancellationToken))
-            : ScanQueue.RunAsync(context, step, cancellationToken);
-
-    /// <summary>A message keeps what it reads while it is measured. When memory is short it keeps little, and reads the rest twice.</summary>
-    /// <returns>Its length, and what it must wait for; 0 when it has its memory.</returns>
-    private static (long Length, long NeededBytes) Measure(IAnswerMessage message, CallMemory call, long reservedBytes)
+    /// <summary>The memory of one step; null for that of a large whole response.</summary>
+    private static long? StepBytesOf(IAnswerMessage message, CallMemory call) => message switch
     {
-        int bufferBytes = MaxBufferBytes;
-        if (message is RangeMessage range && !call.Connection.HasPlentyFor(MaxBufferBytes / 2))
+        RangeMessage range => MinWindowBytes + range.MaxKeyValueBytes,
+        RevisionMessage revision => 2L * revision.MaxPieceBytes,
+        TransactionMessage { MakesWholeRanges: true } => null,
+        LateAnswer => RangePages.MaxPageBytes + call.Connection.Budget.MaxRequestBytes,
+        _ => MinWindowBytes + call.Connection.Budget.MaxRequestBytes,
+    };
+
+    /// <summary>A range keeps what it reads while it is measured. When memory is short it keeps little, and reads the rest twice.</summary>
+    private static long Measure(IAnswerMessage message, CallMemory call)
+    {
+        if (message is RangeMessage range)
         {
-            bufferBytes = MinBufferBytes;
-            range.MaxBeginningBytes = MinBufferBytes;
+            TakeWindow(range, call);
         }
 
-        long length = message.Measure();
-        long bytes = Math.Min(length, bufferBytes + ((message as RangeMessage)?.MaxKeyValueBytes ?? 0));
-        if (bytes > reservedBytes && reservedBytes == MinBufferBytes && !call.TryReserveResponse(bytes - reservedBytes))
-        {
-            return (length, bytes);
-        }
-
-        call.SetResponseBytes(bytes);
-        return (length, 0);
+        return message.Measure();
     }
 
-    private static async Task WriteAsync(IAnswerMessage message, long length, ServerCallContext context, Func<Task, Task> wait, CancellationToken cancellationToken)
+    private static void TakeWindow(RangeMessage range, CallMemory call)
+    {
+        range.MaxBeginningBytes = (int)Math.Clamp(call.Connection.SpareBytes, MinWindowBytes, Math.Max(MinWindowBytes, range.MaxBeginningBytes));
+        call.SetResponseBytes(range.MaxBeginningBytes + range.MaxKeyValueBytes);
+    }
+
+    private static bool WriteJson(LateAnswer late, GatewayWire wire)
+    {
+        wire.Write(late.Outline, asResult: false, late);
+        return true;
+    }
+
+    private static async Task WriteAsync(MemberContext member, IAnswerMessage message, long length, ServerCallContext context, CancellationTokenSource ended)
     {
         if (length > int.MaxValue)
         {
             throw new RpcException(new Status(StatusCode.ResourceExhausted, $"grpc: trying to send message larger than max ({length} vs. {int.MaxValue})"));
         }
 
+        CallMemory call = CallMemory.Of(context)!;
         PipeWriter body = (context as DirectCall)?.Answering ?? DirectResponses.For(context)?.OpenBody() ?? context.GetHttpContext().Response.BodyWriter;
-        WritePrefix(body, (uint)length);
-        bool WriteNext() => message.WriteNext(body, PieceBytes);
-        bool more;
-        do
+        bool WriteNext()
         {
-            more = message is RangeMessage { NextPieceIsRead: true }
-                ? WriteNext()
-                : await ScanAsync(message, WriteNext, context, cancellationToken).ConfigureAwait(false);
-            if (!more && length <= PieceBytes && message is RangeMessage && body is DirectBody)
+            if (message is not RangeMessage range)
             {
+                return message.WriteNext(body, DirectBody.PieceBytes);
+            }
+
+            TakeWindow(range, call);
+            return range.WriteWindow(body, DirectBody.PieceBytes);
+        }
+
+        WritePrefix(body, (uint)length);
+        bool more = message is not RangeMessage first || first.WriteWindow(body, DirectBody.PieceBytes);
+        while (true)
+        {
+            call.EndWork(keepsRequest: true);
+            if (!more && context is DirectCall && body is DirectBody && message is not RevisionMessage)
+            {
+                // The rest is spooled, and leaves with the trailers.
                 await body.CompleteAsync().ConfigureAwait(false);
                 return;
             }
 
-            Task<FlushResult> flush = body.FlushAsync(cancellationToken).AsTask();
-            await wait(flush).ConfigureAwait(false);
-            if ((await flush.ConfigureAwait(false)).IsCompleted)
+            await StallTimeout.WaitAsync(FlushAsync(body, ended.Token), member, ended, call).ConfigureAwait(false);
+            if (!more)
             {
-                throw new OperationCanceledException("the client disconnected");
+                return;
             }
+
+            more = await call.MakeAsync(StepBytesOf(message, call), WriteNext, ended.Token).ConfigureAwait(false);
         }
-        while (more);
+    }
+
+    private static async Task FlushAsync(PipeWriter body, CancellationToken cancellationToken)
+    {
+        if ((await body.FlushAsync(cancellationToken).ConfigureAwait(false)).IsCompleted)
+        {
+            throw new OperationCanceledException("the client disconnected");
+        }
     }
 
     private static void EndBody(ServerCallContext context, long length)
     {
-        if (context is not DirectCall)
+        if (context is not (DirectCall or GatewayCallContext))
         {
             IFeatureCollection http = context.GetHttpContext().Features;
             http.Set<IHttpResponseBodyFeature>(new Said(http.GetRequiredFeature<IHttpResponseBodyFeature>()));

@@ -55,7 +55,6 @@ internal sealed class LeaseService(MemberContext member, LeaseKeeper keeper, Aut
     public override async Task<LeaseRevokeResponse> LeaseRevoke(LeaseRevokeRequest request, ServerCallContext context)
     {
         var command = new Command { LeaseRevoke = request };
-        await DeletionSpace.RequireAsync(member, command, context).ConfigureAwait(false);
         LeaseRevokeResponse response = await proposals.ProposeAsync<LeaseRevokeResponse>(command, context).ConfigureAwait(false);
         member.Complete(response.Header);
         return response;

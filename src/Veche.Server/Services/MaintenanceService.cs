@@ -152,13 +152,15 @@ internal sealed class MaintenanceService(
         using IDisposable timer = member.Meters.Snapshot.NewTimer();
         using StoreBackup backup = OpenBackup();
         RefuseUnlessAdministrator(context);
+        using Limits.Reservation memory = member.Backups.TryTake(member.Budget.BytesPerBackup, out Limits.Reservation taken) ? taken : throw TooManyBackups();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
         try
         {
             // etcd has set the field since 3.6.
             string version = Version.Parse(versions.Current) >= new Version(3, 6) ? versions.Current : string.Empty;
-            await SnapshotStream.SendAsync(backup, piece => responseStream.WriteAsync(new(piece) { Version = version }, ended.Token), ended.Token)
-                .ConfigureAwait(false);
+            Task SendAsync(SnapshotResponse piece) => Limits.StallTimeout.WaitAsync(
+                responseStream.WriteAsync(new(piece) { Version = version }, ended.Token), member, ended, Limits.CallMemory.Of(context));
+            await SnapshotStream.SendAsync(backup, SendAsync, ended.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -229,6 +231,11 @@ internal sealed class MaintenanceService(
             throw Errors.Of(denied);
         }
     }
+
+    /// <summary>A backup keeps its memory for as long as its client reads, so the next one is refused instead of waiting.</summary>
+    private RpcException TooManyBackups() => new(new Status(
+        StatusCode.ResourceExhausted,
+        $"veche: this member has memory for {member.Budget.BackupBytes / member.Budget.BytesPerBackup} backups at a time; retry when one has ended"));
 
     private StoreBackup OpenBackup()
     {

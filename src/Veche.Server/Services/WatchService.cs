@@ -231,7 +231,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
             do
             {
                 reservedBytes = stream.NeededBytes;
-                if (call is not null && (reservedBytes > 0 || !call.Connection.TakesSmallResponses))
+                if (call is not null && reservedBytes > 0)
                 {
                     await call.ReserveResponseAsync(reservedBytes, cancellationToken).ConfigureAwait(false);
                 }
@@ -247,22 +247,20 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
                 {
                     // Nothing that was taken after the end may leave: the state may have been found wrong.
                     cancellationToken.ThrowIfCancellationRequested();
-                    await WriteAsync(batch, responses, writeCancellation).ConfigureAwait(false);
-                    batch.Clear();
-                    stream.Buffers.Release();
+                    await WriteAsync(batch, stream.Buffers, responses, call, writeCancellation).ConfigureAwait(false);
                     if (large is not null && stream.ReadsMessagesWhole)
                     {
-                        await WriteWholeAsync(large, responses, call!, writeCancellation).ConfigureAwait(false);
+                        batch.Add(await ReadWholeAsync(large, call!, writeCancellation).ConfigureAwait(false));
+                        await WriteAsync(batch, stream.Buffers, responses, call, writeCancellation).ConfigureAwait(false);
                     }
                     else if (large is not null)
                     {
-                        await call!.ReserveResponseAsync(2L * large.MaxPieceBytes, cancellationToken).ConfigureAwait(false);
+                        await call!.ReserveResponseAsync(0, cancellationToken).ConfigureAwait(false);
                         member.Meters.EventsSent.Inc(large.Events);
                         await LargeAnswer.SendInStreamAsync(member, large, context, writeCancellation).ConfigureAwait(false);
                     }
                 }
 
-                call?.SetResponseBytes(0);
                 if (more && ThreadPool.PendingWorkItemCount > 0)
                 {
                     // A busy stream takes turns with other clients' calls.
@@ -276,36 +274,36 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
     /// <summary>The memory that the next batch may take. While that is short, a stream goes on in small batches, and waits only for a revision that is larger.</summary>
     private static long ReserveBatch(CallMemory call, long reservedBytes)
     {
-        long more = WatchStream.MaxPartBytes - reservedBytes;
-        return more > 0 && call.Connection.HasPlentyFor(0) && call.TryReserveResponse(more)
+        return reservedBytes < WatchStream.MaxPartBytes && call.Connection.SpareBytes > 0 && call.TryReserveResponse(WatchStream.MaxPartBytes)
             ? WatchStream.MaxPartBytes
-            : Math.Max(reservedBytes, CallMemory.SmallResponseBytes);
+            : Math.Max(reservedBytes, MemoryBudget.SmallMessageBytes);
     }
 
-    private async Task WriteWholeAsync(RevisionMessage large, IServerStreamWriter<WatchResponse> responses, CallMemory call, CancellationToken cancellationToken)
+    private static async Task<WatchResponse> ReadWholeAsync(RevisionMessage large, CallMemory call, CancellationToken cancellationToken)
     {
-        WatchResponse whole = large.WholeBytes > call.Connection.Budget.MaxParallelResponseBytes
-            ? await call.MakeLargeAsync(large.ReadWhole, cancellationToken).ConfigureAwait(false)
-            : await call.Connection.Scans.RunAsync(large.ReadWhole, cancellationToken).ConfigureAwait(false);
-        call.SetResponseBytes(large.WholeBytes);
-        await WriteAsync([whole], responses, cancellationToken).ConfigureAwait(false);
-
-        // The stream's loop still refers to the message.
-        whole.Events.Clear();
-        call.EndTurn();
+        await call.ReserveResponseAsync(0, cancellationToken).ConfigureAwait(false);
+        long? bytes = large.WholeBytes > call.Connection.Budget.MaxParallelResponseBytes ? null : large.WholeBytes;
+        return await call.MakeAsync(bytes, large.ReadWhole, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Spools a batch and frees its memory. Only then does it wait for the client.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    private async ValueTask WriteAsync(List<WatchResponse> batch, IServerStreamWriter<WatchResponse> responses, CancellationToken cancellationToken)
+    private async ValueTask WriteAsync(
+        List<WatchResponse> batch, PageBuffers buffers, IServerStreamWriter<WatchResponse> responses, CallMemory? call, CancellationToken cancellationToken)
     {
-        for (int i = 0; i < batch.Count; i++)
+        responses.WriteOptions = call is null ? null : Buffered;
+        int count = batch.Count;
+        for (int i = 0; i < count; i++)
         {
-            // What goes out together is flushed together, with the last of it.
-            responses.WriteOptions = i < batch.Count - 1 ? Buffered : null;
             Complete(batch[i]);
             member.Meters.EventsSent.Inc(batch[i].Events.Count);
             await responses.WriteAsync(batch[i], cancellationToken).ConfigureAwait(false);
         }
+
+        batch.Clear();
+        buffers.Release();
+        call?.EndResponse();
+        await (count > 0 && call is not null ? call.SendAsync(cancellationToken) : Task.CompletedTask).ConfigureAwait(false);
     }
 
     private void Complete(WatchResponse response) => member.Complete(response.Header);

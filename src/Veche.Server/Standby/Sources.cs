@@ -29,7 +29,7 @@ internal sealed class Sources(MemberContext member)
         Kind.Archive => new ArchiveSource(remote, member.Options, restoring),
         Kind.Etcd => new EtcdSource(
             remote.Endpoints, Credentials,
-            new EtcdSource.Follower(member.Identity.ClusterId, () => member.Store.Standby, () => ScratchFile.Create(member.Options), TimeProvider.System)),
+            new EtcdSource.Follower(member.Identity.ClusterId, () => member.Store.Standby, () => Limits.ScratchFile.Create(member.Options), TimeProvider.System)),
         _ => throw new SourceException($"this version cannot follow a source of kind {remote.Kind}"),
     };
 

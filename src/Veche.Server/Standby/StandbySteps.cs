@@ -94,7 +94,7 @@ internal sealed class StandbySteps(MemberContext member, Sources sources, Standb
 
     private async Task<BackupFile> DownloadAsync(ISource source, CancellationToken cancellationToken)
     {
-        _snapshot = ScratchFile.Create(member.Options);
+        _snapshot = Limits.ScratchFile.Create(member.Options);
         _snapshotBytes = 0;
         await source.DownloadAsync(
             _snapshot, (bytes, total) => downloading(new CopyProgress { DownloadedBytes = bytes, TotalBytes = total }), cancellationToken).ConfigureAwait(false);

@@ -57,7 +57,7 @@ internal sealed class PartsStart
     private readonly ClusterAccounts _accounts;
     private readonly WriteMetrics _writes = new();
 
-    private PartsStart(ServerOptions options, ClusterIdentity identity, KeyValueStore store, ServerLog log, ILoggerFactory loggers)
+    private PartsStart(ServerOptions options, MemoryBudget budget, ClusterIdentity identity, KeyValueStore store, ServerLog log, ILoggerFactory loggers)
     {
         _options = options;
         _identity = identity;
@@ -66,8 +66,8 @@ internal sealed class PartsStart
         _loggers = loggers;
         var lessor = new Lessor();
         _guard = new StateGuard(options, identity, store, log, _stop);
-        var watches = new WatchHub(store) { Memory = new EventMemory(new MemoryBudget(options).EventBytes) };
-        _member = new MemberContext(options, identity, store, watches, lessor, _guard)
+        var watches = new WatchHub(store) { Memory = new EventMemory(budget[Share.Events]) };
+        _member = new MemberContext(options, budget, identity, store, watches, lessor, _guard)
         {
             Certificates = new MemberCertificates(options, log.CertificatesNotUsed),
         };
@@ -85,8 +85,9 @@ internal sealed class PartsStart
 
     /// <summary>Starts everything; when something does not start, what has started is stopped again. The store stays open.</summary>
     /// <exception cref="ServerStartException">A part cannot start; the message says why and what to do.</exception>
-    public static Task<StartedMember> RunAsync(ServerOptions options, ClusterIdentity identity, KeyValueStore store, ServerLog log, ILoggerFactory loggers) =>
-        new PartsStart(options, identity, store, log, loggers).RunAsync();
+    public static Task<StartedMember> RunAsync(
+        ServerOptions options, MemoryBudget budget, ClusterIdentity identity, KeyValueStore store, ServerLog log, ILoggerFactory loggers) =>
+        new PartsStart(options, budget, identity, store, log, loggers).RunAsync();
 
     private async Task<StartedMember> RunAsync()
     {
@@ -118,7 +119,7 @@ internal sealed class PartsStart
             await Replay.WaitAsync(host).ConfigureAwait(false);
 
             var confirmation = new ReadConfirmation(host, _member.Meters, _member.Clock.Time);
-            var proposals = new Proposals(_member, host, new WriteGate(_member, _writes, _directory), admission);
+            var proposals = new Proposals(_member, new WriteGate(_member, _writes, _directory), admission, confirmation);
             var canaries = new CanaryWriter(_member, _log, TimeProvider.System, proposals, confirmation);
             var metrics = new ServerMetrics(_member, _versions, samples, admission, _writes, canaries, audit, archive);
             IServiceCollection parts = PartsForClients(auth, confirmation, admission, proposals, reports);
@@ -173,7 +174,7 @@ internal sealed class PartsStart
                 }
             }
         };
-        _store.SpillLimits = Limits.DeletionSpace.LimitsOf(_options, _log, _stop.Token);
+        _store.SpillLimits = DeletionSpace.LimitsOf(_member.Budget, _options, _log, _stop.Token);
         _store.RemovalFailed = _log.StoreNotRemoved;
         _store.ApplyTimer = _member.Meters.Applies;
         _store.Advanced = _waiters.Advanced;
@@ -195,6 +196,7 @@ internal sealed class PartsStart
         ReplicaHostOptions settings = HostSettings.Of(_options, _identity) with
         {
             Tls = _member.Certificates.Peer is { } certificates ? TlsSetup.ForPeers(certificates) : null,
+            ReplicationBytes = _member.Budget[Share.Replication],
             OpenRoster = (_, _, _) => _follower,
             Calls = CallsOfPeers(reports),
             Describe = _follower.Describe,

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Veche.Hosting;
 using Veche.Log;
+using Veche.Server.Limits;
 using Veche.Server.Options;
 using Veche.Server.Options.Settings;
 using Veche.Server.Tls;
@@ -19,6 +20,7 @@ internal static class ServerStart
     public static async Task<StartedMember> RunAsync(ServerOptions options, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         var log = new ServerLog(loggers.CreateLogger("veche"));
+        var budget = new MemoryBudget(options);
         ClusterIdentity identity;
         KeyValueStore store;
         try
@@ -34,7 +36,7 @@ internal static class ServerStart
                 options.Memory ? "memory" : options.DataDirectory);
             TellWhatHasNoEffect(options, log);
             options = await ForcedStart.CheckAsync(options, identity, log, cancellationToken).ConfigureAwait(false);
-            store = OpenStore(options, identity, log);
+            store = OpenStore(options, budget, identity, log);
         }
         catch (Exception exception) when (exception is OptionException
             or IOException
@@ -48,13 +50,13 @@ internal static class ServerStart
         try
         {
             await TwinCheck.RunAsync(options, identity, store, cancellationToken).ConfigureAwait(false);
-            return await PartsStart.RunAsync(options, identity, store, log, loggers).ConfigureAwait(false);
+            return await PartsStart.RunAsync(options, budget, identity, store, log, loggers).ConfigureAwait(false);
         }
         catch (ServerStartException failure) when (failure.InnerException is HostStartException { InnerException: LogDamagedException damage }
             && !options.Memory && StoreOf(options, identity).MayRepair())
         {
             store.Dispose();
-            store = RepairStore(damage, options, identity, log);
+            store = RepairStore(damage, options, budget, identity, log);
         }
         catch
         {
@@ -64,7 +66,7 @@ internal static class ServerStart
 
         try
         {
-            return await PartsStart.RunAsync(options, identity, store, log, loggers).ConfigureAwait(false);
+            return await PartsStart.RunAsync(options, budget, identity, store, log, loggers).ConfigureAwait(false);
         }
         catch
         {
@@ -96,9 +98,9 @@ internal static class ServerStart
     }
 
     /// <summary>A witness keeps who the members are, which is little: in memory, from the log and snapshots of it.</summary>
-    private static KeyValueStore OpenStore(ServerOptions options, ClusterIdentity identity, ServerLog log)
+    private static KeyValueStore OpenStore(ServerOptions options, MemoryBudget budget, ClusterIdentity identity, ServerLog log)
     {
-        StoreOptions store = new Limits.MemoryBudget(options).Store with
+        StoreOptions store = budget.Store with
         {
             DataDirectory = options.Memory || identity.IsWitness ? null : DataDirectory.StoreIn(options.DataDirectory),
         };
@@ -106,12 +108,12 @@ internal static class ServerStart
     }
 
     /// <summary>Puts log and state aside, and opens an empty store that the other members fill.</summary>
-    private static KeyValueStore RepairStore(LogDamagedException damage, ServerOptions options, ClusterIdentity identity, ServerLog log)
+    private static KeyValueStore RepairStore(LogDamagedException damage, ServerOptions options, MemoryBudget budget, ClusterIdentity identity, ServerLog log)
     {
         try
         {
             log.RepairBegun(damage.Finding, StoreOf(options, identity).Repair());
-            return OpenStore(options, identity, log);
+            return OpenStore(options, budget, identity, log);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Grpc.Core;
 using Veche.Api;
@@ -61,62 +60,22 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
         }
     }
 
-    /// <summary>Proposes a command and answers when its concern is met.</summary>
-    public async ValueTask<TResponse> ProposeAsync<TResponse>(Command command, Write write, CancellationToken cancellationToken)
-        where TResponse : class
+    /// <summary>Proposes a command, and returns its result when its concern is met.</summary>
+    public async ValueTask<object?> AwaitAsync(Command command, Write write, CancellationToken cancellationToken)
     {
-        WriteConcern concern = write.Concern;
-        if (concern is not { Level: WriteLevel.Majority, Applied: false })
+        if (write.Concern is not { Level: WriteLevel.Majority, Applied: false })
         {
             // So that whoever finds it in a rollback file, after any restart, knows how it had been acknowledged.
-            command.WriteConcern = concern.ToString();
+            command.WriteConcern = write.Concern.ToString();
         }
 
-        long started = Stopwatch.GetTimestamp();
         long deadlineMs = member.Clock.NowMs + (write.Terms.TimeoutMs ?? member.Options.RequestTimeoutMs);
-        ProposalOutcome outcome;
-        bool isAnswered = false;
-        try
-        {
-            CommandBuffer buffer = command.ToBuffer();
-            bool outlastsAnswer = !write.Terms.AwaitsResult && buffer.Length > Limits.WriteMemory.FreeBytes;
-            ProposalTerms terms = outlastsAnswer ? write.Terms with { TracksSettlement = true } : write.Terms;
-            outcome = await member.Host.ProposeAsync(buffer, terms, cancellationToken).ConfigureAwait(false);
-            write.Settled = outcome.Settled;
-            await AwaitOtherRulesAsync(command, write, outcome, deadlineMs).ConfigureAwait(false);
-            isAnswered = true;
-        }
-        catch (RuleNotReachedException exception)
-        {
-            Metrics.Ended(concern, WriteOutcome.Unknown, Stopwatch.GetElapsedTime(started));
-            if (exception.Outcome.Result is StoreError refused)
-            {
-                throw Errors.Of(refused);
-            }
-
-            write.Trailers.Add(MetadataNames.Reached, write.Plan.Commit);
-            write.Trailers.Add(MetadataNames.Warning, $"the write is committed and takes effect; {write.Plan.Text} was not reached in time");
-            throw Errors.Of(new OutcomeUnknownException(exception.Message));
-        }
-        catch (OutcomeUnknownException exception)
-        {
-            Metrics.Ended(concern, WriteOutcome.Unknown, Stopwatch.GetElapsedTime(started));
-            write.Trailers.Add(MetadataNames.Reached, "none");
-            write.Trailers.Add(MetadataNames.Warning, "outcome unknown: the write may or may not take effect");
-            throw Errors.Of(exception);
-        }
-        catch (RefusedException exception)
-        {
-            Metrics.Ended(concern, WriteOutcome.Refused, Stopwatch.GetElapsedTime(started));
-            write.Trailers.Add(MetadataNames.Reached, "refused");
-            throw Errors.Of(exception);
-        }
-        finally
-        {
-            member.Meters.Requests.ProposalEnded(command, isAnswered, started);
-        }
-
-        Metrics.Ended(concern, WriteOutcome.Success, Stopwatch.GetElapsedTime(started));
+        CommandBuffer buffer = command.ToBuffer();
+        bool outlastsAnswer = !write.Terms.AwaitsResult && buffer.Length > Replica.Start.QueueLimits.SmallCommandBytes;
+        ProposalTerms terms = outlastsAnswer ? write.Terms with { TracksSettlement = true } : write.Terms;
+        ProposalOutcome outcome = await member.Host.ProposeAsync(buffer, terms, cancellationToken).ConfigureAwait(false);
+        write.Settled = outcome.Settled;
+        await AwaitOtherRulesAsync(command, write, outcome, deadlineMs).ConfigureAwait(false);
         if (outcome.Result is StoreError error)
         {
             if (write.AddsConcernsOfRevokedKeys && error.Code == StoreErrorCode.NotFound)
@@ -124,17 +83,16 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
                 write.Trailers.Add(MetadataNames.Warning, "if an earlier attempt revoked the lease, this call has not awaited the concerns of its keys");
             }
 
-            throw Errors.Of(error);
+            return error;
         }
 
         SayWhatWitnessesStandFor(outcome, write);
-        if (write.IsUsual && write.Plan.Rule is null)
+        if (!write.IsUsual || write.Plan.Rule is not null)
         {
-            return (TResponse)outcome.Result!;
+            write.Trailers.Add(MetadataNames.Reached, write.Plan.Reached(outcome.IsAcknowledged));
         }
 
-        write.Trailers.Add(MetadataNames.Reached, write.Plan.Reached(outcome.IsAcknowledged));
-        return outcome.Result as TResponse ?? (TResponse)(object)new PutResponse { Header = new ResponseHeader() };
+        return outcome.Result ?? new PutResponse { Header = new ResponseHeader() };
     }
 
     /// <exception cref="RuleNotReachedException">For any failure: the write is committed, so a refusal would be false.</exception>
@@ -162,6 +120,7 @@ internal sealed class WriteGate(MemberContext member, WriteMetrics metrics, Memb
         }
         catch (Exception exception) when (exception is RefusedException or OutcomeUnknownException or RuleNotReachedException or FormatException)
         {
+            (outcome.Result as IHeldResult)?.Dispose();
             throw new RuleNotReachedException(outcome);
         }
     }
@@ -230,4 +189,23 @@ internal sealed record Write(WritePlan Plan, ProposalTerms Terms, Metadata Trail
 
     /// <inheritdoc cref="ProposalOutcome.Settled"/>
     public Task? Settled { get; set; }
+
+    /// <summary>Tells the client how far a failed write has come.</summary>
+    public void SayFailed(Exception exception)
+    {
+        switch (exception)
+        {
+            case RuleNotReachedException { Outcome.Result: not StoreError }:
+                Trailers.Add(MetadataNames.Reached, Plan.Commit);
+                Trailers.Add(MetadataNames.Warning, $"the write is committed and takes effect; {Plan.Text} was not reached in time");
+                break;
+            case OutcomeUnknownException:
+                Trailers.Add(MetadataNames.Reached, "none");
+                Trailers.Add(MetadataNames.Warning, "outcome unknown: the write may or may not take effect");
+                break;
+            case RefusedException:
+                Trailers.Add(MetadataNames.Reached, "refused");
+                break;
+        }
+    }
 }

@@ -3,10 +3,11 @@ using Veche.Api;
 
 namespace Veche.Store.Mvcc;
 
-/// <summary>Charges a budget what a write would answer if it were applied to a committed state. It changes nothing, and leaves out what the write itself puts.</summary>
+/// <summary>Charges a budget what a write would answer if it were applied to a committed state. It changes nothing, and may charge too much.</summary>
 internal sealed class AnswerEstimate(IKeyValues source, AnswerBudget budget)
 {
     private readonly List<KeyRange> _deleted = [];
+    private readonly List<PutRequest> _puts = [];
 
     public void Add(Transaction transaction)
     {
@@ -23,22 +24,14 @@ internal sealed class AnswerEstimate(IKeyValues source, AnswerBudget budget)
         }
     }
 
-    /// <summary>An upper bound for a transaction whose comparisons may change before it is applied.</summary>
-    public void AddBothBranches(TxnRequest request)
-    {
-        foreach (RequestOp operation in request.Success.Concat(request.Failure))
-        {
-            _deleted.Clear();
-            Add(operation);
-        }
-    }
-
     public void Add(PutRequest put)
     {
         if (put.PrevKv)
         {
             AddPrevious(put.Key, ByteString.Empty);
         }
+
+        _puts.Add(put);
     }
 
     public void Add(DeleteRangeRequest deletion)
@@ -67,9 +60,6 @@ internal sealed class AnswerEstimate(IKeyValues source, AnswerBudget budget)
             case { RequestDeleteRange: { } deletion }:
                 Add(deletion);
                 break;
-            case { RequestTxn: { } nested }:
-                AddBothBranches(nested);
-                break;
         }
     }
 
@@ -77,11 +67,19 @@ internal sealed class AnswerEstimate(IKeyValues source, AnswerBudget budget)
 
     private void Add(RangeRequest request)
     {
-        // Too low an estimate is caught when the write is applied. Too high a one would refuse what can be answered.
-        bool mayBeDeleted = request.Revision <= 0 && _deleted.Exists(new KeyRange(request.Key, request.RangeEnd).Overlaps);
-        if (!mayBeDeleted && RangeQuery.Check(request, source) is null)
+        // Only a deletion that covers the range is taken off. Too low an estimate could let an answer pass that is too long for gRPC.
+        var range = new KeyRange(request.Key, request.RangeEnd);
+        bool isCurrent = request.Revision <= 0;
+        if (!(isCurrent && _deleted.Exists(deleted => deleted.Covers(range))) && RangeQuery.Check(request, source) is null)
         {
             RangeQuery.Run(request, source, budget);
+        }
+
+        if (isCurrent && request is { CountOnly: false, KeysOnly: false })
+        {
+            // The largest of the write's own values that the range may return.
+            IEnumerable<int> own = _puts.Where(put => range.Contains(put.Key.Span)).Select(static put => put.CalculateSize()).OrderDescending();
+            own.Take(int.CreateSaturating(RangeQuery.LimitOf(request))).ToList().ForEach(bytes => budget.TryTake(bytes));
         }
     }
 }

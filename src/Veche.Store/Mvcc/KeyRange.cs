@@ -45,6 +45,8 @@ internal readonly struct KeyRange
 
     public bool Overlaps(KeyRange other) => Contains(other.Key.Span) || other.Contains(Key.Span);
 
+    public bool Covers(KeyRange other) => Contains(other.Key.Span) && (End is not { } end || other.End?.Span.SequenceCompareTo(end.Span) <= 0);
+
     public bool IsBeforeEnd(ReadOnlySpan<byte> key) =>
         IsSingle ? key.SequenceEqual(Key.Span) : IsOpen || key.SequenceCompareTo(_end.Span) < 0;
 

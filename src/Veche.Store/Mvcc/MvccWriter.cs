@@ -179,19 +179,22 @@ internal sealed partial class MvccWriter(IKeyValueEngine engine, LeaseTable leas
 
         KeyValue? old = before.Kv;
         var revision = new Revision(_mainRevision + 1, _subRevision++);
-        var kv = new KeyValue
-        {
-            Key = request.Key,
-            Value = request.IgnoreValue ? old!.Value : request.Value,
-            CreateRevision = old?.CreateRevision ?? revision.Main,
-            ModRevision = revision.Main,
-            Version = (old?.Version ?? 0) + 1,
-            Lease = request.IgnoreLease ? old!.Lease : request.Lease,
-        };
+        KeyValue kv = VersionOf(request, old, revision.Main);
         Tell(Event.Types.EventType.Put, kv, before);
         Write(kv, before, revision, request.IgnoreValue);
         return AnswersAreWanted ? new PutResponse { Header = Header(), PrevKv = request.PrevKv ? old : null } : UnwantedAnswers.Put;
     }
+
+    /// <summary>What a put makes of a key.</summary>
+    public static KeyValue VersionOf(PutRequest request, KeyValue? old, long revision) => new()
+    {
+        Key = request.Key,
+        Value = request.IgnoreValue ? old!.Value : request.Value,
+        CreateRevision = old?.CreateRevision ?? revision,
+        ModRevision = revision,
+        Version = (old?.Version ?? 0) + 1,
+        Lease = request.IgnoreLease ? old!.Lease : request.Lease,
+    };
 
     /// <summary>Stores a version of a key, and makes it the current one.</summary>
     private void Write(KeyValue kv, CurrentRecord before, Revision revision, bool keepsValue = false)

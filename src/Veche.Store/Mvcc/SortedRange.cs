@@ -42,6 +42,15 @@ internal sealed class SortedRange : IComparer<SortedRange.Candidate>
     /// <summary>Records that were added.</summary>
     public long Added { get; private set; }
 
+    /// <summary>What does not fit is left for the next page. A page keeps its first record whatever its size.</summary>
+    public bool IsPage { get; init; }
+
+    /// <summary>The last record of the previous page.</summary>
+    public Candidate? After { get; init; }
+
+    /// <summary>The last record that is kept; null when none follows it.</summary>
+    public Candidate? LastBeforeMore => _cutoff is not null && _kept.TryPeek(out _, out Candidate last) ? last : null;
+
     public bool IsTooLarge => _kept.Count < Math.Min(Added, _limit);
 
     /// <returns>False when the answer is too large whatever follows.</returns>
@@ -58,7 +67,7 @@ internal sealed class SortedRange : IComparer<SortedRange.Candidate>
         CurrentRecord result = RangeQuery.ResultOf(_request, record);
         bool isWhole = value.Length <= ValuePrefixBytes || _valueBytes + value.Length <= Math.Min(MaxValueBytes, _budget.MaxBytes);
         var candidate = new Candidate(result.Kv!.Key, Added, number, (isWhole ? value : value[..ValuePrefixBytes]).ToArray(), isWhole);
-        if (_cutoff is { } cutoff && Order(candidate, cutoff) > 0)
+        if ((_cutoff is { } cutoff && Order(candidate, cutoff) > 0) || (After is { } after && Order(candidate, after) <= 0))
         {
             return true;
         }
@@ -66,7 +75,8 @@ internal sealed class SortedRange : IComparer<SortedRange.Candidate>
         _kept.Enqueue(result, candidate);
         _bytes += result.FullLength;
         _valueBytes += candidate.Value.Length;
-        while ((_kept.Count > _limit || !_budget.Fits(_kept.Count, _bytes)) && _kept.TryDequeue(out CurrentRecord last, out Candidate dropped))
+        while ((_kept.Count > _limit || !(_budget.Fits(_kept.Count, _bytes) || (IsPage && _kept.Count == 1)))
+            && _kept.TryDequeue(out CurrentRecord last, out Candidate dropped))
         {
             _bytes -= last.FullLength;
             _valueBytes -= dropped.Value.Length;
@@ -75,7 +85,7 @@ internal sealed class SortedRange : IComparer<SortedRange.Candidate>
 
         // With a limit, smaller records may still take the places of these, unless even the smallest would not fit.
         long needed = Math.Min(Added, _limit);
-        return _cutoff is null || (_request.Limit > 0 && _budget.Fits(needed, needed));
+        return IsPage || _cutoff is null || (_request.Limit > 0 && _budget.Fits(needed, needed));
     }
 
     /// <summary>The results in order. To be called once.</summary>

@@ -10,7 +10,7 @@ internal static class UnwantedAnswers
     public static readonly TxnResponse Txn = new();
 }
 
-/// <summary>Stands for the answer of a write that happened and exceeded its <see cref="AnswerBudget"/>.</summary>
+/// <summary>Stands for the answer of a write that happened and exceeded its <see cref="AnswerBudget"/>. A caller gets a <see cref="LateAnswer"/> instead.</summary>
 /// <param name="Revision">The revision after the write.</param>
 /// <param name="IsTransaction">Whether the write was a transaction.</param>
 internal sealed record DroppedAnswer(long Revision, bool IsTransaction);

@@ -59,14 +59,15 @@ internal sealed class RevisionMessage : IAnswerMessage
     public WatchResponse ReadWhole()
     {
         var piece = new ArrayBufferWriter<byte>();
+        var whole = new WatchResponse(_head);
         while (_next.Main == Header.Revision)
         {
             piece.ResetWrittenCount();
             _next = ReadPiece(_next, found => found.WriteTo(piece));
-            _head.MergeFrom(piece.WrittenSpan);
+            whole.MergeFrom(piece.WrittenSpan);
         }
 
-        return _head;
+        return whole;
     }
 
     public long Measure() => _head.CalculateSize() + _eventBytes;

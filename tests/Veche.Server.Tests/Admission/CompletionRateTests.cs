@@ -4,7 +4,7 @@ namespace Veche.Server.Tests.Admission;
 
 public sealed class CompletionRateTests
 {
-    private readonly CompletionRate _rate = new();
+    private readonly CompletionRate _rate = new(boundMs: 1000);
 
     [Fact]
     public void The_best_whole_second_counts_and_the_one_under_way_does_not()
@@ -41,7 +41,7 @@ public sealed class CompletionRateTests
     {
         for (int i = 0; i < count; i++)
         {
-            _rate.Completed(nowMs);
+            _rate.Completed(tookMs: 1, nowMs);
         }
     }
 }

@@ -55,7 +55,7 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
         options = more?.Invoke(options) ?? options;
         var identity = ClusterIdentity.Of(options);
         var guard = new StateGuard(options, identity, _store, new ServerLog(NullLogger.Instance), _stop);
-        _member = new MemberContext(options, identity, _store, watches, _lessor, guard) { Host = this };
+        _member = new MemberContext(options, new Server.Limits.MemoryBudget(options), identity, _store, watches, _lessor, guard) { Host = this };
         guard.Begin(this);
         _lessor.Promote(_member.Clock.NowNs, 0, term: 1);
         var table = new SimpleTokenTable(TimeSpan.FromHours(1), TimeProvider.System);
@@ -63,7 +63,7 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
         Admission = new WriteAdmission(options.WriteDelayBoundMs);
         var directory = new MemberDirectory(_member);
         var confirmation = new ReadConfirmation(this, _member.Meters, _member.Clock.Time);
-        var proposals = new Proposals(_member, this, new WriteGate(_member, new WriteMetrics(), directory), Admission);
+        var proposals = new Proposals(_member, new WriteGate(_member, new WriteMetrics(), directory), Admission, confirmation);
         _reads = new ReadGate(_member, confirmation, new StateWaiters(_store));
         _authenticator = new Authenticator(
             _member, new SimpleTokens(_member, table, proposals, confirmation), new Passwords(4), new ServerLog(NullLogger.Instance), confirmation);
@@ -73,7 +73,7 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
         Leases = new LeaseService(_member, _keeper, _authenticator, proposals, confirmation);
         Hold = new HistoryHold(_member, static () => { });
         Maintenance = new MaintenanceService(_member, proposals, confirmation, directory, new ClusterVersion(_member, directory), Hold);
-        Keys = new KeyValueService(_member, proposals, confirmation, _reads, new ReclaimWaiters(_store));
+        Keys = new KeyValueService(_member, proposals, _reads, new ReclaimWaiters(_store));
     }
 
     public LeaseService Leases { get; }

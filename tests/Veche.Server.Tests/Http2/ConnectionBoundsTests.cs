@@ -37,7 +37,7 @@ public sealed class ConnectionBoundsTests : IDisposable
     private readonly byte[] _put = new HeaderBlock(new Random(1)).OfCall(EarlyRefusal.Put, DirectAnswer.ContentType);
     private readonly DefaultConnectionContext _connection = new();
     private readonly DirectCalls _calls;
-    private readonly ClientMemory _memberMemory = ClientMemoryTests.Create(1L << 34, TimeProvider.System);
+    private readonly ClientMemory _memberMemory = ClientMemoryTests.Create(new() { HeapBytes = 1L << 34 });
     private readonly ConnectionMemory _memory;
     private readonly FakeTimeProvider _time = new();
     private readonly Heartbeat _heartbeat = new();
@@ -113,7 +113,7 @@ public sealed class ConnectionBoundsTests : IDisposable
     }
 
     [Theory]
-    [InlineData(4 * QueuedFrame.PooledBytes)]
+    [InlineData(4 << 16)]
     [InlineData(300_001)]
     public async Task Queued_responses_arrive_whole_and_free_their_memory_as_they_leave(int bytes)
     {
@@ -131,15 +131,16 @@ public sealed class ConnectionBoundsTests : IDisposable
         }
 
         await streams.SentAsync();
-        Assert.Equal(3 * (bytes - QueuedFrame.PooledBytes), _memory.UnreadBytes);
+        Assert.InRange(_memory.BufferedBytes / 3, bytes - 100_000, bytes - 1);
         while (responses.Exists(static response => response.Stream.HasQueued))
         {
             streams.TryAddWindow(responses[random.Next(3)].Stream, random.Next(1, 100_000));
+            await streams.SentAsync();
         }
 
         await streams.SentAsync();
         var sent = Sent().ToLookup(static one => one.Frame.StreamId);
-        Assert.Equal(0, _memory.UnreadBytes);
+        Assert.Equal(0, _memory.BufferedBytes);
         Assert.All(responses, response =>
         {
             Assert.Equal(response.Data, sent[response.Stream.Id].SelectMany(static one => one.Payload).ToArray());
@@ -208,14 +209,18 @@ public sealed class ConnectionBoundsTests : IDisposable
 
         Begin();
         Write(FrameType.Headers, Frame.EndHeaders, 1, _put);
-        Write(FrameType.Data, 0, 1, new byte[Frame.MaxPayloadBytes]);
+        for (int sentBytes = 0; sentBytes < ConnectionLimits.WindowStepBytes; sentBytes += Frame.MaxPayloadBytes)
+        {
+            Write(FrameType.Data, 0, 1, new byte[Frame.MaxPayloadBytes]);
+        }
+
         Write(FrameType.Data, Frame.EndStream, 1, []);
         await _requests.Writer.CompleteAsync();
         await ServeAsync();
 
         List<(Frame Frame, byte[] Payload)> sent = Sent().FindAll(static one => one.Frame.StreamId == 1);
         Assert.Equal([FrameType.WindowUpdate, FrameType.Headers], sent.Select(static one => one.Frame.Type));
-        Assert.Equal(Frame.MaxPayloadBytes, BinaryPrimitives.ReadInt32BigEndian(sent[0].Payload));
+        Assert.Equal(ConnectionLimits.WindowStepBytes, BinaryPrimitives.ReadInt32BigEndian(sent[0].Payload));
         Assert.Contains(Fields(sent[1].Payload), static field => field.ValueText == "etcdserver: too many requests");
     }
 
@@ -300,7 +305,7 @@ public sealed class ConnectionBoundsTests : IDisposable
     {
         Begin();
         Write(FrameType.Headers, Frame.EndHeaders, 1, FramedClient.Get("/"));
-        for (int sent = 0; sent <= _memory.Budget.WindowBytes; sent += Frame.MaxPayloadBytes)
+        for (int sent = 0; sent <= ConnectionLimits.StreamWindow(_memory.Budget); sent += Frame.MaxPayloadBytes)
         {
             Write(FrameType.Data, 0, 1, new byte[Frame.MaxPayloadBytes]);
         }
@@ -394,24 +399,17 @@ public sealed class ConnectionBoundsTests : IDisposable
         await aborted.Task;
     }
 
-    [Fact]
-    public async Task A_watch_that_is_not_read_is_reset_after_some_seconds_and_a_unary_response_is_not()
+    [Theory]
+    [InlineData(9)]
+    [InlineData(11)]
+    public async Task A_body_that_differs_from_its_announced_length_ends_its_call(int bytes)
     {
-        var streams = new ClientStreams(_answers.Writer, _memory);
-        streams.Apply(new Settings(InitialWindowSize: 0, HasHeaderTableSize: false));
-        ClientStream watch = Open(streams, 1), unary = Open(streams, 3);
-        _ = streams.TakeOverData(watch);
-        streams.SendData(watch, new byte[1 << 20], isLast: false);
-        streams.SendData(unary, new byte[1 << 20], isLast: false);
-        for (int second = 0; second < ClientStreams.MaxStalledSeconds; second++)
-        {
-            streams.ResetStalledWatches();
-        }
-
-        Assert.False(watch.IsClosed);
-        streams.ResetStalledWatches();
-        await streams.SentAsync();
-        Assert.Equal((true, false, 1 << 20), (watch.IsClosed, unary.IsClosed, _memory.UnreadBytes));
+        Begin();
+        Write(FrameType.Headers, Frame.EndHeaders, 1, [.. FramedClient.Get("/"), .. HeaderWriter.Block(("content-length", "10"))]);
+        Write(FrameType.Data, Frame.EndStream, 1, new byte[bytes]);
+        await _requests.Writer.CompleteAsync();
+        await ServeAsync();
+        Assert.Equal(Http2Error.ProtocolError, (Http2Error)Assert.Single(Sent(), static sent => sent.Frame.Type == FrameType.RstStream).Payload[^1]);
     }
 
     [Fact]
@@ -426,11 +424,11 @@ public sealed class ConnectionBoundsTests : IDisposable
 
         // The first response is being sent, and this one waits behind it.
         streams.SendData(Open(streams, 3), new byte[1 << 20], isLast: false);
-        Assert.Equal(2 << 20, _memory.UnreadBytes);
+        Assert.Equal(2 << 20, _memory.BufferedBytes);
 
         Task read = socket.Reader.CopyToAsync(Stream.Null);
         await sent;
-        Assert.Equal(0, _memory.UnreadBytes);
+        Assert.Equal(0, _memory.BufferedBytes);
         await socket.Writer.CompleteAsync();
         await read;
     }

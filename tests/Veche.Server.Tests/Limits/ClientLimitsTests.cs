@@ -40,6 +40,7 @@ public sealed class ClientLimitsTests : IAsyncDisposable
         await _server.DisposeAsync();
     }
 
+    /// <summary>Behind a proxy, the streams of a connection belong to different clients.</summary>
     [Theory]
     [InlineData(CallPath.Direct, 200_000, 1)]
     [InlineData(CallPath.Direct, 100_000, 4)]
@@ -47,32 +48,29 @@ public sealed class ClientLimitsTests : IAsyncDisposable
     [InlineData(CallPath.Fallback, 100_000, 4)]
     [InlineData(CallPath.KestrelOnly, 200_000, 1)]
     [InlineData(CallPath.KestrelOnly, 100_000, 4)]
-    public async Task Reads_wait_while_responses_are_unread_and_all_are_answered_in_the_end(CallPath path, int valueBytes, int keys)
+    public async Task Unread_responses_are_spooled_and_hold_up_no_other_stream(CallPath path, int valueBytes, int keys)
     {
         await StartAsync(path);
         for (int key = 0; key < keys; key++)
         {
-            await Other.PutAsync(new PutRequest { Key = B($"k{key}"), Value = ByteString.CopyFrom(new byte[valueBytes]) });
+            await Other.PutAsync(new PutRequest { Key = B($"k{key}"), Value = ByteString.CopyFrom(Noise(valueBytes)) });
         }
 
         using FramedClient client = Connect(window: 0);
         var range = new RangeRequest { Key = B("k0"), RangeEnd = keys > 1 ? B("l") : ByteString.Empty };
-        FramedClient.Answer[] reads = [.. Ids(30).Select(id => client.Call(id, Range, range, ContentType(path)))];
-        await UntilAsync(async () => await MemberMetrics.ReachedAsync(_server, "unread_responses") >= 10);
-        Assert.InRange(await MemberMetrics.HeldBytesAsync(_server), valueBytes, 2 * Budget.PerConnectionBytes);
-        Assert.Equal(keys, (await Other.RangeAsync(range)).Kvs.Count);
+        FramedClient.Answer[] reads = [.. Ids(100).Select(id => client.Call(id, Range, range, ContentType(path)))];
+        client.ReadUntil(() => reads.All(static read => read.Headers.Count > 0));
+        Assert.InRange(await MemberMetrics.SumAsync(_server, "veche_scratch_bytes"), 10_000_000, 40_000_000);
+        Assert.InRange(await MemberMetrics.HeldBytesAsync(_server), valueBytes, Budget.TransitBytes);
 
-        // A small response does not wait behind the large ones.
-        FramedClient.Answer small = client.Call(1001, Range, new RangeRequest { Key = B("none") }, ContentType(path));
-        client.AddWindow(1001, 1000);
-        client.ReadUntil(() => small.HasEnded);
+        FramedClient.Answer prompt = client.Call(1001, Range, range, ContentType(path));
+        client.AddWindow(1001, 1 << 20);
+        client.ReadUntil(() => prompt.HasEnded);
+        Assert.Equal(await Other.RangeAsync(range), RangeResponse.Parser.ParseFrom([.. prompt.Body.Skip(5)]));
 
-        // These make the queue long, so they wait without being tried first.
-        reads = [.. reads, .. Ids(50).Select(id => client.Call(1002 + id, Range, range, ContentType(path)))];
-        await UntilAsync(async () => await MemberMetrics.ReachedAsync(_server, "unread_responses") >= 60);
         client.SetInitialWindow(1 << 20);
         client.ReadUntil(() => reads.All(static read => read.HasEnded));
-        Assert.All(reads, read => Assert.Equal(("0", true), (read.GrpcStatus, read.Body.Count > keys * valueBytes)));
+        Assert.All(reads, read => Assert.Equal(("0", true), (read.GrpcStatus, read.Body.SequenceEqual(prompt.Body))));
         await AssertAllIsReleasedAsync();
     }
 
@@ -121,33 +119,65 @@ public sealed class ClientLimitsTests : IAsyncDisposable
         await AssertAllIsReleasedAsync();
     }
 
+    /// <summary>A proxy passes on what it has, in any order. It cannot finish one request while the bytes of others fill its buffer.</summary>
     [Theory]
     [InlineData(CallPath.Direct)]
     [InlineData(CallPath.Fallback)]
-    public async Task A_large_request_gets_its_window_when_there_is_memory_for_it(CallPath path)
+    public async Task Every_request_that_has_begun_is_read_and_a_slow_sender_holds_up_no_other(CallPath path)
     {
         await StartAsync(path);
         using FramedClient client = Connect(window: 1 << 20);
-        byte[] put = TwoWays.Framed(new PutRequest { Key = B("k"), Value = ByteString.CopyFrom(new byte[400_000]) });
-        FramedClient.Answer Begin(int id)
+        byte[] value = Noise(1_000_000);
+        byte[] PutOf(int id) => TwoWays.Framed(new PutRequest { Key = B($"k{id}"), Value = ByteString.CopyFrom(value) });
+
+        // The member resets a stream that sends more than its window.
+        Dictionary<int, FramedClient.Answer> puts = [];
+        foreach (int id in Ids(40))
         {
-            FramedClient.Answer answer = client.Open(id, HeaderWriter.Block(FramedClient.CallHeaders(Put, ContentType(path))));
-            client.WriteData(id, put[..Budget.WindowBytes], isLast: false);
-            return answer;
+            client.Ping();
+            puts[id] = client.Open(id, HeaderWriter.Block(FramedClient.CallHeaders(Put, ContentType(path))));
+            client.WriteData(id, PutOf(id)[..^1], isLast: false);
         }
 
-        FramedClient.Answer[] admitted = [.. Ids(10).Select(Begin)];
-        client.ReadUntil(() => admitted.All(one => one.Granted >= put.Length - Budget.WindowBytes));
-        FramedClient.Answer waiting = Begin(21);
         client.Ping();
-        await Other.PutAsync(new PutRequest { Key = B("other") });
-        Assert.Equal(10 * put.Length, await MemberMetrics.SumAsync(_server, "veche_memory_bytes", "requests"));
-        Assert.InRange(waiting.Granted, 0, Budget.WindowBytes);
+        Assert.InRange(await MemberMetrics.SumAsync(_server, "veche_scratch_bytes"), 30_000_000, 41_000_000);
+        await Other.PutAsync(new PutRequest { Key = B("other"), Value = ByteString.CopyFrom(value) });
+        foreach (int id in Ids(40).Reverse())
+        {
+            client.WriteData(id, PutOf(id)[^1..], isLast: true);
+            client.ReadUntil(() => puts[id].HasEnded);
+            Assert.Equal("0", puts[id].GrpcStatus);
+            Assert.True((await Other.RangeAsync(new RangeRequest { Key = B($"k{id}") })).Kvs[0].Value.Span.SequenceEqual(value));
+        }
 
-        client.WriteData(1, put[Budget.WindowBytes..], isLast: true);
-        client.ReadUntil(() => admitted[0].HasEnded && waiting.Granted > Budget.WindowBytes);
-        Assert.Equal("0", admitted[0].GrpcStatus);
-        Ids(11).ToList().ForEach(id => client.Write(FrameType.RstStream, id, (int)Http2Error.Cancel));
+        await AssertAllIsReleasedAsync();
+    }
+
+    [Theory]
+    [InlineData(CallPath.Direct, true)]
+    [InlineData(CallPath.Direct, false)]
+    [InlineData(CallPath.Fallback, true)]
+    public async Task Without_scratch_space_large_calls_are_refused_by_name_and_small_ones_pass(CallPath path, bool isVolumeFull)
+    {
+        await StartAsync(path, isVolumeFull ? Smallest with { ScratchReserveBytes = long.MaxValue } : Smallest with { MaxScratchBytes = 1 << 20 });
+        using FramedClient client = Connect(window: 1 << 20);
+        byte[] put = TwoWays.Framed(new PutRequest { Key = B("k"), Value = ByteString.CopyFrom(new byte[1_000_000]) });
+        List<FramedClient.Answer> puts = [];
+        foreach (int id in Ids(20))
+        {
+            client.Ping();
+            puts.Add(client.Open(id, HeaderWriter.Block(FramedClient.CallHeaders(Put, ContentType(path)))));
+            client.WriteData(id, put[..^1], isLast: false);
+        }
+
+        client.Ping();
+        await Other.PutAsync(new PutRequest { Key = B("small") });
+        Ids(20).ToList().ForEach(id => client.WriteData(id, put[^1..], isLast: true));
+        client.ReadUntil(() => puts.TrueForAll(static one => one.HasEnded));
+        FramedClient.Answer[] refused = [.. puts.Where(static one => one.GrpcStatus != "0")];
+        Assert.InRange(refused.Length, 10, 18);
+        Assert.All(refused, static one => Assert.Equal(("8", true), (one.GrpcStatus, one.Headers["grpc-message"].Contains("scratch space", StringComparison.Ordinal))));
+        Assert.Equal(2 + puts.Count - refused.Length, _server.Member.Store.CurrentRevision);
         await AssertAllIsReleasedAsync();
     }
 
@@ -203,38 +233,62 @@ public sealed class ClientLimitsTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData(CallPath.Fallback)]
-    [InlineData(CallPath.KestrelOnly)]
-    public async Task Watches_wait_while_events_are_unread_and_miss_none(CallPath path)
+    [MemberData(nameof(Paths))]
+    public async Task Unread_watches_hold_up_no_read_on_their_connection_and_miss_nothing(CallPath path)
     {
         await StartAsync(path);
         await Other.PutAsync(new PutRequest { Key = B("k"), Value = ByteString.CopyFrom(new byte[300_000]) });
         using FramedClient client = Connect(window: 1000);
         var create = new WatchRequest { CreateRequest = new WatchCreateRequest { Key = B("k"), StartRevision = 1 } };
-        FramedClient.Answer[] watches = [.. Ids(60).Select(id => client.Call(id, Watch, create, isLast: false))];
-        await UntilAsync(async () => await MemberMetrics.ReachedAsync(_server, "unread_responses") > 0);
+        FramedClient.Answer[] watches = [.. Ids(60).Select(id => client.Call(id, Watch, create, ContentType(path), isLast: false))];
+        client.ReadUntil(() => watches.All(static watch => watch.Body.Count == 1000));
+
+        FramedClient.Answer read = client.Call(1001, Range, new RangeRequest { Key = B("k") });
+        client.AddWindow(1001, 1 << 20);
+        client.ReadUntil(() => read.HasEnded);
+        Assert.Equal("0", read.GrpcStatus);
 
         client.SetInitialWindow(1 << 20);
         client.ReadUntil(() => watches.All(static watch => watch.Body.Count > 300_000 || watch.HasEnded));
-        Assert.Equal(watches.Count(static watch => watch.HasEnded), await MemberMetrics.ReachedAsync(_server, "stalled_response"));
+        Assert.DoesNotContain(watches, static watch => watch.HasEnded);
+    }
+
+    /// <summary>A status after half a message is "unexpected EOF" to a client.</summary>
+    [Fact]
+    public async Task An_answer_that_is_half_sent_at_its_deadline_is_reset_and_gets_no_status()
+    {
+        await StartAsync(CallPath.Direct);
+        await Other.PutAsync(new PutRequest { Key = B("k1"), Value = ByteString.CopyFrom(new byte[1_000_000]) });
+        await Other.PutAsync(new PutRequest { Key = B("k2"), Value = ByteString.CopyFrom(new byte[1_000_000]) });
+        using FramedClient client = Connect(window: 1000);
+        FramedClient.Answer read;
+        int id = -1;
+        do
+        {
+            // On a slow machine the deadline may pass before the answer begins.
+            read = client.Open(id += 2, HeaderWriter.Block([.. FramedClient.CallHeaders(Range), ("grpc-timeout", $"{50 * id}m")]));
+            client.WriteData(id, TwoWays.Framed(new RangeRequest { Key = B("k"), RangeEnd = B("l") }), isLast: true);
+            client.ReadUntil(() => read.HasEnded);
+        }
+        while (read.Body.Count == 0);
+        Assert.Equal((Http2Error.Cancel, null), (read.Reset, read.GrpcStatus));
+        await AssertAllIsReleasedAsync();
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
-    public async Task Watches_that_are_never_read_give_way_to_a_read_on_their_connection()
+    public async Task A_backup_beyond_the_share_is_refused_and_an_unread_one_ends()
     {
-        await StartAsync(CallPath.Direct);
-        await Other.PutAsync(new PutRequest { Key = B("k"), Value = ByteString.CopyFrom(new byte[1_000_000]) });
-        using FramedClient client = Connect(window: 1000);
-        var create = new WatchRequest { CreateRequest = new WatchCreateRequest { Key = B("k"), StartRevision = 1 } };
-        FramedClient.Answer[] watches = [.. Ids(2).Select(id => client.Call(id, Watch, create, isLast: false))];
-        await UntilAsync(async () => await MemberMetrics.HeldBytesAsync(_server) > Budget.PerConnectionBytes + 60_000);
-
-        FramedClient.Answer read = client.Call(5, Range, new RangeRequest { Key = B("k") });
-        client.AddWindow(5, 2_000_000);
-        client.ReadUntil(() => read.HasEnded);
-        Assert.Equal("0", read.GrpcStatus);
-        Assert.Contains(watches, static watch => watch.Reset == Http2Error.InternalError);
+        await StartAsync(CallPath.Direct, Smallest with { HeapBytes = 192 << 20 });
+        await Other.PutAsync(new PutRequest { Key = B("k"), Value = ByteString.CopyFrom(Noise(1_000_000)) });
+        using FramedClient client = Connect(window: 0);
+        FramedClient.Answer[] backups = [.. Ids(8).Select(id => client.Call(id, "/etcdserverpb.Maintenance/Snapshot", new SnapshotRequest()))];
+        client.ReadUntil(() => backups.All(static backup => backup.Headers.Count > 0));
+        Assert.Equal(3, backups.Count(static backup => backup.GrpcStatus == "8"));
+        await UntilAsync(async () =>
+        {
+            _server.Member.Options.Advance(_server.Member.Options.ResponseStallTimeout);
+            return await MemberMetrics.SumAsync(_server, "veche_memory_bytes", "backups") == 0;
+        });
     }
 
     [Fact]
@@ -288,6 +342,13 @@ public sealed class ClientLimitsTests : IAsyncDisposable
 
     private static IEnumerable<int> Ids(int count) => Enumerable.Range(0, count).Select(static i => (2 * i) + 1);
 
+    private static byte[] Noise(int bytes)
+    {
+        byte[] noise = new byte[bytes];
+        new Random(bytes).NextBytes(noise);
+        return noise;
+    }
+
     private static string ContentType(CallPath path) => path == CallPath.Fallback ? TwoWays.Ordinary : TwoWays.Direct;
 
     private async Task StartAsync(CallPath path, ServerOptions? options = null)
@@ -306,5 +367,6 @@ public sealed class ClientLimitsTests : IAsyncDisposable
 
     /// <summary>All but the open connections, and the call that asks.</summary>
     private async Task AssertAllIsReleasedAsync() => await UntilAsync(async () =>
-        await MemberMetrics.SumAsync(_server, "veche_memory_bytes", "use=\"re") == 0 && await MemberMetrics.HeldBytesAsync(_server) < 100 << 10);
+        await MemberMetrics.SumAsync(_server, "veche_memory_bytes", "use=\"re") + await MemberMetrics.SumAsync(_server, "veche_scratch_bytes") == 0
+        && await MemberMetrics.HeldBytesAsync(_server) < 100 << 10);
 }

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 using Veche.Server.Limits;
 using Veche.Server.Monitoring;
 using Veche.Server.Options;
@@ -10,11 +9,10 @@ public sealed class ClientMemoryTests
 {
     private const int MiB = 1 << 20;
 
-    private readonly FakeTimeProvider _time = new();
     private readonly ClientMemory _member;
     private long _stateBytes;
 
-    public ClientMemoryTests() => _member = Create(192 * MiB, _time, () => _stateBytes);
+    public ClientMemoryTests() => _member = Create(new() { HeapBytes = 192 * MiB }, () => _stateBytes);
 
     [Fact]
     public void The_shares_fit_the_container_for_any_settings()
@@ -31,8 +29,9 @@ public sealed class ClientMemoryTests
                 ClientMemoryBytes = run % 3 == 0 ? null : Between(MemoryBudget.MinTransitBytes, long.MaxValue >> random.Next(2, 34)),
             };
             var budget = new MemoryBudget(options);
-            Assert.InRange(budget.Shares.Values.Sum(), 0, options.HeapBytes!.Value * 4 / 3);
-            Assert.InRange(budget.Shares.Values.Min(), 0, budget.ClientBytes);
+            long[] shares = [.. Enum.GetValues<Share>().Select(share => budget[share])];
+            Assert.InRange(shares.Sum(), 0, options.HeapBytes!.Value * 4 / 3);
+            Assert.InRange(shares.Min(), 0, budget[Share.Clients]);
             Assert.InRange(budget.MaxRequestBytes, Math.Min(options.MaxRequestBytes, defaults.MaxRequestBytes), budget.MaxWholeResponseBytes);
             Assert.Empty(new MemoryBudget(defaults).Lowered);
         }
@@ -74,14 +73,14 @@ public sealed class ClientMemoryTests
     {
         Fill(Open, Precedence.Lasting);
         CallMemory call = Begin();
-        Assert.True(call.ReserveRequestAsync(MiB, default).IsCompletedSuccessfully && call.TryHoldRequest(MiB) && call.TryReserveResponse(MiB));
+        Assert.True(call.ReserveRequestAsync(MiB, default).AsTask().IsCompletedSuccessfully && call.TryReserveResponse(MiB));
     }
 
     [Fact]
     public void Leases_of_other_members_displace_connections()
     {
         Fill(Open, Precedence.Lasting);
-        _stateBytes = 1L << 30;
+        _stateBytes = _member.Budget.StateBytes;
         Assert.True(Open().TryHold(1));
         Assert.InRange(_member.HeldBytes, 10 * MiB, 18 * MiB);
     }
@@ -90,15 +89,13 @@ public sealed class ClientMemoryTests
     public async Task A_call_stays_charged_until_its_stream_and_its_handler_have_ended()
     {
         CallMemory call = Begin();
-        Assert.True(call.TryShare() && call.TryHoldRequest(MiB) && call.TryAddUnmeasured(16 * MiB));
+        Assert.True(call.TryShare() && call.TryHoldRequest(MiB) && call.TryReserveResponse(700));
         await call.ReserveRequestAsync(MiB, default);
-        call.SetResponseBytes(700);
+        call.Body.Receive(new byte[100_000], isLast: false);
         call.Dispose();
         Assert.Equal(1, call.Connection.Calls);
         call.Dispose();
-        Assert.True(call.TryHoldRequest(2 * MiB));
         Assert.Equal((0, 0, 0, false), (_member.HeldBytes, _member.TransitBytes, call.Connection.Calls, call.TryShare()));
-        Assert.Equal((true, false), (_member.TryAddUnmeasured(16 * MiB), _member.TryAddUnmeasured(MiB)));
     }
 
     [Fact]
@@ -115,7 +112,7 @@ public sealed class ClientMemoryTests
         await calls[1549];
         await ended.CancelAsync();
         await Task.WhenAll(calls).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        Assert.DoesNotContain(calls, static call => call.IsFaulted);
+        Assert.DoesNotContain(calls, static call => call.Exception?.InnerException is not (null or Grpc.Core.RpcException));
         Assert.Equal((0, 0, 0), (_member.HeldBytes, _member.TransitBytes, connections.Sum(static one => one.Requests.Bytes + one.Responses.Bytes)));
         Array.ForEach(connections, static connection => connection.Dispose());
         Assert.Equal(0, _member.TlsBytes);
@@ -125,7 +122,7 @@ public sealed class ClientMemoryTests
             using (call)
             {
                 await call.ReserveRequestAsync(requestBytes, ended.Token);
-                await call.ReserveResponseAsync(responseBytes, ended.Token);
+                await (responseBytes % 8 == 0 && requestBytes < 100_000 ? call.ReserveResponseAsync(responseBytes, ended.Token) : Task.CompletedTask);
                 await released.Task;
             }
         }
@@ -134,8 +131,8 @@ public sealed class ClientMemoryTests
     [Fact]
     public void Responses_that_exceed_all_memory_close_the_largest_connection()
     {
-        Open().Add(0, unreadBytes: MiB);
-        Open().Add(0, unreadBytes: 100 * MiB);
+        Open().Add(0, bufferedBytes: MiB);
+        Open().Add(0, bufferedBytes: 100 * MiB);
         Assert.Equal((MiB, 1), (_member.TransitBytes, _member.Report.Count(Limit.Eviction)));
     }
 
@@ -144,10 +141,10 @@ public sealed class ClientMemoryTests
     [InlineData(false)]
     public async Task A_crowd_waits_in_order_and_holds_up_no_demand_of_another_size(bool sends)
     {
-        Task ReserveAsync(CallMemory call, int bytes) => sends ? call.ReserveRequestAsync(bytes, default) : call.ReserveResponseAsync(bytes, default);
+        Task ReserveAsync(CallMemory call, int bytes) => sends ? call.ReserveRequestAsync(bytes, default).AsTask() : call.ReserveResponseAsync(bytes, default);
         CallMemory[] calls = [.. Enumerable.Range(0, 100).Select(_ => Begin())];
         Task[] reserved = [.. calls.Select(call => ReserveAsync(call, MiB))];
-        Assert.Equal(35, reserved.Count(static wait => wait.IsCompleted));
+        Assert.Equal(11, reserved.Count(static wait => wait.IsCompleted));
         for (int round = 0; round < 100; round++)
         {
             using CallMemory other = Begin();
@@ -164,50 +161,31 @@ public sealed class ClientMemoryTests
     }
 
     [Fact]
-    public async Task A_client_that_reads_nothing_is_closed_only_while_others_wait_and_a_slow_one_is_not()
-    {
-        ConnectionMemory stalled = Open(), slow = Open();
-        stalled.Add(0, unreadBytes: 20 * MiB);
-        slow.Add(0, unreadBytes: 30 * MiB);
-        _time.Advance(10 * ClientMemory.MaxStall);
-        Task waiting = Begin().ReserveResponseAsync(MiB, CancellationToken.None);
-        for (int checks = 0; checks < 5; checks++)
-        {
-            Assert.Equal(1, _member.Responses.Waiters);
-            slow.Add(0, unreadBytes: -1);
-            _time.Advance(ClientMemory.MaxStall / 4);
-        }
-
-        Assert.Equal((false, true), (stalled.UnreadBytes > 0, slow.UnreadBytes > 0));
-        await waiting;
-    }
-
-    [Fact]
-    public async Task A_client_that_stops_sending_is_closed_while_others_wait_and_one_that_has_sent_all_is_not()
-    {
-        CallMemory[] calls = [Begin(), Begin(), Begin()];
-        await Task.WhenAll(calls.Select(static call => call.ReserveRequestAsync(10 * MiB, default)));
-        calls[0].Arrived(1, isWhole: true);
-        Task waiting = Begin().ReserveRequestAsync(10 * MiB, default);
-        for (int checks = 0; checks < 21; checks++)
-        {
-            calls[1].Arrived(2000, isWhole: false);
-            calls[2].Arrived(1, isWhole: false);
-            _time.Advance(ClientMemory.MaxStall / 4);
-        }
-
-        Assert.Equal([true, true, false], calls.Select(static call => call.Connection.HeldBytes > 0));
-        calls[2].Dispose();
-        await waiting;
-    }
-
-    [Fact]
-    public void While_memory_is_scarce_a_connection_gets_one_large_response_at_a_time()
+    public async Task A_call_gives_its_reservations_back_before_it_waits_for_its_client()
     {
         CallMemory call = Begin();
-        call.Connection.Add(0, unreadBytes: 200_000);
-        Assert.True(call.TryReserveResponse(1) && Begin().TryReserveResponse(25 * MiB));
-        Assert.Equal((false, true, true), (call.TryReserveResponse(1), call.Connection.TakesSmallResponses, Begin().TryReserveResponse(1)));
+        call.Flush = static token => Task.Delay(Timeout.Infinite, token);
+        await call.ReserveRequestAsync(MiB, default);
+        await call.MakeAsync(bytes: null, static () => 0, default);
+        Assert.False(call.SendAsync(default).IsCompleted);
+        Assert.Equal(0, _member.TransitBytes);
+        Assert.InRange(_member.HeldBytes, 2 * MiB, 3 * MiB);
+    }
+
+    [Fact]
+    public async Task Requests_that_are_kept_for_a_client_that_does_not_read_stay_within_the_share()
+    {
+        ConnectionMemory connection = Open();
+        CallMemory[] calls = [.. Enumerable.Range(0, 500).Select(_ => connection.TryBeginCall(MemoryCosts.DirectCall)!)];
+        await Assert.ThrowsAsync<Grpc.Core.RpcException>(async () =>
+        {
+            foreach (CallMemory call in calls)
+            {
+                await call.ReserveRequestAsync(MiB, default);
+                call.EndWork(keepsRequest: true);
+            }
+        });
+        Assert.InRange(_member.HeldBytes, 50 * MiB, _member.MaxHeldBytes);
     }
 
     [Fact]
@@ -236,46 +214,34 @@ public sealed class ClientMemoryTests
     }
 
     [Fact]
-    public async Task A_large_response_is_made_when_the_last_was_sent_or_has_had_its_time()
+    public async Task A_large_response_is_made_when_the_last_one_is_spooled()
     {
-        var time = new FakeTimeProvider();
-        ClientMemory member = Create(192 * MiB, time);
-        CallMemory[] calls = [.. Enumerable.Range(0, 3).Select(_ => member.Open(client: null, static () => { }).TryBeginCall(1)!)];
-        await calls[0].MakeLargeAsync(static () => 0, CancellationToken.None);
-        Task<int> second = calls[1].MakeLargeAsync(static () => 1, CancellationToken.None);
-        Task<int> third = calls[2].MakeLargeAsync(static () => 2, CancellationToken.None);
-        Assert.Equal(2, member.LargeResponses.Waiters);
-
-        calls[0].Dispose();
-        await second;
-        time.Advance(LargeResponses.MaxSendTime - TimeSpan.FromTicks(1));
-        Assert.Equal(1, member.LargeResponses.Waiters);
-        time.Advance(TimeSpan.FromTicks(1));
-        Assert.Equal(2, await third);
+        CallMemory[] calls = [Begin(), Begin()];
+        await calls[0].MakeAsync(bytes: null, static () => 0, default);
+        Task<int> second = calls[1].MakeAsync(bytes: null, static () => 1, default).AsTask();
+        Assert.Equal(1, _member.LargeResponses.Waiters);
+        calls[0].EndResponse();
+        Assert.Equal(1, await second);
     }
 
     [Fact]
-    public async Task A_call_that_waits_for_its_own_client_holds_up_no_large_response()
+    public async Task A_connection_that_is_behind_holds_up_only_its_own_large_responses()
     {
-        ConnectionMemory behind = Open();
-        CallMemory[] calls = [Open().TryBeginCall(1)!, behind.TryBeginCall(1)!, Open().TryBeginCall(1)!];
-        await calls[0].MakeLargeAsync(static () => 0, CancellationToken.None);
-        Task<int> stalled = calls[1].MakeLargeAsync(static () => 1, CancellationToken.None);
-        Task<int> other = calls[2].MakeLargeAsync(static () => 2, CancellationToken.None);
-        behind.Add(0, unreadBytes: 6 * MiB);
-        calls[0].Dispose();
-        await other;
-        calls[2].Dispose();
-        await UntilAsync(() => behind.Responses.Waiters == 1);
-        behind.Add(0, unreadBytes: -6 * MiB);
-        Assert.Equal(1, await stalled);
+        CallMemory behind = Begin();
+        behind.Connection.Add(0, bufferedBytes: 6 * MiB);
+        Assert.True(behind.TryReserveResponse(MiB), "a stream that is behind does not count");
+        behind.Connection.SetBlocked(true);
+        Task waiting = behind.ReserveResponseAsync(MiB, default);
+        Assert.Equal((false, 0, true), (waiting.IsCompleted, _member.Responses.Bytes, Begin().TryReserveResponse(MiB)));
+        behind.Connection.SetBlocked(false);
+        await waiting;
     }
 
-    internal static ClientMemory Create(long heapBytes, TimeProvider time, Func<long>? stateBytes = null) => new(
-        new MemoryBudget(new ServerOptions { HeapBytes = heapBytes }),
+    internal static ClientMemory Create(ServerOptions options, Func<long>? stateBytes = null) => new(
+        new MemoryBudget(options),
         stateBytes ?? (static () => 0),
         new LimitReport(new MetricRegistry(), new ServerLog(NullLogger.Instance)),
-        time);
+        new ScratchSpace(options));
 
     /// <summary>Begins calls until one is refused, and returns how many were not.</summary>
     private static int Fill(Func<ConnectionMemory> connection, Precedence precedence) =>

@@ -21,7 +21,7 @@ public sealed class CrowdTests
     [InlineData("create or get")]
     [InlineData("swap")]
     [InlineData("resume")]
-    public async Task Clients_wait_for_the_memory_of_their_responses_and_all_are_served(string call)
+    public async Task Clients_that_do_not_read_hold_up_no_other_and_all_are_served(string call)
     {
         const int Clients = 40;
         await using VecheServer server = await QuickServer.StartAsync(Smallest);
@@ -46,11 +46,10 @@ public sealed class CrowdTests
         Array.ForEach(clients, static client => client.SetInitialWindow(1000));
         FramedClient.Answer[] answers = [.. clients.Select(client => client.Call(1, $"/etcdserverpb.{method}", request, isLast: call != "resume"))];
 
-        // No client has opened its window yet. The member resets a watch that stays so for seconds.
-        Task<long> ResetAsync() => MemberMetrics.ReachedAsync(server, "stalled_response");
-        await UntilAsync(async () => await MemberMetrics.SumAsync(server, "veche_memory_waiting", "responses") + await ResetAsync() >= Clients / 4);
-        await keys.PutAsync(new PutRequest { Key = B("modest"), PrevKv = true });
-        Assert.Single((await keys.RangeAsync(new RangeRequest { Key = B("modest") })).Kvs);
+        // No client has opened its window yet.
+        await UntilAsync(async () => await MemberMetrics.SumAsync(server, "veche_scratch_bytes") > Clients / 2 * LargePut.Value.Length);
+        Assert.Equal(LargePut.Value, (await keys.PutAsync(new PutRequest(LargePut) { PrevKv = true })).PrevKv.Value);
+        Assert.Single((await keys.RangeAsync(get)).Kvs);
 
         await Task.WhenAll(clients.Zip(answers, static (client, answer) => Task.Factory.StartNew(
             () =>
@@ -65,7 +64,7 @@ public sealed class CrowdTests
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default)));
-        Assert.Equal(Clients - await ResetAsync(), answers.Count(static answer => answer.Body.Count > LargePut.Value.Length));
+        Assert.Equal(Clients, answers.Count(static answer => answer.Body.Count > LargePut.Value.Length));
         Assert.Equal(0, await MemberMetrics.ReachedAsync(server, "eviction"));
         await UntilAsync(async () => await MemberMetrics.SumAsync(server, "veche_memory_bytes", "responses") == 0);
     }
@@ -132,11 +131,11 @@ public sealed class CrowdTests
     {
         await using VecheServer server = await QuickServer.StartAsync(Smallest);
         using var channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
-        await server.Member.WideWriteMemory.TakeAsync(server.Member.Budget.WriteBytes, CancellationToken.None);
+        Reservation taken = await server.Member.WideWriteMemory.TakeAsync(server.Member.Budget.WriteBytes, CancellationToken.None);
         Task<PutResponse> wide = new KV.KVClient(channel).PutAsync(LargePut, [new(MetadataNames.WriteConcern, "all")]).ResponseAsync;
         await UntilAsync(() => wide.IsCompleted || server.Member.WideWriteMemory.Waiters == 1);
         Assert.Equal(2, (await new KV.KVClient(channel).PutAsync(LargePut)).Header.Revision);
-        server.Member.WideWriteMemory.Release(server.Member.Budget.WriteBytes);
+        taken.Dispose();
         Assert.Equal(3, (await wide).Header.Revision);
     }
 

@@ -57,6 +57,47 @@ public sealed class LargeRequestTests
         Assert.Equal(Keys + 2, (await keys.TxnAsync(new TxnRequest { Success = { put }, Failure = { reads[0] } })).Header.Revision);
     }
 
+    [Theory]
+    [InlineData("direct")]
+    [InlineData("kestrel")]
+    [InlineData("json")]
+    public async Task A_write_whose_answer_grows_beyond_the_limit_after_its_check_gets_all_of_it(string path)
+    {
+        await using VecheServer server = await QuickServer.StartAsync(Smallest with { KestrelOnly = path == "kestrel" });
+        using var channel = GrpcChannel.ForAddress(server.ClientAddresses[0], new GrpcChannelOptions { MaxReceiveMessageSize = null });
+        var keys = new KV.KVClient(channel);
+        var request = new TxnRequest
+        {
+            Success =
+            {
+                new RequestOp { RequestPut = new() { Key = B("other"), Value = ByteString.CopyFrom(new byte[2000]) } },
+                new RequestOp { RequestDeleteRange = new() { Key = B("k"), RangeEnd = B("l"), PrevKv = true } },
+            },
+        };
+        async Task<TxnResponse> PostAsync()
+        {
+            using var http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
+            using var body = new StringContent(request.ToString());
+            using HttpResponseMessage response = await http.PostAsync(new Uri(new Uri(server.ClientAddresses[0]), "/v3/kv/txn"), body);
+            return TxnResponse.Parser.ParseJson(await response.Content.ReadAsStringAsync());
+        }
+
+        // The transaction waits after its check, while writes that take other memory fill its range.
+        Reservation taken = await server.Member.WriteMemory.TakeAsync(2 * server.Member.Budget.WriteBytes, CancellationToken.None);
+        Task<TxnResponse> asked = path == "json" ? PostAsync() : keys.TxnAsync(request).ResponseAsync;
+        await UntilAsync(() => asked.IsCompleted || server.Member.WriteMemory.Waiters == 1);
+        for (int i = 0; i < Keys; i++)
+        {
+            await keys.PutAsync(new PutRequest { Key = B($"k{i}"), Value = ByteString.CopyFrom(new byte[1_000_000]) }, [new(MetadataNames.WriteConcern, "all")]);
+        }
+
+        RangeResponse before = await keys.RangeAsync(All());
+        taken.Dispose();
+        TxnResponse answer = await asked;
+        Assert.Equal((Keys + 2, before.Header.ClusterId), (answer.Header.Revision, answer.Header.ClusterId));
+        Assert.True(before.Kvs.Count == Keys && before.Kvs.Equals(answer.Responses[1].ResponseDeleteRange.PrevKvs));
+    }
+
     [Fact]
     public async Task A_limit_helps_every_order_and_JSON_is_refused_without_one()
     {
@@ -124,7 +165,7 @@ public sealed class LargeRequestTests
     [InlineData("watch", """{"create_request":{"key":"bA==","range_end":"bQ==","start_revision":1,"prev_kv":true,"filters":["NOPUT"]}}""")]
     [InlineData("sorted range", null)]
     [InlineData("sorted transaction", null)]
-    public async Task A_large_whole_response_waits_until_the_last_one_is_sent(string call, string? json)
+    public async Task A_large_whole_response_does_not_wait_for_the_client_of_the_last_one(string call, string? json)
     {
         await using VecheServer server = await QuickServer.StartAsync(Smallest);
         using GrpcChannel channel = await FillAsync(server);
@@ -171,11 +212,8 @@ public sealed class LargeRequestTests
 
         // Its flow-control window keeps this response from being sent.
         using HttpResponseMessage unread = await PostAsync("kv/range", """{"key":"aw==","range_end":"bA==","limit":1}""");
-        Task<long> asked = AskAsync();
-        await UntilAsync(async () => asked.IsCompleted || await MemberMetrics.SumAsync(server, "veche_large_responses_waiting") == 1);
-        Assert.False(asked.IsCompleted);
-        await unread.Content.LoadIntoBufferAsync();
-        Assert.InRange(await asked, 3_000_000, 6_000_000);
+        Assert.InRange(await AskAsync(), 3_000_000, 6_000_000);
+        Assert.InRange((await unread.Content.ReadAsStringAsync()).Length, 1_300_000, 1_400_000);
     }
 
     [Fact]

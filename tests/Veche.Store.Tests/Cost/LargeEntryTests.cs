@@ -51,17 +51,11 @@ public sealed class LargeEntryTests : IDisposable
     }
 
     [Fact]
-    public void A_large_answer_is_foreseen_and_a_write_that_is_committed_anyway_says_that_it_happened()
+    public void A_large_answer_is_foreseen()
     {
         Fill(_store, 20, 4000);
         Assert.InRange(_store.Store.EstimateAnswerBytes(PutAndRead(1))!.Value, 80_000, MaxAnswerBytes);
         Assert.Equal(StoreErrorCode.ResourceExhausted, Assert.Throws<StoreException>(() => _store.Store.EstimateAnswerBytes(PutAndRead(2))).Error.Code);
-
-        // The answers of a batch share one budget, and a small one always fits.
-        List<object> answers = _store.DoAll([PutAndRead(2), PutAndRead(2), PutOf("written", "y", prevKv: true)]);
-        Assert.IsType<TxnResponse>(answers[0]);
-        Assert.Equal(StoreErrors.AnswerDropped(23), answers[1]);
-        Assert.Equal(2, Assert.IsType<PutResponse>(answers[2]).PrevKv.Version);
     }
 
     [Fact]

@@ -27,7 +27,7 @@ public sealed class AnswerBudgetTests
     }
 
     [Fact]
-    public void An_estimate_counts_what_a_write_answers_and_leaves_out_what_it_may_have_deleted()
+    public void An_estimate_counts_what_a_write_answers_and_leaves_out_ranges_that_it_has_deleted()
     {
         WriterHarness store = With("a b c d", Large);
         long each = store.Engine.Pairs(KeyLayout.History)[0].Value.Length + AnswerBudget.OverheadBytes;
@@ -40,7 +40,8 @@ public sealed class AnswerBudgetTests
 
         Assert.Equal(0, Estimate(PutOp("a"), DeleteOp("b", "z"), RangeOp("a", revision: 99)));
         Assert.Equal(4 * each, Estimate(PutOp("a", prevKv: true), DeleteOp("b", "d", prevKv: true), Nested(RangeOp("d"))));
-        Assert.Equal(0, Estimate(DeleteOp("b", "d"), RangeOp("a", "c"), RangeOp("c", "z")));
+        Assert.Equal(2 * each, Estimate(DeleteOp("b", "d"), RangeOp("b", "c"), RangeOp("c", "z")));
+        Assert.InRange(Estimate(PutOp("y"), RangeOp("x", "z")), 1, each);
         Assert.Equal(3 * each, Estimate(DeleteOp("a", "z"), RangeOp("a", "z", revision: 4)));
 
         // It stops at the first key-value that does not fit.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io"
 	"os"
 	"sync/atomic"
 	"time"
@@ -47,6 +48,18 @@ var calls = map[string]func(*client){
 	},
 	"sorted-list": func(c *client) {
 		c.read(&pb.RangeRequest{Key: c.key(0), RangeEnd: c.end(), SortOrder: pb.RangeRequest_DESCEND})
+	},
+	"backup": func(c *client) {
+		c.repeat(0, func() error {
+			stream, err := pb.NewMaintenanceClient(c.connection).Snapshot(c, &pb.SnapshotRequest{})
+			for err == nil {
+				_, err = stream.Recv()
+			}
+			if err == io.EOF {
+				return nil
+			}
+			return err
+		})
 	},
 	"create-or-get": func(c *client) {
 		request := &pb.TxnRequest{

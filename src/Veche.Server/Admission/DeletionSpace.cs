@@ -3,22 +3,21 @@ using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Log;
-using Veche.Server.Auth;
+using Veche.Server.Limits;
 using Veche.Server.Options;
 using Veche.Store.Engine;
 
-namespace Veche.Server.Limits;
+namespace Veche.Server.Admission;
 
 /// <summary>A deletion that fits neither in memory nor on the volume is refused before it is proposed. A member that gets it all the same waits for space.</summary>
 internal static class DeletionSpace
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
-    public static SpillLimits LimitsOf(ServerOptions options, ServerLog log, CancellationToken stopping)
+    public static SpillLimits LimitsOf(MemoryBudget budget, ServerOptions options, ServerLog log, CancellationToken stopping)
     {
         // No puts come while the volume is nearly full, so a deletion may take the store's whole share.
-        var budget = new MemoryBudget(options);
-        (long batch, long unflushed, long flushed) = (budget.Shares["batch"], budget.Shares["unflushed"], budget.Shares["flushed"]);
+        (long batch, long unflushed, long flushed) = (budget[Share.Batch], budget[Share.Unflushed], budget[Share.Flushed]);
         return new SpillLimits(batch + unflushed + flushed, Wait) { BatchBytes = batch, UnflushedBytes = unflushed, FlushedBytes = flushed };
 
         void Wait(int failures)
@@ -50,7 +49,6 @@ internal static class DeletionSpace
 
     private static async Task MeasureAsync(MemberContext member, Command command, long maxBytes, ServerCallContext context)
     {
-        command.Caller = context.Caller();
         if (await ScanQueue.RunAsync(context, () => member.Store.DeletesMoreThan(maxBytes, command), context.CancellationToken).ConfigureAwait(false))
         {
             throw new RpcException(new Status(

@@ -1,0 +1,93 @@
+using Google.Protobuf;
+using Veche.Api;
+using Veche.Api.Commands;
+using static Veche.Store.Tests.PlainRequests;
+using static Veche.Store.Tests.StoreHarness;
+
+namespace Veche.Store.Tests;
+
+/// <summary>An answer that is read after its write equals the one that is made while the write is applied.</summary>
+public sealed class LateAnswerTests : IDisposable
+{
+    private readonly string _directory = Directory.CreateTempSubdirectory("veche-late-").FullName;
+
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
+
+    [Theory]
+    [InlineData(1, false, 20)]
+    [InlineData(2, false, 20)]
+    [InlineData(3, false, 700_000)]
+    [InlineData(4, true, 9000)]
+    public void It_is_the_same_whatever_is_written_and_compacted_afterwards(int seed, bool isDurable, int maxValueBytes)
+    {
+        var random = new Random(seed);
+        using StoreHarness eager = InMemory();
+        using var late = new StoreHarness(KeyValueStore.Open(new StoreOptions { MaxWriteAnswerBytes = 0, DataDirectory = isDurable ? _directory : null }));
+        int lateAnswers = 0;
+        for (int round = 0; round < 20 + (2_000_000 / (10_000 + maxValueBytes)); round++)
+        {
+            List<Command> batch = [.. RandomCommands.Make(random, 3), .. Enumerable.Range(0, 3).Select(_ => new Command { Txn = Transaction(0) })];
+            batch.RemoveAll(static command => command.Txn is not null && RequestValidator.Check(command.Txn, new RequestLimits()) is not null);
+            batch.Add(new Command { Compact = new CompactionRequest { Revision = eager.Store.CurrentRevision + random.Next(-3, 3) } });
+            foreach ((object expected, object actual) in eager.DoAll(batch).Zip(late.DoAll(batch)))
+            {
+                using var answer = actual as LateAnswer;
+                lateAnswers += answer is null ? 0 : 1;
+                Assert.Equal(expected, answer is null ? actual : Read(answer, (IMessage)expected));
+            }
+        }
+
+        Assert.InRange(lateAnswers, 30, int.MaxValue);
+
+        ByteString Key() => B($"k{random.Next(12)}");
+        ByteString End() => random.Next(4) switch { 0 => B("l"), 1 => Key(), 2 => B("\0"), _ => ByteString.Empty };
+        long Past() => random.Next(4) == 0 ? eager.Store.CurrentRevision - random.Next(3) : 0;
+        RequestOp Operation(int depth) => random.Next(10) switch
+        {
+            < 4 => new() { RequestPut = new() { Key = Key(), Value = B(new string((char)random.Next(97, 100), random.Next(maxValueBytes))), PrevKv = true } },
+            4 => new() { RequestDeleteRange = new() { Key = Key(), RangeEnd = End(), PrevKv = random.Next(3) > 0 } },
+            5 when depth < 2 => NestedOp(Transaction(depth + 1)),
+            _ => ReadOp(new RangeRequest
+            {
+                Key = Key(),
+                RangeEnd = End(),
+                Limit = random.Next(2) * random.Next(5),
+                Revision = Past(),
+                MinModRevision = Past(),
+                MaxCreateRevision = Past(),
+                KeysOnly = random.Next(5) == 0,
+                CountOnly = random.Next(7) == 0,
+                SortOrder = (RangeRequest.Types.SortOrder)random.Next(3),
+                SortTarget = (RangeRequest.Types.SortTarget)random.Next(5),
+            }),
+        };
+        TxnRequest Transaction(int depth) => new()
+        {
+            Compare = { new Compare { Key = Key(), Target = Compare.Types.CompareTarget.Version, Result = Compare.Types.CompareResult.Less, Version = 2 } },
+            Success = { Enumerable.Range(0, random.Next(6)).Select(_ => Operation(depth)) },
+            Failure = { Enumerable.Range(0, random.Next(6)).Select(_ => Operation(depth)) },
+        };
+    }
+
+    [Theory]
+    [InlineData(20_000)]
+    [InlineData(200_000)]
+    public void The_first_attempt_in_a_session_gets_it_too(int valueBytes)
+    {
+        using var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { MaxWriteAnswerBytes = 0 }));
+        ByteString value = B(new string('v', valueBytes));
+        store.Do(new Command { Put = new PutRequest { Key = B("k"), Value = value } });
+        store.Do(new Command { Session = new SessionCommand { Open = new() { Id = 7 } } });
+        var deletion = new Command { DeleteRange = new DeleteRangeRequest { Key = B("k"), PrevKv = true }, SessionId = 7, SessionSequence = 1 };
+        using LateAnswer answer = Assert.IsType<LateAnswer>(store.Do(deletion));
+        Assert.Equal(value, Assert.Single(answer.ReadWhole<DeleteRangeResponse>().PrevKvs).Value);
+    }
+
+    private static IMessage Read(LateAnswer answer, IMessage like)
+    {
+        long length = answer.Measure();
+        byte[] bytes = AnswerMessageTests.Write(answer, 1000);
+        Assert.Equal(length, bytes.Length);
+        return like.Descriptor.Parser.ParseFrom(bytes);
+    }
+}

@@ -305,8 +305,11 @@ stage_few_crowds() { check_sum "crowds" eng/check-crowds --binary "$native" --lo
 stage crowds root "native-build" "generated crowds of clients against members with little memory"
 stage_crowds() { check_sum "crowds" eng/check-crowds --binary "$native" --logs "$results/crowds"; }
 
-stage few-twins root "native-build" "four days on Veche and on etcd: what etcd serves, Veche serves"
-stage_few_twins() { check_sum "twins" eng/check-twins --binary "$native" --logs "$results/twins" killed-leader stalled-disk waiting-locks 3; }
+stage few-twins root "native-build" "seven days on Veche and on etcd: what etcd serves, Veche serves, with the same effects"
+stage_few_twins() {
+    check_sum "twins" eng/check-twins --binary "$native" --logs "$results/twins" \
+        killed-leader stalled-disk waiting-locks retried-locks abandoned-writes behind-caddy 3
+}
 
 stage twins root "native-build" "generated days on Veche and on etcd"
 stage_twins() { check_sum "twins" eng/check-twins --binary "$native" --logs "$results/twins"; }

@@ -8,7 +8,8 @@ namespace Veche.Store;
 
 /// <summary>
 /// The answer to a transaction that only reads, a <see cref="TxnResponse"/>, made piece by piece: all of the one state it was opened on. Each range is
-/// walked over twice, as in <see cref="RangeMessage"/>, and what comes between the ranges is a few bytes. It keeps no key-values between its pieces. Not for several threads at once.
+/// walked over twice, as in <see cref="RangeMessage"/>, and what comes between the ranges is a few bytes.
+/// It keeps no key-values between its pieces. Not for several threads at once.
 /// </summary>
 public sealed class TransactionMessage : IAnswerMessage
 {

@@ -7,7 +7,8 @@ namespace Veche.Server.Http2;
 
 /// <summary>
 /// An HTTP/2 connection in memory to Kestrel, for the calls of a client that are not answered directly. The front is the client on it. The stream windows for
-/// responses pass through; all other windows, settings and pings do not. Nor do request bodies: handlers read them from the call's spool. Its lock is taken after that of <see cref="ClientStreams"/>.
+/// responses pass through; all other windows, settings and pings do not. Nor do request bodies: handlers read them from the call's spool.
+/// Its lock is taken after that of <see cref="ClientStreams"/>.
 /// </summary>
 internal sealed class FallbackConnection : IAsyncDisposable
 {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io"
 	"os"
 	"sync/atomic"
 	"time"

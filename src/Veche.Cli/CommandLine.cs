@@ -121,15 +121,14 @@ internal static class CommandLine
             return exception.Code;
         }
 
-        if (parsed.CommandResult.Command.Name is DevCommand.Name or LockCommand.Name)
+        if (parsed.CommandResult.Command.Name == DevCommand.Name)
         {
-            // They end after the processes that they have started, which take the time they take. By default they would be given up after two
-            // seconds, and those be left behind.
+            // Null turns the library's handlers of signals off. This command has its own.
             configuration.ProcessTerminationTimeout = null;
         }
-        else if (parsed.CommandResult.Command.Name == DrillCommand.Name)
+        else if (parsed.CommandResult.Command.Name is DrillCommand.Name or LockCommand.Name)
         {
-            // It undoes its faults and removes its keys first. Each of its waits has a limit.
+            // A drill first undoes its faults and removes its keys. A lock is held until its command has ended, however long that takes.
             configuration.ProcessTerminationTimeout = Timeout.InfiniteTimeSpan;
         }
         else if (parsed.CommandResult.Command.Name == UndoCommand.Name)

@@ -133,6 +133,20 @@ public sealed class UpkeepCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_lock_that_is_terminated_ends_its_command_and_is_held_until_that_has_exited()
+    {
+        const string Job = """
+            trap 'dotnet "$0" get l/ --prefix --count-only --timeout 2m --endpoints "$1"; kill $!; exit 7' TERM
+            tail -f /dev/null & echo started; wait
+            """;
+        using var holder = ChildProcess.Veche(
+            "lock", "l", "--ttl=3600", "--timeout=2m", "--endpoints", _endpoint, "--", "sh", "-c", Job, ChildProcess.Program, _endpoint);
+        await ChildProcess.LineWithAsync(holder.Output, "started");
+        Assert.Equal(7, await holder.TerminateAsync());
+        Assert.Equal(("1\n", "0\n"), (await ChildProcess.RestOfAsync(holder.Output), (await VecheAsync("get", "", "--prefix", "--count-only")).Output));
+    }
+
+    [Fact]
     public async Task Locks_and_elections_go_from_one_to_the_next()
     {
         using var limit = new CancellationTokenSource();

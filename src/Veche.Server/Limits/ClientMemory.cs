@@ -137,7 +137,7 @@ internal sealed class ClientMemory
             Interlocked.Add(ref _scratchBytes, scratchBytes);
         }
 
-        // Frames and small responses cannot be refused once they exist, even if the disk is full.
+        // Frames, small requests and responses that exist are not refused, even if the disk is full.
         if (bufferedBytes > 0 && BuffersTooMuch)
         {
             Close(static one => one.BufferedBytes, () => BuffersTooMuch);

@@ -27,7 +27,7 @@ internal sealed class Spool(ConnectionMemory connection) : IBufferWriter<byte>, 
     /// <summary>Adds bytes that exist already, such as a response. If the disk does not take them, they stay in memory beyond its share.</summary>
     public void Append(ReadOnlySpan<byte> data) => Append(data, mayRefuse: false);
 
-    /// <summary>False when neither memory nor the disk takes all of the bytes.</summary>
+    /// <summary>False when neither memory nor the disk takes all of the bytes. A small message is always taken, so that keep-alives and unlocks pass.</summary>
     public bool TryAppend(ReadOnlySpan<byte> data) => Append(data, mayRefuse: true);
 
     public Memory<byte> GetMemory(int sizeHint = 0)
@@ -143,13 +143,14 @@ internal sealed class Spool(ConnectionMemory connection) : IBufferWriter<byte>, 
     private bool TryGrow(long length, bool usesDisk, bool mayRefuse)
     {
         int bytes = (int)Math.Min(length, MaxBlockBytes);
-        bool prefersMemory = connection.MayBuffer(bytes, isSmall: length <= MemoryBudget.SmallMessageBytes);
+        bool isSmall = length <= MemoryBudget.SmallMessageBytes;
+        bool prefersMemory = connection.MayBuffer(bytes, isSmall);
         if (!prefersMemory && usesDisk && connection.Member.TryMakeScratchRoom(connection) && connection.Member.Scratch.TryTake() is { } onDisk)
         {
             _last = new Block(null, onDisk);
             connection.Add(0, scratchBytes: ScratchSpace.BlockBytes);
         }
-        else if (prefersMemory || !mayRefuse || connection.HasBufferRoom)
+        else if (prefersMemory || isSmall || !mayRefuse || connection.HasBufferRoom)
         {
             _last = new Block(ResponseBuffers.Rent(bytes), default);
             connection.Add(0, _last.Buffer!.Length);

@@ -182,6 +182,28 @@ public sealed class ClientLimitsTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Without_scratch_space_unread_responses_keep_no_small_call_out()
+    {
+        await StartAsync(CallPath.Direct, Smallest with { ScratchReserveBytes = long.MaxValue });
+        await Other.PutAsync(new PutRequest { Key = B("large"), Value = ByteString.CopyFrom(new byte[1_000_000]) });
+        FramedClient[] stalled = [.. Enumerable.Range(0, 12).Select(_ => Connect(window: 0))];
+        FramedClient.Answer[] reads = Array.ConvertAll(stalled, client =>
+        {
+            FramedClient.Answer read = client.Call(1, Range, new RangeRequest { Key = B("large") });
+            client.ReadUntil(() => read.Headers.Count > 0);
+            return read;
+        });
+        Assert.Equal("8", reads[^1].GrpcStatus);
+
+        using var http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
+        using var body = new StringContent("""{"key":"aw=="}""");
+        using HttpResponseMessage put = await http.PostAsync(new Uri(new Uri(_server.ClientAddresses[0]), "/v3/kv/put"), body);
+        Assert.Equal(System.Net.HttpStatusCode.OK, put.StatusCode);
+        Assert.Equal(3, (await new Maintenance.MaintenanceClient(_channel).StatusAsync(new StatusRequest())).Header.Revision);
+        Array.ForEach(stalled, static client => client.Dispose());
+    }
+
+    [Fact]
     public async Task The_beginnings_of_requests_are_charged()
     {
         await StartAsync(CallPath.Direct);

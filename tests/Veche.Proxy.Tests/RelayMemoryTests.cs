@@ -27,6 +27,27 @@ public sealed class RelayMemoryTests
         later.Hold(3 * AllBytes);
     }
 
+    [Fact]
+    public async Task The_whole_response_to_a_write_waits_for_memory_and_a_stalled_client_gives_it_up()
+    {
+        var memory = new RelayMemory(AllBytes, _time);
+        bool wasReset = false;
+        await using RelayMemory.Claim first = memory.Begin(() => wasReset = true);
+        await using RelayMemory.Claim second = memory.Begin(() => Assert.Fail("reset"));
+        (first.MayRefuse, second.MayRefuse) = (false, false);
+        await first.HoldWholeAsync(3 * AllBytes, CancellationToken.None);
+        await second.HoldWholeAsync(RelayMemory.SmallBytes, CancellationToken.None);
+        _ = first.AwaitClientAsync(new ValueTask<int>(new TaskCompletionSource<int>().Task)).AsTask();
+        _time.Advance(2 * RelayMemory.MaxStall);
+        Assert.False(wasReset);
+
+        Task waiting = second.HoldWholeAsync(AllBytes / 2, CancellationToken.None).AsTask();
+        _time.Advance(RelayMemory.MaxStall);
+        Assert.Equal((false, true), (waiting.IsCompleted, wasReset));
+        first.EndMessage();
+        await waiting;
+    }
+
     [Theory]
     [InlineData(true, true, true)]
     [InlineData(true, false, false)]

@@ -33,7 +33,7 @@ internal static class Frames
             throw new RpcException(new Status(StatusCode.ResourceExhausted, $"{tooLarge} ({length} vs. {most})"));
         }
 
-        claim?.Hold(2L * length);
+        await (claim?.HoldWholeAsync(2L * length, cancellationToken) ?? default).ConfigureAwait(false);
         int whole = HeaderBytes + (int)length;
         byte[] frame = new byte[Math.Min(whole, FirstBytes)];
         header.CopyTo(frame, 0);

@@ -1,6 +1,6 @@
 namespace Veche.Proxy.Calls;
 
-/// <summary>Divides the heap of a proxy. A sixth is left for its connections and for garbage.</summary>
+/// <summary>Divides the heap of a proxy. A sixth is left for its connections, for garbage, and for whole responses to writes.</summary>
 internal sealed record ProxyBudget(long HeapBytes)
 {
     public static ProxyBudget OfProcess { get; } = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);

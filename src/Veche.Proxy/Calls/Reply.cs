@@ -159,6 +159,8 @@ internal static class Reply
                 Memory<byte> piece = message.AsMemory(start, Math.Min(PieceBytes, message.Length - start));
                 await claim.AwaitClientAsync(context.Response.BodyWriter.WriteAsync(piece, context.RequestAborted)).ConfigureAwait(false);
             }
+
+            claim.EndMessage();
         }
     }
 

@@ -130,7 +130,7 @@ fixed_seeds() {
     check "autopilot shows none" simulate 201 $((30 * $1)) --scenario autopilot
     check "an operator's mistakes show none" simulate 101 $((50 * $1)) --scenario mistakes
     check "those on servers show none" simulate 101 $((30 * $1)) --scenario server-mistakes
-    check "both together, with full disks, torn logs and a deployment, show none" simulate 26 $((10 * $1)) --scenario combined
+    check "both together, with full disks, torn logs and a deployment, show none" simulate 61 $((10 * $1)) --scenario combined
 }
 
 # simulate FIRST COUNT [OPTION...] repeats a tenth of the seeds in a second process, so that nothing that differs between processes can affect a simulation:

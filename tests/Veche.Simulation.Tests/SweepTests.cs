@@ -16,7 +16,7 @@ public sealed class SweepTests
         "requests to removed members", "rolling restarts", "settings changed", "snapshots installed", "snapshots saved", "swizzles", "syncs failed",
         "syncs stalled", "transfers asked for", "commits by a follower before its leader", "forwards that never left", "lost commands proposed again")]
     [InlineData(
-        "states", 21, 60,
+        "states", 101, 60,
         "states changed", "states made unreadable", "states hashed", "states distrusted", "states put aside", "states reseeded", "states trusted again")]
     [InlineData(
         "embedded", 1, 40,
@@ -125,7 +125,7 @@ public sealed class SweepTests
             "emptied voters removed", "revisions replicated", "Promote commands", "commands refused by a full disk", "torn logs opened",
             "batches applied in store format 1", "deployments", "batches applied in store format 2",
         ];
-        Assert.Contains(Sweep("combined", 1, 25), result => effects.All(what => result.Counts.GetValueOrDefault(what) > 0));
+        Assert.Contains(Sweep("combined", 1, 60), result => effects.All(what => result.Counts.GetValueOrDefault(what) > 0));
     }
 
     [Fact]

@@ -28,20 +28,25 @@ _CADDY = """{{
         protocols h1 h2c
     }}
 }}
-(member) {{
-    bind 127.0.0.1
-    reverse_proxy {member} {{
-        transport http {{
-            versions {{args.0}}
-            {tls}
-        }}
+(transport) {{
+    transport http {{
+        versions {{args.0}}
+        {tls}
     }}
 }}
 http://{grpc} {{
-    import member {version}
+    bind 127.0.0.1
+    reverse_proxy {member} {{
+        import transport {version}
+    }}
 }}
 http://{json} {{
-    import member 1.1
+    bind 127.0.0.1
+    reverse_proxy {member} {{
+        # Over HTTP/1.1, Go's proxy cuts off an answer that comes before it has read the request's end (golang/go#40747).
+        buffer_requests
+        import transport 1.1
+    }}
 }}
 """
 _HAPROXY = """global

@@ -38,6 +38,9 @@ internal sealed class CommandWaiter : PendingCommand, IValueTaskSource<object?>
     /// <summary>Disposed of before the waiter is used again.</summary>
     public CancellationTokenRegistration Cancellation { get; set; }
 
+    /// <summary>A token is cancelled at once, and its callbacks may wait for the thread pool.</summary>
+    public override bool IsCallerGone => IsCancelled || (!IsAnsweredEarly && Cancellation.Token.IsCancellationRequested);
+
     public ValueTask<object?> Task => new(this, _core.Version);
 
     private ReadOnlyMemory<byte> Data => Submission.Data;

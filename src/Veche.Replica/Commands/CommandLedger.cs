@@ -91,12 +91,12 @@ internal sealed class CommandLedger(long electionTimeoutNs, bool failsFast)
         return input;
     }
 
-    /// <summary>Follows <see cref="Withdraw"/>. Picks the turn's submissions, without those that have ended on their way to the replica.</summary>
+    /// <summary>Follows <see cref="Withdraw"/>. Picks the turn's submissions, without those that have ended or lost their caller on the way.</summary>
     public void Admit(List<Submission> arrived, List<Submission> admitted)
     {
         foreach (Submission submission in arrived)
         {
-            if (_commands.ContainsKey(submission.Sequence))
+            if (Find(submission.Sequence) is { IsCallerGone: false })
             {
                 admitted.Add(submission);
             }
@@ -124,7 +124,7 @@ internal sealed class CommandLedger(long electionTimeoutNs, bool failsFast)
             }
             else
             {
-                End(command, command.IsCancelled && lost.RetryFromTerm is not null ? CommandEnd.Dropped : CommandEnd.LostTrack, ended);
+                End(command, command.IsCallerGone && lost.RetryFromTerm is not null ? CommandEnd.Dropped : CommandEnd.LostTrack, ended);
             }
         }
 
@@ -133,7 +133,7 @@ internal sealed class CommandLedger(long electionTimeoutNs, bool failsFast)
             if (Find(refused.Sequence) is { } command && !(refused.Reason == SubmissionRefusal.NotLeading && TryRetry(command, retries)))
             {
                 command.Refusal = refused.Reason;
-                End(command, command.IsCancelled ? CommandEnd.Dropped : CommandEnd.Refused, ended);
+                End(command, command.IsCallerGone ? CommandEnd.Dropped : CommandEnd.Refused, ended);
             }
         }
 
@@ -185,7 +185,7 @@ internal sealed class CommandLedger(long electionTimeoutNs, bool failsFast)
     /// <summary>A caller that has its answer, or is gone, may have written again since, and a retry would overwrite that later write.</summary>
     private static bool TryRetry(PendingCommand command, List<Submission> retries)
     {
-        if (command.IsAnsweredEarly || command.IsCancelled)
+        if (command.IsAnsweredEarly || command.IsCallerGone)
         {
             return false;
         }

@@ -51,6 +51,9 @@ internal abstract class PendingCommand
     /// <summary>See <see cref="CommandLedger.Cancel"/>.</summary>
     public bool IsCancelled { get; set; }
 
+    /// <summary>Its caller has cancelled. <see cref="CommandLedger.Cancel"/> follows, but on a busy member that can take long.</summary>
+    public virtual bool IsCallerGone => IsCancelled;
+
     /// <summary>Null until it is applied here.</summary>
     public (object? Result, long Index, bool IsCopied)? Applied { get; set; }
 

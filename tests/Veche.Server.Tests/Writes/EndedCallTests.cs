@@ -59,6 +59,29 @@ public sealed class EndedCallTests : IAsyncLifetime
         Assert.Equal("newer", await ValueAfterTheLinkReturnsAsync());
     }
 
+    /// <summary>A busy member reads a request and its reset together, and its thread pool runs the token's callbacks much later.</summary>
+    [Fact]
+    public async Task A_write_whose_cancellation_is_not_delivered_yet_is_dropped_too()
+    {
+        using var cancel = new CancellationTokenSource();
+        using var delivered = new ManualResetEventSlim();
+        Task Propose()
+        {
+            using ReplicaLoop.Gathering gathering = ReplicaLoop.Gather();
+            Task proposed = _leader.Server.Host.ProposeAsync(new Command { Put = Late }.ToBuffer(), cancel.Token).AsTask();
+            cancel.Token.Register(delivered.Wait);
+            _ = cancel.CancelAsync();
+            return proposed;
+        }
+
+        Task call = Propose();
+        var client = new KV.KVClient(_leader.Connect());
+        PutResponse next = await client.PutAsync(new PutRequest { Key = Late.Key, PrevKv = true });
+        delivered.Set();
+        Assert.Null(next.PrevKv);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+    }
+
     private static Metadata Concern(string concern) => new() { { MetadataNames.WriteConcern, concern } };
 
     private async Task<string> ValueAfterTheLinkReturnsAsync()

@@ -13,8 +13,8 @@ namespace Veche.Server.Direct;
 /// pass the same guards. A call that is unusual in any way goes to gRPC: no handler has seen it yet.
 /// </summary>
 internal sealed class DirectCalls(
-    MemberContext member, CallGuards guards, KeyValueService keys, WatchService watches, LeaseService leases, AuthService auth, EarlyRefusal refusal,
-    ActivitySource activities, DiagnosticListener listener)
+    MemberContext member, CallGuards guards, KeyValueService keys, WatchService watches, LeaseService leases, AuthService auth, LockService locks,
+    ElectionService elections, EarlyRefusal refusal, ActivitySource activities, DiagnosticListener listener)
 {
     private readonly DirectMethod _put = new DirectMethod<PutRequest, PutResponse>(
         EarlyRefusal.Put, guards.Before<PutRequest, PutResponse>(keys.Put), UsualMessages.ParsePut, static _ => true);
@@ -40,6 +40,12 @@ internal sealed class DirectCalls(
         Unary("/etcdserverpb.Lease/LeaseGrant", LeaseGrantRequest.Parser, guards, (request, call) => leases.LeaseGrant(request, call)),
         Unary("/etcdserverpb.Lease/LeaseRevoke", LeaseRevokeRequest.Parser, guards, (request, call) => leases.LeaseRevoke(request, call)),
         Unary("/etcdserverpb.Auth/Authenticate", AuthenticateRequest.Parser, guards, (request, call) => auth.Authenticate(request, call)),
+        Unary("/v3lockpb.Lock/Lock", LockRequest.Parser, guards, (request, call) => locks.Lock(request, call)),
+        Unary("/v3electionpb.Election/Campaign", CampaignRequest.Parser, guards, (request, call) => elections.Campaign(request, call)),
+
+        // Through Kestrel, a release would hear of its caller's reset much later on a busy member.
+        Unary("/v3lockpb.Lock/Unlock", UnlockRequest.Parser, guards, (request, call) => locks.Unlock(request, call)),
+        Unary("/v3electionpb.Election/Resign", ResignRequest.Parser, guards, (request, call) => elections.Resign(request, call)),
     ];
 
     /// <summary>A longer request falls back to Kestrel.</summary>

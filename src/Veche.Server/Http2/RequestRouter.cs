@@ -139,7 +139,8 @@ internal sealed class RequestRouter(
         }
 
         bool isDirect = head.Method is not null && !frame.EndsStream && !calls!.AreFollowed;
-        int bytes = !isDirect ? MemoryCosts.KestrelCall : head.Method is DirectStream ? MemoryCosts.DirectStream : MemoryCosts.DirectCall;
+        int bytes = !isDirect ? MemoryCosts.KestrelCall
+            : head.Method is DirectStream || head.Precedence == Precedence.Lasting ? MemoryCosts.DirectStream : MemoryCosts.DirectCall;
         if (_memory.TryBeginCall(bytes + head.MemoryBytes, head.Precedence) is not { } memory)
         {
             Refuse(frame, head.IsGrpc ? DirectAnswer.TooManyRequests : DirectAnswer.HttpStatus(StatusCodes.Status429TooManyRequests));

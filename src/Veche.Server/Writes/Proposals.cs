@@ -56,8 +56,9 @@ internal sealed class Proposals
         {
             // A command that has left this member is awaited even if its client is gone: it still takes memory, and a lock's cleanup must know the outcome.
             // All that follows a direct call is a send that does not wait. gRPC's calls go on in Kestrel, and locks with further requests.
+            bool isBrief = call is DirectCall && call.Method.StartsWith("/etcdserverpb.", StringComparison.Ordinal);
             result = await (write is null
-                ? _member.Host.ProposeForClientAsync(command.ToBuffer(), isBrief: call is DirectCall, cancellationToken)
+                ? _member.Host.ProposeForClientAsync(command.ToBuffer(), isBrief, cancellationToken)
                 : _concerns.AwaitAsync(command, write, cancellationToken)).ConfigureAwait(false);
             _concerns.Metrics.Ended(concern, WriteOutcome.Success, Stopwatch.GetElapsedTime(started));
             return result is StoreError error ? throw Errors.Of(error) : (TResponse)result!;

@@ -354,6 +354,7 @@ stage database root "build" "a replicated SQLite database under generated SQL, f
 stage_database() {
     local tests=Veche.Embedding.EntityFrameworkCore.Tests
     check "generated SQL" env VECHE_SQL_SEEDS=100 "tests/$tests/bin/Release/net10.0/$tests" --filter-class '*GeneratedSqlTests'
+    check "generated programs" env VECHE_PROGRAM_SEEDS=50 "tests/$tests/bin/Release/net10.0/$tests" --filter-class '*ProgramTests'
     check_sum "real processes" eng/check-database --no-build faults full pauses overflow large
 }
 

@@ -13,7 +13,7 @@ internal static class Views
     public static JsonObject Status(IReplicaHost host, IReplicaHealth replica)
     {
         MemberStatus status = host.Status;
-        string? problem = ReplicaHealthCheck.AilmentOf(replica);
+        string? problem = ReplicaHealthCheck.AilmentOf(replica) ?? ReplicaHealthCheck.DegradationOf(replica);
         return new JsonObject
         {
             ["id"] = IdOf(host.Id),

@@ -25,7 +25,7 @@ internal sealed class CommandInterceptor : DbCommandInterceptor
     {
         if (!eventData.Connection.IsInTransaction() && eventData.Connection.Replicated() is { } database && Writes(command, eventData))
         {
-            await database.ReserveAsync(cancellationToken).ConfigureAwait(false);
+            await database.ReserveAsync(command.CommandTimeout, isInteractive: false, cancellationToken).ConfigureAwait(false);
             database.DeferCommit();
         }
 
@@ -39,8 +39,13 @@ internal sealed class CommandInterceptor : DbCommandInterceptor
         return result;
     }
 
-    public override void CommandFailed(DbCommand command, CommandErrorEventData eventData) =>
-        eventData.Connection.Replicated()?.EndFailedCall(eventData.Exception);
+    public override int NonQueryExecuted(DbCommand command, CommandExecutedEventData eventData, int result)
+    {
+        eventData.Connection.Replicated()?.EndCall();
+        return result;
+    }
+
+    public override void CommandFailed(DbCommand command, CommandErrorEventData eventData) => eventData.Connection.Replicated()?.EndCall();
 
     public override Task CommandFailedAsync(DbCommand command, CommandErrorEventData eventData, CancellationToken cancellationToken)
     {

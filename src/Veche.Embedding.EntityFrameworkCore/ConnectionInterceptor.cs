@@ -1,20 +1,24 @@
 using System.Data.Common;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore.Diagnostics;
-using Veche.Embedding.Sqlite;
 
 namespace Veche.Embedding.EntityFrameworkCore;
 
-/// <summary>Refuses a connection that would silently use a local file, and returns none to the pool in the middle of a call.</summary>
-internal sealed class ConnectionInterceptor : DbConnectionInterceptor
+/// <summary>Refuses a connection that would silently use a local file, and returns none to the pool with a turn.</summary>
+internal sealed class ConnectionInterceptor(bool allowsLocalFiles) : DbConnectionInterceptor
 {
     public override void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData)
     {
-        if (connection.Replicated() is null)
+        if (connection.Replicated() is { } database)
         {
+            database.DiscardAbandoned((SqliteConnection)connection);
+        }
+        else if (!allowsLocalFiles && !IsInMemory(connection))
+        {
+            string path = connection.DataSource;
             connection.Close();
             throw new InvalidOperationException(
-                $"{eventData.Context?.GetType().Name} is registered as replicated, but its connection is not. Use \"Data Source=NAME;Vfs={Vfs.Name}\".");
+                $"{eventData.Context?.GetType().Name} is registered as replicated, but opens the local file '{path}'. Give AddReplicatedSqlite its Data Source.");
         }
     }
 
@@ -24,23 +28,9 @@ internal sealed class ConnectionInterceptor : DbConnectionInterceptor
         return Task.CompletedTask;
     }
 
-    public override void ConnectionFailed(DbConnection connection, ConnectionErrorEventData eventData)
-    {
-        if (eventData.Exception is SqliteException { SqliteErrorCode: SQLitePCL.raw.SQLITE_CANTOPEN })
-        {
-            // Throws the cause.
-            _ = DatabaseRegistration.Find(Path.GetFileName(connection.DataSource)).Member;
-        }
-    }
-
-    public override Task ConnectionFailedAsync(DbConnection connection, ConnectionErrorEventData eventData, CancellationToken cancellationToken)
-    {
-        ConnectionFailed(connection, eventData);
-        return Task.CompletedTask;
-    }
-
     public override InterceptionResult ConnectionClosing(DbConnection connection, ConnectionEventData eventData, InterceptionResult result)
     {
+        connection.Replicated()?.DiscardAbandoned((SqliteConnection)connection);
         connection.Replicated()?.EndCall();
         return result;
     }
@@ -53,4 +43,8 @@ internal sealed class ConnectionInterceptor : DbConnectionInterceptor
 
     public override ValueTask<InterceptionResult> ConnectionDisposingAsync(DbConnection connection, ConnectionEventData eventData, InterceptionResult result) =>
         new(ConnectionClosing(connection, eventData, result));
+
+    /// <summary>Tests ask for that. A missing Data Source gives a database without a file too, but by mistake.</summary>
+    private static bool IsInMemory(DbConnection connection) =>
+        connection.DataSource.Length == 0 && new SqliteConnectionStringBuilder(connection.ConnectionString).DataSource.Length > 0;
 }

@@ -17,15 +17,4 @@ internal static class Connections
 
     public static bool IsInTransaction(this DbConnection connection) =>
         connection is SqliteConnection { Handle: { } handle } && SQLitePCL.raw.sqlite3_get_autocommit(handle) == 0;
-
-    /// <summary>Ends a call that has failed, and throws the cause in place of SQLite's bare result code.</summary>
-    public static void EndFailedCall(this DatabaseHandle database, Exception thrown)
-    {
-        database.NoteFailedStatement();
-        database.EndCall();
-        if (database.CauseOf(thrown) is { } cause)
-        {
-            throw cause;
-        }
-    }
 }

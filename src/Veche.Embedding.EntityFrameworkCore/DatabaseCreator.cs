@@ -4,8 +4,18 @@ using Microsoft.EntityFrameworkCore.Storage;
 namespace Veche.Embedding.EntityFrameworkCore;
 
 /// <summary>A replicated database always exists, and deleting it empties it. All members may call <c>EnsureCreated</c> at once.</summary>
-internal sealed class DatabaseCreator(RelationalDatabaseCreatorDependencies dependencies) : RelationalDatabaseCreator(dependencies)
+internal sealed class DatabaseCreator : RelationalDatabaseCreator
 {
+    private readonly SchemaChange _change;
+
+    public DatabaseCreator(RelationalDatabaseCreatorDependencies dependencies)
+        : this(dependencies, new SchemaChange(dependencies.CurrentContext.Context, dependencies.ContextOptions))
+    {
+    }
+
+    private DatabaseCreator(RelationalDatabaseCreatorDependencies dependencies, SchemaChange change)
+        : base(dependencies with { ContextOptions = change.Options }) => _change = change;
+
     private SqliteConnection Connection => (SqliteConnection)Dependencies.Connection.DbConnection;
 
     public override bool Exists() => true;
@@ -35,55 +45,26 @@ internal sealed class DatabaseCreator(RelationalDatabaseCreatorDependencies depe
 
     public override Task<bool> CanConnectAsync(CancellationToken cancellationToken) => Task.Run(CanConnect, cancellationToken).WaitAsync(cancellationToken);
 
-    public override void Delete() => InBatch(() =>
+    public override void Delete() => _change.Run(() =>
     {
         using var empty = new SqliteConnection("Data Source=:memory:");
         empty.Open();
         empty.BackupDatabase(Connection);
-        return true;
     });
 
-    public override bool EnsureCreated() => InBatch(base.EnsureCreated);
+    public override bool EnsureCreated()
+    {
+        bool isCreated = false;
+        _change.Run(() => isCreated = base.EnsureCreated());
+        return isCreated;
+    }
 
     public override async Task<bool> EnsureCreatedAsync(CancellationToken cancellationToken)
     {
-        if (Connection.IsInTransaction())
-        {
-            return await base.EnsureCreatedAsync(cancellationToken).ConfigureAwait(false);
-        }
-
-        WarmUp.Before(Dependencies.CurrentContext.Context);
-        await Dependencies.Connection.OpenAsync(cancellationToken).ConfigureAwait(false);
-        try
-        {
-            await Connection.Replicated()!.BeginBatchAsync(cancellationToken).ConfigureAwait(false);
-            return Commit(await base.EnsureCreatedAsync(cancellationToken).ConfigureAwait(false));
-        }
-        finally
-        {
-            Connection.Replicated()?.EndBatch(Connection, commits: false);
-            await Dependencies.Connection.CloseAsync().ConfigureAwait(false);
-        }
-    }
-
-    private bool InBatch(Func<bool> work) => Connection.IsInTransaction() ? work() : WhileOpen(() =>
-    {
-        WarmUp.Before(Dependencies.CurrentContext.Context);
-        Connection.Replicated()!.BeginBatchAsync(CancellationToken.None).GetAwaiter().GetResult();
-        try
-        {
-            return Commit(work());
-        }
-        finally
-        {
-            Connection.Replicated()?.EndBatch(Connection, commits: false);
-        }
-    });
-
-    private bool Commit(bool result)
-    {
-        Connection.Replicated()!.EndBatch(Connection, commits: true);
-        return result;
+        bool isCreated = false;
+        await _change.RunAsync(async () => isCreated = await base.EnsureCreatedAsync(cancellationToken).ConfigureAwait(false), cancellationToken)
+            .ConfigureAwait(false);
+        return isCreated;
     }
 
     private bool WhileOpen(Func<bool> work)

@@ -1,6 +1,11 @@
+using System.Data;
 using System.Data.Common;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Internal;
 using Veche.Embedding.Sqlite;
 
 namespace Veche.Embedding.EntityFrameworkCore;
@@ -11,17 +16,13 @@ internal sealed class TransactionInterceptor : DbTransactionInterceptor
     /// <summary>Transactions whose commit was not confirmed. They have ended, but a caller's <c>catch</c> commonly rolls back.</summary>
     private static readonly ConditionalWeakTable<DbTransaction, object?> Unconfirmed = [];
 
+    /// <summary>The last turn that was reserved for each connection. EF Core tells no interceptor when it does not get to the BEGIN.</summary>
+    private static readonly ConditionalWeakTable<DbConnection, Action> Withdrawals = [];
+
     public override InterceptionResult<DbTransaction> TransactionStarting(
         DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result)
     {
         WarmUp.Before(eventData.Context);
-
-        // EF Core tells no interceptor of a BEGIN that fails, so only here can the error say its cause.
-        if (connection.Replicated() is { NeedsTurn: true } database)
-        {
-            database.Reserve();
-        }
-
         return result;
     }
 
@@ -29,7 +30,15 @@ internal sealed class TransactionInterceptor : DbTransactionInterceptor
         DbConnection connection, TransactionStartingEventData eventData, InterceptionResult<DbTransaction> result, CancellationToken cancellationToken)
     {
         WarmUp.Before(eventData.Context);
-        await (connection.Replicated()?.ReserveAsync(cancellationToken) ?? default).ConfigureAwait(false);
+        if (connection.Replicated() is { } database && await database
+            .ReserveAsync(((SqliteConnection)connection).DefaultTimeout, isInteractive: !IsSaving(eventData.Context), cancellationToken)
+            .ConfigureAwait(false) is { } reserved)
+        {
+            Withdrawals.AddOrUpdate(connection, () => database.Withdraw(reserved));
+            connection.StateChange -= Withdraw;
+            connection.StateChange += Withdraw;
+        }
+
         return result;
     }
 
@@ -67,12 +76,24 @@ internal sealed class TransactionInterceptor : DbTransactionInterceptor
             Unconfirmed.TryAdd(transaction, null);
         }
 
-        eventData.Replicated()?.EndFailedCall(eventData.Exception);
+        eventData.Replicated()?.EndCall();
     }
 
     public override Task TransactionFailedAsync(DbTransaction transaction, TransactionErrorEventData eventData, CancellationToken cancellationToken)
     {
         TransactionFailed(transaction, eventData);
         return Task.CompletedTask;
+    }
+
+    /// <summary>The transaction is that of <c>SaveChanges</c>, which shows its caller nothing before it ends.</summary>
+    [SuppressMessage("Usage", "EF1001", Justification = "EF Core does not tell an interceptor who begins a transaction.")]
+    private static bool IsSaving(DbContext? context) => context?.GetDependencies().StateManager.SavingChanges == true;
+
+    private static void Withdraw(object connection, StateChangeEventArgs change)
+    {
+        if (Withdrawals.Remove((DbConnection)connection, out Action? withdraw))
+        {
+            withdraw();
+        }
     }
 }

@@ -23,6 +23,9 @@ internal interface IReplicaHealth
     /// <summary>What a migration of this code has thrown in this process; null when none has.</summary>
     Exception? MigrationFailure => null;
 
+    /// <summary>What keeps some calls from succeeding while the member works; null when nothing does.</summary>
+    string? Degradation => null;
+
     /// <summary>Null when it is off.</summary>
     AutopilotStatus? Autopilot { get; }
 

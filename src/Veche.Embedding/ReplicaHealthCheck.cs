@@ -10,12 +10,19 @@ internal sealed class ReplicaHealthCheck(IReplicaHealth replica) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        string? ailment = AilmentOf(replica);
-        return Task.FromResult(new HealthCheckResult(
-            ailment is null ? HealthStatus.Healthy : context.Registration.FailureStatus, ailment, replica.Failure, DataOf(replica)));
+        (HealthStatus status, string? reason) = (AilmentOf(replica), DegradationOf(replica)) switch
+        {
+            ({ } ailment, _) => (context.Registration.FailureStatus, ailment),
+            (_, { } degradation) => (HealthStatus.Degraded, degradation),
+            _ => (HealthStatus.Healthy, null),
+        };
+        return Task.FromResult(new HealthCheckResult(status, reason, replica.Failure, DataOf(replica)));
     }
 
-    /// <summary>Null while it is healthy.</summary>
+    /// <summary>Null unless some calls fail at a member that works.</summary>
+    public static string? DegradationOf(IReplicaHealth replica) => replica.Degradation is { } cause ? $"The member is degraded: {cause}." : null;
+
+    /// <summary>Null while it works.</summary>
     public static string? AilmentOf(IReplicaHealth replica) => replica switch
     {
         { Failure: { } failure } => $"The member has stopped itself: {failure.Message}",

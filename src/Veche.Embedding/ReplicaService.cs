@@ -70,6 +70,8 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
 
     public Exception? MigrationFailure => _typed?.MigrationFailure;
 
+    public string? Degradation => _host is { HasRoom: false } ? "its disk is nearly full, so it refuses writes" : (StateMachine as IDegradable)?.Degradation;
+
     public IReplicaHost Host => Member;
 
     public MemberStatus? Status => _host?.Status;

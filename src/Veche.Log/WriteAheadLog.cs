@@ -178,10 +178,27 @@ public sealed partial class WriteAheadLog : IDisposable
         {
             _index.Compact(through);
 
-            // Only right after a flush: then the head of the current segment is durable, and repeats what earlier ones say of term, vote and beginning.
-            _firstNeededSequence = _segments.First(segment => ReferenceEquals(segment, _current) || !_index.IsFreeOf(segment)).Sequence;
+            FindFirstNeeded();
         }
     }
+
+    /// <summary>Goes on in a new segment. The files so far can be deleted once the returned entry is forgotten.</summary>
+    /// <exception cref="LogFullException">There is no room for a segment.</exception>
+    internal long EndSegment()
+    {
+        ThrowIfFailed();
+        BeginNextSegment(0);
+        Guard(_flush);
+        lock (_indexLock)
+        {
+            FindFirstNeeded();
+            return _index.Last.Index;
+        }
+    }
+
+    /// <summary>Only right after a flush: then the head of the current segment is durable, and repeats what earlier ones say of term, vote and beginning.</summary>
+    private void FindFirstNeeded() =>
+        _firstNeededSequence = _segments.First(segment => ReferenceEquals(segment, _current) || !_index.IsFreeOf(segment)).Sequence;
 
     /// <summary>
     /// Gets the next segment ready, so that no write has to wait for it. May run on another thread beside writes; does nothing when one is ready.

@@ -18,6 +18,9 @@ internal sealed class CommitGroup(FileView? exclusive)
 
     public long Length { get; private set; }
 
+    /// <summary>Of all its transactions together.</summary>
+    public StepEffects Effects { get; private set; }
+
     public bool IsExclusive => exclusive is not null;
 
     /// <summary>Another transaction may join.</summary>
@@ -26,6 +29,7 @@ internal sealed class CommitGroup(FileView? exclusive)
     public void Add(WriteTicket ticket, FileView view)
     {
         Tickets.Add(ticket);
+        Effects |= ticket.Effects;
         (Version, Length) = (view.Version, view.Length);
         Pages = IsExclusive ? Pages : Pages.SetItems(view.Written);
     }

@@ -40,6 +40,9 @@ internal sealed class FileView : IDisposable
 
     public bool IsChanged => Written.Count > 0 || Length != _firstLength;
 
+    /// <summary>Negative when the file has shrunk.</summary>
+    public long Growth => Length - _firstLength;
+
     public bool HasSpilled => _spilled is not null;
 
     /// <summary>Returns how many bytes the file has there, and clears the rest.</summary>

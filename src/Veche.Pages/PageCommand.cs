@@ -21,6 +21,12 @@ internal enum StepEffects : byte
 
     /// <summary>With <see cref="Release"/>: the holder waits for another turn.</summary>
     Requeue = 4,
+
+    /// <summary>With <see cref="Commit"/>: every member is to remove what this overwrites from its files. It changes no replicated state.</summary>
+    Erase = 8,
+
+    /// <summary>The writer's disk is nearly full, and the step does not make the file grow. So it may use the space that is kept for that.</summary>
+    UsesReserve = 16,
 }
 
 /// <summary>Writes the commands that <see cref="CommitRule"/> applies. Each begins with <see cref="Magic"/>, the format and its kind.</summary>
@@ -31,7 +37,15 @@ internal static class PageCommand
     /// <summary>No command without pages is longer.</summary>
     public const int MaxHeadBytes = 42;
 
+    private const int EffectsOffset = 38;
+
     public static ReadOnlySpan<byte> Magic => "\0pgs"u8;
+
+    /// <summary>None for any other command than a step.</summary>
+    public static StepEffects EffectsOf(ReadOnlySpan<byte> command) =>
+        command.Length > EffectsOffset && command.StartsWith(Magic) && command[Magic.Length..] is [Format, (byte)PageCommandKind.Step, ..]
+            ? (StepEffects)command[EffectsOffset]
+            : StepEffects.None;
 
     public static ReadOnlyMemory<byte> Request(WriterId writer) => Begin(PageCommandKind.Request, 0, (long)writer.Member.Value, writer.Process).WrittenMemory;
 

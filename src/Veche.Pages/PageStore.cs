@@ -9,7 +9,7 @@ namespace Veche.Pages;
 /// A replicated file as a state machine, with shadow paging. Invariant: no slot is written while the current state, a pinned one, or a checkpoint that a start
 /// could find refers to it. So readers never wait, and after a power loss the checkpoint is intact and the log has the rest.
 /// </summary>
-internal sealed class PageStore : IStateMachine, IRepairableState, IDisposable
+internal sealed partial class PageStore : IStateMachine, IRepairableState, IDisposable
 {
     public const string SlotsName = "pages";
 
@@ -37,7 +37,7 @@ internal sealed class PageStore : IStateMachine, IRepairableState, IDisposable
         PageState? saved = Checkpoint.Read(disk);
         _damage = saved is null ? $"the file '{Checkpoint.Name}' is damaged" : null;
         _state = saved ?? new PageState();
-        _durableIndex = _state.Applied.Index;
+        _durableIndex = _erasedIndex = _state.Applied.Index;
         _slots = new SlotFile(disk.Open(SlotsName), minGarbagePages);
         _checkpoints.Add(Pin());
 
@@ -113,12 +113,15 @@ internal sealed class PageStore : IStateMachine, IRepairableState, IDisposable
             }
 
             PageState state = _state;
+            bool erases = false;
             foreach (Committed entry in batch.Entries)
             {
                 state = entry.Kind == EntryKind.Command ? CommitRule.Apply(state, entry.Data.Span, entry.Position.Term, _slots) : state;
+                erases |= PageCommand.EffectsOf(entry.Data.Span).HasFlag(StepEffects.Erase);
             }
 
             _state = state with { Applied = batch.Last };
+            Volatile.Write(ref _erasedIndex, erases ? batch.Last.Index : _erasedIndex);
         }
         catch (StateDamagedException damaged)
         {
@@ -132,8 +135,9 @@ internal sealed class PageStore : IStateMachine, IRepairableState, IDisposable
         }
     }
 
-    /// <summary>The turn must pass on while a disk is full.</summary>
-    public bool MayUseReserve(ReadOnlyMemory<byte> command) => command.Length <= PageCommand.MaxHeadBytes;
+    /// <summary>The turn must pass on while a disk is full, and deletions must pass.</summary>
+    public bool MayUseReserve(ReadOnlyMemory<byte> command) =>
+        command.Length <= PageCommand.MaxHeadBytes || PageCommand.EffectsOf(command.Span).HasFlag(StepEffects.UsesReserve);
 
     public void Flush()
     {
@@ -162,6 +166,7 @@ internal sealed class PageStore : IStateMachine, IRepairableState, IDisposable
         Save(state);
         using Lock.Scope pinning = _pinning.EnterScope();
         (_state, _damage) = (state, null);
+        Volatile.Write(ref _erasedIndex, applied.Index);
     }
 
     public void Dispose()
@@ -213,7 +218,7 @@ internal sealed class PageStore : IStateMachine, IRepairableState, IDisposable
         }
     }
 
-    private void Collect()
+    private void Collect(bool trims = false)
     {
         PageState[] live;
         lock (_pinning)
@@ -221,6 +226,6 @@ internal sealed class PageStore : IStateMachine, IRepairableState, IDisposable
             live = [.. _pinned, _state];
         }
 
-        _slots.Collect(live);
+        _slots.Collect(live, trims);
     }
 }

@@ -16,6 +16,8 @@ internal sealed class SlotFile(IDiskFile file, int minGarbagePages) : IDisposabl
     private int _lastAdded;
     private int _addsUntilCollection;
 
+    public long Length => file.Length;
+
     public bool IsCollectionDue => _addsUntilCollection <= 0;
 
     /// <exception cref="StateDamagedException">The page is unreadable, or not what was written.</exception>
@@ -41,6 +43,17 @@ internal sealed class SlotFile(IDiskFile file, int minGarbagePages) : IDisposabl
         }
     }
 
+    /// <summary>The first free slot after one. Those through the last that <see cref="Add"/> has taken are not free.</summary>
+    public int FreeAfter(int slot)
+    {
+        for (slot = Math.Max(slot, _lastAdded) + 1; slot < _used.Length && _used[slot];)
+        {
+            slot++;
+        }
+
+        return slot;
+    }
+
     public PageRef Add(ReadOnlySpan<byte> content, uint checksum)
     {
         if (!content.ContainsAnyExcept((byte)0))
@@ -48,20 +61,30 @@ internal sealed class SlotFile(IDiskFile file, int minGarbagePages) : IDisposabl
             return default;
         }
 
-        do
-        {
-            _lastAdded++;
-        }
-        while (_lastAdded < _used.Length && _used[_lastAdded]);
-
+        _lastAdded = FreeAfter(_lastAdded);
         _addsUntilCollection--;
         var stored = new PageRef(_lastAdded, checksum);
         file.Write(stored.Offset, content);
         return stored;
     }
 
-    /// <summary>Frees every slot that none of these states uses, and gives a long free end of the file back.</summary>
-    public void Collect(IEnumerable<PageState> live)
+    /// <summary>Overwrites a free slot with zeros. False when it lies beyond the file's end.</summary>
+    public bool TryClear(int slot)
+    {
+        Span<byte> content = stackalloc byte[Page.Bytes];
+        long offset = new PageRef(slot, 0).Offset;
+        int length = file.Read(offset, content);
+        if (content[..length].ContainsAnyExcept((byte)0))
+        {
+            content.Clear();
+            file.Write(offset, content[..length]);
+        }
+
+        return length > 0;
+    }
+
+    /// <summary>Frees every slot that none of these states uses, and gives a long free end of the file back, or any if it <paramref name="trims"/>.</summary>
+    public void Collect(IEnumerable<PageState> live, bool trims)
     {
         var used = new BitArray(1) { [0] = true };
         PageMap marked = PageMap.Empty;
@@ -80,7 +103,7 @@ internal sealed class SlotFile(IDiskFile file, int minGarbagePages) : IDisposabl
 
         // A collection visits every page, so a larger file has them less often.
         (_used, _lastAdded, _addsUntilCollection) = (used, 0, Math.Clamp(last / 16, minGarbagePages, MaxGarbagePages));
-        if (file.Length > (last + (4L * _addsUntilCollection)) * Page.Bytes)
+        if (file.Length > (last + (trims ? 0 : 4L * _addsUntilCollection)) * Page.Bytes)
         {
             file.Truncate((long)last * Page.Bytes);
         }

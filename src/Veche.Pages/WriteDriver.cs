@@ -10,7 +10,8 @@ namespace Veche.Pages;
 internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions options, IWriteHost host)
 {
     private readonly TurnWaiter _waiter = new(self, options, host);
-    private readonly LinkedList<WriteTicket> _waiting = [];
+    private readonly WaitingWrites _waiting = new(options);
+    private readonly BlockWatch _blocking = new(options, host);
     private readonly List<CommitGroup> _groups = [];
     private readonly ArrayBufferWriter<byte> _patches = new();
     private Running? _running;
@@ -27,21 +28,29 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
     private long _progressNs;
     private long _seenIndex;
 
+    /// <summary>How many steps this process has made, and which of them was confirmed last.</summary>
+    private long _stepsMade, _stepsConfirmed;
+
+    /// <summary>When that step was made, or the turn began.</summary>
+    private long _heldAtNs;
+
     public bool IsIdle => _waiting.Count == 0 && _running is null && _groups.Count == 0 && _sent is null;
+
+    public int Waiting => _waiting.Count;
 
     /// <summary>The transaction that may run now.</summary>
     public WriteTicket? Admitted => _running?.Ticket;
 
+    /// <summary>While set, this member keeps the turn between its transactions, so that no other member writes.</summary>
+    public bool KeepsTurn { get; set; }
+
+    /// <inheritdoc cref="BlockWatch.Finding"/>
+    public string? Blockage => _blocking.Finding;
+
     public void Enter(WriteTicket ticket, long nowNs)
     {
-        if (_waiting.Count >= options.MaxWaiting)
-        {
-            ticket.End(new WriteFailure($"{options.MaxWaiting} transactions are waiting at this member already"));
-            return;
-        }
-
-        ticket.EnteredNs = nowNs;
-        _waiting.AddLast(ticket);
+        ticket.StepsBefore = _stepsMade;
+        _waiting.Add(ticket, nowNs);
     }
 
     /// <summary>Does nothing for a ticket that has ended. A transaction without writes is logged too: only that proves that its reads were current.</summary>
@@ -68,16 +77,25 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
         _groups[^1].Add(ticket, view);
     }
 
-    /// <summary>Rolls a transaction back, or ends its wait. It ends with the commits that it has seen.</summary>
+    /// <summary>Ends a transaction without its writes. Its caller may act on what it has read, so that is confirmed like a commit.</summary>
+    public void RollBack(WriteTicket ticket, long nowNs)
+    {
+        if (_running?.Ticket != ticket || (_groups.Count == 0 && _stepsConfirmed > ticket.StepsBefore))
+        {
+            Leave(ticket);
+            return;
+        }
+
+        _running.View.DiscardWrites();
+        Commit(ticket, isExclusive: false, nowNs);
+    }
+
+    /// <summary>Ends the wait of a ticket, or a transaction whose reads need no confirmation.</summary>
     public void Leave(WriteTicket ticket)
     {
         bool wasRunning = _running?.Ticket == ticket;
         _running = wasRunning ? null : _running;
-        if (wasRunning && _groups.Count > 0)
-        {
-            _groups[^1].Tickets.Add(ticket);
-        }
-        else if (wasRunning || _waiting.Remove(ticket))
+        if (wasRunning || _waiting.Remove(ticket))
         {
             ticket.End(null);
         }
@@ -86,10 +104,10 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
     /// <summary>Ends every transaction.</summary>
     public void FailAll(string reason)
     {
-        GiveUp(reason, isStepInDoubt: true);
+        GiveUp(new WriteFailure(reason), isStepInDoubt: true);
         while (_waiting.Count > 0)
         {
-            Dequeue().End(new WriteFailure(reason));
+            _waiting.Dequeue().End(new WriteFailure(reason));
         }
     }
 
@@ -126,7 +144,8 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
     {
         if (_sent is { } sent && state.StepsOf(_turn) > sent.Number)
         {
-            (_sent, _progressNs) = (null, context.NowNs);
+            (_sent, _progressNs, _stepsConfirmed, _heldAtNs) = (null, context.NowNs, _stepsMade, sent.MadeNs);
+            _waiting.NoteProgress(context.NowNs);
             if (sent.Effects.HasFlag(StepEffects.Commit))
             {
                 _groups[0].Tickets.ForEach(static ticket => ticket.End(null));
@@ -136,13 +155,14 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
 
         if (_hasTurn && state.Turn != _turn)
         {
-            GiveUp("this member lost the write turn, because the others did not hear from it in time", isStepInDoubt: state.StepsOf(_turn) is null);
+            var lost = new WriteFailure("this member lost the write turn, because the others did not hear from it in time", FailureKind.TurnLost);
+            GiveUp(lost, isStepInDoubt: state.StepsOf(_turn) is null);
         }
 
         if (state.Holder == self && state.Turn > _turn)
         {
             _releasesEarly = state.Turn > _turn + 1;
-            (_turn, _hasTurn, _contestedSinceNs, _progressNs) = (state.Turn, true, null, context.NowNs);
+            (_turn, _hasTurn, _contestedSinceNs, _progressNs, _heldAtNs) = (state.Turn, true, null, context.NowNs, context.NowNs);
         }
     }
 
@@ -150,38 +170,35 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
     {
         if ((_sent is not null || _groups.Count > 0) && context.NowNs - _progressNs >= options.WaitNs)
         {
-            GiveUp($"no majority of the members confirmed a write within {options.WaitNs / 1_000_000} ms", isStepInDoubt: true);
+            GiveUp(new WriteFailure($"no majority of the members confirmed a write within {options.WaitNs / 1_000_000} ms"), isStepInDoubt: true);
         }
 
-        if (_running is { } running)
+        bool othersWait = (_running is not null && _waiting.Count > 0) || (context.CanServe && state.Writers.Length > 1);
+        if (_blocking.Observe(state, _running?.Ticket, othersWait, context.NowNs) is { } blockedNs && _running?.Ticket is { } slow && blockedNs >= slow.MaxHoldNs)
         {
-            running.BlocksSinceNs = _waiting.Count > 0 || state.Writers.Length > 1 ? running.BlocksSinceNs ?? context.NowNs : null;
-            if (context.NowNs - running.BlocksSinceNs >= running.Ticket.MaxHoldNs)
-            {
-                string reason = $"a transaction at member {self.Member.Value} kept other writers waiting for {running.Ticket.MaxHoldNs / 1_000_000} ms, "
-                    + "and lost the write turn. Shorten it, or raise its timeout";
-                _running = null;
-                host.Warn(reason);
-                running.Ticket.End(new WriteFailure(reason));
-            }
+            string reason = $"a transaction at member {self.Member.Value} kept other writers waiting for {slow.MaxHoldNs / 1_000_000} ms, "
+                + "and lost the write turn. Shorten it, or raise its timeout";
+            _running = null;
+            host.Warn(reason);
+            slow.End(new WriteFailure(reason));
         }
 
-        while (context.NowNs - _waiting.First?.Value.EnteredNs >= options.WaitNs)
-        {
-            string cause = context.CanServe && state.Holder is { } holder ? $"member {holder.Member.Value} has it" : "this member has no working majority";
-            Dequeue().End(new WriteFailure($"the write turn did not come within {options.WaitNs / 1_000_000} ms: {cause}"));
-        }
+        // A large commit keeps the lock while its fragments are sent.
+        bool isLocked = _hasTurn ? _running is not null || state.Staged != state.Pages : state.Holder?.Member != self.Member;
+        _waiting.Expire(isLocked && context.CanServe ? state.Holder : null, context.NowNs);
     }
 
     private void UseTurn(PinnedState pinned, in WriteContext context)
     {
-        bool isContested = pinned.State.Writers.Length > 1;
-        _contestedSinceNs ??= isContested ? context.PaceNs : null;
+        bool othersWait = pinned.State.Writers.Length > 1;
+        bool isContested = othersWait && !KeepsTurn;
+        _contestedSinceNs = isContested ? _contestedSinceNs ?? context.PaceNs : null;
+        bool needsProof = _waiting.First is { IsInteractive: true } next && _stepsConfirmed <= next.StepsBefore && context.NowNs - _heldAtNs >= options.FreshNs;
         bool mustYield = context.PaceNs - _contestedSinceNs >= options.QuantumNs;
         bool hasRoom = _groups is not [.., var last] || (!last.IsExclusive && last.Pages.Count < options.MaxPagesInMemory);
-        if (_running is null && _waiting.Count > 0 && hasRoom && !mustYield && _sent?.Effects.HasFlag(StepEffects.Release) != true)
+        if (_running is null && _waiting.Count > 0 && hasRoom && !mustYield && !needsProof && _sent?.Effects.HasFlag(StepEffects.Release) != true)
         {
-            _running = new Running(Dequeue(), new FileView(store, store.Pin(pinned.State), _groups) { MaxPagesInMemory = options.MaxPagesInMemory });
+            _running = new Running(_waiting.Dequeue(), new FileView(store, store.Pin(pinned.State), _groups) { MaxPagesInMemory = options.MaxPagesInMemory });
             _running.Ticket.Admit(_running.View);
         }
 
@@ -201,14 +218,14 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
         // A contested turn is short, and all of its transactions share the step that releases it.
         bool isDue = _groups.Count > 0
             ? !(isContested || lingers) || mustYield || _running is null
-            : isContested && (_running is null || context.NowNs - _progressNs >= options.KeepAliveNs);
+            : (_running is null && (isContested || needsProof)) || (othersWait && context.NowNs - _progressNs >= options.KeepAliveNs);
         if (isDue)
         {
             SendNextStep(pinned, isContested, context);
         }
     }
 
-    /// <summary>Without a group, the step is a release or a keep-alive.</summary>
+    /// <summary>Without a group, the step is a release, a keep-alive, or a proof that the turn is still held.</summary>
     private void SendNextStep(PinnedState pinned, bool isContested, in WriteContext context)
     {
         CommitGroup? group = _groups.FirstOrDefault();
@@ -220,12 +237,12 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
         }
         catch (IOException exception)
         {
-            GiveUp(exception.Message, isStepInDoubt: false);
+            GiveUp(new WriteFailure(exception.Message), isStepInDoubt: false);
             return;
         }
 
-        StepEffects effects = commits ? StepEffects.Commit : StepEffects.None;
-        if (_running is null && _groups.Count == (commits ? 1 : 0) && (isContested || (_releasesEarly && _waiting.Count == 0)))
+        StepEffects effects = commits ? StepEffects.Commit | group!.Effects : (group?.Effects & StepEffects.UsesReserve) ?? StepEffects.None;
+        if (_running is null && _groups.Count == (commits ? 1 : 0) && (isContested || (_releasesEarly && _waiting.Count == 0 && !KeepsTurn)))
         {
             effects |= _waiting.Count > 0 ? StepEffects.Release | StepEffects.Requeue : StepEffects.Release;
         }
@@ -233,7 +250,8 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
         (_releasesEarly, _lingersSinceNs, _progressNs) = (false, null, context.NowNs);
         long step = pinned.State.Steps;
         ReadOnlyMemory<byte> command = PageCommand.Step(_turn, step, effects, group?.Version.Number ?? 0, group?.Length ?? 0, _patches.WrittenSpan);
-        Send(new SentStep(step, effects, command, context.Term, context.PaceNs));
+        _stepsMade++;
+        Send(new SentStep(step, effects, command, context.NowNs, context.Term, context.PaceNs));
     }
 
     private void Send(SentStep step)
@@ -243,30 +261,20 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
     }
 
     /// <summary>Only a group whose last fragment was sent can still commit.</summary>
-    private void GiveUp(string reason, bool isStepInDoubt)
+    private void GiveUp(WriteFailure failure, bool isStepInDoubt)
     {
         for (int i = 0; i < _groups.Count; i++)
         {
-            var failure = new WriteFailure(reason, IsUnknown: i == 0 && isStepInDoubt && _sent?.Effects.HasFlag(StepEffects.Commit) == true);
-            _groups[i].Tickets.ForEach(ticket => ticket.End(failure));
+            bool isUnknown = i == 0 && isStepInDoubt && _sent?.Effects.HasFlag(StepEffects.Commit) == true;
+            _groups[i].Tickets.ForEach(ticket => ticket.End(isUnknown ? failure with { Kind = FailureKind.Unknown } : failure));
         }
 
         _groups.Clear();
-        _running?.Ticket.End(new WriteFailure(reason));
+        _running?.Ticket.End(failure);
         (_running, _sent, _hasTurn) = (null, null, false);
     }
 
-    private WriteTicket Dequeue()
-    {
-        WriteTicket first = _waiting.First!.Value;
-        _waiting.RemoveFirst();
-        return first;
-    }
+    private sealed record Running(WriteTicket Ticket, FileView View);
 
-    private sealed record Running(WriteTicket Ticket, FileView View)
-    {
-        public long? BlocksSinceNs { get; set; }
-    }
-
-    private sealed record SentStep(long Number, StepEffects Effects, ReadOnlyMemory<byte> Command, long Term, long AtNs);
+    private sealed record SentStep(long Number, StepEffects Effects, ReadOnlyMemory<byte> Command, long MadeNs, long Term, long AtNs);
 }

@@ -4,7 +4,7 @@ namespace Veche.Pages;
 
 /// <summary>The times and sizes of a <see cref="WriteDriver"/>. Safety depends on none of them.</summary>
 /// <param name="ElectionTimeoutNs">The member's.</param>
-/// <param name="WaitNs">How long a transaction waits for the turn, and a step for its confirmation.</param>
+/// <param name="WaitNs">How long a transaction and a step wait for a majority.</param>
 internal sealed record WriteOptions(long ElectionTimeoutNs, long WaitNs)
 {
     /// <summary>How long a holder goes on admitting its own transactions while another member waits.</summary>
@@ -19,6 +19,12 @@ internal sealed record WriteOptions(long ElectionTimeoutNs, long WaitNs)
     public int MaxPagesInMemory { get; init; } = 1024;
 
     public int MaxWaiting { get; init; } = 100_000;
+
+    /// <summary>A transaction that keeps others waiting for so long is reported.</summary>
+    public long LongBlockNs { get; init; } = 10_000_000_000;
+
+    /// <summary>No turn is revoked so soon after a step of it was made, unless a clock has stood still.</summary>
+    public long FreshNs => ElectionTimeoutNs / 4;
 
     public long KeepAliveNs => ElectionTimeoutNs / 8;
 

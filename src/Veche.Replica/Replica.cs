@@ -166,8 +166,8 @@ public sealed partial class Replica
             case ReplicaInput.StateDistrusted distrusted:
                 Distrust(distrusted.IsReplaced, output);
                 break;
-            case ReplicaInput.SaveWanted:
-                _snapshots.RequestSave();
+            case ReplicaInput.SaveWanted wanted:
+                _snapshots.RequestSave(wanted.DropThrough);
                 break;
             case ReplicaInput.Capturing capturing:
                 _isCapturing = capturing.IsUnderWay;

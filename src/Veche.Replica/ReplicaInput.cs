@@ -118,7 +118,8 @@ public abstract record ReplicaInput
     internal sealed record Disconnected(MemberId Member) : ReplicaInput;
 
     /// <summary>The state is to be saved once, whether or not that is due.</summary>
-    internal sealed record SaveWanted : ReplicaInput;
+    /// <param name="DropThrough">Once they are saved, the entries through this index are dropped, even those that would be kept for followers.</param>
+    internal sealed record SaveWanted(long DropThrough = 0) : ReplicaInput;
 
     /// <summary>The thread that applies begins or ends a capture of the state. Entries wait meanwhile, as they would at any other leader: it is no stall.</summary>
     internal sealed record Capturing(bool IsUnderWay) : ReplicaInput;

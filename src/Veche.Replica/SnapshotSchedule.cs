@@ -12,6 +12,7 @@ internal sealed class SnapshotSchedule(ReplicaOptions options, RaftCore core, St
     private long _savedIndex = options.SavedIndex ?? state.Applied.Index;
     private long _saveRequestedAt;
     private bool _isSaveWanted;
+    private long _dropThrough;
 
     /// <summary>Applied index at the last check that found too little to save. There is no new check until it advances.</summary>
     private long _tooLittleAt = -1;
@@ -26,7 +27,7 @@ internal sealed class SnapshotSchedule(ReplicaOptions options, RaftCore core, St
     /// <summary>The index of each snapshot that is being sent, by receiver.</summary>
     public SortedDictionary<MemberId, long> InFlight { get; } = [];
 
-    public void RequestSave() => (_isSaveWanted, _tooLittleAt) = (true, -1);
+    public void RequestSave(long dropThrough) => (_isSaveWanted, _tooLittleAt, _dropThrough) = (true, -1, Math.Max(_dropThrough, dropThrough));
 
     public void OnInstalled(long index)
     {
@@ -113,6 +114,7 @@ internal sealed class SnapshotSchedule(ReplicaOptions options, RaftCore core, St
         _compactDue = false;
         long saved = Math.Min(_savedIndex, state.Applied.Index);
         long through = Math.Max(saved - options.TrailingEntries, FirstWithin(options.TrailingBytes, saved));
+        through = Math.Max(through, Math.Min(saved, _dropThrough));
         foreach ((_, long index) in InFlight)
         {
             // A follower that is being sent a snapshot needs the entries after it next; dropping them now would start it all over.

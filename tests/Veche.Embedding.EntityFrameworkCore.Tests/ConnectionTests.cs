@@ -1,6 +1,5 @@
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Veche.Embedding.Sqlite;
 using Veche.Embedding.Tests;
@@ -41,9 +40,11 @@ public sealed class ConnectionTests
         await using Databases members = await Databases.StartAsync();
         (_, int follower, _) = await members.RolesAsync();
         using SqliteConnection connection = members.Open(follower);
+        var cut = new TaskCompletionSource();
         connection.CreateFunction("cut", () =>
         {
             members.CutOff(follower);
+            cut.SetResult();
             return 1;
         });
         using var insert = new SqliteCommand("INSERT INTO t VALUES (cut()) RETURNING v", connection);
@@ -52,19 +53,18 @@ public sealed class ConnectionTests
             using SqliteDataReader? unread = call == "unread" ? insert.ExecuteReader() : null;
             return call == "scalar" ? insert.ExecuteScalar() : unread is null ? insert.ExecuteNonQuery() : 0;
         });
-        await UntilAsync(() => members.HostOf(follower).Options.Hears!(default) == false);
-        SqliteException error = await Assert.ThrowsAsync<SqliteException>(() => members.TimeOutAsync(follower, inserted));
+        await cut.Task;
+        SqliteException error = await Assert.ThrowsAnyAsync<SqliteException>(() => members.TimeOutAsync(follower, inserted));
         Assert.Contains(error.SqliteExtendedErrorCode, new[] { Failed, CommitUnknownException.Code });
     }
 
     [Fact]
-    public async Task The_replicated_connection_throws_one_type_for_an_unknown_commit_and_another_for_a_failed_one()
+    public async Task Any_connection_throws_one_type_for_an_unknown_commit_and_another_for_a_failed_one()
     {
         await using Databases members = await Databases.StartAsync(2);
         int cut = await members.Cluster.LeaderAsync();
         await members.TakeTurnAsync(cut);
-        using var connection = new ReplicatedSqliteConnection($"{members.ConnectionString(cut)};Pooling=False");
-        connection.Open();
+        using SqliteConnection connection = members.Open(cut);
         using (SqliteTransaction transaction = connection.BeginTransaction())
         {
             connection.Run("INSERT INTO t VALUES (1)");
@@ -114,7 +114,8 @@ public sealed class ConnectionTests
         Assert.Contains(members.Cluster.Applications.Logged, line => line.Contains($"member {cut} has the write turn", StringComparison.Ordinal));
         members.Heal();
         await Sql.FailsAsync(Failed, lost);
-        Assert.Equal(("wins", "wins"), (witness.Run("ROLLBACK; SELECT v FROM t"), loser.Run("SELECT v FROM t")));
+        witness.Fails(Failed, "ROLLBACK");
+        Assert.Equal(("wins", "wins"), (witness.Run("SELECT v FROM t"), loser.Run("SELECT v FROM t")));
     }
 
     /// <summary>The lost schema and the winner's have the same cookie.</summary>
@@ -172,11 +173,10 @@ public sealed class ConnectionTests
         await using Databases members = await Databases.StartAsync(1);
         using SqliteConnection connection = members.Open(1);
         connection.Fails(1, "PRAGMA locking_mode = EXCLUSIVE");
-        connection.Fails(14, "ATTACH 'other.db' AS other");
         Assert.Equal("delete", connection.Run("PRAGMA journal_mode = WAL"));
         await Sql.FailsAsync(8, members.RunAsync(1, "INSERT INTO t VALUES (1)", ";Mode=ReadOnly"));
 
-        string name = Path.GetFileName(connection.DataSource);
+        string name = members.NameOf(1);
         using SqliteConnection unlocked = Sql.Open($"Data Source=file:{name}?vfs=veche&nolock=1");
         unlocked.Fails(Failed, "INSERT INTO t VALUES (1)");
         using SqliteConnection local = Sql.Open($"Data Source={new Uri(members.FileOf(1, "local.db"))}");
@@ -188,13 +188,13 @@ public sealed class ConnectionTests
     [Fact]
     public async Task Bad_registrations_are_refused()
     {
-        Assert.Throws<ArgumentException>(static () => new ServiceCollection().AddReplicatedSqlite("data/shop.db"));
+        Assert.Throws<ArgumentException>(static () => new ServiceCollection().AddReplicatedSqlite("Data Source=shop.db"));
         Assert.Throws<InvalidOperationException>(static () => new ServiceCollection().AddReplicatedSqlite("one").AddReplicatedSqlite("two"));
         await using Databases members = await Databases.StartAsync(1);
         Applications applications = members.Cluster.Applications;
         string taken = new SqliteConnectionStringBuilder(members.ConnectionString(1)).DataSource;
         Assert.Throws<InvalidOperationException>(() => applications.Build([], services => services.AddReplicatedSqlite(taken)));
-        using IHost host = applications.Build(new() { ["Replica:Sqlite:WaitTimeout"] = "30" }, static services => services.AddReplicatedSqlite("days"));
-        Assert.Throws<OptionsValidationException>(() => host.Services.GetRequiredService<IOptions<ReplicatedSqliteOptions>>().Value);
+        Assert.Throws<OptionsValidationException>(
+            () => applications.Build(new() { ["Replica:Sqlite:WaitTimeout"] = "30" }, static services => services.AddReplicatedSqlite("days")));
     }
 }

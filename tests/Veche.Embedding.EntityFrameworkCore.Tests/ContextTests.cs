@@ -3,6 +3,8 @@ using Microsoft.AspNetCore.Identity;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Veche.Embedding.Sqlite;
@@ -93,6 +95,39 @@ public sealed class ContextTests
         Assert.Equal("2,Id,1", await members.RunAsync(1, Migrated));
     }
 
+    [Fact]
+    public async Task A_seeder_writes_through_other_connections_and_no_other_member_writes_meanwhile()
+    {
+        await using var members = new Databases();
+        Task? rival = null;
+        members.Services = (id, services) => services.ConfigureDbContext<ShopContext>(options => options.UseAsyncSeeding(async (_, _, _) =>
+        {
+            rival = members.RunAsync(2, "INSERT INTO Notes VALUES ('rival')");
+            await UntilAsync(() => members.StateOf(id).Writers.Length > 1);
+            await members.RunAsync(id, "INSERT INTO Notes VALUES ('first'); INSERT INTO Notes VALUES ('second')");
+        }));
+        await members.Cluster.StartAsync(All);
+        await members.Context(1).Database.MigrateAsync();
+        await rival!;
+        Assert.Equal("first,second,rival", await members.RunAsync(3, "SELECT Id FROM Notes WHERE rowid > 1 ORDER BY rowid"));
+    }
+
+    /// <summary>EF Core's own tests do this.</summary>
+    [Fact]
+    public async Task A_migration_joins_a_transaction_whose_beginning_was_not_awaited()
+    {
+        await using Databases members = await Databases.StartAsync(1);
+        using SqliteConnection holder = members.Open(1);
+        holder.Run("BEGIN IMMEDIATE");
+        ShopContext shop = members.Context(1);
+        Task<IDbContextTransaction> begun = shop.Database.BeginTransactionAsync();
+        Task migrated = shop.GetService<IMigrator>().MigrateAsync("Initial");
+        holder.Run("COMMIT");
+        await migrated;
+        await (await begun).RollbackAsync();
+        Assert.Equal("t", holder.Run("SELECT name FROM sqlite_schema"));
+    }
+
     /// <summary>The calls return to this thread although none can end, so none of them blocks a thread.</summary>
     [Fact]
     public async Task Without_a_majority_a_commit_that_was_sent_is_unknown()
@@ -141,9 +176,12 @@ public sealed class ContextTests
     }
 
     [Fact]
-    public async Task A_slow_transaction_fails_at_its_timeout_and_is_named()
+    public async Task A_slow_transaction_fails_at_a_timeout_that_was_set_and_is_named()
     {
-        await using Databases members = await Databases.StartAsync(1, ShopContext.ItemsTable);
+        await using var members = new Databases(1);
+        members.Services = static (_, services) => services.Configure<ReplicatedSqliteOptions>(static it => it.TransactionTimeout = TimeSpan.FromSeconds(10));
+        await members.Cluster.StartAsync(1);
+        await members.RunAsync(1, ShopContext.ItemsTable);
         ShopContext slow = members.Context(1);
         using IDbContextTransaction transaction = slow.Database.BeginTransaction();
         await SaveAsync(slow, 1);
@@ -161,14 +199,14 @@ public sealed class ContextTests
     }
 
     [Theory]
-    [InlineData("Data Source=:memory:", "Vfs=veche")]
+    [InlineData("Data Source=", "opens the local file")]
     [InlineData("Data Source=typo;Vfs=veche", "called 'typo'")]
     public async Task A_wrong_connection_string_is_refused_with_advice(string connectionString, string advice)
     {
         await using Databases members = await Databases.StartAsync(1);
         ShopContext shop = members.Context(1);
         shop.Database.SetDbConnection(new SqliteConnection(connectionString), contextOwnsConnection: true);
-        Assert.Contains(advice, Assert.Throws<InvalidOperationException>(shop.Database.OpenConnection).Message);
+        Assert.Contains(advice, Assert.ThrowsAny<Exception>(shop.Database.OpenConnection).Message);
     }
 
     private static Task<int> SaveAsync(ShopContext shop, int stock)

@@ -27,6 +27,7 @@ internal sealed class Databases : IAsyncDisposable
                 services.AddDbContext<ShopContext>(options => options.UseSqlite(ConnectionString(id)).AddInterceptors(Interceptors));
                 services.AddIdentityCore<Microsoft.AspNetCore.Identity.IdentityUser>().AddEntityFrameworkStores<ShopContext>();
                 services.AddReplicatedSqlite<ShopContext>(_names[id]);
+                Services(id, services);
             },
         };
     }
@@ -34,6 +35,8 @@ internal sealed class Databases : IAsyncDisposable
     public Cluster<ReplicatedSqlite> Cluster { get; }
 
     public Func<ReplicaHostOptions, ReplicaHostOptions> Options { get; init; } = static options => options;
+
+    public Action<int, IServiceCollection> Services { get; set; } = static (_, _) => { };
 
     public List<IInterceptor> Interceptors { get; } = [];
 
@@ -46,11 +49,13 @@ internal sealed class Databases : IAsyncDisposable
         return databases;
     }
 
+    public string NameOf(int id) => _names[id];
+
     public string ConnectionString(int id) => $"Data Source={_names[id]};Vfs=veche";
 
     public ReplicaHost HostOf(int id) => (ReplicaHost)Cluster[id].Host;
 
-    public PageState StateOf(int id) => DatabaseRegistration.Find(_names[id]).Member.Store.State;
+    public PageState StateOf(int id) => DatabaseRegistration.Of(Cluster[id]).Member.Store.State;
 
     public string FileOf(int id, string name) => Path.Combine(Cluster.DirectoryOf(id), "state", name);
 
@@ -108,6 +113,15 @@ internal sealed class Databases : IAsyncDisposable
         await ManualHosts.AdvanceAsync(HostOf(id), TimeSpan.FromSeconds(call.IsCompleted ? 0 : 31));
         return call.IsCompleted;
     }).ContinueWith(_ => call, TaskScheduler.Default).Unwrap();
+
+    /// <summary>Lets a member's time pass while it has the turn. Its writer looks at the clock before and after.</summary>
+    public async Task SpendAsync(int id, TimeSpan time)
+    {
+        WriteRunner writes = DatabaseRegistration.Of(Cluster[id]).Member.Writes;
+        writes.Advance();
+        await ManualHosts.AdvanceAsync(HostOf(id), time);
+        writes.Advance();
+    }
 
     public async Task<byte[]> ExportAsync(int id)
     {

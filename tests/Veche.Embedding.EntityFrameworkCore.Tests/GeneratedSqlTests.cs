@@ -40,7 +40,7 @@ public sealed class GeneratedSqlTests
         }
     }
 
-    private static int Setting(string name, int otherwise) =>
+    internal static int Setting(string name, int otherwise) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? (int)(ulong.Parse(value, CultureInfo.InvariantCulture) % 1_000_000_000) : otherwise;
 
     private static (bool, string) Try(SqliteConnection connection, string sql)

@@ -1,4 +1,5 @@
 using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Veche.Embedding.Sqlite;
 using Veche.Pages;
 
@@ -106,6 +107,7 @@ public sealed class OperationTests
         connection.Fails(SQLitePCL.raw.SQLITE_FULL, "COMMIT");
         connection.Fails(SQLitePCL.raw.SQLITE_FULL, "INSERT INTO t VALUES (3)");
         Assert.Equal("1", connection.Run("SELECT v FROM t"));
+        Assert.Equal(HealthStatus.Degraded, (await members.Cluster.HealthAsync(1)).Status);
         members.HostOf(1).StateHasRoom = true;
         Assert.Equal("1,4", connection.Run("INSERT INTO t VALUES (4); SELECT v FROM t"));
     }

@@ -130,7 +130,7 @@ public sealed class PageStoreTests : IWriteHost
         driver.Advance(Serving);
         _store.Restore(new MemoryStream(earlier), position);
 
-        var next = new Sqlite.Ticket(Never);
+        var next = new Sqlite.Ticket();
         driver.Enter(next, 0);
         driver.Advance(Serving);
         Assert.Null(next.View);
@@ -145,7 +145,7 @@ public sealed class PageStoreTests : IWriteHost
     public void A_step_lingers_only_while_transactions_are_queued(int queued, bool isSentAtOnce)
     {
         var driver = new WriteDriver(_store, Self, new WriteOptions(1000, 1000) { LingerNs = 5 }, this);
-        List<Sqlite.Ticket> tickets = [.. Enumerable.Range(0, 1 + queued).Select(static _ => new Sqlite.Ticket(Never))];
+        List<Sqlite.Ticket> tickets = [.. Enumerable.Range(0, 1 + queued).Select(static _ => new Sqlite.Ticket())];
         tickets.ForEach(ticket => driver.Enter(ticket, 0));
         driver.Advance(Serving);
         driver.Commit(tickets[0], isExclusive: false, 0);
@@ -200,7 +200,7 @@ public sealed class PageStoreTests : IWriteHost
 
     private static Sqlite.Ticket Commit(WriteDriver driver)
     {
-        var ticket = new Sqlite.Ticket(Never);
+        var ticket = new Sqlite.Ticket();
         driver.Enter(ticket, 0);
         driver.Advance(Serving);
         ticket.View!.Write(0, [1]);

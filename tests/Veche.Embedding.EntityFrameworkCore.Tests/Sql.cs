@@ -36,8 +36,8 @@ internal static class Sql
         Task.Factory.StartNew(call, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     public static async Task FailsAsync(int code, Task call) =>
-        Assert.Equal(code, (await Assert.ThrowsAsync<SqliteException>(() => call)).SqliteExtendedErrorCode);
+        Assert.Equal(code, (await Assert.ThrowsAnyAsync<SqliteException>(() => call)).SqliteExtendedErrorCode);
 
     public static void Fails(this SqliteConnection connection, int code, string sql) =>
-        Assert.Equal(code, Assert.Throws<SqliteException>(() => connection.Run(sql)).SqliteExtendedErrorCode);
+        Assert.Equal(code, Assert.ThrowsAny<SqliteException>(() => connection.Run(sql)).SqliteExtendedErrorCode);
 }

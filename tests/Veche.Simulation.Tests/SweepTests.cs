@@ -78,7 +78,7 @@ public sealed class SweepTests
     [Fact]
     public void A_replicated_file_keeps_its_commits() => Seeds_show_no_violation_and_reach_what_they_are_for(
         "pages", 1, 40, "checkpoints interrupted", "page writes interrupted", "commits with an unknown outcome", "turns taken away",
-        "transactions that spilled", "snapshots installed");
+        "transactions that spilled", "snapshots installed", "waits that ended at a lock", "pages moved");
 
     /// <summary>A judge that accepts an excuse checks less. A fault that makes an excuse usual must not pass for that reason.</summary>
     [Theory]

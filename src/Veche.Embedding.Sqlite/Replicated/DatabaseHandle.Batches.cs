@@ -8,10 +8,7 @@ internal sealed partial class DatabaseHandle
 {
     private Batch? _batch;
 
-    /// <summary>The batch's last write transaction is open or was rolled back, or a statement has failed since.</summary>
-    public bool IsBatchIncomplete => _batch is { IsIncomplete: true };
-
-    public void NoteFailedStatement() => _batch?.IsIncomplete = true;
+    public bool IsInBatch => _batch is not null;
 
     /// <summary>Waits for as long as the member runs: the others may not have started yet, or be in a long batch.</summary>
     public async Task BeginBatchAsync(CancellationToken cancellationToken)
@@ -21,9 +18,9 @@ internal sealed partial class DatabaseHandle
             throw new InvalidOperationException("End this connection's transaction and close its readers before a migration.");
         }
 
+        Ticket Next() => Enter(member.Options.MigrationTimeout, Timeout.InfiniteTimeSpan, isInteractive: true);
         Ticket ticket;
-        while ((ticket = await AnswerOfAsync(Enter(member.Options.MigrationTimeout), cancellationToken).ConfigureAwait(false)).View is null
-            && member.End is null)
+        while ((ticket = await AnswerOfAsync(Next(), cancellationToken).ConfigureAwait(false)).View is null && member.End is null)
         {
             member.Log.KeepsWaiting(ticket.Ended.Result!.Reason);
         }
@@ -71,8 +68,6 @@ internal sealed partial class DatabaseHandle
 
     private sealed class Batch
     {
-        public bool IsIncomplete { get; set; }
-
         /// <summary>After a failed read or write, SQLite may have been unable to roll back.</summary>
         public SqliteException? Error { get; set; }
     }

@@ -6,27 +6,51 @@ namespace Veche.Embedding.Sqlite;
 /// </summary>
 internal sealed partial class DatabaseHandle
 {
+    /// <summary>The VFS does not know a command's timeout. It reports a lock after this long, and the driver tries again until its own time is up.</summary>
+    private static readonly TimeSpan LockWait = TimeSpan.FromSeconds(1);
+
     private bool _hasPassedBarrier;
     private bool _defersCommit;
     private Ticket? _committing;
 
-    public bool NeedsTurn => _ticket is null && !IsReadOnly;
+    /// <summary>Admitted ahead of the statement that will use it.</summary>
+    private Ticket? _reserved;
 
-    public void Reserve()
+    /// <summary>The last ticket that found the database locked. The driver's next attempt takes its place in the queue.</summary>
+    private (long? RankNs, long AtNs) _locked;
+
+    /// <summary>The last ticket of <see cref="ReserveAsync"/>.</summary>
+    private Ticket? _awaited;
+
+    /// <summary>That ticket waits for the turn, or has it.</summary>
+    public bool HasAwaitedTicket => _awaited is { Ended.IsCompleted: false };
+
+    /// <summary>Takes the turn for the next statement. Returns null if that needs none, and otherwise what <see cref="Withdraw(Ticket)"/> gives up.</summary>
+    /// <param name="timeoutSeconds">How long to wait for other transactions; 0 for ever.</param>
+    /// <param name="isInteractive">See <see cref="Pages.WriteTicket.IsInteractive"/>.</param>
+    /// <param name="cancellationToken">Ends the wait, and gives up the turn until the statement begins.</param>
+    public async ValueTask<Ticket?> ReserveAsync(int timeoutSeconds, bool isInteractive, CancellationToken cancellationToken)
     {
-        if (_ticket is null)
+        if (_ticket is not null || IsReadOnly)
         {
-            Ticket ticket = Enter(member.Options.TransactionTimeout);
-            member.Writes.Block(ticket);
-            Adopt(ticket);
+            return null;
         }
+
+        Withdraw();
+        TimeSpan lockWait = timeoutSeconds == 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(timeoutSeconds);
+        _awaited = Enter(member.Options.TransactionTimeout, lockWait, isInteractive);
+        Ticket ticket = Admitted(await AnswerOfAsync(_awaited, cancellationToken).ConfigureAwait(false));
+        ticket.Cancellation = cancellationToken.UnsafeRegister(_ => Withdraw(ticket), state: null);
+        return _reserved = ticket;
     }
 
-    public async ValueTask ReserveAsync(CancellationToken cancellationToken)
+    /// <summary>Gives up a reserved turn, unless a statement has taken it. For any thread.</summary>
+    public void Withdraw(Ticket reserved)
     {
-        if (NeedsTurn)
+        if (reserved.TryClaim())
         {
-            Adopt(await AnswerOfAsync(Enter(member.Options.TransactionTimeout), cancellationToken).ConfigureAwait(false));
+            member.Writes.Leave(reserved);
+            reserved.View!.Dispose();
         }
     }
 
@@ -45,12 +69,12 @@ internal sealed partial class DatabaseHandle
     public void EndCall()
     {
         (_hasPassedBarrier, _defersCommit) = (false, false);
-        if (!IsWriting && _batch is null)
-        {
-            Release();
-        }
-
+        Withdraw();
         SettleCommit();
+        if (TakeHiddenError() is { } hidden)
+        {
+            throw hidden;
+        }
     }
 
     public async ValueTask EndCallAsync()
@@ -59,8 +83,35 @@ internal sealed partial class DatabaseHandle
         EndCall();
     }
 
+    private static Ticket Admitted(Ticket answered) => answered.View is null ? throw answered.Error! : answered;
+
+    private void Reserve(bool isInteractive)
+    {
+        if (_ticket is not null)
+        {
+            return;
+        }
+
+        (Ticket? ticket, _reserved) = (_reserved, null);
+        if (ticket?.TryClaim() != true)
+        {
+            NativeCall call = NativeCall.Current;
+            member.Writes.Block(ticket = Enter(member.Options.TransactionTimeout, call.BusyPause ?? LockWait, isInteractive));
+            bool isLocked = ticket.Error?.SqliteErrorCode == SQLitePCL.raw.SQLITE_BUSY;
+            (call.BusyPause, _locked) = isLocked ? (TimeSpan.Zero, (ticket.RankNs, member.Host.Clock.NowNs)) : default((TimeSpan?, (long?, long)));
+        }
+
+        Adopt(ticket!);
+    }
+
     /// <summary>A member with a full disk applies nothing, so it would never see its turn come.</summary>
-    private Ticket Enter(TimeSpan maxHold) => member.Host.HasRoom ? member.Writes.Enter(maxHold) : throw DiskFull();
+    private Ticket Enter(TimeSpan maxHold, TimeSpan lockWait, bool isInteractive) => !member.Host.HasReserve ? throw DiskFull() : member.Writes.Enter(new Ticket
+    {
+        MaxHoldNs = Ticket.NanosecondsOf(maxHold),
+        MaxLockWaitNs = Ticket.NanosecondsOf(lockWait),
+        IsInteractive = isInteractive,
+        RankNs = member.Host.Clock.NowNs - _locked.AtNs < LockWait.TotalNanoseconds ? _locked.RankNs : null,
+    });
 
     private async ValueTask<Ticket> AnswerOfAsync(Ticket ticket, CancellationToken cancellationToken)
     {
@@ -77,7 +128,16 @@ internal sealed partial class DatabaseHandle
         }
     }
 
-    private void Adopt(Ticket answered) => (_ticket, _changesSchema) = (answered.View is null ? throw answered.Error! : answered, false);
+    private void Adopt(Ticket answered) => (_ticket, _changesSchema, _freedPages, _owesConfirmation) = (Admitted(answered), false, 0, true);
+
+    private void Withdraw()
+    {
+        if (_reserved is { } unused)
+        {
+            _reserved = null;
+            Withdraw(unused);
+        }
+    }
 
     /// <summary>Gives up a turn that SQLite is not using.</summary>
     private void Release()

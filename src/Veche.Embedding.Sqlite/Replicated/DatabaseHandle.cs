@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 using Veche.Pages;
@@ -9,6 +10,9 @@ internal enum Intent
 {
     Read,
     Write,
+
+    /// <summary>It writes, and more statements may follow before the commit.</summary>
+    Transaction,
     ReadOrWrite,
 }
 
@@ -18,6 +22,7 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
     // Offsets in the database header (sqlite.org/fileformat.html, section 1.3).
     private const int FormatVersionsOffset = 18;
     private const int ChangeCounterOffset = 24;
+    private const int FreePagesOffset = 36;
     private const int SchemaCookieOffset = 40;
 
     /// <summary>Set while SQLite has a lock.</summary>
@@ -29,7 +34,12 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
     /// <summary>What SQLite's page cache holds; null when unknown.</summary>
     private FileVersion? _cached;
     private bool _changesSchema;
-    private SqliteException? _lastError;
+
+    /// <summary>Of the transaction's changes of the header so far.</summary>
+    private long _freedPages;
+
+    /// <summary>The caller has not been told whether what it reads under its ticket is current.</summary>
+    private bool _owesConfirmation;
 
     public DatabaseMember Member => member;
 
@@ -38,6 +48,12 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
     public bool AllowsStaleReads { get; init; }
 
     public bool IsReadOnly { get; init; }
+
+    /// <summary><c>PRAGMA secure_delete</c> is on.</summary>
+    public bool SecuresDeletes { get; set; }
+
+    /// <summary>SQLite has begun to write.</summary>
+    public bool HasWriteLock { get; private set; }
 
     public long Length
     {
@@ -53,6 +69,7 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
 
     public void Begin(Intent intent)
     {
+        NativeCall.Current.ForgetRollback();
         SettleCommit();
         if (intent == Intent.Read && _batch is null)
         {
@@ -65,7 +82,7 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
             return;
         }
 
-        Reserve();
+        Reserve(isInteractive: intent == Intent.Transaction);
         if (intent == Intent.ReadOrWrite && _batch is null)
         {
             ConfirmView();
@@ -76,14 +93,14 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
 
     public void BeginWrite()
     {
-        _batch?.IsIncomplete = true;
         if (IsWriting)
         {
+            HasWriteLock = true;
             return;
         }
 
         SettleCommit();
-        Reserve();
+        Reserve(isInteractive: true);
         if (_ticket!.View!.Version != View.Version)
         {
             Release();
@@ -92,7 +109,7 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
         }
 
         using FileView older = View;
-        _view = _ticket.View;
+        (_view, HasWriteLock) = (_ticket.View, true);
     }
 
     public int Read(long offset, Span<byte> destination)
@@ -119,9 +136,10 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
     {
         if (offset == 0)
         {
-            Span<byte> cookie = stackalloc byte[sizeof(int)];
-            View.Read(SchemaCookieOffset, cookie);
-            _changesSchema |= !source[SchemaCookieOffset..].StartsWith(cookie);
+            Span<byte> before = stackalloc byte[SchemaCookieOffset + sizeof(int)];
+            View.Read(0, before);
+            _changesSchema |= !source[SchemaCookieOffset..].StartsWith(before[SchemaCookieOffset..]);
+            _freedPages += BinaryPrimitives.ReadInt32BigEndian(source[FreePagesOffset..]) - BinaryPrimitives.ReadInt32BigEndian(before[FreePagesOffset..]);
         }
 
         WritableView.Write(offset, source);
@@ -138,7 +156,6 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
         if (_batch is not null)
         {
             _ticket!.ThrowIfFailed();
-            _batch.IsIncomplete = false;
             return;
         }
 
@@ -150,15 +167,10 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
     {
         FileView? view = _view;
         Ticket? rolledBack = IsWriting && _batch is null ? _ticket : null;
-        _view = keepsReading ? view : null;
+        (_view, HasWriteLock) = (keepsReading ? view : null, false);
         if (rolledBack is not null)
         {
-            _ticket = null;
-            member.Writes.Leave(rolledBack);
-
-            // Its caller may act on what it has read. SQLite ignores errors of a rollback, so a failure cannot be reported.
-            rolledBack.Ended.Wait();
-            view!.DiscardWrites();
+            RollBack(rolledBack);
         }
 
         if (!keepsReading && _batch is null)
@@ -167,52 +179,51 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
         }
     }
 
-    /// <summary>The cause behind a result code, which is all that SQLite passes on; null for an error that is not from here, or says its cause.</summary>
-    public SqliteException? CauseOf(Exception thrown) => thrown is SqliteException bare and not (TransactionFailedException or CommitUnknownException)
-        && bare.SqliteExtendedErrorCode == _lastError?.SqliteExtendedErrorCode ? _lastError : null;
-
-    /// <summary>Returns the result code for an exception.</summary>
-    public int Fail(Exception exception)
-    {
-        _lastError = exception switch
-        {
-            SqliteException known => known,
-            _ when PageStore.IsNoSpace(exception) => DiskFull(),
-            _ => TransactionFailedException.Because(exception.Message),
-        };
-        _cached = null;
-        _batch?.Error ??= _lastError;
-        int code = _lastError.SqliteExtendedErrorCode;
-        try
-        {
-            member.Log.CallFailed(code, _lastError.Message);
-            return code;
-        }
-        catch (AggregateException)
-        {
-            // A logger has thrown, as some do after the application's end. In SQLite's frames that would end the process.
-            return code;
-        }
-    }
-
     public void Dispose()
     {
         _batch = null;
         End(keepsReading: false);
         Release();
+        Withdraw();
+        Unregister();
     }
 
     private static NotSupportedException Unlocked() => new("a replicated database needs SQLite's normal locking. Remove nolock, immutable and locking_mode");
 
-    private static SqliteException DiskFull() => new("The transaction had no effect: this member's disk is full. Free some space.", raw.SQLITE_FULL);
+    private static SqliteException DiskFull() => new("The transaction had no effect: this member's disk is full. Free some space, or delete rows in small transactions.", raw.SQLITE_FULL);
+
+    /// <summary>The caller may act on what it has read, so it is told when that cannot be confirmed.</summary>
+    private void RollBack(Ticket ticket)
+    {
+        _ticket = null;
+        WhileInDoubt(() =>
+        {
+            (_owesConfirmation ? member.Writes.RollBack : (Action<Ticket>)member.Writes.Leave)(ticket);
+            ticket.Ended.Wait();
+        });
+        ticket.View!.DiscardWrites();
+        if (_owesConfirmation && ticket.Ended.Result is { } failure)
+        {
+            _cached = null;
+            WriteFailure outdated = failure with { Reason = $"what it has read may be outdated: {failure.Reason}" };
+            NativeCall.Current.NoteRollback(TransactionFailedException.Because(outdated), this);
+        }
+    }
+
+    /// <summary>A transaction passes on a nearly full disk if it takes no further page, and the copies of the pages that it changes fit the reserve.</summary>
+    private bool MayUseReserve(FileView view) => member.Host.HasReserve && (view.Growth < 0 || (view.Growth == 0 && _freedPages >= 0))
+        && (long)view.WrittenPages.Count() * Page.Bytes <= member.Host.Options.MinFreeDiskBytes / 4;
 
     private void Publish(bool isExclusive)
     {
         Ticket ticket = _ticket!;
         if (ticket.View!.IsChanged && !member.Host.HasRoom)
         {
-            throw DiskFull();
+            ticket.Effects = MayUseReserve(ticket.View) ? StepEffects.UsesReserve : throw DiskFull();
         }
+
+        // On a plain file, VACUUM erases too. It changes the schema.
+        ticket.Effects |= ticket.View.IsChanged && (SecuresDeletes || _changesSchema) ? StepEffects.Erase : StepEffects.None;
 
         (_ticket, _committing) = (null, ticket);
         WhileInDoubt(() => member.Writes.Commit(ticket, isExclusive));
@@ -234,6 +245,7 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
                 member.ReadBarrier();
             }
             while (member.Store.State.Version != _ticket.View!.Version);
+            _owesConfirmation = false;
         }
         catch
         {

@@ -5,6 +5,9 @@ namespace Veche.Embedding.Sqlite;
 /// <summary>Log messages about a replicated database, with stable event ids. None has SQL or data.</summary>
 internal static partial class DatabaseLog
 {
+    [LoggerMessage(EventId = 794, Level = LogLevel.Warning, Message = "the data protection keys were not loaded at the start: {Reason}")]
+    public static partial void KeysNotLoaded(this ILogger logger, string reason);
+
     [LoggerMessage(EventId = 795, Level = LogLevel.Error, Message = "the database '{Name}' cannot be opened: {Reason}")]
     public static partial void CannotOpen(this ILogger logger, string name, string reason);
 
@@ -16,4 +19,7 @@ internal static partial class DatabaseLog
 
     [LoggerMessage(EventId = 798, Level = LogLevel.Warning, Message = "a migration or an import keeps waiting: {Reason}")]
     public static partial void KeepsWaiting(this ILogger logger, string reason);
+
+    [LoggerMessage(EventId = 799, Level = LogLevel.Warning, Message = "erased data and free pages stay in this member's files for now: {Reason}")]
+    public static partial void NotReclaimed(this ILogger logger, string reason);
 }

@@ -9,11 +9,13 @@ namespace Veche.Embedding.Sqlite;
 internal sealed class DatabaseMember : IDisposable
 {
     private readonly Meter _meter = new(ReplicaTelemetry.MeterName);
+    private readonly CancellationTokenSource _stopped = new();
 
     public DatabaseMember(ReplicaService<ReplicatedSqlite> replica, ReplicatedSqliteOptions options, ILogger log)
     {
         (Host, Store, Options, Log) = ((ReplicaHost)replica.Host, replica.StateMachine.Store, options, log);
         Writes = new WriteRunner(this, () => replica.HasCaughtUp);
+        _ = new Reclaimer(this).RunAsync(_stopped.Token);
         Gauge("veche.replica.database.size", "By", "The size of the database.", static state => state.Length);
         Gauge("veche.replica.database.writer", "1", "The member with the write turn; 0 for none.", static state => (long)(state.Holder?.Member.Value ?? 0));
 
@@ -30,6 +32,9 @@ internal sealed class DatabaseMember : IDisposable
     public ILogger Log { get; }
 
     public WriteRunner Writes { get; }
+
+    /// <summary>Held by a migration and its seeder, so that those of one process take turns too.</summary>
+    public SemaphoreSlim Setup { get; } = new(1);
 
     /// <summary>Why the member will never serve again; null while it runs.</summary>
     public string? End => Host.Failure is { } failure ? $"the member has stopped itself: {failure.Message}" : Host.IsStopped ? "the member has stopped" : null;
@@ -67,6 +72,8 @@ internal sealed class DatabaseMember : IDisposable
 
     public void Dispose()
     {
+        _stopped.Cancel();
+        _stopped.Dispose();
         Writes.Dispose();
         _meter.Dispose();
     }

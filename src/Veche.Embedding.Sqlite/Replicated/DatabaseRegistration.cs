@@ -4,52 +4,119 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using SQLitePCL;
 
 namespace Veche.Embedding.Sqlite;
 
 /// <summary>
-/// Gives an application's database its name in this process. It opens nothing before the first connection, so <c>dotnet ef</c> starts no member.
+/// Gives an application's database its path in this process. It opens nothing before the first connection, so <c>dotnet ef</c> starts no member.
 /// </summary>
 internal sealed class DatabaseRegistration : IDisposable
 {
-    /// <summary>Null for a name whose application has ended.</summary>
-    private static readonly ConcurrentDictionary<string, DatabaseRegistration?> Names = [];
+    private static readonly StringComparer PathComparer = OperatingSystem.IsLinux() ? StringComparer.Ordinal : StringComparer.OrdinalIgnoreCase;
+
+    /// <summary>By absolute path. A path stays here when its application has ended, so that it does not become a local file.</summary>
+    private static readonly ConcurrentDictionary<string, Claimed> ByPath = new(PathComparer);
+
+    /// <summary>The absolute paths by the text that was registered, which keeps its meaning when the current directory changes.</summary>
+    private static readonly ConcurrentDictionary<string, string> Paths = new(PathComparer);
 
     private readonly IServiceProvider _services;
     private readonly Lazy<DatabaseMember> _member;
+    private volatile bool _hidesNoData;
 
-    public DatabaseRegistration(string name, IServiceProvider services)
+    public DatabaseRegistration(string path, IServiceProvider services)
     {
-        (Name, _services, _member) = (name, services, new Lazy<DatabaseMember>(Start));
-        Vfs.Register();
-        if (Names.TryAdd(name, this))
+        (Path, _services, _member) = (path, services, new Lazy<DatabaseMember>(Start));
+
+        Claimed claimed = ByPath[path];
+        bool isUnderTest = services.GetRequiredService<TestApplication>().IsUnderTest;
+        bool hadApplication;
+        lock (claimed)
         {
-            return;
+            // Tools build an application several times, and neither run it nor dispose of it.
+            claimed.Applications.RemoveAll(other => !isUnderTest && !other.IsInUse);
+            claimed.Applications.Add(isUnderTest || claimed.Applications.Count == 0
+                ? this
+                : throw new InvalidOperationException($"Another application in this process has the database '{path}'. Dispose of it, or choose another path."));
+            (hadApplication, claimed.HadApplication, claimed.IsUnderTest) = (claimed.HadApplication, true, isUnderTest);
         }
 
-        // Tools build an application several times, and neither run it nor dispose of it.
-        Names[name] = Names[name] is { IsInUse: true }
-            ? throw new InvalidOperationException($"Another application in this process has the database '{name}'. Dispose of it, or choose another name.")
-            : this;
-
-        // Pooled connections belong to the earlier application.
-        SqliteConnection.ClearAllPools();
+        if (hadApplication)
+        {
+            // Pooled connections belong to the earlier application.
+            SqliteConnection.ClearAllPools();
+        }
     }
 
-    public string Name { get; }
+    /// <summary>Absolute.</summary>
+    public string Path { get; }
 
     public DatabaseMember Member => _member.Value;
 
     private bool IsInUse => _member.IsValueCreated || _services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.IsCancellationRequested;
 
-    public static DatabaseRegistration Find(string name) => Names.GetValueOrDefault(name) ?? throw new InvalidOperationException(
-        $"No replicated database is called '{name}'. Use the name given to AddReplicatedSqlite as the Data Source, after the application is built.");
+    /// <summary>From now on, no connection of this process opens a local file there. Returns the absolute path, as Microsoft.Data.Sqlite finds it.</summary>
+    public static string Claim(string dataSource)
+    {
+        Vfs.Register();
+        string directory = AppDomain.CurrentDomain.GetData("DataDirectory") as string ?? string.Empty;
+        string path = Vfs.Resolve(System.IO.Path.Combine(directory, dataSource.Replace("|DataDirectory|", string.Empty, StringComparison.OrdinalIgnoreCase)))
+            ?? throw new ArgumentException($"SQLite cannot use the path '{dataSource}'. Choose a shorter one.", nameof(dataSource));
+        ByPath.TryAdd(path, new Claimed());
+        return Paths[dataSource] = path;
+    }
+
+    /// <summary>The registered path that a connection means; null for any other file. Under test, only a connection that names the VFS means it.</summary>
+    public static string? PathOf(string dataSource, bool namesVfs) =>
+        (Paths.GetValueOrDefault(dataSource) ?? Vfs.Resolve(dataSource)) is { } path && ByPath.TryGetValue(path, out Claimed? claimed)
+            && (namesVfs || !claimed.IsUnderTest) ? path : null;
+
+    /// <summary>The member for a new connection, started if need be. Applications that share a path under test share the first one's.</summary>
+    public static DatabaseMember Open(string path)
+    {
+        DatabaseRegistration database;
+        lock (ByPath[path])
+        {
+            database = ByPath[path].Applications.FirstOrDefault() ?? throw new SqliteException(
+                $"The application that replicates '{path}' is not built yet, or has ended. Open the database after Build.", raw.SQLITE_CANTOPEN);
+        }
+
+        database._hidesNoData |= !IsSqliteFile(path);
+        return database._hidesNoData ? database.Member : throw new SqliteException(
+            $"'{path}' is an ordinary SQLite file, whose data the replicated database would hide. Call ImportDatabaseAsync with this path first, or move it away.",
+            raw.SQLITE_CANTOPEN);
+    }
 
     public static DatabaseRegistration Of(IReplica<ReplicatedSqlite> replica) =>
         (replica as ReplicaService<ReplicatedSqlite>)?.Services?.GetKeyedServices<DatabaseRegistration>(KeyedService.AnyKey).FirstOrDefault()
         ?? throw new ArgumentException("Pass the replica that AddReplicatedSqlite has registered.", nameof(replica));
 
-    public void Dispose() => Names.TryUpdate(Name, null, this);
+    /// <summary>The application imports a file itself, and learns whether that happened.</summary>
+    public void AllowLocalFile() => _hidesNoData = true;
+
+    public void Dispose()
+    {
+        lock (ByPath[Path])
+        {
+            if (ByPath[Path].Applications.Remove(this) && ByPath[Path].Applications.Count > 0)
+            {
+                SqliteConnection.ClearAllPools();
+            }
+        }
+    }
+
+    /// <summary>A name such as "shop" may also be that of the program.</summary>
+    private static bool IsSqliteFile(string path)
+    {
+        if (!File.Exists(path))
+        {
+            return false;
+        }
+
+        using var file = new BinaryReader(File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        return file.ReadBytes(16).AsSpan().SequenceEqual("SQLite format 3\0"u8);
+    }
 
     private DatabaseMember Start()
     {
@@ -63,9 +130,18 @@ internal sealed class DatabaseRegistration : IDisposable
         }
         catch (Exception exception)
         {
-            // SQLite passes only a code on to its caller.
-            log.CannotOpen(Name, exception.Message);
+            log.CannotOpen(Path, exception.Message);
             throw;
         }
+    }
+
+    /// <summary>Is its own lock.</summary>
+    private sealed class Claimed
+    {
+        public List<DatabaseRegistration> Applications { get; } = [];
+
+        public bool IsUnderTest { get; set; }
+
+        public bool HadApplication { get; set; }
     }
 }

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text;
 
 namespace Veche.Embedding.Sqlite;
 
@@ -7,22 +8,34 @@ internal static unsafe partial class Native
 {
     private const string Library = "e_sqlite3";
 
-    /// <summary>The running statement that writes to any database of the connection; 0 for none.</summary>
-    public static nint WritingStatementOf(nint connection)
+    /// <summary>What the running statements of a connection do to its replicated database.</summary>
+    public static Intent IntentOf(nint connection)
     {
-        nint statement = NextStatement(connection, 0);
-        while (statement != 0 && (IsBusy(statement) == 0 || IsReadOnly(statement) != 0))
+        Intent intent = Intent.Read;
+        for (nint statement = NextStatement(connection, 0); statement != 0; statement = NextStatement(connection, statement))
         {
-            statement = NextStatement(connection, statement);
+            if (IsBusy(statement) == 0 || IsReadOnly(statement) != 0)
+            {
+                continue;
+            }
+
+            // A blob's statement has no text. VACUUM INTO runs statements of its own, which write only to the copy.
+            ReadOnlySpan<byte> sql = MemoryMarshal.CreateReadOnlySpanFromNullTerminated(SqlOf(statement)).TrimStart(" \t\r\n"u8);
+            if (BeginsWith(sql, "VACUUM"u8) && Encoding.UTF8.GetString(sql).Contains("INTO", StringComparison.OrdinalIgnoreCase))
+            {
+                return Intent.Read;
+            }
+
+            bool hasOtherDatabases = IsDatabaseReadOnly(connection, "temp") >= 0 || DatabaseName(connection, 2) is not null;
+            intent = BeginsWith(sql, "BEGIN"u8) ? Intent.Transaction
+                : hasOtherDatabases ? Intent.ReadOrWrite
+                : sql.IsEmpty || IsAutocommit(connection) == 0 ? Intent.Transaction : Intent.Write;
         }
 
-        return statement;
+        return intent;
     }
 
-    /// <summary>False when the statement may write only to a temporary or an attached database.</summary>
-    public static bool SurelyWritesMain(nint connection, nint statement) =>
-        MemoryMarshal.CreateReadOnlySpanFromNullTerminated(SqlOf(statement)).StartsWith("BEGIN "u8)
-        || (IsDatabaseReadOnly(connection, "temp") < 0 && DatabaseName(connection, 2) is null);
+    private static bool BeginsWith(ReadOnlySpan<byte> sql, ReadOnlySpan<byte> word) => sql.Length >= word.Length && Ascii.EqualsIgnoreCase(sql[..word.Length], word);
 
     [LibraryImport(Library, EntryPoint = "sqlite3_vfs_find")]
     public static partial VfsTable* FindVfs(byte* name);
@@ -48,6 +61,9 @@ internal static unsafe partial class Native
     [LibraryImport(Library, EntryPoint = "sqlite3_stmt_readonly")]
     private static partial int IsReadOnly(nint statement);
 
+    [LibraryImport(Library, EntryPoint = "sqlite3_get_autocommit")]
+    private static partial int IsAutocommit(nint connection);
+
     [LibraryImport(Library, EntryPoint = "sqlite3_sql")]
     private static partial byte* SqlOf(nint statement);
 
@@ -67,7 +83,9 @@ internal static unsafe partial class Native
         public delegate* unmanaged<VfsTable*, byte*, int, int> Delete;
         public delegate* unmanaged<VfsTable*, byte*, int, int*, int> Access;
         public delegate* unmanaged<VfsTable*, byte*, int, byte*, int> FullPath;
-        public nint OpenLibrary, LibraryError, FindSymbol, CloseLibrary, Randomness, Sleep, CurrentTime, LastError, CurrentTimeInt64;
+        public nint OpenLibrary, LibraryError, FindSymbol, CloseLibrary, Randomness;
+        public delegate* unmanaged<VfsTable*, int, int> Sleep;
+        public nint CurrentTime, LastError, CurrentTimeInt64;
     }
 
     /// <summary><c>sqlite3_io_methods</c>, version 1. Without shared memory, SQLite does not enter WAL mode.</summary>
@@ -92,6 +110,5 @@ internal static unsafe partial class Native
     {
         public FileTable* Methods;
         public nint Handle;
-        public nint* Connection;
     }
 }

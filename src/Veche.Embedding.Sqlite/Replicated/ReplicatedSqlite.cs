@@ -9,7 +9,7 @@ namespace Veche.Embedding.Sqlite;
 /// The state machine that <c>AddReplicatedSqlite</c> registers: the pages of a SQLite database. Use the database through connections, and
 /// <c>IReplica&lt;ReplicatedSqlite&gt;</c> for backups, members and leadership.
 /// </summary>
-public sealed class ReplicatedSqlite : IStateMachine, IDisposable
+public sealed class ReplicatedSqlite : IStateMachine, IDegradable, IDisposable
 {
     private readonly RealDisk _disk;
     private volatile DatabaseMember? _member;
@@ -41,6 +41,10 @@ public sealed class ReplicatedSqlite : IStateMachine, IDisposable
 
     IStateMachine IStateMachine.Unwrapped => Store;
 
+    bool IStateMachine.NeedsTidying => Store.NeedsTidying;
+
+    string? IDegradable.Degradation => _member?.Writes.Blockage;
+
     internal PageStore Store { get; }
 
     /// <summary>The member is told of each change, and disposed of with this.</summary>
@@ -51,6 +55,8 @@ public sealed class ReplicatedSqlite : IStateMachine, IDisposable
         Store.Apply(batch);
         _member?.Writes.Advance();
     }
+
+    void IStateMachine.Tidy() => Store.Tidy();
 
     void IStateMachine.Flush() => Store.Flush();
 

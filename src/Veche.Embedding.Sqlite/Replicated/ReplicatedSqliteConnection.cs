@@ -1,37 +1,30 @@
-using System.Data;
 using Microsoft.Data.Sqlite;
 
 namespace Veche.Embedding.Sqlite;
 
 /// <summary>
-/// A connection whose transactions, and the commands from its <see cref="CreateCommand"/>, throw <see cref="TransactionFailedException"/> and
-/// <see cref="CommitUnknownException"/>. A <see cref="SqliteConnection"/> throws a plain <see cref="SqliteException"/> with their codes, and so do the methods
-/// of any <see cref="SqliteDataReader"/>. EF Core does not need this class.
+/// A <see cref="SqliteConnection"/> that is stricter in two ways. A command from its <see cref="CreateCommand"/> throws a failure that the driver discards at
+/// once, and not only when it is disposed of. And closing it rolls back a transaction that was begun with SQL. EF Core does not need this class.
 /// </summary>
-/// <param name="connectionString">Such as <c>Data Source=shop;Vfs=veche</c>.</param>
+/// <param name="connectionString">Such as <c>Data Source=shop.db</c>.</param>
 public sealed class ReplicatedSqliteConnection(string? connectionString) : SqliteConnection(connectionString)
 {
     /// <inheritdoc/>
     public override SqliteCommand CreateCommand() => new Command { Connection = this, CommandTimeout = DefaultTimeout, Transaction = Transaction };
 
+    /// <inheritdoc/>
+    public override void Close()
+    {
+        VfsFiles.DatabaseOf(this)?.DiscardAbandoned(this);
+        base.Close();
+    }
+
     private sealed class Command : SqliteCommand
     {
-        public override SqliteDataReader ExecuteReader(CommandBehavior behavior) => WithCause(() => base.ExecuteReader(behavior));
+        public override int ExecuteNonQuery() => Checked(base.ExecuteNonQuery());
 
-        public override int ExecuteNonQuery() => WithCause(base.ExecuteNonQuery);
+        public override object? ExecuteScalar() => Checked(base.ExecuteScalar());
 
-        public override object? ExecuteScalar() => WithCause(base.ExecuteScalar);
-
-        private T WithCause<T>(Func<T> execute)
-        {
-            try
-            {
-                return execute();
-            }
-            catch (SqliteException bare) when (VfsFiles.DatabaseOf(Connection)?.CauseOf(bare) is { } cause)
-            {
-                throw cause;
-            }
-        }
+        private T Checked<T>(T result) => VfsFiles.DatabaseOf(Connection)?.TakeHiddenError() is { } hidden ? throw hidden : result;
     }
 }

@@ -50,20 +50,20 @@ public static class ReplicatedSqliteFiles
 
     private static bool Import(DatabaseRegistration database, string path, CancellationToken cancellationToken)
     {
+        string local = Vfs.LocalFileAt(path);
         try
         {
             LentConnection.With(
-                path, SqliteOpenMode.ReadOnly, static _ => { }, file => IntegrityCheck.Require(file, cancellationToken.ThrowIfCancellationRequested));
+                local, SqliteOpenMode.ReadOnly, static _ => { }, file => IntegrityCheck.Require(file, cancellationToken.ThrowIfCancellationRequested));
         }
         catch (SqliteException error)
         {
             throw new IOException($"{path} cannot be imported: {error.Message} Check the path, and run PRAGMA integrity_check on the file.", error);
         }
 
-        // Unlike a connection, this says why a member does not start.
-        _ = database.Member;
-        using var source = new SqliteConnection($"{new SqliteConnectionStringBuilder { DataSource = path, Mode = SqliteOpenMode.ReadOnly, Pooling = false }}");
-        using var target = new SqliteConnection($"Data Source={database.Name};Vfs={Vfs.Name};Pooling=False");
+        database.AllowLocalFile();
+        using var source = new SqliteConnection($"{new SqliteConnectionStringBuilder { DataSource = local, Mode = SqliteOpenMode.ReadOnly, Pooling = false }}");
+        using var target = new SqliteConnection($"{new SqliteConnectionStringBuilder { DataSource = database.Path, Vfs = Vfs.Name, Pooling = false }}");
         source.Open();
         target.Open();
         DatabaseHandle handle = VfsFiles.DatabaseOf(target)!;

@@ -1,17 +1,23 @@
 using Microsoft.Data.Sqlite;
+using SQLitePCL;
 using Veche.Hosting.Threads;
 using Veche.Pages;
 
 namespace Veche.Embedding.Sqlite;
 
 /// <summary>A write transaction that a caller waits for. Neither task faults, and a thread that blocks on one is woken without the pool.</summary>
-internal sealed class Ticket(TimeSpan maxHold) : WriteTicket((long)maxHold.TotalNanoseconds)
+internal sealed class Ticket : WriteTicket
 {
     private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<WriteFailure?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Set while the caller awaits its answer. The caller continues on the thread that completes it.</summary>
     private TaskCompletionSource? _awaited;
+
+    private bool _isClaimed;
+
+    /// <summary>Withdraws a reserved ticket that no statement has claimed.</summary>
+    public CancellationTokenRegistration Cancellation { get; set; }
 
     /// <summary>It is admitted, or has ended without that.</summary>
     public Task Answered => _answered.Task;
@@ -25,8 +31,12 @@ internal sealed class Ticket(TimeSpan maxHold) : WriteTicket((long)maxHold.Total
     {
         null => null,
         { IsUnknown: true } failure => new CommitUnknownException($"The commit may or may not take effect: {failure.Reason}. Check before you repeat it."),
-        var failure => TransactionFailedException.Because(failure.Reason),
+        { Kind: FailureKind.Locked } => new SqliteException("SQLite Error 5: 'database is locked'.", raw.SQLITE_BUSY),
+        var failure => TransactionFailedException.Because(failure),
     };
+
+    /// <summary>Null for <see cref="Timeout.InfiniteTimeSpan"/>.</summary>
+    public static long? NanosecondsOf(TimeSpan time) => time == Timeout.InfiniteTimeSpan ? null : (long)time.TotalNanoseconds;
 
     public async ValueTask AwaitAnswerAsync(CancellationToken cancellationToken)
     {
@@ -43,6 +53,13 @@ internal sealed class Ticket(TimeSpan maxHold) : WriteTicket((long)maxHold.Total
         {
             _ = LongWork.RunAsync(awaited.SetResult);
         }
+    }
+
+    /// <summary>True for the first caller: the statement that a reserved ticket is for, or whoever withdraws it.</summary>
+    public bool TryClaim()
+    {
+        Cancellation.Unregister();
+        return !Interlocked.Exchange(ref _isClaimed, true);
     }
 
     public void ThrowIfFailed()

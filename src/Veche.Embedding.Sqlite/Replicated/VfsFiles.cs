@@ -19,7 +19,6 @@ internal static unsafe class VfsFiles
     {
         FilePointer = 7,
         Pragma = 14,
-        Sync = 21,
         CommitPhaseTwo = 22,
         Connection = 30,
     }
@@ -62,7 +61,7 @@ internal static unsafe class VfsFiles
 
     private static IVfsFile TargetOf(OpenFile* file) => (IVfsFile)GCHandle.FromIntPtr(file->Handle).Target!;
 
-    private static int Guard<T>(OpenFile* file, T argument, Action<IVfsFile, T> call)
+    private static int Guard<T>(OpenFile* file, T argument, Action<IVfsFile, T> call, bool isIgnoredBySqlite = false)
     {
         try
         {
@@ -71,7 +70,7 @@ internal static unsafe class VfsFiles
         }
         catch (Exception exception)
         {
-            return DatabaseOf(file).Fail(exception);
+            return DatabaseOf(file).Fail(exception, isIgnoredBySqlite);
         }
     }
 
@@ -114,14 +113,13 @@ internal static unsafe class VfsFiles
     [UnmanagedCallersOnly]
     private static int Lock(OpenFile* file, int level)
     {
-        if (level > SharedLock)
-        {
-            return Guard(file, 0, static (target, _) => target.Database.BeginWrite());
-        }
+        DatabaseHandle database = DatabaseOf(file);
+        int result = level > SharedLock
+            ? Guard(file, 0, static (target, _) => target.Database.BeginWrite())
+            : Guard(file, database.IsReadOnly ? Intent.Read : IntentOf(database.Connection), static (target, intent) => target.Database.Begin(intent));
 
-        nint statement = DatabaseOf(file).IsReadOnly ? 0 : WritingStatementOf(*file->Connection);
-        Intent intent = statement == 0 ? Intent.Read : SurelyWritesMain(*file->Connection, statement) ? Intent.Write : Intent.ReadOrWrite;
-        return Guard(file, intent, static (target, intent) => target.Database.Begin(intent));
+        // After an I/O error SQLite would end the caller's transaction, and its next statement would commit alone.
+        return result is SQLITE_OK or SQLITE_BUSY ? result : SQLITE_PROTOCOL;
     }
 
     [UnmanagedCallersOnly]
@@ -140,20 +138,20 @@ internal static unsafe class VfsFiles
         switch ((Operation)operation)
         {
             case Operation.Connection:
-                file->Connection = argument;
+                DatabaseOf(file).Register(*argument);
                 return SQLITE_OK;
 
-            // The one call that comes for every commit and for no rollback.
+            // The one call that comes for every commit and for no rollback. With an attached file, SQLite may ignore its result.
             case Operation.CommitPhaseTwo:
-                return Guard(file, 0, static (target, _) => target.Database.Commit());
-
-            // With a super-journal, SQLite ignores errors of the second phase.
-            case Operation.Sync when argument is not null:
-                return DatabaseOf(file).Fail(new NotSupportedException("it writes to the replicated database and to another file. Use two transactions"));
+                return Guard(file, 0, static (target, _) => target.Database.Commit(), isIgnoredBySqlite: true);
 
             case Operation.Pragma when Is(argument[1], "locking_mode") && Is(argument[2], "exclusive"):
                 argument[0] = Copy("other members write to a replicated database, so keep locking_mode = NORMAL\0"u8);
                 return SQLITE_ERROR;
+
+            case Operation.Pragma when Is(argument[1], "secure_delete") && argument[2] != 0:
+                DatabaseOf(file).SecuresDeletes = !(Is(argument[2], "0") || Is(argument[2], "off") || Is(argument[2], "no") || Is(argument[2], "false"));
+                return SQLITE_NOTFOUND;
 
             default:
                 return SQLITE_NOTFOUND;

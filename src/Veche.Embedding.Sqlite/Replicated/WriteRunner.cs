@@ -42,12 +42,20 @@ internal sealed class WriteRunner : IWriteHost, IDisposable
 
     private ReplicaHost Host => _member.Host;
 
-    public Ticket Enter(TimeSpan maxHold)
+    /// <inheritdoc cref="WriteDriver.Blockage"/>
+    public string? Blockage => _driver.Blockage;
+
+    /// <summary>How many transactions wait for the turn at this member.</summary>
+    public int Waiting => _driver.Waiting;
+
+    public Ticket Enter(Ticket ticket)
     {
-        var ticket = new Ticket(maxHold);
         Run(() => _driver.Enter(ticket, Host.Clock.NowNs));
         return ticket;
     }
+
+    /// <inheritdoc cref="WriteDriver.KeepsTurn"/>
+    public void KeepTurn(bool keeps) => Run(() => _driver.KeepsTurn = keeps);
 
     /// <summary>Waits for the answer on the caller's thread.</summary>
     public void Block(Ticket ticket)
@@ -64,6 +72,8 @@ internal sealed class WriteRunner : IWriteHost, IDisposable
     }
 
     public void Commit(Ticket ticket, bool isExclusive) => Run(() => _driver.Commit(ticket, isExclusive, Host.Clock.NowNs));
+
+    public void RollBack(Ticket ticket) => Run(() => _driver.RollBack(ticket, Host.Clock.NowNs));
 
     public void Leave(Ticket ticket) => Run(() => _driver.Leave(ticket));
 

@@ -42,7 +42,8 @@ internal sealed class LogThread : IDisposable
 
     /// <summary>One thing to do with the log.</summary>
     private readonly record struct Work(
-        LogWrite? Write = null, SnapshotPoint? Compact = null, Rollback? Rollback = null, long AppliedIndex = 0, Lineage? Lineage = null);
+        LogWrite? Write = null, SnapshotPoint? Compact = null, Rollback? Rollback = null, long AppliedIndex = 0, Lineage? Lineage = null,
+        TaskCompletionSource<long>? SegmentEnd = null);
 
     /// <summary>Has writes made durable, in order. The loop hears of it with <see cref="ReplicaInput.Persisted"/>.</summary>
     public void Write(List<LogWrite> writes, List<Rollback> rollbacks, bool leads)
@@ -59,6 +60,14 @@ internal sealed class LogThread : IDisposable
 
     /// <summary>Has the entries through a point dropped.</summary>
     public void Compact(SnapshotPoint point) => _queue.Post(new Work(Compact: point));
+
+    /// <inheritdoc cref="WriteAheadLog.EndSegment"/>
+    public Task<long> EndSegmentAsync(CancellationToken cancellationToken)
+    {
+        var ended = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _queue.Post(new Work(SegmentEnd: ended));
+        return _life.AwaitAsync(ended, cancellationToken);
+    }
 
     /// <summary>Has the commit hint written, behind the writes that are waiting.</summary>
     public void NoteApplied(long index) => _queue.Post(new Work(AppliedIndex: index));
@@ -160,6 +169,10 @@ internal sealed class LogThread : IDisposable
 
                 RunBeside(_wal.DeleteUnusedSegments);
             }
+            else if (item.SegmentEnd is { } ended)
+            {
+                EndSegment(ended);
+            }
         }
 
         _stalls.End();
@@ -212,6 +225,19 @@ internal sealed class LogThread : IDisposable
         if (entries.Count > 0)
         {
             _rollbacks.Keep(rollback, entries);
+        }
+    }
+
+    private void EndSegment(TaskCompletionSource<long> ended)
+    {
+        try
+        {
+            ended.TrySetResult(_wal.EndSegment());
+            RunBeside(_wal.DeleteUnusedSegments);
+        }
+        catch (LogFullException full)
+        {
+            ended.TrySetException(full);
         }
     }
 

@@ -14,11 +14,11 @@ internal sealed class StateSaver(
     private readonly ConcurrentQueue<TaskCompletionSource<long>> _requests = new();
 
     /// <summary>Returns how far a save that begins after this call has made the state durable.</summary>
-    public Task<long> RequestAsync(CancellationToken cancellationToken)
+    public Task<long> RequestAsync(CancellationToken cancellationToken, long dropThrough = 0)
     {
         var request = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         _requests.Enqueue(request);
-        loop.Post(new ReplicaInput.SaveWanted());
+        loop.Post(new ReplicaInput.SaveWanted(dropThrough));
         return life.AwaitAsync(request, cancellationToken);
     }
 

@@ -56,7 +56,15 @@ internal sealed class PageMember(PageScenario world, MemberHost host) : Applicat
 
     public void Write()
     {
-        _driver!.Enter(new Transaction(this, world), Host.LocalNow);
+        // A member keeps its turn only for a while, and only among faults, so that all can commit in the end.
+        _driver!.KeepsTurn = world.HasFaults && Host.Random.Chance(0.05);
+        var transaction = new Transaction(this, world)
+        {
+            MaxHoldNs = Host.Random.Chance(0.5) ? 500 * Millisecond : null,
+            MaxLockWaitNs = Host.Random.Chance(0.5) ? 200 * Millisecond : null,
+            IsInteractive = Host.Random.Chance(0.5),
+        };
+        _driver.Enter(transaction, Host.LocalNow);
         Advance();
     }
 
@@ -85,6 +93,29 @@ internal sealed class PageMember(PageScenario world, MemberHost host) : Applicat
         catch (IOException exception)
         {
             world.Note(Number, $"cannot save its state: {exception.Message}");
+        }
+    }
+
+    /// <summary>Slices of tidying come between applies, checkpoints and crashes.</summary>
+    public void Tidy()
+    {
+        if (!_store!.NeedsTidying)
+        {
+            _store.BeginTidying(Host.Random.Pick([Tidying.Move, Tidying.Clear]));
+        }
+
+        PageMap before = _store.State.Pages;
+        try
+        {
+            if (Host.Survives("slices of tidying", _store.Tidy, crashShare: 0.02))
+            {
+                world.Count("pages moved", _store.State.Pages.Except(before).Count());
+                JudgeState();
+            }
+        }
+        catch (IOException exception) when (exception is not StateDamagedException)
+        {
+            Host.Fail(exception.Message);
         }
     }
 
@@ -123,7 +154,7 @@ internal sealed class PageMember(PageScenario world, MemberHost host) : Applicat
 
     private void Advance() => _driver!.Advance(new WriteContext(Host.LocalNow, Host.LocalNow, Core.Term, CanServe: !Core.Leader.IsNone));
 
-    private sealed class Transaction(PageMember member, PageScenario world) : WriteTicket(maxHoldNs: 500 * Millisecond)
+    private sealed class Transaction(PageMember member, PageScenario world) : WriteTicket
     {
         private readonly int _minDepth = world.History.Depth;
         private FileView? _view;
@@ -144,9 +175,10 @@ internal sealed class PageMember(PageScenario world, MemberHost host) : Applicat
         {
             _hasEnded = _hasEnded ? throw new ViolationException("a transaction ends twice", $"at {member.Id}") : true;
             world.Count(failure is null ? "operations done" : failure.IsUnknown ? "commits with an unknown outcome" : "transactions that failed");
+            world.Count("waits that ended at a lock", failure?.Kind == FailureKind.Locked ? 1 : 0);
             if (failure is null)
             {
-                world.History.Confirmed(_commits ? _written ?? _seen!.Value : _seen!.Value, _commits ? _minDepth : 0);
+                world.History.Confirmed(_commits ? _written ?? _seen!.Value : _seen!.Value, _minDepth);
                 member.Commits += _commits ? 1 : 0;
             }
 
@@ -176,7 +208,7 @@ internal sealed class PageMember(PageScenario world, MemberHost host) : Applicat
             }
             else
             {
-                member._driver!.Leave(this);
+                member._driver!.RollBack(this, member.Host.LocalNow);
             }
 
             member.Advance();

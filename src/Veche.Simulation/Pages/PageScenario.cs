@@ -81,6 +81,7 @@ internal sealed class PageScenario : Scenario
         Repeat(Second / 15, member => Enumerable.Range(0, Random.Between(1, 4)).ToList().ForEach(_ => member.Write()));
         Repeat(Second / 10, static member => member.Read());
         Repeat(Second / 2, static member => member.Flush());
+        Repeat(Second / 4, static member => member.Tidy());
         RunUntil(NowNs + (Plan.FaultsMs * 1_000_000L));
 
         Note(-1, "all faults end", TraceKind.Recovery);

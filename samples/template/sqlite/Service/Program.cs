@@ -13,8 +13,8 @@ if (args is ["--local-cluster"])
 }
 
 builder.Configuration["urls"] ??= builder.Configuration[$"Http:{builder.Configuration["Replica:Id"]}"];
-builder.Services.AddReplicatedSqlite<ShopContext>("shop");
-builder.Services.AddDbContext<ShopContext>(options => options.UseSqlite("Data Source=shop;Vfs=veche"));
+builder.Services.AddReplicatedSqlite<ShopContext>("shop.db");
+builder.Services.AddDbContext<ShopContext>(options => options.UseSqlite("Data Source=shop.db"));
 builder.Services.Configure<ReplicaSettings>(settings => settings.DataDirectory ??= $"data/{settings.Id}");
 builder.Services.AddOptions<ReplicaSettings>().Validate(
     settings => settings.Tls.CaFile is not null || builder.Environment.IsDevelopment(), "Set Replica:Tls, or any process could change the data.");

@@ -15,9 +15,9 @@ public sealed class ShopTests
         {
             Configure = builder =>
             {
-                // Members in one process need different names.
-                string name = $"shop{builder.Configuration["Replica:Id"]}";
-                builder.Services.AddReplicatedSqlite<ShopContext>(name).AddSqlite<ShopContext>($"Data Source={name};Vfs=veche");
+                // Members in one process need different paths.
+                string name = $"shop{builder.Configuration["Replica:Id"]}.db";
+                builder.Services.AddReplicatedSqlite<ShopContext>(name).AddSqlite<ShopContext>($"Data Source={name}");
             },
         };
         await using var cluster = await ReplicaCluster.StartAsync<ReplicatedSqlite>(options, TestContext.Current.CancellationToken);

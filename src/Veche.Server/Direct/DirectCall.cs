@@ -76,6 +76,8 @@ internal sealed class DirectCall : ServerCallContext
 
     public CallMemory Memory => _stream.Memory;
 
+    public (ClientStreams Streams, ClientStream Stream) Transport => (_streams, _stream);
+
     /// <summary>What TLS has found out about the client; null without TLS.</summary>
     public ITlsConnectionFeature? Tls => _connection.Features.Get<ITlsConnectionFeature>();
 

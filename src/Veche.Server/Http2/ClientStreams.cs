@@ -4,7 +4,7 @@ using Veche.Server.Limits;
 
 namespace Veche.Server.Http2;
 
-/// <summary>The open streams of a connection and their states (RFC 9113, 5.1). The other part of this class sends their responses. Thread-safe.</summary>
+/// <summary>The open streams of a connection and their states (RFC 9113, 5.1). The other parts of this class send responses and PINGs. Thread-safe.</summary>
 internal sealed partial class ClientStreams
 {
     /// <summary>The initial flow-control window of a connection and of a stream (RFC 9113, 6.9.2).</summary>

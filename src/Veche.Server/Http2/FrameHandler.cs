@@ -56,7 +56,10 @@ internal sealed class FrameHandler(ClientStreams streams, RequestRouter requests
             case FrameType.Settings:
                 OnSettings(frame, payload);
                 break;
-            case FrameType.Ping when !frame.IsAck:
+            case FrameType.Ping when frame.IsAck:
+                streams.OnPingAck(payload);
+                break;
+            case FrameType.Ping:
                 streams.Write(FrameType.Ping, Frame.Ack, 0, payload);
                 break;
             case FrameType.GoAway:

@@ -74,7 +74,7 @@ internal sealed class Queue(MemberContext member, KeyValueService keyValues, Lea
         TxnResponse response;
         do
         {
-            CallerSocket.ThrowIfClosed(context);
+            await CallerPresence.ConfirmAsync(context).ConfigureAwait(false);
             TxnRequest deletion = QueueKeys.IfUnchanged(key, IsMeant(seen) ? seen.ModRevision : 0, QueueKeys.Delete(key));
             response = await CommitAsync(deletion, context).ConfigureAwait(false);
             seen = QueueKeys.Found(response);

@@ -29,6 +29,9 @@ internal sealed class FramedClient : IDisposable
         _stream.Write(Frame.Preface);
     }
 
+    /// <summary>The payload of the member's last PING, until <see cref="AnswerPing"/>.</summary>
+    public byte[]? UnansweredPing { get; private set; }
+
     public void Dispose()
     {
         _stream.Dispose();
@@ -139,6 +142,12 @@ internal sealed class FramedClient : IDisposable
         ReadUntil(() => _pingAcks > before);
     }
 
+    public void AnswerPing()
+    {
+        Write(FrameType.Ping, Frame.Ack, 0, UnansweredPing);
+        UnansweredPing = null;
+    }
+
     /// <summary>Returns when the member has closed the connection.</summary>
     public void ReadToEnd()
     {
@@ -218,6 +227,7 @@ internal sealed class FramedClient : IDisposable
         }
 
         _pingAcks += frame is { Type: FrameType.Ping, IsAck: true } ? 1 : 0;
+        UnansweredPing = frame is { Type: FrameType.Ping, IsAck: false } ? payload : UnansweredPing;
         if (frame.Type == FrameType.RstStream)
         {
             _answers[frame.StreamId].Reset ??= (Http2Error)BinaryPrimitives.ReadInt32BigEndian(payload);

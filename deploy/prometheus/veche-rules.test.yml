@@ -359,6 +359,7 @@ tests:
       - {series: 'veche_archive_timestamp_seconds{job="veche", instance="a"}', values: '0x240'}
       - {series: 'veche_archive_index{job="veche", instance="a"}', values: '900x240'}
       - {series: 'veche_archive_gaps_total{job="veche", instance="a"}', values: '0x10 1x230'}
+      - {series: 'veche_archive_unconfirmed{job="veche", instance="a"}', values: '1x240'}
     alert_rule_test:
       - eval_time: 20m
         alertname: VecheDiskSlow
@@ -397,6 +398,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: veche}
             exp_annotations: {summary: "veche: the archive lacks the last 20m 0s. If the cluster is lost now, so are they.", runbook: "docs/runbooks.md#the-archive-is-behind"}
+      - eval_time: 20m
+        alertname: VecheArchiveUnconfirmed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: veche}
+            exp_annotations: {summary: "veche: it took the archive over at another address. Restores and standbys treat it as a possible clone.", runbook: "docs/runbooks.md#the-archive-is-behind"}
       - eval_time: 20m
         alertname: VecheArchiveGap
         exp_alerts:

@@ -280,6 +280,13 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: the archive lacks the last {{ $value | humanizeDuration }}. If the cluster is lost now, so are they."
           runbook: docs/runbooks.md#the-archive-is-behind
+      - alert: VecheArchiveUnconfirmed
+        expr: max by (job) (veche_archive_unconfirmed{job=~"veche.*"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: it took the archive over at another address. Restores and standbys treat it as a possible clone."
+          runbook: docs/runbooks.md#the-archive-is-behind
       - alert: VecheArchiveGap
         expr: sum by (job) (increase(veche_archive_gaps_total{job=~"veche.*"}[1h])) > 0
         labels: {severity: warning}

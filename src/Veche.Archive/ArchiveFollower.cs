@@ -6,7 +6,7 @@ namespace Veche.Archive;
 
 /// <summary>
 /// Keeps a scratch store at the end of an archive that grows, as the source of a standby. The store keeps the revisions that the standby lacks, although the
-/// archive compacts them. It holds one object in memory at a time, and no listing between two calls.
+/// archive compacts them. It holds one object in memory at a time, and no listing between two calls. It never enters a possible clone's timeline.
 /// </summary>
 /// <param name="store">Any; what is in it is replaced. Other threads may read it.</param>
 /// <param name="list">Lists the objects whose names sort after one, or all.</param>
@@ -15,6 +15,8 @@ public sealed class ArchiveFollower(KeyValueStore store, Func<ArchiveName?, IEnu
 {
     /// <summary>A second writer's segment may sort before the last one read. Only a full listing shows it.</summary>
     private const int PollsBetweenListings = 60;
+
+    private const string PossibleClone = "its latest timeline was written at another address, possibly by a clone. `veche backup verify` says what to do";
 
     private readonly Dictionary<ArchiveName, string> _damaged = [];
     private Queue<ArchiveName> _segments = [];
@@ -65,13 +67,14 @@ public sealed class ArchiveFollower(KeyValueStore store, Func<ArchiveName?, IEnu
 
     private void Begin(long standbyRevision)
     {
-        ArchiveCatalog catalog = Intact(list(null));
+        ArchiveName[] names = [.. list(null)];
+        ArchiveCatalog catalog = Usable(names);
         (ArchiveStretch, ArchiveName)? found = new ArchiveTarget(standbyRevision > 0 ? standbyRevision : null, null).BeginIn(catalog);
 
         // The history in a later base may still reach back to the standby.
         if ((found ?? (catalog.Latest is { First: { } first } latest ? (latest, first) : null)) is not (ArchiveStretch timeline, ArchiveName begin))
         {
-            string reason = _damaged.Values.FirstOrDefault() ?? "it has no complete base yet";
+            string reason = _damaged.Values.FirstOrDefault() ?? (EndsUnconfirmed(names) ? PossibleClone : "it has no complete base yet");
             _damaged.Clear();
             throw new InvalidDataException(reason);
         }
@@ -156,7 +159,7 @@ public sealed class ArchiveFollower(KeyValueStore store, Func<ArchiveName?, IEnu
 
     private bool Jump(ArchiveName[] names, ArchiveName last, long standbyRevision)
     {
-        foreach (ArchiveStretch timeline in Intact(names).Stretches.Where(timeline => string.CompareOrdinal(timeline.Id, last.Stretch) >= 0))
+        foreach (ArchiveStretch timeline in Usable(names).Stretches.Where(timeline => string.CompareOrdinal(timeline.Id, last.Stretch) >= 0))
         {
             if (timeline.Bases.FirstOrDefault(next => timeline.Id != last.Stretch || next.Last.Index > last.Last.Index) is not { } begin)
             {
@@ -176,9 +179,11 @@ public sealed class ArchiveFollower(KeyValueStore store, Func<ArchiveName?, IEnu
         ArchiveStretch? own = ArchiveCatalog.Of(names).Stretches.FirstOrDefault(timeline => timeline.Id == last.Stretch);
         Hole = (own is null ? null : ArchiveHole.After(own, last.Last.Index, _damaged)?.Description)
             ?? _damaged.Values.FirstOrDefault()
-            ?? "the base of its latest timeline is missing or incomplete";
+            ?? (EndsUnconfirmed(names) ? PossibleClone : "the base of its latest timeline is missing or incomplete");
         return false;
     }
+
+    private static bool EndsUnconfirmed(ArchiveName[] names) => ArchiveCatalog.Of(names).Latest is { IsUnconfirmed: true };
 
     /// <summary>A later base of the same timeline is not: it is written before the segments that lead to it.</summary>
     private static bool IsBeyond(ArchiveName name, ArchiveName last) => name.Stretch == last.Stretch
@@ -186,7 +191,8 @@ public sealed class ArchiveFollower(KeyValueStore store, Func<ArchiveName?, IEnu
         : name.Kind != ArchiveKind.BasePart && string.CompareOrdinal(name.Stretch, last.Stretch) > 0;
 
     private IReadOnlyList<ArchiveName> ChainIn(IEnumerable<ArchiveName> names, ArchiveName last) =>
-        Intact(names.Where(name => name.Stretch == last.Stretch)).Stretches.FirstOrDefault()?.ChainAfter(last.Last.Index) ?? [];
+        Usable(names.Where(name => name.Stretch == last.Stretch)).Stretches.FirstOrDefault()?.ChainAfter(last.Last.Index) ?? [];
 
-    private ArchiveCatalog Intact(IEnumerable<ArchiveName> names) => ArchiveCatalog.Of(names.Where(name => !_damaged.ContainsKey(name)));
+    private ArchiveCatalog Usable(IEnumerable<ArchiveName> names) =>
+        ArchiveCatalog.Of(names.Where(name => !_damaged.ContainsKey(name) && !ArchiveName.IsUnconfirmed(name.Stretch)));
 }

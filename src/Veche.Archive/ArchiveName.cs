@@ -20,6 +20,7 @@ public enum ArchiveKind
 /// The name of an object. It says what is needed to choose among objects without reading them, and who wrote it, so two writers never use the same name:
 /// <c>CLUSTER/STRETCH/log-FIRST-LAST-TERM-TIME-WRITER</c> and <c>CLUSTER/STRETCH/base-INDEX-TERM-REVISION-TIME-WRITER-PART</c>, all numbers hexadecimal with
 /// leading zeros; <c>STRETCH</c> is <c>TIME-WRITER</c> of its beginning, and the last part of a state has <c>e</c> behind its number, others <c>m</c>.
+/// The stretch of an owner that may be a clone is <c>TIME_WRITER</c>.
 /// </summary>
 public sealed record ArchiveName
 {
@@ -60,6 +61,11 @@ public sealed record ArchiveName
     /// <param name="timeMs">Now.</param>
     /// <param name="writer">See <see cref="Writer"/>.</param>
     public static string NewStretch(long timeMs, ulong writer) => string.Create(CultureInfo.InvariantCulture, $"{timeMs:x12}-{writer:x16}");
+
+    /// <summary>Marks a stretch as one of a possible clone. The mark is in every object's name, so no reader can miss it.</summary>
+    internal static string Unconfirmed(string stretch) => stretch.Replace('-', '_');
+
+    internal static bool IsUnconfirmed(string stretch) => stretch[TimeDigits] == '_';
 
     /// <summary>When a stretch began.</summary>
     internal static long BeganMs(string stretch) => long.Parse(stretch.AsSpan(0, TimeDigits), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);

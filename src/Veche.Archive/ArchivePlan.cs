@@ -66,6 +66,9 @@ public sealed class ArchivePlan(ArchivePolicy policy, ulong writer)
     /// <summary>Through here the archive is known to hold this member's log. 0 when that is not known.</summary>
     public long ArchivedThrough => Catalog.Latest?.End is { } end && end.Stretch == _ownStretch ? end.Last.Index : 0;
 
+    /// <summary>This member's cluster may be a clone of the one before it. Confirmed and unconfirmed owners never share a stretch.</summary>
+    internal bool IsUnconfirmed { get; set; }
+
     /// <summary>Begins anew with what is in the archive now.</summary>
     public void Reload(IEnumerable<ArchiveName> names) => Catalog = ArchiveCatalog.Of(names);
 
@@ -79,7 +82,11 @@ public sealed class ArchivePlan(ArchivePolicy policy, ulong writer)
 
     /// <summary>The name of a stretch that begins now. It is later than all others, also when the clock of who began the last one was ahead.</summary>
     /// <param name="wallMs">Now, in milliseconds since 1970.</param>
-    public string NewStretch(long wallMs) => ArchiveName.NewStretch(Math.Max(wallMs, (Catalog.Latest?.BeganMs ?? 0) + 1), writer);
+    public string NewStretch(long wallMs)
+    {
+        string stretch = ArchiveName.NewStretch(Math.Max(wallMs, (Catalog.Latest?.BeganMs ?? 0) + 1), writer);
+        return IsUnconfirmed ? ArchiveName.Unconfirmed(stretch) : stretch;
+    }
 
     /// <summary>A stretch was begun by this member.</summary>
     public void Begun(string stretch) => _ownStretch = stretch;
@@ -96,7 +103,8 @@ public sealed class ArchivePlan(ArchivePolicy policy, ulong writer)
         }
 
         // A leader has everything that was ever committed: an archive of more is that of another life of the cluster.
-        bool isOfAnother = end is not null && (end.Stretch == _otherStretch || (log.Leads && log.LastIndex < end.Last.Index));
+        bool isOfAnother = end is not null
+            && (end.Stretch == _otherStretch || latest!.IsUnconfirmed != IsUnconfirmed || (log.Leads && log.LastIndex < end.Last.Index));
         if (end is not null && log.AppliedIndex <= end.Last.Index && !isOfAnother)
         {
             _behindSinceMs = null;

@@ -37,7 +37,9 @@ public static class ArchiveRetention
         ArchiveStretch[] stretches = [.. catalog.Stretches];
         for (int i = 0; i < stretches.Length; i++)
         {
-            if (!stretches[i].Bases.Any(IsRetained) && stretches[(i + 1)..].Any(later => later.First is { } first && first.TimeMs <= since))
+            // A possible clone's timeline does not replace the original's.
+            bool Supersedes(ArchiveStretch later) => later.First?.TimeMs <= since && (stretches[i].IsUnconfirmed || !later.IsUnconfirmed);
+            if (!stretches[i].Bases.Any(IsRetained) && stretches[(i + 1)..].Any(Supersedes))
             {
                 outdated.AddRange(WholeTimeline(stretches[i]));
                 continue;

@@ -15,6 +15,9 @@ public sealed class ArchiveStretch
     /// <summary>When it began, by its name.</summary>
     public long BeganMs => ArchiveName.BeganMs(Id);
 
+    /// <summary>Its writer took over at another address, and may be a clone. A reader takes it only when the operator names it.</summary>
+    internal bool IsUnconfirmed => ArchiveName.IsUnconfirmed(Id);
+
     /// <summary>The last parts of all whole states, by index.</summary>
     public IReadOnlyList<ArchiveName> Bases => [.. _bases.Values.Where(IsWhole).Select(static parts => parts[^1])];
 

@@ -112,6 +112,14 @@ public sealed class ArchiveCatalogTests
     }
 
     [Fact]
+    public void A_possible_clones_retention_leaves_the_originals_last_state()
+    {
+        ArchiveName[] all = [Names.State(5, timeMs: 1000), Names.State(9, timeMs: 2000, stretch: Names.OfClone), Names.State(20, timeMs: 3000, stretch: Names.Second)];
+        Assert.Empty(ArchiveRetention.Outdated(ArchiveCatalog.Of(all[..2]), 9000, 1000));
+        Assert.Equal(all[..2], ArchiveRetention.Outdated(ArchiveCatalog.Of(all), 9000, 1000));
+    }
+
+    [Fact]
     public void A_base_at_the_very_time_serves_a_restore_and_the_retention()
     {
         ArchiveName[] all = [Names.State(5, timeMs: 1000), Names.State(9, timeMs: 2000)];

@@ -251,6 +251,24 @@ public sealed class ArchiveFollowerTests : IDisposable
         Assert.Equal("the base of its latest timeline is missing or incomplete", _follower.Hole);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_possible_clones_timeline_is_not_followed_and_the_next_confirmed_one_is(bool followsAlready)
+    {
+        SegmentThrough(3);
+        Assert.Equal(followsAlready ? [2, 3] : [], followsAlready ? Fetch(after: 1) : []);
+        _archive.Timeline = Names.OfClone;
+        _archive.AddBase();
+        SegmentThrough(5);
+        Assert.Empty(Fetch(after: 3));
+        Assert.Contains("possibly by a clone", _follower.Hole, StringComparison.Ordinal);
+
+        _archive.Timeline = Names.Second;
+        _archive.AddBase();
+        Assert.Equal([4, 5], Fetch(after: 3));
+    }
+
     private ArchiveName SegmentThrough(long revision)
     {
         _archive.PutThrough(revision);

@@ -145,6 +145,18 @@ public sealed class ArchivePlanTests
         Assert.IsType<ArchiveStep.Append>(plan.Next(Follower(15, 600)));
     }
 
+    [Theory]
+    [InlineData(Names.First, true)]
+    [InlineData(Names.OfClone, false)]
+    public void Confirmed_and_unconfirmed_owners_never_share_a_timeline(string timeline, bool isUnconfirmed)
+    {
+        var plan = new ArchivePlan(Policy, 1) { IsUnconfirmed = isUnconfirmed };
+        plan.Reload([Names.State(10, stretch: timeline)]);
+        plan.Begun(timeline);
+        Assert.Equal(new ArchiveStep.Begin(null), plan.Next(Leader(15, 0)));
+        Assert.Equal(isUnconfirmed, ArchiveName.IsUnconfirmed(ArchiveName.Parse(Names.State(15, stretch: plan.NewStretch(1000)).ToString())!.Stretch));
+    }
+
     private static LogView Leader(long applied, long nowMs) => new(true, 1, applied, applied, nowMs, 1000);
 
     private static LogView Follower(long applied, long nowMs) => Leader(applied, nowMs) with { Leads = false };

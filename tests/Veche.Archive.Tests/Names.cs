@@ -8,6 +8,9 @@ internal static class Names
     public const string First = "00000000000a-0000000000000001";
     public const string Second = "0000000000ff-0000000000000002";
 
+    /// <summary>Between the two.</summary>
+    public const string OfClone = "000000000080_0000000000000003";
+
     public static ArchiveName Segment(long first, long last, long timeMs = 1000, string stretch = First, ulong writer = 1, long term = 1) =>
         new()
         {

@@ -14,9 +14,9 @@ internal static class BackupCommand
     private static Command CreateSetOwner()
     {
         var location = new Argument<string>("archive") { Description = "The archive's location, as given to --veche-archive." };
-        var writer = new Argument<string>("writer") { Description = "The id in the refused member's log." };
+        var writer = new Argument<string>("writer") { Description = "The id that the cluster's log or `veche backup verify` names." };
         Option<string?> cluster = ArchiveOptions.ClusterId();
-        var command = new Command("set-owner", "Assign an archive to a cluster that it refused. Standbys and default restores then use that cluster's data.")
+        var command = new Command("set-owner", "Assign an archive to a refused or moved cluster. Standbys and default restores then use its data.")
         {
             location, writer, cluster,
         };

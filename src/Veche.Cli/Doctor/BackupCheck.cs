@@ -34,6 +34,11 @@ internal static class BackupCheck
             "set --veche-archive to one place that all members reach, and copy each member's archive into it")
         : NamesWith(patient, "veche_archive_failing") is { Length: > 0 } failing
             ? new Finding(Subject, Verdict.Wrong, $"the archive cannot be written at {failing}", SeeLog)
+        : patient.Max("veche_archive_unconfirmed") > 0 ? new Finding(
+            Subject,
+            Verdict.Wrong,
+            "this cluster took the archive over at another address, so restores and standbys treat it as a possible clone",
+            "`veche backup verify ARCHIVE` prints the command that confirms it; a clone needs another --veche-archive")
         : null;
 
     private static Finding WithPlace(Patient patient, Finding progress)

@@ -44,7 +44,9 @@ internal sealed class BackupChanges(KeyRange keys, long from, long through, Acti
         ArchiveStretch[] all = [.. archive.Catalog.Stretches.Where(static one => one.First is not null)];
         ArchiveStretch timeline = all.LastOrDefault(one => (timelineId ?? one.Id) == one.Id)
             ?? throw new InvalidDataException($"{archive.Location} has no such timeline. `veche backup verify` lists what it has");
-        foreach (string warning in RestoreMessages.Warnings(archive, new() { Timeline = timelineId }, new ArchivePoint(timeline.Id, 0, 0), []))
+        var target = new ArchiveTarget { Timeline = timelineId };
+        archive.RequireChoice(target, timeline.Id);
+        foreach (string warning in RestoreMessages.Warnings(archive, target, new ArchivePoint(timeline.Id, 0, 0), []))
         {
             notes.WriteLine($"warning: {warning}");
         }

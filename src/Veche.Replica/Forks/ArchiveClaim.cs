@@ -3,7 +3,7 @@ using Veche.Log;
 
 namespace Veche.Replica.Forks;
 
-/// <summary>An object in an archive that says which history owns it, or which one has asked to.</summary>
+/// <summary>An object in an archive that says which history owns it, which one has asked to, or where a member of the owner runs.</summary>
 /// <param name="Writer">A random number of the process that made the claim.</param>
 /// <param name="Description">Of that process, for an operator.</param>
 /// <param name="Place">Equal only for processes that cannot run at the same time, because they lock one directory.</param>
@@ -25,7 +25,20 @@ internal sealed record ArchiveClaim(ulong Writer, string Description, string Pla
     /// <summary>The archive's last object when the first claim of this epoch was granted. It may be of an earlier owner.</summary>
     public string EndAtGrant { get; init; } = string.Empty;
 
-    public string Name => string.Create(CultureInfo.InvariantCulture, $"{(IsGranted ? "owner" : "claim")}-{Rank.Epoch:x8}-{Rank.Index:x16}-{Writer:x16}");
+    /// <summary>What a restart, a reboot and a new container keep, and a copy that runs elsewhere does not. Empty in the claims of earlier releases.</summary>
+    public string Address { get; init; } = string.Empty;
+
+    /// <summary>This owner, or one before it, took over at another address. It may be a clone, until an operator grants it the archive.</summary>
+    public bool IsUnconfirmed { get; init; }
+
+    /// <summary>What the first owner had applied when it found the archive empty; 0 for later owners and earlier releases.</summary>
+    public long FirstIndex { get; init; }
+
+    /// <summary>It claims nothing, and only records the address of a member of its epoch's owner.</summary>
+    public bool IsMember => History.Index == 0;
+
+    public string Name => string.Create(
+        CultureInfo.InvariantCulture, $"{(IsGranted ? "owner" : IsMember ? "member" : "claim")}-{Rank.Epoch:x8}-{Rank.Index:x16}-{Writer:x16}");
 
     /// <summary>Null when it is damaged.</summary>
     public static ArchiveClaim? TryRead(byte[] bytes)
@@ -38,13 +51,16 @@ internal sealed record ArchiveClaim(ulong Writer, string Description, string Pla
                 return null;
             }
 
-            return new ArchiveClaim(reader.ReadUInt64(), reader.ReadString(), reader.ReadString(), reader.ReadInt64())
+            var claim = new ArchiveClaim(reader.ReadUInt64(), reader.ReadString(), reader.ReadString(), reader.ReadInt64())
             {
                 History = new History(Lineage.TryRead(reader.ReadBytes(reader.ReadUInt16())) ?? Lineage.Empty, reader.ReadInt64()),
                 IsGranted = reader.ReadBoolean(),
                 Rank = (reader.ReadInt64(), reader.ReadInt64()),
                 EndAtGrant = reader.ReadString(),
             };
+            return reader.BaseStream.Position == bytes.Length
+                ? claim
+                : claim with { Address = reader.ReadString(), IsUnconfirmed = reader.ReadBoolean(), FirstIndex = reader.ReadInt64() };
         }
         catch (Exception exception) when (exception is IOException or FormatException)
         {
@@ -52,7 +68,10 @@ internal sealed record ArchiveClaim(ulong Writer, string Description, string Pla
         }
     }
 
-    public ArchiveClaim Granted(long epoch, string end) => this with { IsGranted = true, Rank = (epoch, History.Index), EndAtGrant = end };
+    public ArchiveClaim Granted(long epoch, string end, bool isUnconfirmed) =>
+        this with { IsGranted = true, Rank = (epoch, History.Index), EndAtGrant = end, IsUnconfirmed = isUnconfirmed };
+
+    public bool IsAt(ArchiveClaim process) => Address.Length > 0 ? Address == process.Address : Description == process.Description;
 
     public byte[] Write()
     {
@@ -71,6 +90,9 @@ internal sealed record ArchiveClaim(ulong Writer, string Description, string Pla
         writer.Write(Rank.Epoch);
         writer.Write(Rank.Index);
         writer.Write(EndAtGrant);
+        writer.Write(Address);
+        writer.Write(IsUnconfirmed);
+        writer.Write(FirstIndex);
         bytes.Position = 0;
         writer.Write(Checksum.Crc32C(bytes.ToArray().AsSpan(sizeof(uint))));
         return bytes.ToArray();

@@ -29,7 +29,8 @@ internal abstract record OwnershipStep
 
 /// <summary>
 /// Keeps a second cluster out of an archive. A clone of a quiet cluster continues the archive as a restart would, so a cluster that has started anew first
-/// leaves a claim, and waits for a running owner to answer it. See docs/design/forks.md.
+/// leaves a claim, and waits for a running owner to answer it. Without an answer, only the address of one of the owner's members tells a restart from a clone.
+/// See docs/design/forks.md.
 /// </summary>
 /// <param name="self">This process, without a history.</param>
 internal sealed class ArchiveOwnership(ArchiveClaim self)
@@ -48,9 +49,21 @@ internal sealed class ArchiveOwnership(ArchiveClaim self)
             ? claims.Where(claim => !claim.IsGranted && IsOther(claim.History, Archived(owner, end), isComplete: claim.Rank == owner.Rank))
             : [];
 
+    /// <summary>
+    /// A history that parted from the first owner's before that got the archive. Then the owner only came first, and either may be the clone. A later owner
+    /// that shares no entry with it does not count: it was restored or emptied.
+    /// </summary>
+    public static ArchiveClaim? Contender(IReadOnlyCollection<ArchiveClaim> claims) =>
+        OwnerOf(claims.Where(static claim => claim.Rank.Epoch == 1)) is { } first
+            ? claims.FirstOrDefault(claim => claim.History.IsForkOf(first.History) && claim.History.SharedIndex(first.History) is var shared
+                && shared < first.FirstIndex && (shared > 0 || claim.Rank.Epoch == 1))
+            : null;
+
     /// <summary>Those that say nothing which the owner's does not. An earlier owner's last one stays, so that it cannot take the archive back.</summary>
     public static IEnumerable<ArchiveClaim> Obsolete(IReadOnlyCollection<ArchiveClaim> claims) =>
-        OwnerOf(claims) is { } owner ? claims.Where(claim => claim.Name != owner.Name && owner.History.Contains(claim.History)) : [];
+        OwnerOf(claims) is { } owner
+            ? claims.Where(claim => claim.IsMember ? claim.Rank.Epoch < owner.Rank.Epoch : claim.Name != owner.Name && owner.History.Contains(claim.History))
+            : [];
 
     /// <param name="member">This one.</param>
     /// <param name="claims">All in the archive, listed after <see cref="Claimant.NowMs"/>.</param>
@@ -62,7 +75,9 @@ internal sealed class ArchiveOwnership(ArchiveClaim self)
         bool hasBeenLed = own.LastTerm >= member.FirstLedTerm;
         if (OwnerOf(claims) is not { } owner)
         {
-            return hasBeenLed ? new OwnershipStep.Write(claim.Granted(epoch: 1, end.Name)) : new OwnershipStep.Wait();
+            return hasBeenLed
+                ? new OwnershipStep.Write(claim.Granted(epoch: 1, end.Name, isUnconfirmed: false) with { FirstIndex = own.Index })
+                : new OwnershipStep.Wait();
         }
 
         claim = claim with { Rank = owner.Rank };
@@ -72,10 +87,13 @@ internal sealed class ArchiveOwnership(ArchiveClaim self)
             return hasBeenLed ? TakeOver(member, claims, owner, archived, claim, end.Name) : new OwnershipStep.Wait();
         }
 
-        ArchiveClaim renewed = claim.Granted(owner.Rank.Epoch, owner.EndAtGrant);
+        ArchiveClaim renewed = claim.Granted(owner.Rank.Epoch, owner.EndAtGrant, owner.IsUnconfirmed) with { FirstIndex = owner.FirstIndex };
         if (own.LastTerm == archived.LastTerm)
         {
-            return member.Leads ? Answer(claims, owner, renewed) : new OwnershipStep.Proceed();
+            // A copy has this term too, until it elects a leader. A member has heard from the term's leader.
+            return hasBeenLed && !IsRecorded(claims, owner) ? new OwnershipStep.Write(self with { Rank = (owner.Rank.Epoch, 0) })
+                : member.Leads ? Answer(claims, owner, renewed)
+                : new OwnershipStep.Proceed();
         }
 
         if (own.Index <= archived.Index)
@@ -85,7 +103,9 @@ internal sealed class ArchiveOwnership(ArchiveClaim self)
 
         // A process that has run since the owner's term is no clone. Nor is one in the owner's place, but a forced one may have left a majority behind.
         bool isOwner = member.FirstLedTerm <= archived.LastTerm || (owner.Place == self.Place && member.RefoundedTerm <= archived.LastTerm);
-        return isOwner ? new OwnershipStep.Write(renewed) : Ask(claims, owner, claim, renewed, member.NowMs);
+        return isOwner
+            ? new OwnershipStep.Write(renewed)
+            : Ask(claims, owner, claim, IsKnown(claims, owner) ? renewed : Successor(claims, owner, claim, end.Name), member.NowMs);
     }
 
     /// <summary>The owner renews its claim only in a new term, so the archive's end says how far it has come.</summary>
@@ -109,6 +129,15 @@ internal sealed class ArchiveOwnership(ArchiveClaim self)
         return renewed.Rank.Index > owner.Rank.Index && !open.History.Contains(renewed.History) ? new OwnershipStep.Write(renewed) : new OwnershipStep.Commit();
     }
 
+    private bool IsRecorded(IEnumerable<ArchiveClaim> claims, ArchiveClaim owner) =>
+        claims.Any(claim => claim.IsMember && claim.Rank.Epoch == owner.Rank.Epoch && claim.IsAt(self));
+
+    /// <summary>A member of the owner has run at this process's address.</summary>
+    private bool IsKnown(IEnumerable<ArchiveClaim> claims, ArchiveClaim owner) => owner.IsAt(self) || IsRecorded(claims, owner);
+
+    private ArchiveClaim Successor(IEnumerable<ArchiveClaim> claims, ArchiveClaim owner, ArchiveClaim claim, string end) =>
+        claim.Granted(owner.Rank.Epoch + 1, end, isUnconfirmed: owner.IsUnconfirmed || !IsKnown(claims, owner));
+
     /// <summary>A restore or a forced start is an operator's choice of history. It counts once, and not against an owner that has answered.</summary>
     private OwnershipStep TakeOver(Claimant member, IReadOnlyCollection<ArchiveClaim> claims, ArchiveClaim owner, History archived, ArchiveClaim claim, string end)
     {
@@ -118,7 +147,7 @@ internal sealed class ArchiveOwnership(ArchiveClaim self)
         bool isUsedUp = claims.Any(one => one.IsGranted && own.Lineage.TermAt(own.SharedIndex(one.History)) >= member.RefoundedTerm);
         if (!isUsedUp && earlier.TrueForAll(one => one.Rank == owner.Rank))
         {
-            return Ask(claims, owner, claim, claim.Granted(owner.Rank.Epoch + 1, end), member.NowMs);
+            return Ask(claims, owner, claim, Successor(claims, owner, claim, end), member.NowMs);
         }
 
         return earlier is [var first, ..] ? new OwnershipStep.Refused(owner, first) : new OwnershipStep.Write(claim);
@@ -131,7 +160,9 @@ internal sealed class ArchiveOwnership(ArchiveClaim self)
             return new OwnershipStep.Write(claim);
         }
 
+        // A new member waits longer, so that one with a known address speaks for their cluster first.
+        long waitMs = IsKnown(claims, owner) ? owner.AnswerMs : 2 * owner.AnswerMs;
         _pending = _pending.Name == claim.Name ? _pending : (claim.Name, nowMs);
-        return nowMs - _pending.SinceMs >= owner.AnswerMs ? new OwnershipStep.Write(granted) : new OwnershipStep.Wait();
+        return nowMs - _pending.SinceMs >= waitMs ? new OwnershipStep.Write(granted) : new OwnershipStep.Wait();
     }
 }

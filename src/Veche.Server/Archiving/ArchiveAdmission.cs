@@ -11,8 +11,8 @@ internal sealed class ArchiveAdmission(MemberContext member, ReplicaHost host, A
 {
     private const string BootIdPath = "/proc/sys/kernel/random/boot_id";
 
-    /// <summary>More than a claim, an entry and an answer take. The next round goes on.</summary>
-    private const int MaxSteps = 4;
+    /// <summary>More than a grant, an address, an entry and an answer take. The next round goes on.</summary>
+    private const int MaxSteps = 5;
 
     private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(2);
 
@@ -26,6 +26,9 @@ internal sealed class ArchiveAdmission(MemberContext member, ReplicaHost host, A
 
     /// <summary>Claims of other histories than the owner's.</summary>
     public int Rivals { get; private set; }
+
+    /// <inheritdoc cref="ArchiveClaim.IsUnconfirmed"/>
+    public bool IsUnconfirmed { get; private set; }
 
     /// <summary>Called several times a second, from any thread.</summary>
     public void NoteLeader()
@@ -52,7 +55,7 @@ internal sealed class ArchiveAdmission(MemberContext member, ReplicaHost host, A
             {
                 case OwnershipStep.Write write:
                     await claims.WriteAsync(write.Claim, cancellationToken).ConfigureAwait(false);
-                    if (!write.Claim.IsGranted)
+                    if (write.Claim is { IsGranted: false, IsMember: false })
                     {
                         // The wait counts from a listing that shows the claim.
                         log.Claimed(ArchiveClaims.Describe(ArchiveOwnership.OwnerOf(claims.All)!));
@@ -66,6 +69,7 @@ internal sealed class ArchiveAdmission(MemberContext member, ReplicaHost host, A
                     throw new IOException(Explain(refused));
                 case OwnershipStep.Proceed:
                     Term = own.Applied.LastTerm;
+                    NoteOwner(ArchiveOwnership.OwnerOf(claims.All)!);
                     ReportRivals([.. claims.Rivals(end)]);
                     return;
                 default:
@@ -89,13 +93,31 @@ internal sealed class ArchiveAdmission(MemberContext member, ReplicaHost host, A
         }
     }
 
+    /// <summary>
+    /// A new container keeps its URLs, but not always its host name. So the host name counts only where the URLs would be the same on every machine.
+    /// </summary>
+    internal static string AddressOf(ServerOptions options, string host)
+    {
+        static string[] Remote(IEnumerable<Uri> urls) =>
+            [.. urls.Where(static url => !Urls.IsSocketFile(url) && !url.IsLoopback && Urls.HostOf(url) is not ("0.0.0.0" or "::")).Select(Urls.Plain)];
+        string[] urls = Remote(options.AdvertisePeerUrls) is [_, ..] peers ? peers
+            : [.. Remote(options.AdvertiseClientUrls).DefaultIfEmpty(host), .. options.AdvertisePeerUrls.Select(Urls.Plain)];
+        return string.Join(' ', [DirectoryOf(options), .. urls.Order(StringComparer.Ordinal)]);
+    }
+
+    private static string DirectoryOf(ServerOptions options) =>
+        options.Memory ? "memory" : Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.DataDirectory));
+
     /// <summary>A clone of a machine has another boot id, and one of a container another name or other URLs.</summary>
     private static ArchiveClaim SelfOf(ServerOptions options, ulong writer)
     {
         string directory = options.Memory ? "memory" : Path.GetFullPath(options.DataDirectory);
         string description = $"the cluster of {options.Name} on {Environment.MachineName} ({directory}, {string.Join(' ', options.AdvertisePeerUrls.Select(Urls.Plain))})";
         string boot = File.Exists(BootIdPath) ? File.ReadAllText(BootIdPath).Trim() : string.Empty;
-        return new ArchiveClaim(writer, description, $"{boot} {description}", (long)((2 * options.ArchiveInterval) + CommitTimeout).TotalMilliseconds);
+        return new ArchiveClaim(writer, description, $"{boot} {description}", (long)((2 * options.ArchiveInterval) + CommitTimeout).TotalMilliseconds)
+        {
+            Address = AddressOf(options, Environment.MachineName),
+        };
     }
 
     private Claimant Look(LogView view)
@@ -109,7 +131,17 @@ internal sealed class ArchiveAdmission(MemberContext member, ReplicaHost host, A
 
     private string Explain(OwnershipStep.Refused refused) =>
         $"it belongs to {ArchiveClaims.Describe(refused.Owner)}, which has another history. If this cluster is a clone, give it another --veche-archive. "
-        + $"If it replaces that one, run `veche backup set-owner {member.Options.Archive} {refused.Own.Writer:x16} --cluster-id {member.Identity.ClusterId:x}`";
+        + $"If it replaces that one, run {claims.SetOwnerCommand(refused.Own, member.Options.Archive!)}";
+
+    private void NoteOwner(ArchiveClaim owner)
+    {
+        if (owner.IsUnconfirmed && !IsUnconfirmed)
+        {
+            log.Unconfirmed(claims.SetOwnerCommand(owner, member.Options.Archive!));
+        }
+
+        IsUnconfirmed = owner.IsUnconfirmed;
+    }
 
     private void ReportRivals(ArchiveClaim[] rivals)
     {

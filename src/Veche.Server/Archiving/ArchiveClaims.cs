@@ -20,13 +20,16 @@ internal sealed class ArchiveClaims(IArchiveStorage storage, ulong clusterId)
     /// <summary>The claims of other histories than the owner's.</summary>
     public IEnumerable<ArchiveClaim> Rivals(ArchiveName? end) => ArchiveOwnership.Rivals(All, EndOf(end));
 
+    public string SetOwnerCommand(ArchiveClaim claim, string location) =>
+        $"`veche backup set-owner {Start.MoveAdvice.Quote(location)} {claim.Writer:x16} --cluster-id {clusterId:x}`";
+
     /// <summary>After a volume was reverted both sides have one name, so their writers are named too.</summary>
     public string DescribeRival(ArchiveClaim rival, string location)
     {
         ArchiveClaim owner = ArchiveOwnership.OwnerOf(All)!;
         return $"the archive belongs to {Describe(owner)}, writer {owner.Writer:x16}, and lacks the writes of a second cluster, {Describe(rival)}, "
             + $"writer {rival.Writer:x16}. {(rival.Rank == owner.Rank ? "The owner has not answered its claim. " : null)}"
-            + $"If that one replaces the owner, run `veche backup set-owner {Start.MoveAdvice.Quote(location)} {rival.Writer:x16} --cluster-id {clusterId:x}`. "
+            + $"If that one replaces the owner, run {SetOwnerCommand(rival, location)}. "
             + $"If it no longer uses this archive, delete {_prefix}{rival.Name}. See docs/backup.md#one-owner";
     }
 
@@ -60,19 +63,22 @@ internal sealed class ArchiveClaims(IArchiveStorage storage, ulong clusterId)
         }
     }
 
-    /// <summary>Gives the archive to the history of a refused writer, and says so.</summary>
+    /// <summary>Gives the archive to the history of a refused or unconfirmed writer, and says so.</summary>
     /// <exception cref="InvalidDataException">That writer has no claim.</exception>
     public async Task<string> GrantAsync(string writer, ArchiveCatalog catalog, CancellationToken cancellationToken)
     {
-        List<ArchiveClaim> open = [.. All.Where(static claim => !claim.IsGranted).Except(ArchiveOwnership.Obsolete(All))];
-        if (open.FindLast(claim => $"{claim.Writer:x16}" == writer) is not { } chosen || ArchiveOwnership.OwnerOf(All) is not { } owner)
+        ArchiveClaim? owner = ArchiveOwnership.OwnerOf(All);
+        List<ArchiveClaim> open = [.. All
+            .Where(claim => claim.IsGranted ? claim.IsUnconfirmed && claim == owner : !claim.IsMember)
+            .Except(ArchiveOwnership.Obsolete(All))];
+        if (open.FindLast(claim => $"{claim.Writer:x16}" == writer) is not { } chosen || owner is null)
         {
             string choices = string.Join("; ", open.Select(static claim => $"{claim.Writer:x16} is {Describe(claim)}").DefaultIfEmpty("no other has"));
             throw new InvalidDataException($"no writer {SafeText.Escape(writer)} has claimed this archive: {choices}");
         }
 
-        await WriteAsync(chosen.Granted(owner.Rank.Epoch + 1, catalog.Latest?.End?.ToString() ?? string.Empty), cancellationToken).ConfigureAwait(false);
-        return $"the archive now belongs to {Describe(chosen)}. What was archived for {Describe(owner)} stays until the retention ends";
+        await WriteAsync(chosen.Granted(owner.Rank.Epoch + 1, EndOf(catalog.Latest?.End).Name, isUnconfirmed: false), cancellationToken).ConfigureAwait(false);
+        return $"the archive now belongs to {Describe(chosen)}, which begins a new timeline. The earlier ones stay until the retention ends";
     }
 
     private async Task ReadAsync(IEnumerable<string> listing, CancellationToken cancellationToken)

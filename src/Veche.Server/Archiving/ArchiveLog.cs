@@ -37,6 +37,13 @@ internal sealed partial class ArchiveLog(ILogger logger)
     public partial void SecondWriter(string finding);
 
     [LoggerMessage(
+        EventId = 646,
+        Level = LogLevel.Warning,
+        Message = "this cluster runs at another address than the archive's earlier owner, so it may be a clone, and writes its own timeline. Restores need "
+            + "--timeline, and standbys of the archive wait. If it is a clone, give it another --veche-archive. If it replaces that owner, run {Command}")]
+    public partial void Unconfirmed(string command);
+
+    [LoggerMessage(
         EventId = 720,
         Level = LogLevel.Warning,
         Message = "cannot delete from the archive, so {Count} objects past the retention remain: {Reason}. Archiving continues, and deletion is retried "

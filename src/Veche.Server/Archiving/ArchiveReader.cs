@@ -78,36 +78,69 @@ public sealed class ArchiveReader : IDisposable
     /// <summary>Puts the state of a point in time into a store.</summary>
     /// <param name="store">An empty one.</param>
     /// <param name="target">The point.</param>
-    /// <exception cref="InvalidDataException">It is not in the archive, or behind a hole. The message says what can be restored, and how.</exception>
+    /// <exception cref="InvalidDataException">
+    /// It is not in the archive, is behind a hole, or may be a clone's while the target names no timeline. The message says what can be restored, and how.
+    /// </exception>
     /// <exception cref="IOException">The archive cannot be read, or the store not be written.</exception>
     public RestoredPoint Restore(KeyValueStore store, ArchiveTarget target)
     {
+        if (target.BeginIn(Catalog) is ({ IsUnconfirmed: true } unconfirmed, _))
+        {
+            // This spares the replay.
+            RequireChoice(target, unconfirmed.Id);
+        }
+
         var search = new ArchiveSearch(Catalog, Read);
         ArchiveSearchResult result = search.Run(store, target);
-        return result is { IsFound: true, Point: { } point }
-            ? new RestoredPoint(point.Revision, DateTimeOffset.FromUnixTimeMilliseconds(point.TimeMs), store.Keys)
-            {
-                Warnings = [.. RestoreMessages.Warnings(this, target, point, search.Unreadable.Values)],
-                Timeline = point.Timeline,
-                Applied = store.Applied,
-            }
-            : throw new InvalidDataException(RestoreMessages.Refusal(this, target, result));
+        if (result is not { IsFound: true, Point: { } point })
+        {
+            // The refusal advises a --timeline.
+            string? doubt = target.Timeline is null && result.Point is { } before ? DoubtOf(before.Timeline) : null;
+            throw new InvalidDataException(RestoreMessages.Refusal(this, target, result) + (doubt is null ? null : $". But {doubt}"));
+        }
+
+        var restored = new RestoredPoint(point.Revision, DateTimeOffset.FromUnixTimeMilliseconds(point.TimeMs), store.Keys)
+        {
+            Warnings = [.. RestoreMessages.Warnings(this, target, point, search.Unreadable.Values)],
+            Timeline = point.Timeline,
+            Applied = store.Applied,
+        };
+        RequireChoice(target, point.Timeline, target is { Revision: null, TimeMs: null } ? null : restored);
+        return restored;
     }
 
-    /// <summary>
-    /// Restores the state for a new cluster. A refused cluster that the owner has not answered may be the live one, and the archive's history abandoned.
-    /// Then the operator must name the timeline, or a point that both have.
-    /// </summary>
-    /// <inheritdoc cref="Restore"/>
-    internal RestoredPoint RestoreChosen(KeyValueStore store, ArchiveTarget target)
+    /// <exception cref="InvalidDataException">The target names no timeline, and <see cref="DoubtOf"/> has a reason.</exception>
+    internal void RequireChoice(ArchiveTarget target, string timeline, RestoredPoint? point = null)
     {
-        RestoredPoint point = Restore(store, target);
-        bool Disputes(ArchiveClaim rival) => rival.Rank == ArchiveOwnership.OwnerOf(_claims.All)!.Rank
-            && (target is { Revision: null, TimeMs: null } || !rival.History.Contains(HistoryOf(point)));
-        return target.Timeline is null && _claims.Rivals(Catalog.Latest?.End).FirstOrDefault(Disputes) is { } live
-            ? throw new InvalidDataException($"revision {point.Revision} may be of an abandoned history: {_claims.DescribeRival(live, Location)}. "
-                + $"To restore it without that cluster's writes, add --timeline {point.Timeline}")
-            : point;
+        if (target.Timeline is null && DoubtOf(timeline, point) is { } doubt)
+        {
+            throw new InvalidDataException(doubt);
+        }
+    }
+
+    /// <summary>Why only an operator can tell whether a timeline is production's, with both candidates; null when no second cluster is in question.</summary>
+    /// <param name="timeline">The one that a reader would take.</param>
+    /// <param name="point">What it takes of it; null for all.</param>
+    internal string? DoubtOf(string timeline, RestoredPoint? point = null)
+    {
+        DescribeRivals();
+        IReadOnlyCollection<ArchiveClaim> claims = _claims.All;
+        ArchiveClaim? owner = ArchiveOwnership.OwnerOf(claims);
+        if (ArchiveName.IsUnconfirmed(timeline))
+        {
+            return RestoreMessages.Candidates(Catalog, timeline) + (owner is { IsUnconfirmed: true }
+                ? $". The archive's owner is now {ArchiveClaims.Describe(owner)}. If that is no clone, run {_claims.SetOwnerCommand(owner, Location)}"
+                : null);
+        }
+
+        // A refused cluster that the owner has not answered may be the live one.
+        ArchiveClaim? rival = _claims.Rivals(Catalog.Latest?.End)
+            .FirstOrDefault(one => one.Rank == owner!.Rank && (point is null || !one.History.Contains(HistoryOf(point))));
+        bool isOfFirstOwner = !claims.Any(claim => claim is { IsGranted: true, Rank.Epoch: > 1 } && BeganAfter(claim, timeline));
+        rival ??= isOfFirstOwner ? ArchiveOwnership.Contender(claims) : null;
+        return rival is null ? null : $"timeline {timeline} may be of a clone or an abandoned history: "
+            + (rival.IsGranted ? $"{ArchiveClaims.Describe(rival)} has owned the archive with another history" : _claims.DescribeRival(rival, Location))
+            + $". To use it without that cluster's writes, add --timeline {timeline}";
     }
 
     /// <summary>Whether a running member's history has a point that <see cref="Restore"/> has returned; null when the lineages do not say.</summary>
@@ -160,6 +193,8 @@ public sealed class ArchiveReader : IDisposable
     /// <summary>A time as people are shown it, and can give it back.</summary>
     internal static string Text(long timeMs) =>
         DateTimeOffset.FromUnixTimeMilliseconds(timeMs).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+
+    private static bool BeganAfter(ArchiveClaim grant, string timeline) => string.CompareOrdinal(ArchiveName.Parse(grant.EndAtGrant)?.Stretch, timeline) < 0;
 
     /// <summary>The owner's claim describes only its own timeline. An earlier owner's counts if no other has the point's entry.</summary>
     private History HistoryOf(RestoredPoint point)

@@ -32,7 +32,7 @@ public static class ArchiveRestore
             RestoredPoint point;
             using (KeyValueStore store = KeyValueStore.Open(new StoreOptions { DataDirectory = Path.Combine(work, "store") }))
             {
-                point = archive.RestoreChosen(store, target);
+                point = archive.Restore(store, target);
                 if (isDefaultBump)
                 {
                     point = point with { Warnings = [.. point.Warnings, .. BumpCheck.Run(archive, point.Revision, bumpRevision)] };

@@ -62,6 +62,11 @@ public sealed class ArchiveVerification
     {
         var verification = new ArchiveVerification(archive, workDirectory);
         verification._findings.AddRange(archive.NotShared);
+        if (archive.Catalog.Latest is { } latest && archive.DoubtOf(latest.Id) is { } doubt)
+        {
+            verification._findings.Add($"a restore needs a choice: {doubt}");
+        }
+
         foreach (ArchiveStretch timeline in archive.Catalog.Stretches)
         {
             verification.Verify(timeline);

@@ -116,6 +116,9 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     /// <inheritdoc cref="ArchiveAdmission.Rivals"/>
     public int Rivals => _admission?.Rivals ?? 0;
 
+    /// <inheritdoc cref="ArchiveAdmission.IsUnconfirmed"/>
+    public bool IsUnconfirmed => _admission?.IsUnconfirmed ?? false;
+
     public bool IsStopping => _stop.IsCancellationRequested;
 
     /// <summary>Opens what the options name; null when there is to be no archive.</summary>
@@ -230,7 +233,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
             }
 
             Report();
-            if (_failing is not null && _plan.Catalog.Latest?.End != _endAtFailure)
+            if (_failing is not null && _admission.Term > 0 && _plan.Catalog.Latest?.End != _endAtFailure)
             {
                 // Somebody has written something since. That there was nothing to do does not show that it is possible.
                 Volatile.Write(ref _failing, null);
@@ -308,6 +311,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         _provenMs = _clock.ProvenMs(_plan.Catalog);
         _isRemovalDue |= all;
         await _admission!.CheckAsync(log, names, _plan.Catalog.Latest?.End, cancellationToken).ConfigureAwait(false);
+        _plan.IsUnconfirmed = _admission.IsUnconfirmed;
         if (_plan.Catalog.Latest?.End is { } last && ArchiveOwnership.EndsWithEarlierOwner(_claims.All, last.ToString()))
         {
             _plan.Compared(last, isSame: false);

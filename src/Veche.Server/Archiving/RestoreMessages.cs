@@ -46,14 +46,22 @@ internal static class RestoreMessages
         }
     }
 
+    /// <summary>An unconfirmed timeline, and the last one before it that is not.</summary>
+    public static string Candidates(ArchiveCatalog catalog, string unconfirmed)
+    {
+        ArchiveStretch doubted = catalog.Stretches.First(one => one.Id == unconfirmed);
+        ArchiveStretch? earlier = catalog.Stretches.TakeWhile(one => one != doubted).LastOrDefault(static one => one is { IsUnconfirmed: false, First: not null });
+        return $"a cluster at another address, possibly a clone, has written to the archive. Choose --timeline {doubted.Id} for its data, {Span(doubted)}"
+            + (earlier is null ? null : $"; or --timeline {earlier.Id} for the earlier owner's, {Span(earlier)}");
+    }
+
+    private static string Span(ArchiveStretch timeline) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"{ArchiveReader.Text(timeline.First!.TimeMs)} (revision {timeline.First.Revision}) to {ArchiveReader.Text(timeline.EndTimeMs)}");
+
     private static string Contents(ArchiveCatalog catalog)
     {
-        string[] timelines = [.. catalog.Stretches
-            .Where(static timeline => timeline.First is not null)
-            .Select(static timeline => string.Create(
-                CultureInfo.InvariantCulture,
-                $"{ArchiveReader.Text(timeline.First!.TimeMs)} (revision {timeline.First.Revision}) to {ArchiveReader.Text(timeline.EndTimeMs)} "
-                + $"in timeline {timeline.Id}"))];
+        string[] timelines = [.. catalog.Stretches.Where(static one => one.First is not null).Select(static one => $"{Span(one)} in timeline {one.Id}")];
         return timelines.Length == 0 ? "no whole state" : string.Join(", and ", timelines);
     }
 }

@@ -131,6 +131,9 @@ internal sealed class ServerMetrics
         Gauge? archiveRivals = hasArchive
             ? make.CreateGauge("veche_archive_refused_claims", "Claims in the archive by other clusters with this cluster's id, such as clones.")
             : null;
+        Gauge? archiveUnconfirmed = hasArchive
+            ? make.CreateGauge("veche_archive_unconfirmed", "Whether this cluster took the archive over at another address, and may be a clone. 1 is yes, 0 is no.")
+            : null;
         Gauge? archiveFailing = hasArchive
             ? make.CreateGauge("veche_archive_failing", "Whether this member failed to use the archive, and nothing was written since. 1 is yes, 0 is no.")
             : null;
@@ -193,6 +196,7 @@ internal sealed class ServerMetrics
             archiveTimeline?.Set((archive!.Timeline?.BeganMs ?? 0) / 1000.0);
             archiveTimelines?.Set(archive!.Timelines);
             archiveFailing?.Set(archive!.Trouble is null ? 0 : 1);
+            archiveUnconfirmed?.Set(archive!.IsUnconfirmed ? 1 : 0);
             archiveRivals?.Set(archive!.Rivals);
             archiveMissing?.Set(archive!.MissingTimelines);
             quarantined.Set(member.Guard.Reason is null ? 0 : 1);

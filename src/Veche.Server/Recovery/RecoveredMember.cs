@@ -67,7 +67,7 @@ internal sealed class RecoveredMember(ServerOptions options, Generations generat
         string location = request.Location ?? options.Archive ?? throw new IOException("this process has no --veche-archive. Name an archive with --from");
         using ArchiveReader archive = ArchiveReader.Open(location, request.ClusterId, request.KeyFiles.Append(options.ArchiveKeyFile).OfType<string>());
         using KeyValueStore store = KeyValueStore.Open(new StoreOptions { DataDirectory = Store });
-        RestoredPoint point = archive.RestoreChosen(store, new ArchiveTarget(request.Revision, request.TimeMs) { Timeline = request.Timeline });
+        RestoredPoint point = archive.Restore(store, new ArchiveTarget(request.Revision, request.TimeMs) { Timeline = request.Timeline });
         _warnings.AddRange(point.Warnings);
         Save(store);
         return $"the archive, as of {ArchiveReader.Text(point.Time.ToUnixTimeMilliseconds())}, with {point.Keys} keys";

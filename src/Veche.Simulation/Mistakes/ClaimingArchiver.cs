@@ -15,7 +15,9 @@ internal sealed class ClaimingArchiver(StoreMember server, SharedArchive archive
     private readonly long _forcedTerm = ForcedCluster.LastTerm(server.Host.LogDisk);
     private long? _firstLedTerm;
 
-    private ArchiveOwnership Ownership => field ??= new ArchiveOwnership(new ArchiveClaim(Writer, _server.Machine.Address, _server.Machine.Address, AnswerMs));
+    private string Address => _server.Machine.Address;
+
+    private ArchiveOwnership Ownership => field ??= new ArchiveOwnership(new ArchiveClaim(Writer, Address, Address, AnswerMs) { Address = Address });
 
     protected override bool Admits(LogView view, ArchivePlan plan)
     {
@@ -43,6 +45,7 @@ internal sealed class ClaimingArchiver(StoreMember server, SharedArchive archive
                 break;
         }
 
+        plan.IsUnconfirmed = ArchiveOwnership.OwnerOf(claims.Values) is { IsUnconfirmed: true };
         if (end is not null && ArchiveOwnership.EndsWithEarlierOwner(claims.Values, end.ToString()))
         {
             Host.Cluster.World.Count("archives that end with an earlier owner");

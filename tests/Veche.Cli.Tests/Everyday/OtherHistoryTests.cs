@@ -58,7 +58,7 @@ public sealed class OtherHistoryTests : IDisposable
         await shop.DoAsync("put k live", "put k live", "put k live", "compact current");
         await UntilAsync(() => Directory.EnumerateFiles(archive, "claim-*", SearchOption.AllDirectories).Any(static path => !Path.HasExtension(path)));
 
-        Assert.Matches("(?s)NOTE: .*set-owner.*may lack the live", (await Run.CommandAsync("backup", "verify", archive)).Output);
+        Assert.Matches("WRONG: a restore needs a choice.*set-owner", (await Run.CommandAsync("backup", "verify", archive)).Output);
         Ended refused = await Run.CommandAsync("restore", "--from", archive, "--data-dir", $"{_home}/latest");
         Assert.Contains("abandoned history", refused.Error);
         string timeline = Regex.Match(refused.Error, @"add --timeline (\S+)").Groups[1].Value;
@@ -66,7 +66,8 @@ public sealed class OtherHistoryTests : IDisposable
         Assert.Equal(1, (await Run.CommandAsync("restore", "--from", archive, "--data-dir", $"{_home}/point", "--to-revision", "4")).Code);
         Assert.Equal(0, (await Run.CommandAsync("restore", "--from", archive, "--data-dir", $"{_home}/point", "--to-revision", "3")).Code);
 
-        Assert.Contains("had forked", (await shop.TryAsync($"undo k --to-revision 4 --from {archive} -y")).Error);
+        Assert.Contains("abandoned history", (await shop.TryAsync($"undo k --to-revision 4 --from {archive} -y")).Error);
+        Assert.Contains("had forked", (await shop.TryAsync($"undo k --to-revision 4 --from {archive} --timeline {timeline} -y")).Error);
         Assert.Equal("k=live same=1", shop.State());
         await shop.DoAsync($"undo k --to-revision 3 --from {archive} -y");
         Assert.Equal("k=shared same=1", shop.State());

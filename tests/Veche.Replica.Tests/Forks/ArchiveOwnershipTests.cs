@@ -13,6 +13,8 @@ public sealed class ArchiveOwnershipTests
     private ulong _runs;
     private long _nowMs;
 
+    private ArchiveClaim OwnersClaim => ArchiveOwnership.OwnerOf(_claims.Values)!;
+
     [Fact]
     public void A_restored_cluster_continues_its_own_timeline_and_not_that_of_the_earlier_owner()
     {
@@ -55,22 +57,98 @@ public sealed class ArchiveOwnershipTests
 
             Run(4, [owner, .. clones]);
             Cluster[] restarted = [.. clones.Select(clone => Start("elsewhere", clone.Applied, clone.RefoundedTerm))];
-            Run(6, restarted);
+            Run(9, restarted);
             Assert.All(clones.Concat(restarted), clone => Assert.True(clone is { HasWritten: false, Last: OwnershipStep.Refused }, $"seed {seed}"));
         }
     }
 
     [Theory]
-    [InlineData("a", 1)]
-    [InlineData("b", 5)]
-    public void A_restart_goes_on_at_once_in_the_same_place_and_elsewhere_when_nobody_answers(string place, int rounds)
+    [InlineData("a", 1, false)]
+    [InlineData("a rebooted", 5, false)]
+    [InlineData("follower rebooted", 5, false)]
+    [InlineData("b", 8, true)]
+    public void A_cluster_that_no_owner_answers_is_unconfirmed_unless_it_has_a_members_address(string place, int rounds, bool isUnconfirmed)
     {
-        Cluster restarted = Start(place, Owner().Applied);
+        Cluster owner = Owner();
+        Run(1, FollowerOf(owner, "follower"));
+        Cluster restarted = Start(place, owner.Applied);
         Run(rounds - 1, restarted);
         Assert.False(restarted.HasWritten);
         Run(1, restarted);
         Assert.True(restarted.Writes);
-        Assert.Single(_claims);
+        Assert.Equal((isUnconfirmed, isUnconfirmed ? 2 : 1), (OwnersClaim.IsUnconfirmed, OwnersClaim.Rank.Epoch));
+        Assert.Single(_claims.Values, static claim => !claim.IsMember);
+        Assert.All(_claims.Values, claim => Assert.Equal(OwnersClaim.Rank.Epoch, claim.Rank.Epoch));
+    }
+
+    [Theory]
+    [InlineData("a rebooted", false)]
+    [InlineData("b", true)]
+    public void A_forced_cluster_is_unconfirmed_at_another_address(string place, bool isUnconfirmed)
+    {
+        Cluster forced = Start(place, Owner().Applied, refoundedTerm: 3);
+        Run(8, forced);
+        Assert.Equal((true, isUnconfirmed), (forced.Writes, OwnersClaim.IsUnconfirmed));
+    }
+
+    [Theory]
+    [InlineData("b", false)]
+    [InlineData("b rebooted", false)]
+    [InlineData("b", true)]
+    public void No_restart_confirms_a_possible_clone(string place, bool isForced)
+    {
+        Cluster clone = Start("b", Owner().Applied);
+        Run(8, clone);
+        Cluster restarted = Start(place, clone.Applied, isForced ? 4 : 0);
+        Run(5, restarted);
+        Assert.Equal((true, true), (restarted.Writes, OwnersClaim.IsUnconfirmed));
+    }
+
+    [Fact]
+    public void A_copy_that_has_no_leader_yet_does_not_pass_for_a_member()
+    {
+        Cluster owner = Owner();
+        Run(1, FollowerOf(owner, "b") with { FirstLedTerm = null });
+        Run(8, Start("b", owner.Applied));
+        Assert.True(OwnersClaim.IsUnconfirmed);
+    }
+
+    [Fact]
+    public void A_new_member_that_leads_after_a_full_restart_lets_a_known_one_speak_first()
+    {
+        Cluster leader = Start("new", Owner().Applied);
+        Run(1, leader);
+        Run(8, leader, FollowerOf(leader, "a rebooted"));
+        Assert.Equal((true, false), (leader.Writes, OwnersClaim.IsUnconfirmed));
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(1, true)]
+    public void An_owner_is_contested_by_a_copy_from_before_it_got_the_archive(int termsWithoutArchive, bool isContested)
+    {
+        Cluster original = Start("a", _empty);
+        Cluster first = termsWithoutArchive == 0 ? original : Start("b", original.Applied);
+        Run(1, first);
+        Cluster second = Start("c", original.Applied);
+        Run(8, second, first = Start(termsWithoutArchive == 0 ? "a" : "b", first.Applied));
+        Assert.Equal((true, false, isContested), (first.Writes, second.HasWritten, ArchiveOwnership.Contender(_claims.Values) is not null));
+    }
+
+    [Theory]
+    [InlineData("a rebooted", false)]
+    [InlineData("b", true)]
+    public void The_claim_of_an_earlier_release_is_read_and_known_by_its_description(string place, bool isUnconfirmed)
+    {
+        Cluster owner = Owner();
+        byte[] bytes = (OwnersClaim with { Address = string.Empty }).Write()[..^10];
+        BitConverter.TryWriteBytes(bytes, ~bytes[sizeof(uint)..].Aggregate(uint.MaxValue, System.Numerics.BitOperations.Crc32C));
+        ArchiveClaim earlier = ArchiveClaim.TryRead(bytes)!;
+        _claims.Clear();
+        _claims.Add(earlier.Name, earlier);
+        Cluster restarted = Start(place, owner.Applied);
+        Run(8, restarted);
+        Assert.Equal((true, isUnconfirmed), (restarted.Writes, OwnersClaim.IsUnconfirmed));
     }
 
     [Fact]
@@ -109,7 +187,7 @@ public sealed class ArchiveOwnershipTests
         Cluster first = Start("a", _restored, refoundedTerm: 2);
         Cluster second = Start("b", _restored, refoundedTerm: 2);
         Run(1, first);
-        Run(5, second);
+        Run(8, second);
         Assert.True(second.Writes);
         Run(6, first);
         Assert.IsType<OwnershipStep.Refused>(first.Last);
@@ -120,7 +198,7 @@ public sealed class ArchiveOwnershipTests
     {
         Run(1, Start("a", new History(Lineage.Empty.Append(new LogPosition(500, 9), runId: 0), 500)));
         Cluster restored = Start("b", _restored, refoundedTerm: 2);
-        Run(5, restored);
+        Run(8, restored);
         Assert.True(restored.Writes);
     }
 
@@ -128,7 +206,7 @@ public sealed class ArchiveOwnershipTests
     public void A_damaged_claim_is_none()
     {
         Owner();
-        byte[] bytes = _claims.Values.Single().Write();
+        byte[] bytes = OwnersClaim.Write();
         for (int i = 0; i < bytes.Length; i++)
         {
             Assert.Null(ArchiveClaim.TryRead(bytes[..i]));
@@ -143,10 +221,15 @@ public sealed class ArchiveOwnershipTests
         return owner;
     }
 
+    /// <summary>The first word of a place is its address.</summary>
+    private ArchiveOwnership ProcessAt(string place) => new(new ArchiveClaim(++_runs, place.Split(' ')[0], place, AnswerMs: 3000) { Address = place.Split(' ')[0] });
+
+    private Cluster FollowerOf(Cluster leader, string place) => leader with { Ownership = ProcessAt(place), Leads = false };
+
     private Cluster Start(string place, History from, long refoundedTerm = 0)
     {
         var first = new LogPosition(from.Index + 1, Math.Max(from.LastTerm, 1) + 1);
-        return new Cluster(new ArchiveOwnership(new ArchiveClaim(++_runs, place, place, AnswerMs: 3000)), first.Term, refoundedTerm)
+        return new Cluster(ProcessAt(place), first.Term, refoundedTerm)
         {
             Applied = new History(from.Lineage.Append(first, 1000 + _runs), first.Index),
         };
@@ -164,7 +247,7 @@ public sealed class ArchiveOwnershipTests
     {
         do
         {
-            var member = new Claimant(cluster.Applied, Leads: true, cluster.FirstLedTerm, cluster.RefoundedTerm, _nowMs);
+            var member = new Claimant(cluster.Applied, cluster.Leads, cluster.FirstLedTerm, cluster.RefoundedTerm, _nowMs);
             cluster.Last = cluster.Ownership.Next(member, _claims.Values, _end);
             cluster.Commit(cluster.Last is OwnershipStep.Commit ? 1 : 0);
             if (cluster.Last is OwnershipStep.Write write)
@@ -172,7 +255,7 @@ public sealed class ArchiveOwnershipTests
                 _claims.Add(write.Claim.Name, ArchiveClaim.TryRead(write.Claim.Write())!);
             }
         }
-        while (cluster.Last is OwnershipStep.Commit or OwnershipStep.Write { Claim.IsGranted: true });
+        while (cluster.Last is OwnershipStep.Commit or OwnershipStep.Write { Claim: { IsGranted: true } or { IsMember: true } });
 
         if (cluster.Writes)
         {
@@ -182,8 +265,10 @@ public sealed class ArchiveOwnershipTests
         }
     }
 
-    private sealed record Cluster(ArchiveOwnership Ownership, long FirstLedTerm, long RefoundedTerm)
+    private sealed record Cluster(ArchiveOwnership Ownership, long? FirstLedTerm, long RefoundedTerm)
     {
+        public bool Leads { get; init; } = true;
+
         public History Applied { get; set; }
 
         public OwnershipStep? Last { get; set; }

@@ -174,10 +174,11 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
         await StopAsync("m0");
 
         // The copy repeats the term and the indexes of the lost entries, as a forced member may.
+        Directory.Delete(data, recursive: true);
+        Directory.Move(data + "-lagging", data);
         var looks = new TaskCompletionSource();
         await StartAsync("m0", places, options => options with
         {
-            DataDirectory = data + "-lagging",
             ForceNewCluster = true,
 
             // It fails and does not wait: a round that waited would go on with its view of the log from before the writes.

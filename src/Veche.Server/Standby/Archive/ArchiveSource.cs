@@ -55,6 +55,11 @@ internal sealed class ArchiveSource(RemoteCluster remote, ServerOptions options,
 
         // Reading an object shows that this member has the permission and the key.
         archive.Read(archive.Catalog.Latest?.Bases[^1] ?? throw new InvalidDataException("it has no complete base yet"));
+        if (archive.DoubtOf(archive.Catalog.Latest.Id) is not null)
+        {
+            throw new InvalidDataException("two clusters have used it, and it may hold a clone's data. `veche backup verify` names them, and says what to do");
+        }
+
         return new RemoteCluster(remote) { ClusterId = archive.ClusterId };
     }, cancellationToken);
 
@@ -118,7 +123,7 @@ internal sealed class ArchiveSource(RemoteCluster remote, ServerOptions options,
         {
             throw new SourceException(
                 $"the archive {Location} has a hole after revision {report.Revision}: {hole.TrimEnd('.')}. "
-                + "The standby goes on when the object is put back, or from the source's next base");
+                + "The standby goes on when that is fixed, or from the source's next base");
         }
 
         // A source that is itself a standby had its state later than the primary, by a time that is not in the archive.

@@ -1,6 +1,7 @@
 """Operations after a disaster. Each ends a timeline, and says exactly which of its writes the next one has to begin with."""
 import json
 import random
+import time
 from collections.abc import Sequence
 from contextlib import closing
 
@@ -81,7 +82,7 @@ def restore_archive(admin: Admin, rng: random.Random) -> None:
     revision = await_write(admin, rng.choice(admin.cluster.members))
 
     def archived() -> tuple[int, int]:
-        latest = json.loads(admin.try_command("backup", "verify", archive, "-o", "json"))["stretches"][-1]
+        latest = json.loads(admin.try_command("backup", "verify", archive, f"--accept-gaps-before={int(time.time()) + 1}", "-o", "json"))["stretches"][-1]
         if latest["toRevision"] < revision:
             raise NotYet(f"the archive ends at revision {latest['toRevision']}")
         return latest["fromRevision"], latest["toRevision"]

@@ -1,13 +1,17 @@
 using System.CommandLine;
 using System.Globalization;
 using Veche.Cli.Client;
+using Veche.Cli.Input;
 using Veche.Server.Archiving;
+using Veche.Server.Options;
 
 namespace Veche.Cli.Backups;
 
 /// <summary><c>veche backup</c>: what is in an archive, and whether it is worth anything.</summary>
 internal static class BackupCommand
 {
+    private const string AcceptGaps = "--accept-gaps-before";
+
     public static Command Create() =>
         new("backup", "Verify archives (veche serve --veche-archive); `veche restore --from` restores them.") { CreateVerify(), CreateSetOwner() };
 
@@ -43,30 +47,39 @@ internal static class BackupCommand
         var location = new Argument<string>("archive") { Description = "The archive's location, as given to --veche-archive." };
         Option<string?> cluster = ArchiveOptions.ClusterId();
         Option<string[]> key = ArchiveOptions.KeyFile();
+        var accepts = new Option<string?>(AcceptGaps) { Description = "Do not fail for gaps that had ended by this time, such as 2026-05-04T13:59:59Z." };
         var command = new Command("verify", "Restore an archive into temporary files, and compare the result with the hashes in its log.\n"
-            + "Exit status: 0 intact, 1 damaged, 3 nothing to verify.") { location, cluster, key, OutputOption.Format };
+            + "Exit status: 0 intact, 1 damage, a gap or a possible clone, 3 nothing to verify.") { location, cluster, key, accepts, OutputOption.Format };
         command.SetAction(parsed =>
         {
             try
             {
+                long acceptedMs = parsed.GetValue(accepts) is { } time ? Times.Read(time, AcceptGaps, parsed.InvocationConfiguration.Error) : long.MinValue;
+                if (acceptedMs > DateTimeOffset.UtcNow.AddMinutes(1).ToUnixTimeMilliseconds())
+                {
+                    throw new OptionException($"{AcceptGaps} is in the future, and would hide new gaps. Give the time at which the last one ended");
+                }
+
                 using ArchiveReader archive = ArchiveReader.Open(parsed.GetRequiredValue(location), parsed.GetValue(cluster), parsed.GetValue(key) ?? []);
                 using WorkDirectory? work = WorkDirectory.TryCreate(parsed.InvocationConfiguration.Error);
                 ArchiveVerification verified = ArchiveVerification.Of(archive, work?.Path);
-                Write(new Output(parsed.InvocationConfiguration.Output, OutputOption.Of(parsed)), archive, verified);
-                return verified.Findings.Count == 0 && verified.Stretches.Count > 0 ? ExitCode.Done : ExitCode.Refused;
+                var output = new Output(parsed.InvocationConfiguration.Output, OutputOption.Of(parsed));
+                return Judge(output, archive, verified, acceptedMs) ? ExitCode.Done : ExitCode.Refused;
             }
-            catch (Exception exception) when (exception is IOException or InvalidDataException)
+            catch (Exception exception) when (exception is IOException or InvalidDataException or OptionException)
             {
                 parsed.InvocationConfiguration.Error.WriteLine($"veche: {exception.Message}");
-                return ExitCode.NothingToVerify;
+                return exception is OptionException ? ExitCode.Usage : ExitCode.NothingToVerify;
             }
         });
         return command;
     }
 
-    private static void Write(Output output, ArchiveReader archive, ArchiveVerification verified)
+    /// <summary>Prints the verdict, and returns whether the archive passes.</summary>
+    private static bool Judge(Output output, ArchiveReader archive, ArchiveVerification verified, long acceptedMs)
     {
-        bool isWhole = verified.Findings.Count == 0 && verified.Stretches.Count > 0;
+        bool hasNewGap = verified.GapsEndMs > acceptedMs;
+        bool isWhole = verified.Findings.Count == 0 && verified.Stretches.Count > 0 && !hasNewGap;
         IReadOnlyList<string> rivals = archive.DescribeRivals();
         if (output.Format == OutputFormat.Json)
         {
@@ -74,7 +87,7 @@ internal static class BackupCommand
                 new VerifiedArchiveShape(
                     isWhole, archive.ClusterId.ToString("x16", CultureInfo.InvariantCulture), verified.Stretches, verified.Gaps, verified.Findings, rivals),
                 OutputJson.Lines.VerifiedArchiveShape);
-            return;
+            return isWhole;
         }
 
         output.WriteTable(
@@ -99,6 +112,17 @@ internal static class BackupCommand
             output.WriteLine($"GAP: no state can be restored {gap}");
         }
 
+        if (hasNewGap)
+        {
+            output.WriteLine("A gap cannot be filled, and stays until the retention removes the timeline before it. "
+                + $"Once you know its cause, verify with {AcceptGaps} {ArchiveReader.Text(verified.GapsEndMs!.Value)}");
+        }
+
+        foreach (string copy in verified.Copies)
+        {
+            output.WriteLine($"NOTE: the cluster was copying its source {copy}, and had no state to restore");
+        }
+
         foreach (string rival in rivals)
         {
             output.WriteLine($"NOTE: {rival}");
@@ -121,8 +145,11 @@ internal static class BackupCommand
         if (isWhole)
         {
             output.WriteLine($"intact: every state in it, through {Time(verified.Stretches[^1].To)}, was restored{Compared(verified.Stretches)}"
+                + (verified.Gaps.Count > 0 ? ". It has the gaps that you accepted" : null)
                 + (rivals.Count > 0 ? ". It may lack the live cluster's writes: see the note on a second cluster" : null));
         }
+
+        return isWhole;
     }
 
     private static string Compared(IReadOnlyList<VerifiedStretch> timelines)

@@ -143,6 +143,10 @@ public sealed class ArchiveReader : IDisposable
             + $". To use it without that cluster's writes, add --timeline {timeline}";
     }
 
+    /// <summary>Whether the archive went to another history after this unconfirmed timeline, which was thus a clone's.</summary>
+    internal bool IsDisowned(ArchiveStretch timeline) => timeline.IsUnconfirmed && _claims.All.Any(claim =>
+        claim.IsUnconfirmed && BeganAfter(claim, timeline.Id) && ArchiveOwnership.OwnerOf(_claims.All)!.History.IsForkOf(claim.History));
+
     /// <summary>Whether a running member's history has a point that <see cref="Restore"/> has returned; null when the lineages do not say.</summary>
     internal bool? IsPastOf(Api.Members.DescribeReply member, RestoredPoint point)
     {

@@ -35,7 +35,8 @@ public sealed class ArchiveVerification
     private readonly List<VerifiedStretch> _stretches = [];
     private readonly List<string> _findings = [];
     private readonly List<string> _gaps = [];
-    private (long Index, long TimeMs)? _reached;
+    private readonly List<string> _copies = [];
+    private (string Timeline, ReplayPoint Point)? _reached;
 
     private ArchiveVerification(ArchiveReader archive, string? workDirectory)
     {
@@ -49,8 +50,14 @@ public sealed class ArchiveVerification
     /// <summary>What is wrong with the archive.</summary>
     public IReadOnlyList<string> Findings => _findings;
 
-    /// <summary>Times between two stretches, of which no state can be restored.</summary>
+    /// <summary>Times between two stretches in which the cluster had states that cannot be restored.</summary>
     public IReadOnlyList<string> Gaps => _gaps;
+
+    /// <summary>When the last gap ended, in milliseconds since 1970; null without one.</summary>
+    internal long? GapsEndMs { get; private set; }
+
+    /// <summary>Times in which a standby copied its source. They are no gaps: it had no state, and no entry is missing.</summary>
+    internal IReadOnlyList<string> Copies => _copies;
 
     /// <summary>Verifies all of it, in memory.</summary>
     /// <param name="archive">Which.</param>
@@ -134,9 +141,11 @@ public sealed class ArchiveVerification
 
         // While a standby copies its source it has no state to restore.
         ReplayPoint? from = new ReplayPoint(first.Last.Index, first.Revision, first.TimeMs);
+        FindGapBefore(timeline, from.Value);
         foreach ((ReplayPoint before, ReplayPoint? after) in replay.Copies)
         {
             Add(timeline, from!.Value, before, hashes);
+            _copies.Add($"from {ArchiveReader.Text(before.TimeMs)} {(after is { } end ? $"to {ArchiveReader.Text(end.TimeMs)}" : "on")}");
             from = after;
         }
 
@@ -144,24 +153,26 @@ public sealed class ArchiveVerification
         {
             Add(timeline, last, new ReplayPoint(index, store.CurrentRevision, Math.Max(last.TimeMs, replay.TimeMs)), hashes);
         }
-        else
-        {
-            _gaps.Add($"after {ArchiveReader.Text(_reached!.Value.TimeMs)}: the cluster was copying its source");
-        }
 
+        _reached = _archive.IsDisowned(timeline) ? _reached : (timeline.Id, new ReplayPoint(index, store.CurrentRevision, Math.Max(first.TimeMs, replay.TimeMs)));
         return index;
     }
 
-    private void Add(ArchiveStretch timeline, ReplayPoint from, ReplayPoint to, HashComparison hashes)
+    /// <summary>A new timeline is no gap by itself: an idle cluster's key may have changed, or a restored cluster's log begins again.</summary>
+    private void FindGapBefore(ArchiveStretch timeline, ReplayPoint from)
     {
-        if (_reached is { } end && from.TimeMs > end.TimeMs)
+        if (_reached is var (earlier, end) && !_archive.IsDisowned(timeline)
+            && (earlier == timeline.Id || (from.Index > end.Index + 1 && from.Revision > end.Revision + 1)))
         {
+            GapsEndMs = Math.Max(GapsEndMs ?? 0, from.TimeMs);
             _gaps.Add(string.Create(
                 CultureInfo.InvariantCulture,
                 $"between {ArchiveReader.Text(end.TimeMs)} (index {end.Index}) and {ArchiveReader.Text(from.TimeMs)} (index {from.Index})"));
         }
+    }
 
-        _reached = (to.Index, to.TimeMs);
+    private void Add(ArchiveStretch timeline, ReplayPoint from, ReplayPoint to, HashComparison hashes)
+    {
         _stretches.Add(new VerifiedStretch(
             DateTimeOffset.FromUnixTimeMilliseconds(from.TimeMs),
             from.Revision,

@@ -17,7 +17,7 @@ namespace Veche.Server.Archiving;
 
 /// <summary>
 /// Does what <see cref="ArchivePlan"/> decides. The log keeps every entry until the archive has it, within a bound: when the storage is away for so long that
-/// the log would fill the disk, entries go, and the archive begins anew with a whole state when the storage is back.
+/// the log would fill the disk (<see cref="LogBacklog"/>), entries go, and the archive begins anew with a whole state when the storage is back.
 /// </summary>
 internal sealed class ArchiveWriter : IAsyncDisposable
 {
@@ -52,7 +52,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly CancellationTokenSource _abandon = new();
     private readonly string _prefix;
-    private readonly long _minFreeBytes;
+    private readonly LogBacklog _backlog;
     private ReplicaHost? _host;
     private OtherReports? _others;
     private ArchiveAdmission? _admission;
@@ -82,7 +82,9 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         _key = key;
         _policy = member.Options.ArchivePolicy with { RetentionMs = (long)member.Options.ArchiveRetention.TotalMilliseconds };
         _plan = new ArchivePlan(_policy, _writer);
-        _minFreeBytes = member.Options.Memory ? 0 : FreeFactor * VolumeLimits.Of(member.Options.DataDirectory).MinFreeBytes;
+        _backlog = member.Options.ArchiveBacklog ?? new LogBacklog(
+            member.Options.Memory ? null : FreeFactor * VolumeLimits.Of(member.Options.DataDirectory).MinFreeBytes,
+            member.Options.HeapBytes ?? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
         _prefix = ArchiveName.ClusterPrefix(member.Identity.ClusterId);
         _sharing = new ArchiveSharing(_storage, member.Options.Archive!, _prefix, _archiveLog);
         _claims = new ArchiveClaims(_storage, member.Identity.ClusterId);
@@ -530,13 +532,10 @@ internal sealed class ArchiveWriter : IAsyncDisposable
 
     private void LetGoWhenFull()
     {
-        // It is 0 before the member has looked.
-        long free = _host!.Metrics.FreeDiskBytes;
-        bool isFull = _host.LogBytes > _member.Options.ArchiveLogBytes || (free > 0 && free < _minFreeBytes);
-        long applied = _host.Status.AppliedIndex;
-        if (isFull && applied - 1 > Through)
+        MemberStatus status = _host!.Status;
+        if (status.AppliedIndex - 1 > Through && _backlog.IsFull(status.LastIndex - status.FirstIndex, _host.LogBytes, _host.Metrics.FreeDiskBytes))
         {
-            _member.LogReaders.Taken(this, applied - 1);
+            _member.LogReaders.Taken(this, status.AppliedIndex - 1);
         }
     }
 }

@@ -159,8 +159,8 @@ public sealed record ServerOptions
     /// <summary>How often what is written; otherwise in tests.</summary>
     internal ArchivePolicy ArchivePolicy { get; init; } = new();
 
-    /// <summary>The log is kept for an archive that cannot be written until it takes so many bytes. Default 1 GiB; less in tests.</summary>
-    internal long ArchiveLogBytes { get; init; } = 1 << 30;
+    /// <summary>For tests: when the log stops keeping entries for the archive. Default null: by the member's disk and memory.</summary>
+    internal LogBacklog? ArchiveBacklog { get; init; }
 
     /// <summary>What the archive is on; something else in tests.</summary>
     internal Func<string, IArchiveStorage> OpenArchive { get; init; } = ArchiveLocation.OpenUnbounded;

@@ -22,7 +22,7 @@ public sealed class ArchiveCloneTests : IDisposable
         await using (Shop clone = await OpenAsync("clone", isForced: isForced))
         {
             await UntilAsync(() => clone.Server.Archive!.Through > 0);
-            await clone.DoArchivedAsync("put k clone");
+            await clone.DoArchivedAsync("put k clone", "put k clone");
             Assert.Contains("as a possible clone", (await clone.TryAsync("doctor")).Output);
             Assert.Contains("Choose --timeline", (await clone.TryAsync($"undo k --to-revision 3 --from {Archive} -y")).Error);
         }
@@ -30,7 +30,7 @@ public sealed class ArchiveCloneTests : IDisposable
         Ended refused = await RestoreAsync();
         string[] timelines = [.. Regex.Matches(refused.Error, @"--timeline (\S+) for").Select(static match => match.Groups[1].Value)];
         Assert.Equal((1, 2), (refused.Code, timelines.Length));
-        Assert.Contains("revision 4,", (await RestoreAsync("--timeline", timelines[0])).Output);
+        Assert.Contains("revision 5,", (await RestoreAsync("--timeline", timelines[0])).Output);
         Assert.Contains("revision 3,", (await RestoreAsync("--timeline", timelines[1])).Output);
         Assert.Contains("Choose --timeline", (await Run.CommandAsync("history", "k", "--from", Archive)).Error);
         Assert.DoesNotContain("intact", await VerifyAsync(code: 1));
@@ -44,10 +44,17 @@ public sealed class ArchiveCloneTests : IDisposable
         await UntilAsync(() => production.Server.Archive!.Trouble is not null);
         Assert.Contains("the archive cannot be written", (await production.TryAsync("doctor")).Output);
         await SetOwnerAsync(production.Server.Archive!.Trouble!);
+        await UntilAsync(() => production.Server.Archive!.Through > 0);
         await production.DoArchivedAsync("put k 6");
         Assert.Contains("revision 7,", (await RestoreAsync()).Output);
         Assert.Contains("Choose --timeline", (await RestoreAsync("--to-revision", "4")).Error);
         Assert.Equal(0, (await RestoreAsync("--to-revision", "2")).Code);
+
+        // What production wrote while it was refused is a gap, although the clone has such revisions.
+        string accepted = Regex.Match(await VerifyAsync(code: 1), @"(?s)GAP: .*--accept-gaps-before (\S+)").Groups[1].Value;
+        Assert.Contains("gaps that you accepted", await VerifyAsync(code: 0, "--accept-gaps-before", accepted));
+        await VerifyAsync(code: 1, "--accept-gaps-before", "1 hour ago");
+        await VerifyAsync(code: 2, "--accept-gaps-before", "2999-01-01T00:00:00Z");
     }
 
     [Fact]
@@ -113,9 +120,9 @@ public sealed class ArchiveCloneTests : IDisposable
     private Task<Ended> RestoreAsync(params string[] options) =>
         Run.CommandAsync(["restore", "--from", Archive, "--data-dir", $"{_home}/{Guid.NewGuid():N}", "--no-bump-revision", .. options]);
 
-    private async Task<string> VerifyAsync(int code)
+    private async Task<string> VerifyAsync(int code, params string[] options)
     {
-        Ended verified = await Run.CommandAsync("backup", "verify", Archive);
+        Ended verified = await Run.CommandAsync(["backup", "verify", Archive, .. options]);
         Assert.True(verified.Code == code, verified.Output + verified.Error);
         return verified.Output;
     }

@@ -33,7 +33,7 @@ public sealed class ArchiveFaultTests : SocketClusterTests
         var storage = new FailingStorage(new DirectoryStorage(Archive));
         (string Name, Uri Url)[] places = Places(1);
         VecheServer server = await StartAsync("m0", places, options =>
-            Usual(options) with { OpenArchive = _ => storage, ArchiveLogBytes = isFull ? 1 : 1 << 30 });
+            Usual(options) with { OpenArchive = _ => storage, ArchiveBacklog = isFull ? new(null, 0) : null });
         await PutAsync(10);
         await ArchivedAsync(server);
         storage.IsAway = true;
@@ -87,7 +87,7 @@ public sealed class ArchiveFaultTests : SocketClusterTests
     public async Task A_storage_that_takes_nothing_is_told_of_until_it_has_taken_something()
     {
         var storage = new FailingStorage(new DirectoryStorage(Archive));
-        VecheServer server = await StartAsync("m0", Places(1), options => Usual(options) with { OpenArchive = _ => storage, ArchiveLogBytes = 1 });
+        VecheServer server = await StartAsync("m0", Places(1), options => Usual(options) with { OpenArchive = _ => storage, ArchiveBacklog = new(null, 0) });
         await PutAsync(10);
         await ArchivedAsync(server);
         var members = new Members.MembersClient(ChannelTo("m0"));

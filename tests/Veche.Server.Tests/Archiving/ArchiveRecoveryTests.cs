@@ -44,7 +44,7 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
         VecheServer server = await StartAsync("m0", Places(1), options => options with
         {
             OpenArchive = _ => new InterceptedStorage(null, (_, _) => never.Task),
-            ArchiveLogBytes = 1,
+            ArchiveBacklog = new(null, 0),
             ArchiveTimeout = TimeSpan.FromHours(1),
         });
         await UntilAsync(async () =>

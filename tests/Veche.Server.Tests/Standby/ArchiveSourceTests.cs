@@ -109,7 +109,7 @@ public sealed class ArchiveSourceTests : IDisposable
         await ArchivedAsync(a);
         using ArchiveReader archive = ArchiveReader.Open(Location, null);
         ArchiveVerification verified = ArchiveVerification.Of(archive);
-        Assert.Empty(verified.Findings);
+        Assert.Equal((0, 0, 1), (verified.Findings.Count, verified.Gaps.Count, verified.Copies.Count));
         Assert.Equal((2, shared + 2, shared + 1001), (verified.Stretches.Count, verified.Stretches[0].ToRevision, verified.Stretches[1].FromRevision));
         Assert.Equal((2, ClusterRole.Primary), Restore(archive, shared + 1));
         Assert.Equal((shared + 1001, ClusterRole.Primary), (ArchiveRestore.Run(archive, default, Restored("latest"), 0).Revision, RoleIn("latest")));

@@ -15,6 +15,9 @@ internal sealed class UndoAdvice(ClientContext context)
         return $"veche undo {points}{(includesLocks ? " --include-locks" : null)}{ConnectionArguments()} {ArgumentsOf(keys)}";
     }
 
+    public string TakeBack(string receipt, bool includesLocks) =>
+        $"veche undo --take-back {Word(receipt)}{(includesLocks ? " --include-locks" : null)}{ConnectionArguments()}";
+
     private static string Word(string text) => Word(ByteString.CopyFromUtf8(text));
 
     private static string Word(ByteString bytes) =>

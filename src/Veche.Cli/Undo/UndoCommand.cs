@@ -32,7 +32,7 @@ internal static class UndoCommand
         UndoOptions.Check(context.Parsed, hasKeys: given is not null);
         bool isDryRun = context.Parsed.GetValue(UndoOptions.DryRun);
         string? kept = context.Parsed.GetValue(UndoOptions.Resume);
-        using UndoPlan plan = kept is null ? await PlanAsync(context, given, cancellationToken).ConfigureAwait(false) : UndoPlan.Open(kept);
+        using UndoPlan plan = kept is null ? await PlanAsync(context, given, cancellationToken).ConfigureAwait(false) : UndoPlan.Open(kept, isReceipt: false);
         if (kept is not null)
         {
             await RequireSameClusterAsync(context.Connection, plan.Scope, cancellationToken).ConfigureAwait(false);
@@ -51,7 +51,8 @@ internal static class UndoCommand
             throw new CommandFailedException(ExitCode.Refused, "not confirmed: nothing was changed");
         }
 
-        var writer = new UndoWriter(context.Connection, plan, report, isResumed: kept is not null);
+        using UndoPlan receipt = UndoPlan.Create(plan.Scope);
+        var writer = new UndoWriter(context.Connection, plan, receipt, report, isResumed: kept is not null);
         kept ??= plan.Keep();
         report.WriteStart(plan, kept);
         try
@@ -62,7 +63,7 @@ internal static class UndoCommand
         }
         finally
         {
-            await report.WriteResultAsync(writer, kept).ConfigureAwait(false);
+            await report.WriteResultAsync(writer, receipt, kept).ConfigureAwait(false);
         }
 
         return writer.Counts.Left == 0 ? ExitCode.Done : ExitCode.Refused;
@@ -70,11 +71,18 @@ internal static class UndoCommand
 
     private static async Task<UndoPlan> PlanAsync(ClientContext context, KeyRange? given, CancellationToken cancellationToken)
     {
+        using UndoPlan? receipt = context.Parsed.GetValue(UndoOptions.TakeBack) is { } path ? UndoPlan.Open(path, isReceipt: true) : null;
+        if (receipt is not null)
+        {
+            await RequireSameClusterAsync(context.Connection, receipt.Scope, cancellationToken).ConfigureAwait(false);
+            given = receipt.Scope.Keys;
+        }
+
         KeyRange keys = given ?? KeyRange.All;
         ResponseHeader now = await HeaderAsync(context.Connection, given, cancellationToken).ConfigureAwait(false);
         using var sources = new UndoSources(context, keys, cancellationToken);
-        UndoStates states = await sources.OpenAsync(now).ConfigureAwait(false);
-        long through = (states.After ?? states.Now).Revision;
+        UndoStates states = await sources.OpenAsync(now, receipt?.Scope.ToRevision).ConfigureAwait(false);
+        long through = receipt?.Scope.ThroughRevision ?? (states.After ?? states.Now).Revision;
         keys = given is null && !sources.IsBackup ? await KeysOfAsync(context.Connection, through, cancellationToken).ConfigureAwait(false) : keys;
         var planned = new ResponseHeader { ClusterId = now.ClusterId, Revision = states.Now.Revision };
         var history = await context.Connection.HistoryAsync(cancellationToken).ConfigureAwait(false);
@@ -82,7 +90,8 @@ internal static class UndoCommand
             new UndoScope(keys, states.Before.Revision, through, planned, history) { IncludesLocks = context.Parsed.GetValue(UndoOptions.IncludeLocks) });
         try
         {
-            await new UndoPlanner(context, new UndoReport(context, plan.Scope), cancellationToken).FillAsync(plan, states, keys).ConfigureAwait(false);
+            var planner = new UndoPlanner(context, new UndoReport(context, plan.Scope), cancellationToken);
+            await planner.FillAsync(plan, states, keys, receipt).ConfigureAwait(false);
             return plan;
         }
         catch

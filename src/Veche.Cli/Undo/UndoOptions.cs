@@ -29,22 +29,28 @@ internal static class UndoOptions
     public static readonly Option<bool> OtherHistory = new("--other-history") { Description = "Accept a backup that may not be from this cluster's history." };
     public static readonly Option<string?> Resume = new("--resume") { Description = "Finish the plan that an interrupted run has kept in this file." };
 
+    public static readonly Option<string?> TakeBack = new("--take-back") { Description = "Revert the writes that an earlier run has listed in this file." };
+
     public static Option[] All => [.. OfPlan, Resume, DryRun, Yes];
 
     private static Option[] OfPlan =>
-        [Revision, ToRevision, ToTime, Through, Archive, Timeline, ClusterId, KeyFile, Snapshot, OtherHistory, OnlyDeleted, Force, WithoutLease, IncludeLocks];
+    [
+        Revision, ToRevision, ToTime, Through, TakeBack, Archive, Timeline, ClusterId, KeyFile, Snapshot, OtherHistory,
+        OnlyDeleted, Force, WithoutLease, IncludeLocks,
+    ];
 
     /// <exception cref="CommandFailedException">They contradict each other, or do not say what to undo.</exception>
     public static void Check(ParseResult parsed, bool hasKeys)
     {
         int Given(params Option[] options) => options.Count(option => parsed.GetResult(option) is { Implicit: false });
         string? problem = Given(Resume) > 0 ? (hasKeys || Given(OfPlan) > 0 ? "--resume has its plan: leave out the keys, the point and their options" : null)
-            : Given(Revision, ToRevision, ToTime) > 1 || Given(Revision, ToRevision, ToTime, Snapshot) == 0
+            : Given(TakeBack) > 0 && (hasKeys || Given(Revision, ToRevision, ToTime, Through) > 0) ? "--take-back has its keys and its point: leave them out"
+            : Given(Revision, ToRevision, ToTime) > 1 || Given(Revision, ToRevision, ToTime, Snapshot, TakeBack) == 0
                 ? "give one of --revision, --to-revision and --to-time. `veche history KEY --prefix` lists the revisions"
             : Given(Revision, Through) > 1 ? "--revision is one revision. For several, give --to-revision and --through-revision"
             : Given(Archive, Snapshot) > 1 ? "give either --from or --snapshot"
             : Given(Archive) == 0 && Given(Timeline, ClusterId, KeyFile) > 0 ? "--timeline, --cluster-id and --key-file need an archive: add --from"
-            : !hasKeys && Given(Revision) == 0 ? "name the keys to return, such as app/ --prefix. For all keys, give '' --prefix"
+            : !hasKeys && Given(Revision, TakeBack) == 0 ? "name the keys to return, such as app/ --prefix. For all keys, give '' --prefix"
             : null;
         if (problem is not null)
         {

@@ -17,6 +17,9 @@ internal enum UndoAction
     LeaseGone,
     TooLarge,
     Lock,
+
+    /// <summary>Only in a receipt: a run has written the key.</summary>
+    Written,
 }
 
 /// <param name="Action">What to do.</param>
@@ -28,7 +31,7 @@ internal sealed record UndoStep(UndoAction Action, KeyValue Wanted)
 
 /// <summary>
 /// The steps of an undo, with their values, in a temporary file. So memory is bounded, what is confirmed is what is written, and a compaction
-/// during the writes takes nothing away.
+/// during the writes takes nothing away. A receipt is a plan without values: the keys that a run has written, with the revisions that it gave them.
 /// </summary>
 /// <remarks>The file: <see cref="Magic"/>, the SHA-256 of the rest, the <see cref="UndoScope"/>, and the steps.</remarks>
 internal sealed class UndoPlan : IDisposable
@@ -61,8 +64,8 @@ internal sealed class UndoPlan : IDisposable
         }
     }
 
-    /// <exception cref="InvalidDataException">It is not what <see cref="Keep"/> has written.</exception>
-    public static UndoPlan Open(string path)
+    /// <exception cref="InvalidDataException">It is not what <see cref="Keep"/> has written, or is of the other kind.</exception>
+    public static UndoPlan Open(string path, bool isReceipt)
     {
         var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Delete, bufferSize: 1 << 16);
         using var reader = new BinaryReader(file, Encoding.UTF8, leaveOpen: true);
@@ -80,6 +83,12 @@ internal sealed class UndoPlan : IDisposable
             plan.Counts[step.Action]++;
         }
 
+        if (plan.Counts[UndoAction.Written] > 0 != isReceipt)
+        {
+            plan.Dispose();
+            throw new InvalidDataException($"{path} is a file for {(isReceipt ? "--resume" : "--take-back")}. Run the command that undo has printed");
+        }
+
         return plan;
     }
 
@@ -94,6 +103,15 @@ internal sealed class UndoPlan : IDisposable
         _file.CopyTo(kept.Stream);
         kept.Commit();
         return path;
+    }
+
+    /// <summary>Saves these steps with another scope.</summary>
+    public string KeepAs(UndoScope scope)
+    {
+        using UndoPlan copy = Create(scope);
+        _file.Position = _firstStepAt;
+        _file.CopyTo(copy._file);
+        return copy.Keep();
     }
 
     public void Add(UndoStep step)
@@ -121,7 +139,7 @@ internal sealed class UndoPlan : IDisposable
 /// <summary>Keys by what becomes of them.</summary>
 internal sealed class UndoCounts
 {
-    private readonly long[] _keys = new long[(int)UndoAction.Lock + 1];
+    private readonly long[] _keys = new long[(int)UndoAction.Written + 1];
 
     public long Writes => this[UndoAction.Restore] + this[UndoAction.Revert] + this[UndoAction.Delete];
 

@@ -17,19 +17,25 @@ internal sealed class UndoPlanner(ClientContext context, UndoReport report, Canc
     private readonly Dictionary<long, bool> _isAlive = [];
     private long _droppedLeases;
 
-    public async Task FillAsync(UndoPlan plan, UndoStates states, KeyRange keys)
+    /// <summary>With a receipt, only its keys count, and it says what they were right after the mistake.</summary>
+    public async Task FillAsync(UndoPlan plan, UndoStates states, KeyRange keys, UndoPlan? receipt)
     {
         KeyCursor before = new(states.Before, keys), now = new(states.Now, keys);
         KeyCursor? after = states.After is null ? null : new(states.After, keys, keysOnly: true);
+        using IEnumerator<UndoStep>? written = receipt?.Read().GetEnumerator();
+        async ValueTask<ByteString?> NextAsync() => written is null ? await before.PeekLeastAsync(after ?? now).ConfigureAwait(false)
+            : written.MoveNext() ? written.Current.Wanted.Key
+            : null;
         long compared = 0;
-        while (await before.PeekLeastAsync(after ?? now).ConfigureAwait(false) is { } key)
+        while (await NextAsync().ConfigureAwait(false) is { } key)
         {
             cancellationToken.ThrowIfCancellationRequested();
             report.Progress("compared", ++compared);
             KeyValue? old = await before.TakeAsync(key).ConfigureAwait(false), current = await now.TakeAsync(key).ConfigureAwait(false);
-            KeyValue? mistaken = after is null ? current : await after.TakeAsync(key).ConfigureAwait(false);
+            KeyValue? mistaken = written?.Current.Wanted ?? (after is null ? current : await after.TakeAsync(key).ConfigureAwait(false));
             bool isUntouched = after is not null && old?.ModRevision == mistaken?.ModRevision;
-            if (!isUntouched && await StepAsync(key, old, current, current?.ModRevision != mistaken?.ModRevision).ConfigureAwait(false) is { } step)
+            bool hasChanged = (current?.ModRevision ?? 0) != (mistaken?.ModRevision ?? 0);
+            if (!isUntouched && await StepAsync(key, old, current, hasChanged).ConfigureAwait(false) is { } step)
             {
                 plan.Add(step);
             }
@@ -37,7 +43,7 @@ internal sealed class UndoPlanner(ClientContext context, UndoReport report, Canc
 
         report.NoteIf(_droppedLeases > 0, $"Keys that come back without their lease, and never expire: {_droppedLeases}.");
         report.NoteIf(
-            _onlyDeleted && context.Parsed.GetValue(UndoOptions.Revision) is null,
+            _onlyDeleted && receipt is null && context.Parsed.GetValue(UndoOptions.Revision) is null,
             $"Keys come back with their values of revision {states.Before.Revision}, and those created after it do not come back. "
             + "For their last values, use the revision right before the first deletion.");
     }

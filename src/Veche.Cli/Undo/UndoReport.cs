@@ -74,8 +74,9 @@ internal sealed class UndoReport(ClientContext context, UndoScope scope)
     public void WriteStart(UndoPlan plan, string kept) => NoteIf(plan.Counts.Writes > 1, $"If this run is interrupted: {_advice.Resume(kept)}");
 
     /// <param name="writer">Has run.</param>
+    /// <param name="receipt">What it has written.</param>
     /// <param name="kept">The file of a plan that is not finished.</param>
-    public async Task WriteResultAsync(UndoWriter writer, string? kept)
+    public async Task WriteResultAsync(UndoWriter writer, UndoPlan receipt, string? kept)
     {
         string counts = $"{writer.Counts.Writes} written, {(writer.InDoubt > 0 ? $"{writer.InDoubt} perhaps written, " : null)}{writer.Counts.Left} left.";
         Sum(kept is null ? "done" : "stopped", writer.Counts, writer, $"{(kept is null ? "Done" : "Stopped")}: {counts}");
@@ -91,17 +92,14 @@ internal sealed class UndoReport(ClientContext context, UndoScope scope)
             return;
         }
 
-        if (await IsKnownCompactedAsync(first - 1).ConfigureAwait(false))
-        {
-            context.Error.WriteLine($"Revision {first - 1} is compacted, so taking back revisions {first} to {last} needs a backup.");
-            return;
-        }
-
-        // Among the writes of other clients there may be locks.
-        bool isAlone = last - first < writer.Transactions;
+        // A span of revisions would take other clients' writes back too.
         bool hasLocks = writer.HasWrittenLease || scope.IncludesLocks;
-        context.Error.WriteLine($"To take this back: {_advice.TakeBack(first, last, scope.Keys, isAlone && hasLocks)}");
-        NoteIf(!isAlone, "Other clients may have written in between. That plan includes their changes of these keys, so read it first.");
+        string command = writer.WasAlone
+            ? _advice.TakeBack(first, last, scope.Keys, hasLocks)
+            : _advice.TakeBack(receipt.KeepAs(scope with { ToRevision = first - 1, ThroughRevision = last }), hasLocks);
+        context.Error.WriteLine($"To take this back: {command}");
+        NoteIf(!writer.WasAlone, "That file lists the keys of this run, without values. Delete it when you no longer need it.");
+        NoteIf(await IsKnownCompactedAsync(first - 1).ConfigureAwait(false), $"Revision {first - 1} is compacted, so that command needs a backup.");
     }
 
     public void NoteIf(bool applies, string note)

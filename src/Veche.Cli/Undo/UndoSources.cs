@@ -24,10 +24,12 @@ internal sealed class UndoSources(ClientContext context, KeyRange keys, Cancella
     public static CommandFailedException Compacted(long revision) => new(
         ExitCode.Refused, $"revision {revision} is compacted, and nothing was changed. Name a backup that has it: --from ARCHIVE, or --snapshot FILE");
 
-    public async Task<UndoStates> OpenAsync(ResponseHeader now)
+    /// <param name="now">Of the cluster.</param>
+    /// <param name="ofReceipt">The revision before the run that is taken back; null when the options name the point.</param>
+    public async Task<UndoStates> OpenAsync(ResponseHeader now, long? ofReceipt)
     {
         long? one = context.Parsed.GetValue(UndoOptions.Revision);
-        long? to = one - 1 ?? context.Parsed.GetValue(UndoOptions.ToRevision), through = one ?? context.Parsed.GetValue(UndoOptions.Through);
+        long? to = ofReceipt ?? one - 1 ?? context.Parsed.GetValue(UndoOptions.ToRevision), through = one ?? context.Parsed.GetValue(UndoOptions.Through);
         long? timeMs = context.Parsed.GetValue(UndoOptions.ToTime) is { } time ? Times.Read(time, UndoOptions.ToTime.Name, context.Error) : null;
         if (timeMs > DateTimeOffset.UtcNow.AddMinutes(1).ToUnixTimeMilliseconds())
         {

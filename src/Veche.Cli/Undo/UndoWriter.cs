@@ -7,7 +7,7 @@ namespace Veche.Cli.Undo;
 /// Carries out a plan in transactions that compare each key's revision, so no write since the plan is overwritten. A transaction that is refused is
 /// halved until the key that causes it is found. The comparisons also make it safe to send one again whose outcome is unknown.
 /// </summary>
-internal sealed class UndoWriter(Connection connection, UndoPlan plan, UndoReport report, bool isResumed)
+internal sealed class UndoWriter(Connection connection, UndoPlan plan, UndoPlan receipt, UndoReport report, bool isResumed)
 {
     private const int MaxBatchBytes = 512 << 10;
     private const int MaxAttempts = 3;
@@ -17,6 +17,8 @@ internal sealed class UndoWriter(Connection connection, UndoPlan plan, UndoRepor
 
     /// <summary>The default of --max-txn-ops, until the cluster refuses that many.</summary>
     private int _maxBatchKeys = 128;
+    private long _answered;
+    private bool _hasFound;
 
     public UndoCounts Counts { get; } = new();
 
@@ -24,7 +26,8 @@ internal sealed class UndoWriter(Connection connection, UndoPlan plan, UndoRepor
 
     public long? LastRevision { get; private set; }
 
-    public long Transactions { get; private set; }
+    /// <summary>No other client has written between its first and its last revision.</summary>
+    public bool WasAlone => LastRevision - FirstRevision + 1 == _answered && !_hasFound;
 
     public bool HasWrittenLease { get; private set; }
 
@@ -129,16 +132,22 @@ internal sealed class UndoWriter(Connection connection, UndoPlan plan, UndoRepor
 
         // A deleted key does not say when it went.
         long[] revisions = [.. found.SelectMany(kv => kv is null ? [plan.Scope.Planned.Revision + 1, response.Header.Revision] : new[] { kv.ModRevision })];
-        Count(steps, revisions.Min(), revisions.Max());
+        Count(steps, found.Select(static kv => kv?.ModRevision ?? 0), revisions.Min(), revisions.Max());
+        _hasFound = true;
         return true;
     }
 
-    private void Count(List<UndoStep> written, long first, long last)
+    /// <summary>Notes steps as done. Each comes with its key's new mod revision, which is 0 for a deleted key.</summary>
+    private void Count(List<UndoStep> written, IEnumerable<long> modRevisions, long first, long last)
     {
-        written.ForEach(step => Counts[step.Action]++);
+        foreach ((UndoStep step, long modRevision) in written.Zip(modRevisions))
+        {
+            Counts[step.Action]++;
+            receipt.Add(new UndoStep(UndoAction.Written, new KeyValue { Key = step.Wanted.Key, ModRevision = modRevision }));
+        }
+
         _unanswered.ExceptWith(written);
         HasWrittenLease |= written.Exists(static step => step.Wanted.Lease != 0);
-        Transactions += last <= LastRevision ? 0 : 1;
         (FirstRevision, LastRevision) = (Math.Min(first, FirstRevision ?? first), Math.Max(last, LastRevision ?? last));
     }
 
@@ -153,7 +162,9 @@ internal sealed class UndoWriter(Connection connection, UndoPlan plan, UndoRepor
                 return InDoubt > 0 && await FindWrittenAsync(steps).ConfigureAwait(false) ? null : UndoAction.Changed;
             }
 
-            Count(steps, response.Header.Revision, response.Header.Revision);
+            long revision = response.Header.Revision;
+            Count(steps, steps.Select(step => step.Action == UndoAction.Delete ? 0 : revision), revision, revision);
+            _answered++;
             return null;
         }
         catch (CommandFailedException exception) when (exception.Refusal?.Detail == "etcdserver: requested lease not found")

@@ -53,6 +53,8 @@ public sealed class UndoTests
     [InlineData("k --to-revision 1 --yes", 1, "--from ARCHIVE")]
     [InlineData("--revision 4", 1, "only at revision 3")]
     [InlineData("k --resume @/plan", 2, "leave out")]
+    [InlineData("k --take-back @/plan", 2, "leave them out")]
+    [InlineData("--take-back @/absent", 1, "absent")]
     [InlineData("k", 2, "give one of")]
     [InlineData("--to-revision 2", 2, "name the keys")]
     [InlineData("--prefix --revision 3", 2, "need a KEY")]
@@ -118,6 +120,33 @@ public sealed class UndoTests
     }
 
     [Fact]
+    public async Task Taking_a_run_back_leaves_what_other_clients_wrote_during_it()
+    {
+        await using Shop shop = await Shop.OpenAsync();
+        await shop.DoAsync("put a2 x", "put a3 x", "put a4 x", "put a5 x", "put a1 wrong", "put a2 wrong", "put a3 wrong", "put a4 wrong", "del a5");
+
+        // The change of a3 splits the run. In its middle, a client writes a key that the run has written, one that it left, and a new one.
+        using var said = new Listener(line => Task.Run(() => shop.DoAsync(line.Split(' ')[0] switch
+        {
+            "Plan," => ["put a3 early"],
+            "leave" => ["put a2 other", "put a3 other", "put a6 other"],
+            _ => [],
+        })).GetAwaiter().GetResult());
+        await CommandLine.RunAsync(shop.Words("undo a --prefix --to-revision 5 -y"), new InvocationConfiguration { Output = said, Error = said }, default);
+        Assert.Equal("a2=other a3=other a4=x a5=x a6=other", shop.State());
+
+        Ended back = await Shop.PasteAsync(said.ToString(), "To take this back");
+        Assert.Equal("a1=wrong a2=other a3=other a4=wrong a6=other", shop.State());
+        Assert.Contains("leave    a2  (changed since", back.Output);
+        string receipt = Regex.Match(said.ToString(), "--take-back '?([^ ']+)").Groups[1].Value;
+        Assert.Contains("is a file for --take-back", (await shop.TryAsync($"undo --resume {receipt}")).Error);
+        await using Shop twin = await Shop.OpenAsync();
+        await twin.DoAsync([.. Enumerable.Repeat("put b x", 20)]);
+        Assert.Contains("another cluster or history", (await twin.TryAsync($"undo --take-back {receipt} -y")).Error);
+        File.Delete(receipt);
+    }
+
+    [Fact]
     public async Task A_narrow_user_is_told_to_name_keys_and_no_password_is_printed()
     {
         await using Shop shop = await Shop.OpenAsync();
@@ -128,9 +157,9 @@ public sealed class UndoTests
     }
 
     [Theory]
-    [InlineData("a/ --prefix --snapshot @/s.db --other-history", "a/1=x a/2=x")]
-    [InlineData("a/ --prefix --snapshot @/s.db --other-history --to-revision 2", "a/1=x")]
-    [InlineData("a/ --prefix --snapshot @/s.db --other-history --only-deleted", "a/1=x a/2=new")]
+    [InlineData("a/ --prefix --snapshot @/s.db", "a/1=x a/2=x")]
+    [InlineData("a/ --prefix --snapshot @/s.db --to-revision 2", "a/1=x")]
+    [InlineData("a/ --prefix --snapshot @/s.db --only-deleted", "a/1=x a/2=new")]
     [InlineData("--revision 4 --from @/archive", "a/1=x a/2=new")]
     [InlineData("a/ --prefix --to-revision 3 --from @/archive", "a/1=x a/2=x")]
     [Trait("Category", "Slow")]

@@ -13,14 +13,17 @@ public sealed partial class KeyValueStore
     /// <summary>Pins the state as it is now, to be written as etcd's database file. Cheap; writing it later holds up nobody.</summary>
     /// <param name="clusterVersion">What the file says the cluster's version is, such as 3.4.0.</param>
     /// <exception cref="StoreException">The store holds only a part of its source's data.</exception>
-    public StoreBackup OpenBackup(string clusterVersion)
+    public StoreBackup OpenBackup(string clusterVersion) => OpenBackup(clusterVersion, lineage: null);
+
+    /// <summary>The same with the lineage of the member's log, by which a cluster can tell its own past from a clone's.</summary>
+    internal StoreBackup OpenBackup(string clusterVersion, Replica.Forks.Lineage? lineage)
     {
         lock (_stateLock)
         {
             Refuse(_standby.Role == ClusterRole.Copying ? StandbyErrors.Copying : null);
             return new StoreBackup(
                 _engine.OpenView().ForLongWalk(),
-                new BackupState(_meta.Applied.Index, _meta.Revision, _meta.CompactRevision, _meta.ReclaimedRevision),
+                new BackupState(_meta.Applied.Index, _meta.Revision, _meta.CompactRevision, _meta.ReclaimedRevision) { Lineage = lineage?.EndingAt(_meta.Applied) },
                 clusterVersion);
         }
     }

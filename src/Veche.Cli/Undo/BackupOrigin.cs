@@ -3,45 +3,43 @@ using Veche.Cli.Client;
 using Veche.Cli.Keys;
 using Veche.Cli.Watches;
 using Veche.Server.Archiving;
-using Veche.Server.Snapshots;
+using Veche.Server.Membership;
 using Veche.Store;
 using Veche.Store.Backups;
 
 namespace Veche.Cli.Undo;
 
-/// <summary>Finds out whether a backup holds the running cluster's own past. Each method returns why it may not, or null.</summary>
+/// <summary>
+/// Finds out whether a backup holds the running cluster's own past. Only a lineage proves that: a clone has the same members, and may have the same keys
+/// wherever the cluster has not compacted them. Each method returns why it may not, or null.
+/// </summary>
 internal sealed class BackupOrigin(Connection connection, KeyRange keys, CancellationToken cancellationToken)
 {
     private const string Foreign = "is of another history than this cluster";
-    private const string Unknown = "may be of another history than this cluster";
+    private const string Unknown = "may be of another history than this cluster: no key shows that, but the proof needs the role root, "
+        + "and a backup that this cluster has made with this version of Veche or a later one";
 
     public async Task<string?> DoubtAsync(ArchiveReader archive, RestoredPoint point, KeyValueStore restored) =>
-        archive.IsPastOf(await connection.HistoryAsync(cancellationToken).ConfigureAwait(false), point) switch
-        {
-            true => null,
-            false => $"{Foreign}: the two had forked by revision {point.Revision}",
-            null => await CompareKeysAsync(restored).ConfigureAwait(false),
-        };
+        await DoubtAsync(archive.IsPastOf(await connection.HistoryAsync(cancellationToken).ConfigureAwait(false), point), restored).ConfigureAwait(false);
 
-    /// <summary>A snapshot has no lineage. Clusters that one script has filled share keys, so the members count too.</summary>
     public async Task<string?> DoubtAsync(string snapshot, KeyValueStore restored)
     {
-        if (await CompareKeysAsync(restored).ConfigureAwait(false) is { } doubt)
-        {
-            return doubt;
-        }
-
         using FileStream file = File.OpenRead(snapshot);
-        ulong[] then = [.. BackupFile.Open(file, checkHash: false).ReadMembers().Select(static json => EtcdLog.FounderOf(json).Id.Value)];
-        MemberListResponse now = await connection.ReadAsync(
-            static (member, options) => new Cluster.ClusterClient(member).MemberListAsync(new(), options), Need.Root, cancellationToken).ConfigureAwait(false);
-        return then.Length == 0 || now.Members.Any(member => then.Contains(member.ID)) ? null : $"{Unknown}: they have no member in common";
+        Api.Members.DescribeReply member = await connection.HistoryAsync(cancellationToken).ConfigureAwait(false);
+        return await DoubtAsync(MemberHistory.IsPastOf(member, BackupFile.Open(file, checkHash: false), restored.CurrentRevision), restored).ConfigureAwait(false);
     }
 
     /// <summary>A live key says what it was at an earlier revision: the same, an earlier version, or nothing if it was created later.</summary>
     private static bool Contradicts(KeyValue live, KeyValue? saved, long revision) => live.ModRevision <= revision
         ? !live.Equals(saved)
         : live.CreateRevision <= revision && (saved?.CreateRevision != live.CreateRevision || saved.Version >= live.Version);
+
+    private async Task<string?> DoubtAsync(bool? isOwnPast, KeyValueStore restored) => isOwnPast switch
+    {
+        true => null,
+        false => $"{Foreign}: the two had forked by revision {restored.CurrentRevision}",
+        null => await CompareKeysAsync(restored).ConfigureAwait(false) ?? Unknown,
+    };
 
     private async Task<string?> CompareKeysAsync(KeyValueStore backup)
     {
@@ -55,7 +53,7 @@ internal sealed class BackupOrigin(Connection connection, KeyRange keys, Cancell
         }
     }
 
-    /// <summary>Compares with the cluster at the backup's last revision, or else at the oldest that the cluster has.</summary>
+    /// <summary>Looks for a contradiction with the cluster at the backup's last revision, or else at the oldest that the cluster has.</summary>
     private async Task<string?> CompareKeysAsync(KeyValueStore backup, KeyRange range)
     {
         long last = backup.CurrentRevision, now = (await connection.HeaderAsync(range, cancellationToken).ConfigureAwait(false)).Revision;
@@ -68,7 +66,6 @@ internal sealed class BackupOrigin(Connection connection, KeyRange keys, Cancell
             : await OldestRevision.FindAsync(connection, keys.Key, cancellationToken).ConfigureAwait(false) is > 0 and long oldest ? oldest
             : now;
         KeyCursor saved = new(KeyState.Of(backup, last), range), live = new(new(at, request => connection.RangeAsync(request, cancellationToken)), range);
-        bool hasEvidence = at == last && range == KeyRange.All;
         while (await saved.PeekLeastAsync(live).ConfigureAwait(false) is { } key)
         {
             KeyValue? old = await saved.TakeAsync(key).ConfigureAwait(false), current = await live.TakeAsync(key).ConfigureAwait(false);
@@ -76,10 +73,8 @@ internal sealed class BackupOrigin(Connection connection, KeyRange keys, Cancell
             {
                 return $"{Foreign}: they differ in {Texts.Safe(key)} at revision {last}";
             }
-
-            hasEvidence |= current?.ModRevision <= last;
         }
 
-        return hasEvidence ? null : $"{Unknown}: no key from revision {last} or before is left to compare";
+        return null;
     }
 }

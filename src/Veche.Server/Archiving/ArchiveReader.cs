@@ -148,13 +148,7 @@ public sealed class ArchiveReader : IDisposable
         claim.IsUnconfirmed && BeganAfter(claim, timeline.Id) && ArchiveOwnership.OwnerOf(_claims.All)!.History.IsForkOf(claim.History));
 
     /// <summary>Whether a running member's history has a point that <see cref="Restore"/> has returned; null when the lineages do not say.</summary>
-    internal bool? IsPastOf(Api.Members.DescribeReply member, RestoredPoint point)
-    {
-        History live = Membership.MemberHistory.Of(member), archived = HistoryOf(point);
-
-        // A restored cluster and a standby share no entry with their source, but have its revisions.
-        return live.Contains(archived) ? true : live.IsForkOf(archived) && live.SharedIndex(archived) > 0 ? false : null;
-    }
+    internal bool? IsPastOf(Api.Members.DescribeReply member, RestoredPoint point) => Membership.MemberHistory.IsPastOf(member, HistoryOf(point));
 
     /// <summary>A message for each second cluster that was kept out. Claims that cannot be read must not stop a restore.</summary>
     internal IReadOnlyList<string> DescribeRivals()
@@ -200,11 +194,13 @@ public sealed class ArchiveReader : IDisposable
 
     private static bool BeganAfter(ArchiveClaim grant, string timeline) => string.CompareOrdinal(ArchiveName.Parse(grant.EndAtGrant)?.Stretch, timeline) < 0;
 
-    /// <summary>The owner's claim describes only its own timeline. An earlier owner's counts if no other has the point's entry.</summary>
+    /// <summary>The owner's claim describes only its own timelines. An earlier owner's counts if no other has the point's entry.</summary>
     private History HistoryOf(RestoredPoint point)
     {
         ArchiveClaim? owner = ArchiveOwnership.OwnerOf(_claims.All);
-        bool isOfOwner = point.Timeline == Catalog.Latest?.Id && !ArchiveOwnership.EndsWithEarlierOwner(_claims.All, $"{Catalog.Latest?.End}");
+        bool isOfOwner = point.Timeline == Catalog.Latest?.Id
+            ? !ArchiveOwnership.EndsWithEarlierOwner(_claims.All, $"{Catalog.Latest?.End}")
+            : owner is not null && BeganAfter(owner, point.Timeline!) && ArchiveOwnership.Contender(_claims.All) is null;
         List<ArchiveClaim> granted = [.. _claims.All.Where(claim => claim.IsGranted && claim.History.Lineage.Has(point.Applied))];
         ArchiveClaim? writer = isOfOwner ? owner : granted is [var only] && only != owner ? only : null;
         return new History((writer?.History.Lineage ?? Lineage.Empty).EndingAt(point.Applied), point.Applied.Index);

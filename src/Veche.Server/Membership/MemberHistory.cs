@@ -41,6 +41,18 @@ internal static class MemberHistory
 
     public static bool AreForked(DescribeReply one, DescribeReply other) => Of(one).IsForkOf(Of(other));
 
+    /// <summary>Whether a backup's history is a running member's past; null when the lineages do not say.</summary>
+    public static bool? IsPastOf(DescribeReply member, History backup)
+    {
+        // A restored cluster and a standby share no entry with their source, but have its revisions.
+        History live = Of(member);
+        return live.Contains(backup) ? true : live.IsForkOf(backup) && live.SharedIndex(backup) > 0 ? false : null;
+    }
+
+    /// <summary>Whether a snapshot of this revision is of a running member's past; null when the lineages do not say.</summary>
+    public static bool? IsPastOf(DescribeReply member, Store.Backups.BackupFile snapshot, long revision) =>
+        snapshot.ReadHistory(revision) is { } history ? IsPastOf(member, history) : null;
+
     /// <summary>The last revision that two members of a fork share; null when that is not known.</summary>
     public static long? ForkRevision(DescribeReply one, DescribeReply other) => Of(one).SharedIndex(Of(other)) > 0
         ? new TermRevisions().Read(one.TermRevisions.Span).Read(other.TermRevisions.Span).Before(Of(one).ForkIndex(Of(other)))

@@ -150,7 +150,7 @@ internal sealed class MaintenanceService(
         }
 
         using IDisposable timer = member.Meters.Snapshot.NewTimer();
-        using StoreBackup backup = OpenBackup();
+        using StoreBackup backup = OpenBackup(member.Host.Status.Lineage);
         RefuseUnlessAdministrator(context);
         using Limits.Reservation memory = member.Backups.TryTake(member.Budget.BytesPerBackup, out Limits.Reservation taken) ? taken : throw TooManyBackups();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
@@ -237,11 +237,11 @@ internal sealed class MaintenanceService(
         StatusCode.ResourceExhausted,
         $"veche: this member has memory for {member.Budget.BackupBytes / member.Budget.BytesPerBackup} backups at a time; retry when one has ended"));
 
-    private StoreBackup OpenBackup()
+    private StoreBackup OpenBackup(Replica.Forks.Lineage? lineage = null)
     {
         try
         {
-            return member.Store.OpenBackup(EtcdVersion.Snapshot);
+            return member.Store.OpenBackup(EtcdVersion.Snapshot, lineage);
         }
         catch (StoreException exception)
         {

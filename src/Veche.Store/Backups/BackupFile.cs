@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Veche.Api;
 using Veche.Log;
+using Veche.Replica.Forks;
 using Veche.Store.Bolt;
 
 namespace Veche.Store.Backups;
@@ -63,6 +64,18 @@ public sealed class BackupFile
         Database.ForEach(EtcdBuckets.MetaBucket, (key, value) =>
             index = key.SequenceEqual(EtcdBuckets.ConsistentIndex) && value.Length == sizeof(long) ? BinaryPrimitives.ReadInt64BigEndian(value) : index);
         return index;
+    }
+
+    /// <summary>The history that a member of Veche has written it from; null when it does not say.</summary>
+    /// <param name="revision">Its own. An etcd that was restored from such a file keeps the note, and may have written more since.</param>
+    /// <exception cref="InvalidDataException">It is damaged.</exception>
+    internal History? ReadHistory(long revision)
+    {
+        byte[] note = [];
+        Database.ForEach(EtcdBuckets.MetaBucket, (key, value) => note = key.SequenceEqual(EtcdBuckets.History) ? value.ToArray() : note);
+        return note.Length >= 2 * sizeof(long) && BinaryPrimitives.ReadInt64BigEndian(note) == revision && Lineage.TryRead(note.AsSpan(2 * sizeof(long))) is { } lineage
+            ? new History(lineage, BinaryPrimitives.ReadInt64BigEndian(note.AsSpan(sizeof(long))))
+            : null;
     }
 
     /// <summary>The members of the cluster that it is of, each as the JSON that etcd writes.</summary>

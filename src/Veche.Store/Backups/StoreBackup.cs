@@ -74,7 +74,11 @@ public sealed class StoreBackup : IDisposable
 }
 
 /// <summary>What of a state is not in the engine's pairs one by one.</summary>
-internal readonly record struct BackupState(long AppliedIndex, long Revision, long CompactRevision, long ReclaimedRevision);
+internal readonly record struct BackupState(long AppliedIndex, long Revision, long CompactRevision, long ReclaimedRevision)
+{
+    /// <summary>The lineage of the log that made it, through its last entry; null to leave that out.</summary>
+    public Replica.Forks.Lineage? Lineage { get; init; }
+}
 
 /// <summary>The state as etcd lays it out in its database.</summary>
 internal sealed class EtcdBuckets(IEngineView view, BackupState state, string clusterVersion) : IBoltContent
@@ -95,6 +99,9 @@ internal sealed class EtcdBuckets(IEngineView view, BackupState state, string cl
     public static ReadOnlySpan<byte> FinishedCompaction => "finishedCompactRev"u8;
 
     public static ReadOnlySpan<byte> ScheduledCompaction => "scheduledCompactRev"u8;
+
+    /// <summary>Veche's own key, which etcd ignores: the revision and the log index (8 bytes each, big-endian), and then the lineage.</summary>
+    public static ReadOnlySpan<byte> History => "vecheHistory"u8;
 
     public static ReadOnlySpan<byte> AuthEnabled => "authEnabled"u8;
 
@@ -173,6 +180,12 @@ internal sealed class EtcdBuckets(IEngineView view, BackupState state, string cl
         {
             new Revision(state.CompactRevision, 0).Write(revision, tombstone: false);
             into.Add(ScheduledCompaction, revision);
+        }
+
+        if (state.Lineage is { } lineage)
+        {
+            BinaryPrimitives.WriteInt64BigEndian(revision, state.Revision);
+            into.Add(History, [.. revision[..sizeof(long)], .. index, .. lineage.Write()]);
         }
     }
 

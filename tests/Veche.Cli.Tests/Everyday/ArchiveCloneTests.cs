@@ -100,12 +100,7 @@ public sealed class ArchiveCloneTests : IDisposable
             await production.DoAsync("put k 1", "put k 2");
         }
 
-        foreach (string file in Directory.GetFiles($"{_home}/production", "*", SearchOption.AllDirectories))
-        {
-            string copy = Path.Combine(_home, "clone", Path.GetRelativePath($"{_home}/production", file));
-            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
-            File.Copy(file, copy);
-        }
+        Shop.Copy($"{_home}/production", $"{_home}/clone");
     }
 
     private Task<Shop> OpenAsync(string data, bool isArchived = true, bool isForced = false) => Shop.OpenAsync((options, _) => options with

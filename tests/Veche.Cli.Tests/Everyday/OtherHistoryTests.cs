@@ -17,25 +17,55 @@ public sealed class OtherHistoryTests : IDisposable
     [InlineData("put a 1,del a,put b 3", "differ in a")]
     [InlineData("put a 2,put b 1,put b 3,compact 4", "differ in a")]
     [InlineData("put a 1,put c 1,put c 2,compact 4", "differ in c")]
-    [InlineData("put a 2,put b 2,put a 3,put b 3,compact 5", "no key from revision 3")]
-    [InlineData("put a 1,put b 1,put b 3,compact 4,del a", "no member in common")]
-    [InlineData("put a 1,put b 1,put b 3,compact 4,del a", null)]
-    public async Task A_snapshot_that_is_not_shown_to_be_the_clusters_own_needs_a_choice(string writes, string? doubt)
+    [InlineData("put a 2,put b 2,put a 3,put b 3,compact 5", "no key shows that")]
+    [InlineData("put a 1,put b 1,put b 3,compact 4,del a", "no key shows that")]
+    public async Task A_snapshot_that_is_not_shown_to_be_the_clusters_own_needs_a_choice(string writes, string doubt)
     {
-        await using Shop source = await Shop.OpenAsync((options, _) => doubt == "no member in common" ? options with { InitialClusterToken = "x" } : options);
-        await using Shop shop = await Shop.OpenAsync((_, _) => source.Options with { InitialClusterToken = QuickServer.Options.InitialClusterToken });
+        await using Shop source = await Shop.OpenAsync();
+        await using Shop shop = await Shop.OpenAsync((_, _) => source.Options);
         await source.DoAsync("put a 1", "put b 1", $"snapshot save {_home}/s.db");
         await shop.DoAsync(writes.Split(','));
         string undo = $"undo '' --prefix --snapshot {_home}/s.db --yes", before = shop.State();
-        if (doubt is not null)
+        Ended refused = await shop.TryAsync(undo + " --force");
+        Assert.Contains(doubt, refused.Error);
+        Assert.Equal((1, before), (refused.Code, shop.State()));
+
+        await shop.DoAsync(undo + " --other-history");
+        Assert.Equal("a=1 b=1", shop.State());
+    }
+
+    [Fact]
+    public async Task After_a_compaction_only_the_lineage_tells_a_clones_snapshot_from_the_clusters_own()
+    {
+        Task<Shop> OpenAsync(string data) => Shop.OpenAsync((options, _) => options with { Memory = false, DataDirectory = $"{_home}/{data}" });
+        await using (Shop first = await OpenAsync("data"))
         {
-            Ended refused = await shop.TryAsync(undo + " --force");
-            Assert.Contains(doubt, refused.Error);
-            Assert.Equal((1, before), (refused.Code, shop.State()));
+            await first.DoAsync("put same 1", "put k own", $"snapshot save {_home}/own.db");
+            using Store.Backups.StoreBackup backup = first.Server.Member.Store.OpenBackup("3.5.0");
+            using var bytes = new MemoryStream();
+            backup.WriteTo(bytes);
+            await File.WriteAllBytesAsync($"{_home}/earlier.db", [.. bytes.ToArray(), .. System.Security.Cryptography.SHA256.HashData(bytes.ToArray())]);
         }
 
-        await shop.DoAsync(doubt is null ? undo : undo + " --other-history");
-        Assert.Equal("a=1 b=1", shop.State());
+        Shop.Copy($"{_home}/data", $"{_home}/clone");
+        await using (Shop clone = await OpenAsync("clone"))
+        {
+            await clone.DoAsync("put k staging", $"snapshot save {_home}/staging.db");
+        }
+
+        await using Shop shop = await OpenAsync("data");
+        await shop.DoAsync("put k live", "put k live", "put k live", "compact current");
+        Assert.Contains("had forked", (await shop.TryAsync($"undo k --snapshot {_home}/staging.db -y")).Error);
+        Assert.Contains("add --other-history", (await shop.TryAsync($"undo k --snapshot {_home}/earlier.db -y")).Error);
+        Assert.Equal("k=live same=1", shop.State());
+        await shop.DoAsync($"undo k --snapshot {_home}/own.db -y");
+        Assert.Equal("k=own same=1", shop.State());
+
+        // etcd keeps the note when it restores such a file, and then makes other revisions.
+        await using FileStream file = File.OpenRead($"{_home}/own.db");
+        var member = await new Api.Members.Members.MembersClient(shop.Channel).DescribeAsync(new());
+        bool? IsOwnAt(long revision) => Server.Membership.MemberHistory.IsPastOf(member, Store.Backups.BackupFile.Open(file, checkHash: true), revision);
+        Assert.Equal((true, null), (IsOwnAt(3), IsOwnAt(4)));
     }
 
     [Fact]

@@ -19,6 +19,8 @@ internal sealed class Shop(VecheServer server, ServerOptions options, string fol
 
     public string Folder => folder;
 
+    public GrpcChannel Channel => _channel;
+
     public KV.KVClient Keys => new(_channel);
 
     public Lease.LeaseClient Leases => new(_channel);
@@ -29,6 +31,17 @@ internal sealed class Shop(VecheServer server, ServerOptions options, string fol
         ServerOptions options = change?.Invoke(QuickServer.Options, folder) ?? QuickServer.Options;
         VecheServer server = await QuickServer.StartAsync(options);
         return new Shop(server, options, folder);
+    }
+
+    /// <summary>Copies the directory of a member that has stopped.</summary>
+    public static void Copy(string from, string to)
+    {
+        foreach (string file in Directory.GetFiles(from, "*", SearchOption.AllDirectories))
+        {
+            string copy = Path.Combine(to, Path.GetRelativePath(from, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            File.Copy(file, copy);
+        }
     }
 
     /// <summary>The words of a command, in which @ stands for the folder.</summary>

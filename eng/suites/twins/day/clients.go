@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"sync/atomic"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
@@ -72,11 +73,13 @@ func (c library) watch(ctx context.Context, key string) (nextEvents, error) {
 	return next, failure(next())
 }
 
-// JSON over HTTP/1.1, without retries.
+// JSON over HTTP/1.1. It retries only after a new login: a simple token ends when its member restarts.
 type gateway struct {
 	http.Client
-	Token string
+	token atomic.Value
 }
+
+var errToken = errors.New("the token is refused")
 
 func openGateway() (client, error) {
 	c := &gateway{}
@@ -84,13 +87,39 @@ func openGateway() (client, error) {
 	if !plan.Users {
 		return c, nil
 	}
-	return c, c.ask(context.Background(), "auth/authenticate", map[string]string{"name": "root", "password": password}, c)
+	return c, c.login(context.Background())
+}
+
+func (c *gateway) login(ctx context.Context) error {
+	response, err := c.send(ctx, "auth/authenticate", map[string]string{"name": "root", "password": password}, "")
+	if err != nil {
+		return err
+	}
+	defer response.Close()
+	var answer struct{ Token string }
+	if err := json.NewDecoder(response).Decode(&answer); err != nil {
+		return err
+	}
+	c.token.Store(answer.Token)
+	return nil
 }
 
 func (c *gateway) post(ctx context.Context, path string, body any) (io.ReadCloser, error) {
+	token, _ := c.token.Load().(string)
+	response, err := c.send(ctx, path, body, token)
+	if !errors.Is(err, errToken) {
+		return response, err
+	}
+	if err := c.login(ctx); err != nil {
+		return nil, err
+	}
+	return c.send(ctx, path, body, c.token.Load().(string))
+}
+
+func (c *gateway) send(ctx context.Context, path string, body any, token string) (io.ReadCloser, error) {
 	request := must(http.NewRequestWithContext(ctx, "POST", plan.Endpoints[0]+"/v3/"+path, bytes.NewReader(must(json.Marshal(body)))))
-	if c.Token != "" {
-		request.Header.Set("Authorization", c.Token)
+	if token != "" {
+		request.Header.Set("Authorization", token)
 	}
 	if plan.Leader {
 		request.Header.Set("Grpc-Metadata-hasleader", "true")
@@ -102,6 +131,9 @@ func (c *gateway) post(ctx context.Context, path string, body any) (io.ReadClose
 	if response.StatusCode != http.StatusOK {
 		defer response.Body.Close()
 		text, err := io.ReadAll(response.Body)
+		if response.StatusCode == http.StatusUnauthorized {
+			err = errToken
+		}
 		return nil, errors.Join(fmt.Errorf("%s %.120q", response.Status, text), err)
 	}
 	return response.Body, nil

@@ -5,4 +5,7 @@ internal interface IDegradable
 {
     /// <summary>What keeps some calls from succeeding; null when nothing does. For any thread.</summary>
     string? Degradation { get; }
+
+    /// <summary>Why all calls are refused, as whole sentences; null when they are not. For any thread.</summary>
+    string? Refusal { get; }
 }

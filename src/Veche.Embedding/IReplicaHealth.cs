@@ -26,6 +26,9 @@ internal interface IReplicaHealth
     /// <summary>What keeps some calls from succeeding while the member works; null when nothing does.</summary>
     string? Degradation => null;
 
+    /// <summary>Why the state machine refuses all calls while the member works; null when it does not.</summary>
+    string? Refusal => null;
+
     /// <summary>Null when it is off.</summary>
     AutopilotStatus? Autopilot { get; }
 

@@ -27,11 +27,14 @@ internal sealed class ReplicaHealthCheck(IReplicaHealth replica) : IHealthCheck
     {
         { Failure: { } failure } => $"The member has stopped itself: {failure.Message}",
         { Status: null } => "The member is not started yet.",
+        { Refusal: { } refusal } => refusal,
         { Stuck: { } stuck } => $"The member applies no more entries: {stuck}.",
         { Status.Leader.IsNone: true, Autopilot: { } autopilot } => $"No leader is known. Autopilot is {autopilot}.",
         { Status.Configuration.AllMembers.Count: 0 } => "The member is new and has not received the cluster's state yet. Add it with AddMemberAsync.",
         { Agreement.Differs: { } differs } => $"The member serves nothing: {differs}.",
         { Agreement.NoMajority: { } noMajority } => $"No state can be trusted: {noMajority}.",
+        { Status: { Leader.IsNone: true, LastIndex: 0 } } =>
+            "The member has no data and no leader. A new cluster begins when all of its Members run. To enter an existing one, set Join.",
         { Status.Leader.IsNone: true } => "No leader is known: fewer than a majority of the members reach each other, or an election is under way.",
         { Status.Trust: StateTrust.Reseeding } => "The state is damaged and is being replaced by that of another member.",
         { Status.Ailments: not Ailments.None and var ailments } =>

@@ -72,6 +72,8 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
 
     public string? Degradation => _host is { HasRoom: false } ? "its disk is nearly full, so it refuses writes" : (StateMachine as IDegradable)?.Degradation;
 
+    public string? Refusal => (StateMachine as IDegradable)?.Refusal;
+
     public IReplicaHost Host => Member;
 
     public MemberStatus? Status => _host?.Status;

@@ -79,6 +79,22 @@ public sealed class ConnectionTests
         connection.Fails(1, "NO SQL");
     }
 
+    /// <summary>As sqlite-net's RunInTransaction does it.</summary>
+    [Fact]
+    public async Task A_savepoint_that_could_not_commit_leaves_no_transaction_open()
+    {
+        await using Databases members = await Databases.StartAsync(2);
+        int cut = await members.Cluster.LeaderAsync();
+        await members.TakeTurnAsync(cut);
+        using SqliteConnection connection = members.Open(cut);
+        connection.Run("SAVEPOINT s; INSERT INTO t VALUES (1)");
+        members.CutOff(cut);
+        Task release = Sql.OnThread(() => connection.Run("RELEASE s"));
+        await members.SentAsync(cut);
+        await Assert.ThrowsAsync<CommitUnknownException>(() => members.TimeOutAsync(cut, release));
+        Assert.Equal(1, SQLitePCL.raw.sqlite3_get_autocommit(connection.Handle));
+    }
+
     [Fact]
     public async Task A_commit_whose_thread_is_interrupted_is_unknown()
     {

@@ -14,6 +14,7 @@ namespace Veche.Embedding.EntityFrameworkCore.Tests;
 internal sealed class Databases : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<int, string> _names = [];
+    private readonly ConcurrentBag<string> _paths = [];
     private volatile int _cutOff;
 
     public Databases(int size = 3)
@@ -23,7 +24,7 @@ internal sealed class Databases : IAsyncDisposable
             Options = options => Options(options with { Hears = other => (int)other.Value != _cutOff && (int)options.Id.Value != _cutOff }),
             Services = (id, services) =>
             {
-                _names[id] = $"shop-{Guid.NewGuid():N}";
+                _paths.Add(_names[id] = $"shop-{Guid.NewGuid():N}");
                 services.AddDbContext<ShopContext>(options => options.UseSqlite(ConnectionString(id)).AddInterceptors(Interceptors));
                 services.AddIdentityCore<Microsoft.AspNetCore.Identity.IdentityUser>().AddEntityFrameworkStores<ShopContext>();
                 services.AddReplicatedSqlite<ShopContext>(_names[id]);
@@ -130,5 +131,9 @@ internal sealed class Databases : IAsyncDisposable
         return file.ToArray();
     }
 
-    public ValueTask DisposeAsync() => Cluster.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        await Cluster.DisposeAsync();
+        _paths.ToList().ForEach(LocalPath.Unblock);
+    }
 }

@@ -35,6 +35,8 @@ public sealed class PathTests : IAsyncDisposable
         Assert.All(
             [Path.GetRelativePath(".", Shop), Path.Combine(tenant, "..", "shop.db"), $"file:{Uri.EscapeDataString(Shop)}?cache=shared", open.DataSource],
             static path => Assert.Equal("live", Run(path, "SELECT v FROM t")));
+        Assert.Equal(Shop, open.DataSource);
+        Assert.Equal(14, Assert.Throws<SqliteException>(() => Run(Vfs.LocalFileAt(Shop), "CREATE TABLE local (v)")).SqliteErrorCode);
         Assert.Equal("0", Run(Path.Combine(tenant, "shop.db"), "SELECT count(*) FROM sqlite_schema"));
         Assert.Contains("No replicated database", Assert.Throws<SqliteException>(() => Run($"{tenant}/shop.db;Vfs=veche", "SELECT 1")).Message);
         Assert.Contains("plain path", Assert.Throws<SqliteException>(() => SQLitePCL.raw.sqlite3_open($"{Shop}?vfs=veche", out _)).Message);
@@ -51,10 +53,49 @@ public sealed class PathTests : IAsyncDisposable
         await _cluster.StartAsync(1);
         ShopContext shop = _cluster.ServicesOf(1).CreateScope().ServiceProvider.GetRequiredService<ShopContext>();
         Assert.Contains("ImportDatabaseAsync", Assert.Throws<SqliteException>(shop.Database.Migrate).Message);
+        Assert.Contains("ImportDatabaseAsync", (await _cluster.HealthAsync(1)).Description);
 
         Assert.True(await _cluster[1].ImportDatabaseAsync(Shop));
         await shop.Database.MigrateAsync();
         Assert.Equal("old,1", Run(Shop, "SELECT v FROM t; SELECT count(*) FROM Notes"));
+
+        await _cluster.CrashAsync(1);
+        await _cluster.StartAsync(1);
+        Assert.False(await _cluster[1].ImportDatabaseAsync(Shop));
+        Assert.Equal("old", Run(Shop, "SELECT v FROM t"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_import_that_copies_nothing_leaves_the_file_at_the_path_in_sight(bool isOfAnotherFile)
+    {
+        string other = Path.Combine(_directory, "other.db");
+        Run(other, "CREATE TABLE t AS SELECT 'other' v");
+        Run(Shop, "CREATE TABLE t AS SELECT 'old' v");
+        await _cluster.StartAsync(1);
+        Assert.True(await _cluster[1].ImportDatabaseAsync(isOfAnotherFile ? other : Shop));
+        if (!isOfAnotherFile)
+        {
+            await _cluster.CrashAsync(1);
+            Run(Vfs.LocalFileAt(Shop), "INSERT INTO t VALUES ('by another process')");
+            await _cluster.StartAsync(1);
+        }
+
+        Assert.Contains("would hide", (await Assert.ThrowsAsync<IOException>(() => _cluster[1].ImportDatabaseAsync(Shop))).Message);
+        Assert.Contains("would hide", Assert.Throws<SqliteException>(() => Run(Shop, "SELECT v FROM t")).Message);
+    }
+
+    [Fact]
+    public async Task A_connection_that_was_pooled_before_the_registration_is_not_used_again()
+    {
+        using var connection = new SqliteConnection($"Data Source={Shop}");
+        connection.Open();
+        connection.Close();
+        await _cluster.StartAsync(1);
+        connection.Open();
+        connection.Run("CREATE TABLE t AS SELECT 'live' v");
+        Assert.Equal("live", Run(Shop, "SELECT v FROM t"));
     }
 
     [Theory]

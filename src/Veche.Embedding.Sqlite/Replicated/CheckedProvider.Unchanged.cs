@@ -19,7 +19,6 @@ internal sealed partial class CheckedProvider
     public long sqlite3_hard_heap_limit64(long n) => inner.sqlite3_hard_heap_limit64(n);
     public int sqlite3_status(int op, out int current, out int highwater, int resetFlag) => inner.sqlite3_status(op, out current, out highwater, resetFlag);
     public int sqlite3_db_readonly(sqlite3 db, utf8z dbName) => inner.sqlite3_db_readonly(db, dbName);
-    public utf8z sqlite3_db_filename(sqlite3 db, utf8z att) => inner.sqlite3_db_filename(db, att);
     public utf8z sqlite3_errmsg(sqlite3 db) => inner.sqlite3_errmsg(db);
     public long sqlite3_last_insert_rowid(sqlite3 db) => inner.sqlite3_last_insert_rowid(db);
     public int sqlite3_changes(sqlite3 db) => inner.sqlite3_changes(db);

@@ -31,6 +31,9 @@ internal sealed partial class CheckedProvider(ISQLite3Provider inner) : ISQLite3
         return call.End(result);
     }
 
+    public utf8z sqlite3_db_filename(sqlite3 db, utf8z att) =>
+        utf8z.FromString(inner.sqlite3_db_filename(db, att).utf8_to_string() is { } path ? Vfs.WithoutPrefix(path) : null);
+
     public int sqlite3_close(nint db) => NativeCall.Begin().EndRelease(inner.sqlite3_close(db));
 
     public int sqlite3_close_v2(nint db) => NativeCall.Begin().EndRelease(inner.sqlite3_close_v2(db));

@@ -105,7 +105,7 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
         {
             Release();
             throw TransactionFailedException.Because(
-                "another transaction has committed since this connection's open read began. Finish the read first, or begin a transaction before it");
+                "another transaction has committed since this connection began to read. End the read or its deferred transaction, and begin one that is not deferred");
         }
 
         using FileView older = View;
@@ -167,6 +167,11 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
     {
         FileView? view = _view;
         Ticket? rolledBack = IsWriting && _batch is null ? _ticket : null;
+        if (HasWriteLock)
+        {
+            NativeCall.Current.NoteEndOfWrite(this);
+        }
+
         (_view, HasWriteLock) = (keepsReading ? view : null, false);
         if (rolledBack is not null)
         {

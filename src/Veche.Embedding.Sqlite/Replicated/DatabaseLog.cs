@@ -11,6 +11,9 @@ internal static partial class DatabaseLog
     [LoggerMessage(EventId = 795, Level = LogLevel.Error, Message = "the database '{Name}' cannot be opened: {Reason}")]
     public static partial void CannotOpen(this ILogger logger, string name, string reason);
 
+    [LoggerMessage(EventId = 793, Level = LogLevel.Information, Message = "no directory could be made at '{Path}' to keep other programs from creating a local database there: {Reason}")]
+    public static partial void CannotBlock(this ILogger logger, string path, string reason);
+
     [LoggerMessage(EventId = 796, Level = LogLevel.Warning, Message = "{Finding}")]
     public static partial void WriterIsSlow(this ILogger logger, string finding);
 

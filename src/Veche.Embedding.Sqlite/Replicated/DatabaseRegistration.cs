@@ -21,6 +21,9 @@ internal sealed class DatabaseRegistration : IDisposable
     /// <summary>The absolute paths by the text that was registered, which keeps its meaning when the current directory changes.</summary>
     private static readonly ConcurrentDictionary<string, string> Paths = new(PathComparer);
 
+    [ThreadStatic]
+    private static bool _isImporting;
+
     private readonly IServiceProvider _services;
     private readonly Lazy<DatabaseMember> _member;
     private volatile bool _hidesNoData;
@@ -40,6 +43,10 @@ internal sealed class DatabaseRegistration : IDisposable
                 ? this
                 : throw new InvalidOperationException($"Another application in this process has the database '{path}'. Dispose of it, or choose another path."));
             (hadApplication, claimed.HadApplication, claimed.IsUnderTest) = (claimed.HadApplication, true, isUnderTest);
+            if (isUnderTest)
+            {
+                LocalPath.Unblock(path);
+            }
         }
 
         if (hadApplication)
@@ -54,6 +61,10 @@ internal sealed class DatabaseRegistration : IDisposable
 
     public DatabaseMember Member => _member.Value;
 
+    /// <summary>Why connections are refused; null when they are not.</summary>
+    private string? Refusal => (_hidesNoData |= ByPath[Path].IsUnderTest || !LocalPath.HasDatabase(Path)) ? null
+        : $"'{Path}' is an ordinary SQLite file, whose data the replicated database would hide. Call ImportDatabaseAsync with this path first, or move it away.";
+
     private bool IsInUse => _member.IsValueCreated || _services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.IsCancellationRequested;
 
     /// <summary>From now on, no connection of this process opens a local file there. Returns the absolute path, as Microsoft.Data.Sqlite finds it.</summary>
@@ -63,8 +74,14 @@ internal sealed class DatabaseRegistration : IDisposable
         string directory = AppDomain.CurrentDomain.GetData("DataDirectory") as string ?? string.Empty;
         string path = Vfs.Resolve(System.IO.Path.Combine(directory, dataSource.Replace("|DataDirectory|", string.Empty, StringComparison.OrdinalIgnoreCase)))
             ?? throw new ArgumentException($"SQLite cannot use the path '{dataSource}'. Choose a shorter one.", nameof(dataSource));
-        ByPath.TryAdd(path, new Claimed());
-        return Paths[dataSource] = path;
+        Paths[dataSource] = path;
+        if (ByPath.TryAdd(path, new Claimed()) && File.Exists(path))
+        {
+            // A pooled connection would keep the local file.
+            SqliteConnection.ClearAllPools();
+        }
+
+        return path;
     }
 
     /// <summary>The registered path that a connection means; null for any other file. Under test, only a connection that names the VFS means it.</summary>
@@ -82,17 +99,28 @@ internal sealed class DatabaseRegistration : IDisposable
                 $"The application that replicates '{path}' is not built yet, or has ended. Open the database after Build.", raw.SQLITE_CANTOPEN);
         }
 
-        database._hidesNoData |= !IsSqliteFile(path);
-        return database._hidesNoData ? database.Member : throw new SqliteException(
-            $"'{path}' is an ordinary SQLite file, whose data the replicated database would hide. Call ImportDatabaseAsync with this path first, or move it away.",
-            raw.SQLITE_CANTOPEN);
+        return !_isImporting && database.Refusal is { } refusal ? throw new SqliteException(refusal, raw.SQLITE_CANTOPEN) : database.Member;
+    }
+
+    /// <summary>Opens a connection although a local file is at its path.</summary>
+    public static void OpenForImport(SqliteConnection connection)
+    {
+        _isImporting = true;
+        try
+        {
+            connection.Open();
+        }
+        finally
+        {
+            _isImporting = false;
+        }
     }
 
     public static DatabaseRegistration Of(IReplica<ReplicatedSqlite> replica) =>
         (replica as ReplicaService<ReplicatedSqlite>)?.Services?.GetKeyedServices<DatabaseRegistration>(KeyedService.AnyKey).FirstOrDefault()
         ?? throw new ArgumentException("Pass the replica that AddReplicatedSqlite has registered.", nameof(replica));
 
-    /// <summary>The application imports a file itself, and learns whether that happened.</summary>
+    /// <summary>The file at the path has been imported.</summary>
     public void AllowLocalFile() => _hidesNoData = true;
 
     public void Dispose()
@@ -106,18 +134,6 @@ internal sealed class DatabaseRegistration : IDisposable
         }
     }
 
-    /// <summary>A name such as "shop" may also be that of the program.</summary>
-    private static bool IsSqliteFile(string path)
-    {
-        if (!File.Exists(path))
-        {
-            return false;
-        }
-
-        using var file = new BinaryReader(File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
-        return file.ReadBytes(16).AsSpan().SequenceEqual("SQLite format 3\0"u8);
-    }
-
     private DatabaseMember Start()
     {
         ILogger log = _services.GetRequiredService<ILoggerFactory>().CreateLogger("Veche.Replica.Sqlite");
@@ -126,7 +142,12 @@ internal sealed class DatabaseRegistration : IDisposable
             ReplicatedSqliteOptions options = _services.GetRequiredService<IOptions<ReplicatedSqliteOptions>>().Value;
             var replica = _services.GetRequiredKeyedService<ReplicaService<ReplicatedSqlite>>(string.Empty);
             replica.StartingAsync(_services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping).GetAwaiter().GetResult();
-            return replica.StateMachine.Attach(new DatabaseMember(replica, options, log));
+            if (!ByPath[Path].IsUnderTest)
+            {
+                LocalPath.Block(Path, log);
+            }
+
+            return replica.StateMachine.Attach(new DatabaseMember(replica, options, log), () => Refusal);
         }
         catch (Exception exception)
         {

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Microsoft.Data.Sqlite;
 
 namespace Veche.Embedding.Sqlite;
 
@@ -35,6 +36,15 @@ internal static unsafe partial class Native
         return intent;
     }
 
+    /// <summary>Rolls back the connection's transaction, if there are both.</summary>
+    public static void EndTransaction(nint connection)
+    {
+        if (connection != 0 && IsAutocommit(connection) == 0)
+        {
+            SqliteException.ThrowExceptionForRC(Execute(connection, "ROLLBACK", 0, 0, 0), db: null);
+        }
+    }
+
     private static bool BeginsWith(ReadOnlySpan<byte> sql, ReadOnlySpan<byte> word) => sql.Length >= word.Length && Ascii.EqualsIgnoreCase(sql[..word.Length], word);
 
     [LibraryImport(Library, EntryPoint = "sqlite3_vfs_find")]
@@ -51,6 +61,9 @@ internal static unsafe partial class Native
 
     [LibraryImport(Library, EntryPoint = "sqlite3_malloc")]
     public static partial byte* Allocate(int bytes);
+
+    [LibraryImport(Library, EntryPoint = "sqlite3_exec", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Execute(nint connection, string sql, nint callback, nint argument, nint error);
 
     [LibraryImport(Library, EntryPoint = "sqlite3_next_stmt")]
     private static partial nint NextStatement(nint connection, nint statement);

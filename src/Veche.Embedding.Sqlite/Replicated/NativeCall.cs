@@ -13,6 +13,7 @@ internal sealed class NativeCall
     private Exception? _error;
     private bool _isIgnoredBySqlite;
     private bool _isOfRollback;
+    private DatabaseHandle? _aborted;
 
     public static NativeCall Current => _current ??= new NativeCall();
 
@@ -30,7 +31,7 @@ internal sealed class NativeCall
     public static NativeCall Begin(DatabaseHandle? database = null, bool isOpening = false)
     {
         NativeCall call = Current;
-        (call._error, call._isIgnoredBySqlite, call._isOfRollback) = (null, false, false);
+        (call._error, call._isIgnoredBySqlite, call._isOfRollback, call._aborted) = (null, false, false, null);
         (call.Database, call.BusyPause, call.IsOpening) = (database, null, isOpening);
         return call;
     }
@@ -61,6 +62,9 @@ internal sealed class NativeCall
         }
     }
 
+    /// <summary>SQLite has given up its write lock.</summary>
+    public void NoteEndOfWrite(DatabaseHandle database) => _aborted = _error is null ? null : database;
+
     /// <summary>
     /// The call begins another transaction. SQLite does that by itself when the schema has changed. If this one commits, "no effect" would be false.
     /// </summary>
@@ -75,6 +79,8 @@ internal sealed class NativeCall
         (Database, BusyPause) = (null, null);
         if (Fails(result))
         {
+            // After a RELEASE that could not commit, SQLite stays in an empty transaction, which no driver ends. Later writes would never commit.
+            Native.EndTransaction(_aborted?.Connection ?? 0);
             ExceptionDispatchInfo.Throw(NoteIfHidden(database, _error!));
         }
 

@@ -13,6 +13,7 @@ public sealed class ReplicatedSqlite : IStateMachine, IDegradable, IDisposable
 {
     private readonly RealDisk _disk;
     private volatile DatabaseMember? _member;
+    private volatile Func<string?>? _refusal;
 
     /// <summary>Opens or creates the files. The registration calls this.</summary>
     /// <exception cref="IOException">The directory is in use, or holds the database of a <see cref="SqliteStateMachine"/>.</exception>
@@ -45,10 +46,16 @@ public sealed class ReplicatedSqlite : IStateMachine, IDegradable, IDisposable
 
     string? IDegradable.Degradation => _member?.Writes.Blockage;
 
+    string? IDegradable.Refusal => _refusal?.Invoke();
+
     internal PageStore Store { get; }
 
     /// <summary>The member is told of each change, and disposed of with this.</summary>
-    internal DatabaseMember Attach(DatabaseMember member) => _member = member;
+    internal DatabaseMember Attach(DatabaseMember member, Func<string?> refusal)
+    {
+        _refusal = refusal;
+        return _member = member;
+    }
 
     void IStateMachine.Apply(ApplyBatch batch)
     {

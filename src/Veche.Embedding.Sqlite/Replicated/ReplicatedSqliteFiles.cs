@@ -9,6 +9,9 @@ public static class ReplicatedSqliteFiles
 {
     private const int CopyBytes = 64 << 10;
 
+    /// <summary>Holds the hash of a file that was imported from the registered path.</summary>
+    private const string Receipt = "__VecheImport";
+
     /// <summary>
     /// Copies any SQLite file into the empty replicated database, as one transaction. Several members may call it, and the first one imports. It waits until
     /// a majority runs. The file is only read.
@@ -17,7 +20,7 @@ public static class ReplicatedSqliteFiles
     /// <param name="path">The file.</param>
     /// <param name="cancellationToken">Gives up, until the copy has begun.</param>
     /// <returns>False when the replicated database has tables already. Nothing has changed then.</returns>
-    /// <exception cref="IOException">The file is missing or damaged.</exception>
+    /// <exception cref="IOException">The file is missing or damaged, or it is at the registered path and the database has other data.</exception>
     /// <exception cref="SqliteException">The transaction failed, or its outcome is unknown.</exception>
     public static async Task<bool> ImportDatabaseAsync(this IReplica<ReplicatedSqlite> replica, string path, CancellationToken cancellationToken = default)
     {
@@ -61,21 +64,43 @@ public static class ReplicatedSqliteFiles
             throw new IOException($"{path} cannot be imported: {error.Message} Check the path, and run PRAGMA integrity_check on the file.", error);
         }
 
-        database.AllowLocalFile();
+        string? hash = Vfs.Resolve(path) == database.Path ? LocalPath.HashOf(path) : null;
         using var source = new SqliteConnection($"{new SqliteConnectionStringBuilder { DataSource = local, Mode = SqliteOpenMode.ReadOnly, Pooling = false }}");
         using var target = new SqliteConnection($"{new SqliteConnectionStringBuilder { DataSource = database.Path, Vfs = Vfs.Name, Pooling = false }}");
         source.Open();
-        target.Open();
+        DatabaseRegistration.OpenForImport(target);
         DatabaseHandle handle = VfsFiles.DatabaseOf(target)!;
         handle.BeginBatchAsync(cancellationToken).GetAwaiter().GetResult();
-        using var objects = new SqliteCommand("SELECT count(*) FROM sqlite_schema", target);
-        if (objects.ExecuteScalar() is not 0L)
+        bool isEmpty = !HasRows(target, "sqlite_schema");
+        if (isEmpty)
         {
-            return false;
+            source.BackupDatabase(target);
+            if (hash is not null && HasRows(target, "sqlite_schema"))
+            {
+                using var note = new SqliteCommand($"DROP TABLE IF EXISTS {Receipt}; CREATE TABLE {Receipt} AS SELECT '{hash}' Sha256", target);
+                note.ExecuteNonQuery();
+            }
+
+            handle.EndBatch(target, commits: true);
+        }
+        else if (hash is not null && HasRows(source, "sqlite_schema")
+            && !(HasRows(target, $"sqlite_schema WHERE name = '{Receipt}'") && HasRows(target, $"{Receipt} WHERE Sha256 = '{hash}'")))
+        {
+            throw new IOException($"{path} cannot be imported: the replicated database has tables that did not come from this file, and would hide its data. "
+                + "Move the file away, or import it into a new cluster before any member migrates.");
         }
 
-        source.BackupDatabase(target);
-        handle.EndBatch(target, commits: true);
-        return true;
+        if (hash is not null)
+        {
+            database.AllowLocalFile();
+        }
+
+        return isEmpty;
+    }
+
+    private static bool HasRows(SqliteConnection connection, string rows)
+    {
+        using var query = new SqliteCommand($"SELECT EXISTS (SELECT 1 FROM {rows})", connection);
+        return query.ExecuteScalar() is 1L;
     }
 }

@@ -54,6 +54,8 @@ internal static unsafe partial class Vfs
         }
     }
 
+    public static string WithoutPrefix(string path) => OwnPrefix.Replace(path, string.Empty);
+
     /// <summary>A data source for the local file at a path, even if that path is registered.</summary>
     public static string LocalFileAt(string path) => $"file:{Uri.EscapeDataString(Path.GetFullPath(path))}?vfs={Marshal.PtrToStringUTF8(_system->Name)}";
 
@@ -76,7 +78,7 @@ internal static unsafe partial class Vfs
     {
         string asked = TextOf(name);
         bool namesVfs = Marshal.PtrToStringUTF8(vfs->Name) != DefaultName;
-        if (DatabaseRegistration.PathOf(OwnPrefix.Replace(asked, string.Empty), namesVfs || IsOwn(name)) is { } registered)
+        if (DatabaseRegistration.PathOf(WithoutPrefix(asked), namesVfs || IsOwn(name)) is { } registered)
         {
             string unique = $"{Name}/{Interlocked.Increment(ref _lastOpened)}/{registered}\0";
             return Encoding.UTF8.TryGetBytes(unique, new Span<byte>(path, capacity), out _) ? SQLITE_OK : SQLITE_CANTOPEN;
@@ -115,7 +117,7 @@ internal static unsafe partial class Vfs
 
                 // A transaction that has locked an attached file too makes one, although it cannot write to that file.
                 _ when (flags & SQLITE_OPEN_MASTER_JOURNAL) != 0 && NativeCall.Current.Database is { } database => new Journal(database),
-                _ => new DatabaseHandle(DatabaseRegistration.Open(OwnPrefix.Replace(TextOf(name), string.Empty)))
+                _ => new DatabaseHandle(DatabaseRegistration.Open(WithoutPrefix(TextOf(name))))
                 {
                     AllowsStaleReads = Marshal.PtrToStringUTF8(vfs->Name) == StaleName,
                     IsReadOnly = (flags & SQLITE_OPEN_READONLY) != 0,

@@ -15,6 +15,32 @@ internal sealed record Call(string Text, long? Stores, Func<Site, int, Task<stri
 {
     /// <summary>It has the write turn when it reaches <see cref="Site.Midway"/>.</summary>
     public bool Holds { get; init; }
+
+    public static async Task<string> OutcomeAsync(Task<string?> call)
+    {
+        try
+        {
+            return $"returned {await call}";
+        }
+        catch (OperationCanceledException)
+        {
+            return "cancelled";
+        }
+        catch (Exception exception) when ((exception is DbUpdateException ? exception.InnerException : exception) is SqliteException error)
+        {
+            return $"error {error.SqliteExtendedErrorCode}";
+        }
+    }
+}
+
+/// <summary>A call at one application, perhaps another's write while it is slow, and the application that reads afterwards.</summary>
+internal sealed record Step(Call Call, int At, Call? Rival, int Reader)
+{
+    public static Step Draw(Calls calls, Random random, int nextMigration)
+    {
+        (Call call, int at) = (calls.Draw(nextMigration), random.Next(1, 4));
+        return new Step(call, at, call.Holds && random.Next(4) == 0 ? calls.Insert() : null, random.Next(1, 4));
+    }
 }
 
 /// <summary>Draws calls of ADO.NET and EF Core.</summary>

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Microsoft.Data.Sqlite;
-using Microsoft.EntityFrameworkCore;
 using Veche.Embedding.Sqlite;
 
 namespace Veche.Embedding.EntityFrameworkCore.Tests.Programs;
@@ -23,15 +22,15 @@ public sealed class ProgramTests(ITestOutputHelper output)
     {
         var random = new Random(seed);
         var calls = new Calls(random);
-        await using Site plain = Site.OnPlainFile();
+        await using var plain = new PlainProcesses(seed);
         await using Site replicated = await Site.OnMembersAsync(namesVfs: seed % 4 != 0);
-        for (int step = 0; step < 40; step++)
+        for (int number = 0; number < 40; number++)
         {
-            (Call call, int at) = (calls.Draw(NextMigration(await IdsAsync(plain, 1))), random.Next(1, 4));
-            Call? rival = call.Holds && random.Next(4) == 0 ? calls.Insert() : null;
-            output.WriteLine($"at {at}: {call.Text}{(rival is null ? "" : $"; slow beside {rival.Text}")}");
-            Assert.Equal(await RunAsync(plain, call, at, rival), await RunAsync(replicated, call, at, rival));
-            Assert.Equal(await IdsAsync(plain, 1), await IdsAsync(replicated, random.Next(1, 4)));
+            int nextMigration = NextMigration(await IdsAsync(plain.Site, 1));
+            var step = Step.Draw(calls, random, nextMigration);
+            output.WriteLine($"at {step.At}: {step.Call.Text}{(step.Rival is null ? "" : $"; slow beside {step.Rival.Text}")}");
+            Assert.Equal(await plain.RunAsync(step, nextMigration), await RunAsync(replicated, step.Call, step.At, step.Rival));
+            Assert.Equal(await IdsAsync(plain.Site, 1), await IdsAsync(replicated, step.Reader));
         }
     }
 
@@ -80,7 +79,7 @@ public sealed class ProgramTests(ITestOutputHelper output)
 
             // A member that was paused has the time at which it stopped, and hears of the others only later.
             members.Heal();
-            string outcome = await OutcomeAsync(running);
+            string outcome = await Call.OutcomeAsync(running);
             output.WriteLine($"    {outcome}");
             await (struck.Task.IsCompleted ? struck.Task : Task.CompletedTask);
             await members.Cluster.ConnectedAsync();
@@ -126,22 +125,6 @@ public sealed class ProgramTests(ITestOutputHelper output)
                 await members.SpendAsync(at, TimeSpan.FromSeconds(15));
             }
         };
-        return $"{await OutcomeAsync(call.RunAsync(site, at))}; {await OutcomeAsync(waiting)}";
-    }
-
-    private static async Task<string> OutcomeAsync(Task<string?> call)
-    {
-        try
-        {
-            return $"returned {await call}";
-        }
-        catch (OperationCanceledException)
-        {
-            return "cancelled";
-        }
-        catch (Exception exception) when ((exception is DbUpdateException ? exception.InnerException : exception) is SqliteException error)
-        {
-            return Error(error.SqliteExtendedErrorCode);
-        }
+        return $"{await Call.OutcomeAsync(call.RunAsync(site, at))}; {await Call.OutcomeAsync(waiting)}";
     }
 }

@@ -7,16 +7,17 @@ using Veche.Embedding.Sqlite;
 
 namespace Veche.Embedding.EntityFrameworkCore.Tests.Programs;
 
-/// <summary>Three applications that run a program: members of a cluster, or users of one plain file.</summary>
+/// <summary>Where a program runs: on three members of a cluster, or on a plain file.</summary>
 internal sealed class Site : DbCommandInterceptor, IAsyncDisposable
 {
     private const string Schema = "CREATE TABLE t (id INTEGER PRIMARY KEY, b); CREATE TABLE seeded (id PRIMARY KEY); CREATE TABLE scratch (v)";
 
-    private readonly string _directory = Directory.CreateTempSubdirectory("veche-program-").FullName;
     private readonly bool _namesVfs;
     private ServiceProvider? _plain;
 
-    private Site(bool namesVfs) => _namesVfs = namesVfs;
+    private Site(bool namesVfs, string directory) => (_namesVfs, Directory) = (namesVfs, directory);
+
+    public string Directory { get; }
 
     /// <summary>Null for the plain file.</summary>
     public Databases? Members { get; private set; }
@@ -29,10 +30,16 @@ internal sealed class Site : DbCommandInterceptor, IAsyncDisposable
     /// <summary>Runs before each of EF Core's asynchronous commands that return no rows, with its text.</summary>
     public Func<string, Task> BeforeCommand { get; set; } = static _ => Task.CompletedTask;
 
-    public static Site OnPlainFile()
+    public static Site OnPlainFile(string directory)
     {
-        var site = new Site(namesVfs: false);
+        var site = new Site(namesVfs: false, directory);
         site._plain = site.AddContext(new ServiceCollection(), 1).BuildServiceProvider();
+        return site;
+    }
+
+    public static Site OnNewPlainFile()
+    {
+        Site site = OnPlainFile(NewDirectory());
         using SqliteConnection connection = site.Open(1);
         connection.Run($"PRAGMA journal_mode = WAL; {Schema}");
         return site;
@@ -40,7 +47,7 @@ internal sealed class Site : DbCommandInterceptor, IAsyncDisposable
 
     public static async Task<Site> OnMembersAsync(bool namesVfs)
     {
-        var site = new Site(namesVfs) { Members = new Databases() };
+        var site = new Site(namesVfs, NewDirectory()) { Members = new Databases() };
         site.Members.Services = (id, services) => site.AddContext(services, id).AddReplicatedSqlite<ProgramContext>(site.Members.NameOf(id));
         await site.Members.Cluster.StartAsync(1, 2, 3);
         await site.Members.RunAsync(1, Schema);
@@ -50,13 +57,13 @@ internal sealed class Site : DbCommandInterceptor, IAsyncDisposable
 
     /// <summary>Without a pool, closing a connection to the plain file ends its transaction.</summary>
     public string ConnectionString(int id) =>
-        Members is null ? $"Data Source={Path.Combine(_directory, "plain.db")};Pooling=False"
+        Members is null ? $"Data Source={Path.Combine(Directory, "plain.db")};Pooling=False"
         : _namesVfs ? Members.ConnectionString(id) : $"Data Source={Members.NameOf(id)}";
 
     /// <summary>A new local file with the name of the database, and one row in its own table t.</summary>
     public string CreateArchive(int id, string journalMode)
     {
-        string path = Path.Combine(Directory.CreateDirectory(Path.Combine(_directory, $"{Guid.NewGuid():N}")).FullName, Members?.NameOf(id) ?? "plain.db");
+        string path = Path.Combine(new DirectoryInfo(Directory).CreateSubdirectory($"{Guid.NewGuid():N}").FullName, Members?.NameOf(id) ?? "plain.db");
         using SqliteConnection archive = Sql.Open($"Data Source={path}");
         archive.Run($"PRAGMA synchronous = OFF; PRAGMA journal_mode = {journalMode}; CREATE TABLE t AS SELECT 'archived' v");
         return path;
@@ -81,8 +88,10 @@ internal sealed class Site : DbCommandInterceptor, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await (Members?.DisposeAsync() ?? _plain!.DisposeAsync());
-        Directory.Delete(_directory, recursive: true);
+        System.IO.Directory.Delete(Directory, recursive: true);
     }
+
+    private static string NewDirectory() => System.IO.Directory.CreateTempSubdirectory("veche-program-").FullName;
 
     private IServiceCollection AddContext(IServiceCollection services, int id) => services.AddDbContext<ProgramContext>(options => options
         .UseSqlite(ConnectionString(id))

@@ -62,6 +62,10 @@ def run(part: Part, version: str) -> None:
     target = world.veche_urls[0]
     part.check("Veche takes puts, and etcd refuses them", world.takes_puts(target) and not world.takes_puts(source))
     part.check("no acknowledged write is lost", not traffic.lost(target), f"{len(traffic.put) + len(traffic.deleted)} writes")
+    part.check("etcd refuses deletions and reads too", world.etcd_refuses("kv/deleterange") and world.etcd_refuses("kv/range"))
+    for alarm in world.call(source, "maintenance/alarm", {"action": "GET"})["alarms"]:
+        if alarm["alarm"] == "CORRUPT":
+            world.call(source, "maintenance/alarm", {**alarm, "action": "DEACTIVATE"})
     compare(world, compacted)
 
     last = int(world.call(world.client_urls[0], "kv/put", {"key": encode("app/w-last")}, "late")["header"]["revision"])
@@ -194,7 +198,7 @@ def go_back(world: World, version: str, traffic: Traffic) -> None:
     world.standby("fence").require()
     part.check("the way back: a fenced Veche refuses puts", not world.takes_puts(world.veche_urls[0]))
     revision = world.revision(world.veche_urls[0])
-    one_member = [word.split(",")[0] if word.startswith("--endpoints") else word for word in world.command("snapshot", "save", snapshot)]
+    one_member = [word.split(",")[0] if word.startswith("--endpoints") else word for word in world.command("snapshot", "save", snapshot, "--allow-stale")]
     part.run(one_member).require()
     world.etcd = Etcd(world, "restored", version, list(world.etcd.ports), MOVED_PORT)
     for machine in world.etcd.ports:

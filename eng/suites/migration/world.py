@@ -132,10 +132,18 @@ class World:
                 self.call(url, "kv/put", {"key": encode("probe")})
                 return "put"
             except CallFailed as failure:
-                if "database space exceeded" in failure.reason or "standby" in failure.reason or "fenced" in failure.reason:
+                if any(words in failure.reason for words in ("database space exceeded", "corrupt cluster", "standby", "fenced")):
                     return "refused"
                 raise
         return until(f"{url} to take or refuse a put", attempt) == "put"
+
+    def etcd_refuses(self, path: str) -> bool:
+        """Whether etcd is closed even to this call of a direct client."""
+        try:
+            self.call(self.etcd.urls[0], path, {"key": encode("probe")})
+            return False
+        except CallFailed as failure:
+            return "corrupt cluster" in failure.reason
 
     def add_users(self) -> None:
         """root; app, who writes below app/; and reader, who has no password and reads there."""

@@ -72,6 +72,8 @@ internal sealed class GatewayLinks : IGatewayLinks, IDisposable
             (member, options) => new Maintenance.MaintenanceClient(member).AlarmAsync(request, options).ResponseAsync, CallLimit, cancellationToken);
     }
 
+    public Task CloseEtcdAsync(CancellationToken cancellationToken) => _etcd.CallAsync(FenceAlarm.CloseAsync, CallLimit, cancellationToken);
+
     public async Task<(StandbyState State, int Member)> PollAsync(GatewayPoll poll, CancellationToken cancellationToken) => (
         await _standby.CallAsync(
             (member, options) => new Gateways.GatewaysClient(member).PollAsync(poll, options).ResponseAsync,

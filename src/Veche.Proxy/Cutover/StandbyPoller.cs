@@ -16,6 +16,9 @@ internal interface IGatewayLinks
 
     Task DisarmAsync(ulong fenceId, CancellationToken cancellationToken);
 
+    /// <summary>Makes a fenced etcd refuse reads and deletions too.</summary>
+    Task CloseEtcdAsync(CancellationToken cancellationToken);
+
     /// <returns>The state, and which of the standby's endpoints has applied it.</returns>
     Task<(StandbyState State, int Member)> PollAsync(GatewayPoll poll, CancellationToken cancellationToken);
 }
@@ -43,7 +46,7 @@ internal sealed class StandbyPoller(string name, IGatewayLinks links, Fence fenc
     /// <summary>Why the standby does not answer, or clients go nowhere; null when all is well.</summary>
     public string? Problem => Volatile.Read(ref _standbyProblem) ?? (_order == Order.SendNowhere ? CutoverLog.NoSide : null);
 
-    /// <summary>Ends when clients go to Veche, or when it is cancelled.</summary>
+    /// <summary>Ends when clients go to Veche and etcd is closed, or when it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         try
@@ -55,6 +58,11 @@ internal sealed class StandbyPoller(string name, IGatewayLinks links, Fence fenc
                     // The pause decides only how soon the poll is retried, so it must pass while another clock stands still.
                     await Task.Delay(RetryPause, TimeProvider.System, cancellationToken).ConfigureAwait(false);
                 }
+            }
+
+            while (!await TryCloseEtcdAsync(cancellationToken).ConfigureAwait(false))
+            {
+                await Task.Delay(10 * RetryPause, TimeProvider.System, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (Exception exception) when (cancellationToken.IsCancellationRequested && exception is OperationCanceledException or SourceException)
@@ -140,6 +148,20 @@ internal sealed class StandbyPoller(string name, IGatewayLinks links, Fence fenc
         catch (Exception exception) when (exception is SourceException or OperationCanceledException)
         {
             log.CannotLeave(name, exception.Message);
+        }
+    }
+
+    /// <summary>A failure is not logged: etcd has usually been retired.</summary>
+    private async Task<bool> TryCloseEtcdAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await links.CloseEtcdAsync(cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        catch (SourceException)
+        {
+            return false;
         }
     }
 

@@ -7,7 +7,7 @@ namespace Veche.Server.Snapshots;
 /// <summary>A restore keeps a snapshot's alarms, as etcd's does. It leaves out a cutover's fence, which is about the retired cluster and not its data.</summary>
 internal static class RestoredAlarms
 {
-    public static bool IsFence(AlarmMember alarm) => alarm.Alarm == AlarmType.Nospace && FenceAlarm.IsFence(alarm.MemberID);
+    public static bool IsFence(AlarmMember alarm) => FenceAlarm.IsFence(alarm.MemberID);
 
     public static BackupFile WithoutFence(this BackupFile backup)
     {

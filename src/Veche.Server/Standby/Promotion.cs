@@ -47,6 +47,11 @@ internal sealed class Promotion(MemberContext member, Sources sources, StandbyCo
         PromoteReply reply = state.Role == ClusterRole.Primary ? new PromoteReply { Outcome = Outcome.WasPrimary }
             : request.Force ? await ForceAsync(state, request, cancellationToken).ConfigureAwait(false)
             : await TakeOverAsync(state, request, cancellationToken).ConfigureAwait(false);
+        if (reply.Outcome == Outcome.Promoted && state.Source.Kind == Kind.Etcd)
+        {
+            await CloseEtcdAsync(state.Source, reply, cancellationToken).ConfigureAwait(false);
+        }
+
         reply.Status = await commands.ProbeAsync(member.Standby.Status(), cancellationToken).ConfigureAwait(false);
         return reply;
     }
@@ -139,6 +144,20 @@ internal sealed class Promotion(MemberContext member, Sources sources, StandbyCo
         }
 
         return reply;
+    }
+
+    /// <summary>The gateways do this too, in case the command has ended before the promotion.</summary>
+    private async Task CloseEtcdAsync(RemoteCluster remote, PromoteReply reply, CancellationToken cancellationToken)
+    {
+        await using var etcd = (Etcd.EtcdSource)sources.Open(remote);
+        try
+        {
+            await etcd.CloseAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (SourceException exception)
+        {
+            reply.Warnings.Add($"etcd could not be closed to clients that bypass the gateways, so keep it stopped: {exception.Message}");
+        }
     }
 
     private async Task CheckAsync(StandbyState state, PromoteRequest request, PromoteReply reply, CancellationToken cancellationToken)

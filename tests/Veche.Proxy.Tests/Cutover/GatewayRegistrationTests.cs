@@ -97,6 +97,8 @@ public sealed class GatewayRegistrationTests : IAsyncLifetime
 
         public Task RemoveVetoAsync(ulong fenceId, CancellationToken cancellationToken) => throw new InvalidOperationException("there is no attempt");
 
+        public Task CloseEtcdAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
         public Task DisarmAsync(ulong fenceId, CancellationToken cancellationToken) => throw new InvalidOperationException("there is no attempt");
 
         public async Task<(StandbyState State, int Member)> PollAsync(GatewayPoll poll, CancellationToken cancellationToken)

@@ -39,6 +39,8 @@ internal sealed class ScriptedStandby : IGatewayLinks
 
     public Task RemoveVetoAsync(ulong fenceId, CancellationToken cancellationToken) => throw new InvalidOperationException("its states have no fence id");
 
+    public Task CloseEtcdAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     public Task DisarmAsync(ulong fenceId, CancellationToken cancellationToken) => throw new InvalidOperationException("its states have no fence id");
 
     public async Task<(StandbyState State, int Member)> PollAsync(GatewayPoll poll, CancellationToken cancellationToken)

@@ -174,6 +174,8 @@ public sealed class StandbyPollerTests : IDisposable
 
         public Task RemoveVetoAsync(ulong fenceId, CancellationToken cancellationToken) => Task.FromResult(Vetoes.Remove(fenceId));
 
+        public Task CloseEtcdAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
         public Task DisarmAsync(ulong fenceId, CancellationToken cancellationToken) => Task.FromResult(HasAlarm = false);
 
         public Task<(StandbyState State, int Member)> PollAsync(GatewayPoll poll, CancellationToken cancellationToken)

@@ -1,3 +1,5 @@
+using Grpc.Core;
+using Veche.Api;
 using Veche.Api.Replication;
 
 namespace Veche.Server.Standby.Etcd;
@@ -23,6 +25,24 @@ internal static class FenceAlarm
 
     /// <summary>Whether a line of etcd's status, such as "memberID:7 alarm:NOSPACE", is of a fence.</summary>
     public static bool IsFence(string error) => error.Split(':', ' ').Any(static word => ulong.TryParse(word, out ulong id) && IsFence(id));
+
+    /// <summary>
+    /// After a promotion, adds a CORRUPT alarm to each fence. Under that etcd refuses reads and deletions too. The standby needs to read until then.
+    /// </summary>
+    /// <returns>Whether etcd has a fence.</returns>
+    public static async Task<bool> CloseAsync(CallInvoker etcd, CallOptions options)
+    {
+        var client = new Maintenance.MaintenanceClient(etcd);
+        AlarmResponse raised = await client.AlarmAsync(new AlarmRequest(), options).ConfigureAwait(false);
+        ulong[] fences = [.. raised.Alarms.Select(static alarm => alarm.MemberID).Where(IsFence).Distinct()];
+        foreach (ulong id in fences)
+        {
+            var close = new AlarmRequest { Action = AlarmRequest.Types.AlarmAction.Activate, MemberID = id, Alarm = AlarmType.Corrupt };
+            await client.AlarmAsync(close, options).ConfigureAwait(false);
+        }
+
+        return fences.Length > 0;
+    }
 
     /// <summary>
     /// The alarm's attempt has ended without a promotion, so its request arrived late. The state may be old: an attempt that it does not know yet has

@@ -4,7 +4,10 @@ using static Veche.Api.AlarmRequest.Types;
 
 namespace Veche.Server.Standby.Etcd;
 
-/// <summary>The gateways are the fence. A NOSPACE alarm is a second one, for clients that bypass them: it stops puts and grants, but no deletion.</summary>
+/// <summary>
+/// The gateways are the fence. A NOSPACE alarm is a second one, for clients that bypass them: it stops puts and grants.
+/// After the promotion, a CORRUPT alarm stops the rest.
+/// </summary>
 internal sealed partial class EtcdSource
 {
     public async Task<IReadOnlyList<string>> PrepareTakeoverAsync(bool allowsDirectClients, CancellationToken cancellationToken)
@@ -53,6 +56,9 @@ internal sealed partial class EtcdSource
 
     public Task UnfenceAsync(ulong attempt, CancellationToken cancellationToken) =>
         OnAnyAsync(member => AlarmAsync(member, AlarmAction.Deactivate, FenceAlarm.IdOf(standby.ClusterId, attempt), cancellationToken), cancellationToken);
+
+    public Task CloseAsync(CancellationToken cancellationToken) =>
+        OnAnyAsync(member => member.CallAsync(FenceAlarm.CloseAsync, cancellationToken), cancellationToken);
 
     private static async Task<bool> IsVetoedAsync(EtcdMember member, ulong id, CancellationToken cancellationToken) =>
         (await member.LeasesAsync(cancellationToken).ConfigureAwait(false)).Leases.Any(lease => lease.ID == (long)id);

@@ -49,6 +49,9 @@ public sealed class ReplicaSettings
     /// <summary>Mutual TLS between members. Without it, every process that reaches a member's port can read and change the state. Default off.</summary>
     public PeerTlsSettings Tls { get; set; } = new();
 
+    /// <summary>Allows listening beyond loopback without <see cref="Tls"/>. Default false.</summary>
+    public bool AllowsUnauthenticatedPeers { get; set; }
+
     /// <summary>How long members wait for a silent leader before they elect another. Default 1 second. Raise it for distant members.</summary>
     public TimeSpan ElectionTimeout { get; set; } = TimeSpan.FromSeconds(1);
 
@@ -137,11 +140,19 @@ public sealed class ReplicaSettings
             autopilot is null || Autopilot.AllowsUnauthenticatedPeers || options.Tls is { AllowsMembersWithoutCertificate: false },
             $"{nameof(Autopilot)} needs mutual TLS, or any process at a seed could join. "
                 + $"Set {nameof(ReplicaHostOptions.Tls)}, or {nameof(Autopilot)}:{nameof(Autopilot.AllowsUnauthenticatedPeers)}.");
+        IPEndPoint? open = options.Listen.FirstOrDefault(static endpoint => !IPAddress.IsLoopback(endpoint.Address));
+        Check(
+            open is null || options.Tls is not null || AllowsUnauthenticatedPeers || Autopilot.AllowsUnauthenticatedPeers,
+            $"The member would listen at {open} without TLS, where any process that reaches it could read and change the data. "
+                + $"Set {nameof(Tls)}, or on a trusted network {nameof(AllowsUnauthenticatedPeers)}.");
         return options;
     }
 
-    private static IPEndPoint ListenAt(DnsEndPoint address) =>
-        new(IPAddress.TryParse(address.Host, out IPAddress? ip) ? ip : Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any, address.Port);
+    private static IPEndPoint ListenAt(DnsEndPoint address) => new(
+        IPAddress.TryParse(address.Host, out IPAddress? ip) ? ip
+            : address.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase) ? IPAddress.Loopback
+            : Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any,
+        address.Port);
 
     internal static DnsEndPoint ParseAddress(string address, string setting)
     {

@@ -150,6 +150,13 @@ internal sealed partial class HostLog(ILogger? logger, MemberId self) : IPeerLog
         Message = "{Path} is damaged; until a leader has replaced it, this member may not recognize another history. See docs/design/forks.md")]
     public partial void LineageDamaged(string path);
 
+    [LoggerMessage(
+        EventId = 878,
+        Level = LogLevel.Information,
+        Message = "this member's files are a copy, so it votes only once it has followed a leader or all voters run. "
+            + "If the original has not run since the copy was made, you may delete {Path} and restart")]
+    public partial void StartsFromCopy(string path);
+
     [LoggerMessage(EventId = 840, Level = LogLevel.Warning, Message = "stalled for {Milliseconds} ms in {Cause}; GC pauses took {PausedMs} ms of that")]
     public partial void Stalled(long milliseconds, string cause, long pausedMs);
 }

@@ -91,7 +91,7 @@ public sealed partial class ReplicaHost
     internal bool IsConnectedAtFirstAddress(MemberId member) =>
         _links.Find(member) is { IsConnected: true, Address: { } address } && address.Equals(_addresses.CandidatesOf(member).FirstOrDefault());
 
-    private byte[] DescribeHistory() => PeerRefusal.Write(View(Expulsion.None));
+    private byte[] DescribeHistory() => PeerRefusal.Write(View(Expulsion.None), ForcedTerm);
 
     /// <summary>Autopilot looks for its own proof. Without it an operator decides, and must not be told to delete what may be the last copy.</summary>
     private void OnRefused(PeerRefusal refusal)
@@ -100,7 +100,7 @@ public sealed partial class ReplicaHost
         lock (_refusalsLock)
         {
             _refusals ??= new Refusals(_options.ElectionTimeoutMs * 1_000_000L, member => _links.Find(member)?.ConnectedSinceNs);
-            if (!_refusals.Stops(own, refusal.Member, refusal.Committed, !refusal.IsLeaderless, Clock.NowNs))
+            if (!_refusals.Stops(own, refusal.Member, refusal.Committed, !refusal.IsLeaderless, Clock.NowNs, refusal.ForcedTerm))
             {
                 if (RefusedForks.Add(refusal.Member, refusal.Summary, Clock.NowNs) is not null)
                 {
@@ -111,6 +111,22 @@ public sealed partial class ReplicaHost
             }
         }
 
+        try
+        {
+            if (refusal.Supersedes(own))
+            {
+                Superseded.Mark(_storage.Disk);
+                _options.OnSuperseded?.Invoke();
+            }
+        }
+        finally
+        {
+            StopRefused(refusal, own);
+        }
+    }
+
+    private void StopRefused(PeerRefusal refusal, MemberView own)
+    {
         if (_options.Autopilot is null && refusal.WhyKeep(own) is { } warning)
         {
             string reason = refusal.Verdict == PeerVerdict.Removed

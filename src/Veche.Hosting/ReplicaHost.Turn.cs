@@ -9,6 +9,9 @@ namespace Veche.Hosting;
 /// <summary>One iteration of the replica loop: delivers queued inputs, and dispatches the resulting effects.</summary>
 public sealed partial class ReplicaHost
 {
+    /// <summary>The <see cref="BirthFile"/> still shows a copy.</summary>
+    private bool _isCopy;
+
     // Touched by the loop alone.
     private readonly ReplicaOutput _output = new();
     private readonly ReplicaInput.Submit _submit;
@@ -112,6 +115,12 @@ public sealed partial class ReplicaHost
             LogRepair.End(_storage.Disk);
             _metrics.LogRepaired();
             _log.LogRepaired(_replica.Core.LastPosition.Index);
+        }
+
+        if (_isCopy && !_replica.Core.IsCopy)
+        {
+            _isCopy = false;
+            BirthFile.Renew(_storage.Disk, _options.DataDirectory);
         }
 
         if (_output.HasLostEntries)

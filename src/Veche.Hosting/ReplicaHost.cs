@@ -4,6 +4,7 @@ using Veche.Hosting.Peers;
 using Veche.Hosting.Threads;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Forks;
 using Veche.Replica.Peers;
 using Veche.Replica.Recovery;
 using Veche.Replica.Start;
@@ -87,6 +88,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
             _log.ClusterNotForcedAgain();
         }
 
+        _isCopy = storage.Start.IsCopy;
         if (storage.Start.LostThroughTerm is not null)
         {
             _log.LogIsRefilled();
@@ -485,6 +487,12 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         TimeSpan heartbeat = TimeSpan.FromMilliseconds(_options.HeartbeatIntervalMs);
         _resends = Clock.IsSystem ? null : TimeProvider.System.CreateTimer(_ => Resend(), null, heartbeat, heartbeat);
         _loop.Post(ReplicaInput.Tick.Instance);
+        if (Superseded.IsMarked(_storage.Disk))
+        {
+            _log.Autopilot(LogLevel.Warning, new AutopilotStatus(AutopilotActivity.Waiting, StartRefusal.Superseded.Describe()));
+            Expel(PeerVerdict.Removed);
+        }
+
         _options.Autopilot?.Begin(this, _life.Stopping);
     }
 

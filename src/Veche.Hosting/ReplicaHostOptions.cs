@@ -41,6 +41,12 @@ public sealed record ReplicaHostOptions
     /// <summary>Join a running cluster: start with an empty configuration and wait for its leader. Default false.</summary>
     public bool Join { get; init; }
 
+    /// <summary>After this many election timeouts, a majority of <see cref="InitialMembers"/> founds the cluster without the others. Null when it takes all.</summary>
+    internal int? FoundingTimeouts { get; init; }
+
+    /// <summary>Called when this member has met a later forced start of its history.</summary>
+    internal Action? OnSuperseded { get; init; }
+
     /// <summary>Where to listen for the other members. Port 0 picks a free one.</summary>
     public required IReadOnlyList<IPEndPoint> Listen { get; init; }
 

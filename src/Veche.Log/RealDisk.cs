@@ -9,7 +9,7 @@ namespace Veche.Log;
 /// <summary>A directory of a real file system, held by one process at a time.</summary>
 public sealed class RealDisk : IDisk, IDisposable
 {
-    private const string LockName = "lock";
+    internal const string LockName = "lock";
     private readonly string _directory;
     private readonly FileStream _lock;
 

@@ -5,6 +5,8 @@ namespace Veche.Raft;
 /// <summary>Settings of the protocol. Durations are in milliseconds; the core itself measures in nanoseconds of the time handed to it.</summary>
 public sealed record RaftOptions
 {
+    internal const int WaitsForAll = -1;
+
     /// <summary>Who this member is. Not <see cref="MemberId.None"/>.</summary>
     public required MemberId Id { get; init; }
 
@@ -83,6 +85,12 @@ public sealed record RaftOptions
     /// <see cref="FastFailover"/>. Null, the default, for the election timeout.
     /// </summary>
     internal int? MaxLeaseMs { get; init; }
+
+    /// <summary>
+    /// How long a member with an empty log waits for the pre-votes of silent voters, or <see cref="WaitsForAll"/>. A refusal begins the wait again. Needs
+    /// <see cref="PreVote"/>. Null, the default, for an ordinary election.
+    /// </summary>
+    internal int? FoundingWaitMs { get; init; }
 
     /// <summary>Checks every setting against its range.</summary>
     /// <exception cref="ArgumentException">Says which setting, and what it may be.</exception>

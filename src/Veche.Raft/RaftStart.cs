@@ -23,6 +23,9 @@ public sealed record RaftStart
     /// <see cref="HardState"/> must be later. It neither votes nor campaigns until an entry of a later term is durable here. Default null: nothing was lost.
     /// </summary>
     public long? LostThroughTerm { get; init; }
+
+    /// <summary>The member's files are a copy, which may be older than what it has acknowledged. Needs <see cref="RaftOptions.PreVote"/>.</summary>
+    internal bool IsCopy { get; init; }
 }
 
 /// <summary>What the protocol keeps of an entry; its payload stays in the log.</summary>

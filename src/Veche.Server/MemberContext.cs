@@ -38,6 +38,9 @@ internal sealed class MemberContext(
 
     public Membership.MemberHealth Health => new(this, Host.Status);
 
+    /// <summary>Completes when the cluster has jumped over the revisions that a restore or a forced start has lost, or at once if there was none.</summary>
+    public Task RevisionsSkipped { get; set; } = Task.CompletedTask;
+
     public GatewayPolls Gateways { get; } = new(options.Clock);
 
     public WatchHub Watches => watches;

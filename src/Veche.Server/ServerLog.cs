@@ -63,10 +63,15 @@ internal sealed partial class ServerLog(ILogger logger)
     private static partial void TookOverAlarm(ILogger logger, string warning);
 
     [LoggerMessage(
-        EventId = 208, Level = LogLevel.Warning, Message = "--wal-dir {Asked} has no effect: this member's log was created in {Directory} and stays there")]
+        EventId = 208, Level = LogLevel.Warning, Message = "--wal-dir {Asked} has another log or too little space, so this member's stays in {Directory}")]
     private static partial void LogStaysInDataDirectory(ILogger logger, string asked, string directory);
 
     public void LogStaysInDataDirectory(string asked, string directory) => LogStaysInDataDirectory(logger, asked, directory);
+
+    [LoggerMessage(EventId = 983, Level = LogLevel.Information, Message = "the recovered cluster goes on from revision {Revision}, with all before it compacted")]
+    private static partial void RevisionsSkipped(ILogger logger, long revision);
+
+    public void RevisionsSkipped(long revision) => RevisionsSkipped(logger, revision);
 
     [LoggerMessage(EventId = 980, Level = LogLevel.Warning, Message = "the data directory has layout 1, so a copy of {Directory} is no backup: {Reason}")]
     private static partial void KeepsLayout1(ILogger logger, string directory, string reason);

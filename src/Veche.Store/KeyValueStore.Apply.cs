@@ -217,9 +217,24 @@ public sealed partial class KeyValueStore : IReportsWaits
                 return ChangeSession(command.Session, UserOf(auth.Current, command), entry, writer.Revision);
             case Command.BodyOneofCase.Standby:
                 return _standbyWriter.Apply(writer, auth, command.Standby, entry.Position.Term, before);
+            case Command.BodyOneofCase.SkipRevisions:
+                return Skip(writer, command.SkipRevisions);
             default:
                 return StoreErrors.UnknownCommand;
         }
+    }
+
+    private ResponseHeader Skip(MvccWriter writer, SkipRevisions skip)
+    {
+        // For a wrong clock, or an earlier bump beyond the clock.
+        const long FixedBump = 1_000_000_000;
+        if (writer.CompactRevision <= skip.UnlessCompactedAfter)
+        {
+            writer.Bump(skip.To > writer.Revision ? skip.To - writer.Revision : FixedBump);
+            _standbyWriter.Effects |= StandbyEffects.RevisionJumped;
+        }
+
+        return new ResponseHeader { Revision = writer.Revision };
     }
 
     private static object Answered(MvccWriter writer, object answer) => writer.Budget.IsExceeded ? new DroppedAnswer(writer.Revision, answer is TxnResponse) : answer;

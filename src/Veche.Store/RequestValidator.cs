@@ -13,12 +13,10 @@ public static class RequestValidator
         : !Enum.IsDefined(request.SortOrder) || !Enum.IsDefined(request.SortTarget) ? StoreErrors.InvalidSortOption
         : null;
 
-    /// <summary>Checks a range that is to be read piece by piece; null when it is fine. etcd: no order means that of keys, whatever the target.</summary>
+    /// <summary>Checks a range that is to be read piece by piece; null when it is fine. A target without an order sorts too, as in a plain range.</summary>
     public static StoreError? CheckScan(RangeRequest request) =>
         Check(request) is { } senseless ? senseless
-        : request.SortOrder != RangeRequest.Types.SortOrder.None
-            && (request.SortTarget, request.SortOrder) != (RangeRequest.Types.SortTarget.Key, RangeRequest.Types.SortOrder.Ascend)
-            ? StoreErrors.SortedScan
+        : request.SortTarget != RangeRequest.Types.SortTarget.Key || request.SortOrder == RangeRequest.Types.SortOrder.Descend ? StoreErrors.SortedScan
         : request.MinModRevision != 0 || request.MaxModRevision != 0 || request.MinCreateRevision != 0 || request.MaxCreateRevision != 0
             ? StoreErrors.FilteredScan
         : null;

@@ -37,6 +37,7 @@ internal sealed class Cluster<TStateMachine>(int size, int spares = 3) : IAsyncD
 
     public string DirectoryOf(int id) => Path.Combine(_directory, $"{id}");
 
+    /// <summary>Members that start without the others may found the cluster, as with autopilot.</summary>
     public async Task StartAsync(params int[] ids)
     {
         foreach (int id in ids)
@@ -49,7 +50,7 @@ internal sealed class Cluster<TStateMachine>(int size, int spares = 3) : IAsyncD
                 services.AddReplica<TStateMachine>(replica =>
                 {
                     (replica.Id, replica.ClusterId, replica.Join, replica.DataDirectory) = ((ulong)id, ClusterId, joins, DirectoryOf(id));
-                    replica.Change(options => Options(options with { LogSegmentBytes = 1 << 20 }));
+                    replica.Change(options => Options(options with { LogSegmentBytes = 1 << 20, FoundingTimeouts = ids.Length < size ? 0 : null }));
                 });
                 services.AddHealthChecks().AddReplica();
                 Services(id, services);

@@ -32,7 +32,7 @@ public sealed partial class ImmutableStateTests
     [InlineData(false, false, false)]
     public void A_mutable_collection_is_refused_only_of_a_founder_that_verifies_its_code(bool joins, bool verifies, bool isRefused)
     {
-        var settings = new ReplicaSettings { Id = 1, ClusterId = 1, Members = { ["1"] = "a:1" }, InMemory = true, IsolatesFailures = true };
+        var settings = new ReplicaSettings { Id = 1, ClusterId = 1, Members = { ["1"] = "localhost:1" }, InMemory = true, IsolatesFailures = true };
         ReplicaHostOptions options = settings.ToOptions() with { Join = joins, VerifiesReplay = verifies };
         Assert.Equal(isRefused ? typeof(HostStartException) : null, Record.Exception(() => FirstStart.Check(new Journal(), options))?.GetType());
         FirstStart.Check(code: null, options);

@@ -115,14 +115,71 @@ public sealed class RecoveryTests : IAsyncDisposable
 
         _cluster.BeforeStart = static _ => Task.CompletedTask;
         await _cluster.StartAsync(2);
-        while (_cluster[1].Host.Status.CommitIndex <= _cluster[2].Host.Status.LastIndex)
-        {
-            // A member takes the word only of one that is further ahead.
-            await _cluster[1].ProposeAsync(new Deposit(1));
-        }
-
         await ManualHosts.AdvanceUntilAsync(_cluster[2].Host, () => _cluster[2].Failure is not null);
         Assert.Matches("Do not delete .* This member has the state of entry .* The other has the state of entry", _cluster[2].Failure!.Message);
+    }
+
+    [Fact]
+    public async Task A_majority_with_a_leader_stops_when_it_meets_a_forced_start()
+    {
+        await Bank.StartAsync(_cluster);
+        await _cluster.CrashAsync(1);
+        await _cluster.LeaderAsync();
+        await _cluster[2].ProposeAsync(new Deposit(1));
+        _cluster.BeforeStart = static replica => Task.Run(replica.ForceNewCluster);
+        await _cluster.StartAsync(1);
+        await ManualHosts.AdvanceUntilAsync(_cluster[2].Host, () => _cluster[2].Failure is not null);
+        await ManualHosts.AdvanceUntilAsync(_cluster[3].Host, () => _cluster[3].Failure is not null);
+        await Bank.AssertBalanceAsync(_cluster, 100, 1);
+
+        _cluster.BeforeStart = static _ => Task.CompletedTask;
+        await _cluster.CrashAsync(1, 2, 3);
+        await AssertFailsAsync<HostStartException>("Do not delete", () => _cluster.StartAsync(2));
+    }
+
+    [Fact]
+    public async Task Empty_members_found_no_cluster_while_a_listed_one_is_missing()
+    {
+        new Release().Deploy(_cluster);
+        _cluster.Options = static options => options with { FoundingTimeouts = null };
+        await _cluster.StartAsync(1, 2);
+        await _cluster.ConnectedAsync();
+        for (int round = 0; round < 30; round++)
+        {
+            await ManualHosts.AdvanceAsync(_cluster[1].Host, TimeSpan.FromSeconds(1));
+            await ManualHosts.AdvanceAsync(_cluster[2].Host, TimeSpan.FromSeconds(1));
+        }
+
+        Assert.Equal((0, 0), (_cluster[1].Host.Status.LastIndex, _cluster[2].Host.Status.LastIndex));
+        await _cluster.StartAsync(3);
+        await ManualHosts.AdvanceUntilAsync(_cluster[3].Host, () => _cluster[3].Host.Status.CommitIndex > 0);
+    }
+
+    [Fact]
+    public async Task An_older_copy_elects_nobody_while_the_member_with_the_last_write_is_down()
+    {
+        await Bank.StartAsync(_cluster);
+        await _cluster.CrashAsync(3, 2);
+        Dictionary<string, byte[]> copy = Directory.GetFiles(_cluster.DirectoryOf(2)).ToDictionary(static path => path, File.ReadAllBytes);
+        await _cluster.StartAsync(2);
+        await _cluster[1].ProposeAsync(new Deposit(1));
+        await _cluster.CrashAsync(1, 2);
+        Array.ForEach(Directory.GetFiles(_cluster.DirectoryOf(2)), File.Delete);
+        copy.ToList().ForEach(static file => File.WriteAllBytes(file.Key, file.Value));
+
+        await _cluster.StartAsync(2, 3);
+        await _cluster.ConnectedAsync();
+        long term = _cluster[3].Host.Status.Term;
+        for (int round = 0; round < 30; round++)
+        {
+            await ManualHosts.AdvanceAsync(_cluster[2].Host, TimeSpan.FromSeconds(1));
+            await ManualHosts.AdvanceAsync(_cluster[3].Host, TimeSpan.FromSeconds(1));
+        }
+
+        Assert.Equal(term, _cluster[3].Host.Status.Term);
+        await _cluster.StartAsync(1);
+        await ManualHosts.AdvanceUntilAsync(_cluster[1].Host, () => _cluster[1].IsLeader);
+        await Bank.AssertBalanceAsync(_cluster, 101, 1, 2, 3);
     }
 
     private static async Task AssertFailsAsync<TException>(string reason, Func<Task> call)

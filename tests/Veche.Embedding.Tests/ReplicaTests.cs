@@ -130,7 +130,7 @@ public sealed class ReplicaTests : IAsyncDisposable
         HealthReportEntry entry =
             (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(static check => check.Tags.Contains("ready"))).Entries["replica"];
         Assert.Equal(HealthStatus.Unhealthy, entry.Status);
-        Assert.StartsWith("No leader is known", entry.Description, StringComparison.Ordinal);
+        Assert.StartsWith("The member has no data and no leader", entry.Description, StringComparison.Ordinal);
         Assert.Equal(0, host.Services.GetRequiredService<IReplica<Pair>>().ReadLocal(static pair => pair.Left));
         await host.StopAsync();
     }

@@ -58,6 +58,18 @@ public sealed class SettingsTests
     public void Settings_that_are_incomplete_say_what_is_missing(string settings, string expected) =>
         Assert.Contains(expected, RefusalOf(Bind(settings)), StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("Id=1", true)]
+    [InlineData("Listen=0.0.0.0:2", true)]
+    [InlineData("Members:2=10.0.0.2:2", true)]
+    [InlineData("Members:2=localhost:2", false)]
+    [InlineData("Id=1 Listen=[::1]:2", false)]
+    public void Listening_beyond_loopback_without_TLS_takes_a_setting(string settings, bool isRefused)
+    {
+        Assert.Null(RefusalOf(Bind(settings)));
+        Assert.Equal(isRefused, RefusalOf(Bind($"{settings} AllowsUnauthenticatedPeers=false"))?.Contains("without TLS", StringComparison.Ordinal) ?? false);
+    }
+
     [Fact]
     public void Each_setting_reaches_its_own_option()
     {
@@ -108,7 +120,7 @@ public sealed class SettingsTests
     private static string? RefusalOf(ReplicaSettings settings) => new ReplicaSettingsCheck().Validate(null, settings).FailureMessage;
 
     private static ReplicaSettings Bind(string settings) => new ConfigurationBuilder()
-        .AddCommandLine($"Id=2 ClusterId=42 DataDirectory=data Members:1=one:1 Members:2=127.0.0.2:2 {settings.Trim()}".Split(' '))
+        .AddCommandLine($"AllowsUnauthenticatedPeers=true Id=2 ClusterId=42 DataDirectory=data Members:1=one:1 Members:2=127.0.0.2:2 {settings.Trim()}".Split(' '))
         .Build()
         .Get<ReplicaSettings>()!;
 }

@@ -70,7 +70,7 @@ public sealed class TelemetryTests : IAsyncDisposable
         Assert.Equal((0, 0, 0), (values["failed"], values["snapshots.sent"], values["snapshots.received"]));
 
         IHost Build(ulong id) => _applications.Build(members, services => services.AddKeyedReplica<Tally>(Name, settings =>
-            settings.Change(static options => options with { SnapshotEntries = 5 }).Id = id));
+            settings.Change(static options => options with { SnapshotEntries = 5, FoundingTimeouts = 0 }).Id = id));
 
         void Note(Instrument instrument, double value, ReadOnlySpan<KeyValuePair<string, object?>> tags)
         {

@@ -144,6 +144,7 @@ public sealed class FullStateTests : IAsyncLifetime
             Id = id,
             ClusterId = 42,
             InitialMembers = members,
+            FoundingTimeouts = 0,
             Listen = [new IPEndPoint(IPAddress.Loopback, members[id].Port)],
             DataDirectory = Path.Combine(_directory, number.ToString(CultureInfo.InvariantCulture)),
             LogSegmentBytes = 1 << 20,

@@ -34,6 +34,7 @@ internal sealed class HostCluster(int size, string? directory = null) : IAsyncDi
         Listen = [new IPEndPoint(IPAddress.Loopback, _members[new MemberId((ulong)number)].Port)],
         DataDirectory = directory is null ? null : Path.Combine(directory, $"{number}"),
         LogSegmentBytes = 1 << 20,
+        FoundingTimeouts = 0,
     }));
 
     public ReplicaHost Start(int number, IStateMachine? stateMachine = null) =>

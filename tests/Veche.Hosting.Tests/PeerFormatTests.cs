@@ -125,7 +125,7 @@ public sealed class PeerFormatTests
         var other = new MemberView(Voters(3), [], keeps ? Two : MemberId.None, Term: 2, CommitIndex: 5) { Lineage = By(7), LastIndex = 9, Summary = "theirs" };
         MemberView own = other with { Lineage = By(writer), CommitIndex = 0, LastIndex = lastIndex, Summary = "mine" };
         var bare = new PeerRefusal(PeerVerdict.Removed, Two, "peer");
-        byte[] history = PeerRefusal.Write(other);
+        byte[] history = PeerRefusal.Write(other, forcedTerm: 0);
         using var connection = new MemoryStream();
         await connection.WriteAsync((byte[])[.. BitConverter.GetBytes(history.Length), .. history]);
         connection.Position = 0;
@@ -133,7 +133,7 @@ public sealed class PeerFormatTests
         PeerRefusal refusal = await bare.ExchangeHistoriesAsync(connection, new DnsEndPoint("peer", 1), own, default);
         Assert.Equal(("theirs", !keeps, keeps), (refusal.Summary, refusal.IsLeaderless, refusal.WhyKeep(own) is not null));
         Assert.Equal(writer != 7, connection.ToArray().AsSpan().EndsWith("mine"u8));
-        Assert.All(Enumerable.Range(0, history.Length - 1), length => Assert.NotNull(bare.WithHistory(history.AsMemory(0, length)).WhyKeep(own)));
+        Assert.All(Enumerable.Range(0, history.Length - 1 - sizeof(long)), length => Assert.NotNull(bare.WithHistory(history.AsMemory(0, length)).WhyKeep(own)));
     }
 
     [Fact]

@@ -7,15 +7,15 @@ using static Veche.Server.Tests.Auth.AuthServer;
 
 namespace Veche.Server.Tests;
 
-/// <summary>What pages in browsers may do, as with etcd.</summary>
+/// <summary>What pages in browsers may do.</summary>
 public sealed class BrowserTests
 {
     private const string Allowed = "Access-Control-Allow-Origin";
 
     [Fact]
-    public async Task By_default_every_site_may_ask_and_a_member_goes_by_any_name()
+    public async Task Every_site_may_ask_when_that_is_set_and_by_default_a_member_goes_by_any_name()
     {
-        await using AuthServer server = await StartAsync();
+        await using AuthServer server = await StartAsync(QuickServer.Options with { Cors = ["*"] });
         using var http = new HttpClient { BaseAddress = new Uri(server.Server.ClientAddresses[0]) };
         using HttpResponseMessage asked = await http.SendAsync(new HttpRequestMessage(HttpMethod.Options, "/v3/kv/range"));
         Assert.Equal((HttpStatusCode.OK, "*"), (asked.StatusCode, asked.Headers.GetValues(Allowed).Single()));
@@ -43,17 +43,33 @@ public sealed class BrowserTests
     [InlineData("https://good.test.evil.test", false)]
     [InlineData("http://127.0.0.1", false)]
     [InlineData("null", false)]
-    public async Task Other_sites_can_neither_write_nor_open_a_web_socket(string origin, bool isAllowed)
+    [InlineData("its own", true, true)]
+    [InlineData("https://good.test", false, true)]
+    public async Task Other_sites_can_neither_read_nor_write_nor_open_a_web_socket(string origin, bool isAllowed, bool isDefault = false)
     {
-        await using AuthServer server = await StartAsync(QuickServer.Options with { Cors = ["https://good.test"] });
+        await using AuthServer server = await StartAsync(isDefault ? QuickServer.Options : QuickServer.Options with { Cors = ["https://good.test"] });
         string address = server.Server.ClientAddresses[0];
         using var http = new HttpClient { DefaultRequestHeaders = { { "Origin", origin == "its own" ? address : origin } } };
+        Assert.Equal(isAllowed ? 200 : 403, (int)(await http.GetAsync(new Uri(address + "/metrics"))).StatusCode);
         using var body = new StringContent("{\"key\":\"YQ==\"}");
         Assert.Equal(isAllowed ? 200 : 403, (int)(await http.PostAsync(new Uri(address + "/v3/kv/put"), body)).StatusCode);
         Assert.Equal(isAllowed ? 1 : 0, (await server.Keys.RangeAsync(new RangeRequest { Key = B("a") })).Count);
 
         using var socket = new System.Net.WebSockets.ClientWebSocket();
         Assert.Equal(isAllowed, await Record.ExceptionAsync(() => socket.ConnectAsync(new Uri($"ws{address[4..]}/v3/watch"), http, default)) is null);
+    }
+
+    [Theory]
+    [InlineData("evil.test:2379", 403)]
+    [InlineData("localhost:2379", 200)]
+    [InlineData("10.1.2.3:2379", 200)]
+    [InlineData("[::1]", 200)]
+    public async Task A_page_under_a_name_that_the_member_does_not_have_is_refused_by_default(string host, int status)
+    {
+        await using AuthServer server = await StartAsync(QuickServer.Options);
+        using var http = new HttpClient { DefaultRequestHeaders = { { "Host", host }, { "Origin", $"http://{host}" }, { "Sec-Fetch-Site", "same-origin" } } };
+        using var body = new StringContent("{\"key\":\"YQ==\"}");
+        Assert.Equal(status, (int)(await http.PostAsync(new Uri(server.Server.ClientAddresses[0] + "/v3/kv/put"), body)).StatusCode);
     }
 
     /// <summary>A site may let its own name point to this machine, and its pages would be let in (DNS rebinding). gRPC clients are none of a browser.</summary>

@@ -57,7 +57,7 @@ public sealed class EtcdVersionTests : SocketClusterTests
         await Task.WhenAll(Start("m0", "3.7.1"), Start("m1", "3.6.5"));
         await Task.WhenAll(Servers.Values.Select(static server => server.Published));
         using var http = new HttpClient { BaseAddress = new Uri(Servers["m0"].ClientAddresses[0]) };
-        await Member("m0").AdvanceUntilAsync(async () => await http.GetStringAsync("/version") == "{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"3.6.0\"}");
+        await Member("m0").AdvanceUntilAsync(async () => await http.GetStringAsync("/version") == VersionsWith("3.6.0"));
         string metrics = await http.GetStringAsync("/metrics");
         Assert.Contains("etcd_server_version{server_version=\"3.7.1\"} 1", metrics, StringComparison.Ordinal);
         Assert.Contains("etcd_cluster_version{cluster_version=\"3.6\"} 1", metrics, StringComparison.Ordinal);
@@ -67,7 +67,9 @@ public sealed class EtcdVersionTests : SocketClusterTests
         // etcd refuses to start below its cluster's version. Here nothing of it is stored.
         await StopAsync("m1");
         await (await Start("m1", "3.4.31")).Published;
-        await Member("m0").AdvanceUntilAsync(async () => await http.GetStringAsync("/version") == "{\"etcdserver\":\"3.7.1\",\"etcdcluster\":\"3.4.0\"}");
+        await Member("m0").AdvanceUntilAsync(async () => await http.GetStringAsync("/version") == VersionsWith("3.4.0"));
+
+        static string VersionsWith(string cluster) => $$"""{"etcdserver":"3.7.1","etcdcluster":"{{cluster}}","storage":"{{EtcdVersion.Storage}}"}""";
 
         Task<VecheServer> Start(string name, string version) => StartAsync(name, cluster, options => options with { ReportedEtcdVersion = version });
     }

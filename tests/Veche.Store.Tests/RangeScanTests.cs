@@ -165,11 +165,7 @@ public sealed class RangeScanTests : IDisposable
         Assert.Equal(StoreErrors.FutureRevision.Message, Refused(static r => r.Revision = 99));
         _store.Compact(4);
         Assert.Equal(StoreErrors.Compacted.Message, Refused(static r => r.Revision = 3));
-
-        // No order: that of the keys, whatever the target says.
-        RangeRequest natural = All();
-        natural.SortTarget = RangeRequest.Types.SortTarget.Value;
-        Assert.Equal(_store.Store.Range(All()), Merged(_store.Store, natural, out _));
+        Assert.Equal("RangeStream does not support custom sort orders", Refused(static r => r.SortTarget = RangeRequest.Types.SortTarget.Mod));
     }
 
     [Fact]

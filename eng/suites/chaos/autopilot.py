@@ -13,6 +13,7 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
+from pathlib import Path
 
 from harness import Checks, wait_for
 from harness.api import ALL_KEYS, CallFailed, decode, encode
@@ -235,6 +236,8 @@ class Run:
         copies = [self._leave(member) for member in given_up]
         for member in (member for member in self._members if member not in given_up):
             member.kill()
+            for mark in Path(member.data_dir).rglob("superseded"):
+                mark.unlink()
             self._cluster.start(member)
         self._put(kept[0], "after-the-fork")
         file = f"{self._cluster.home}/lost-{keeps_forced}.jsonl"

@@ -15,7 +15,7 @@ from .plan import MAX_RESTORED_MEMBERS
 from .supervisor import NotYet
 from .verdicts import Violation
 
-FORCE = "--force-new-cluster"
+FORCE, KEEP_REVISION = "--force-new-cluster", "--veche-no-bump-revision"
 
 
 def archive_flags(home: str, token: str) -> list[str]:
@@ -44,6 +44,9 @@ def force(admin: Admin, rng: random.Random) -> None:
         supervisor.start(survivor)
         supervisor.wait(f"{survivor.name} to listen", lambda: _answers(admin, survivor))
         supervisor.stop(survivor)
+    # The judge reads the survivor's history, which the default would compact.
+    if survivor.program == admin.program and KEEP_REVISION not in survivor.flags:
+        survivor.flags.append(KEEP_REVISION)
     survivor.flags.append(FORCE)
     supervisor.start(survivor)
     supervisor.point(0)

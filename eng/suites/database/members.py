@@ -39,7 +39,7 @@ class Members:
     def start(self, member: int) -> None:
         settings = {"urls": f"http://{address_of(member)}:{self.port}", "Store": self.store, "Logging:LogLevel:Microsoft": "Error", "Replica:Id": member,
                     "Logging:Console:FormatterName": "simple", "Logging:Console:FormatterOptions:TimestampFormat": "mm:ss.fff ",
-                    "Replica:ClusterId": 46, "Replica:DataDirectory": self.home / str(member), **self.settings,
+                    "Replica:ClusterId": 46, "Replica:DataDirectory": self.home / str(member), "Replica:AllowsUnauthenticatedPeers": True, **self.settings,
                     **{f"Replica:Members:{each}": f"{address_of(each)}:{self.port + 2000}" for each in self.ids}}
         with open(self.site.logs / f"{self.store}{member}.log", "a") as log:
             self.processes[member] = subprocess.Popen(

@@ -74,7 +74,10 @@ internal static class ExtractCommand
         Task<RangeResponse?> ReadClusterAsync(RangeRequest request) => ReadAsync(context.Connection, request, cancellationToken);
         RangeResponse? now = await ReadClusterAsync(new RangeRequest { Key = ByteString.CopyFrom(0) }).ConfigureAwait(false);
         var cluster = new KeyHistory(now!.Header.Revision, ReadClusterAsync);
-        var copy = new KeyHistory(store.CurrentRevision, request => Task.FromResult(request.Revision < store.CompactRevision ? null : store.Range(request)));
+
+        // The copy's users do not count: its files are open to the operator anyway.
+        var owner = new Api.Commands.Caller { IsMember = true };
+        var copy = new KeyHistory(store.CurrentRevision, request => Task.FromResult(request.Revision < store.CompactRevision ? null : store.Range(request, owner)));
         if (context.Parsed.GetValue(Fork) is { } fork && (fork < 1 || fork > Math.Min(copy.Revision, cluster.Revision)))
         {
             throw new CommandFailedException(

@@ -9,15 +9,12 @@ namespace Veche.Cli.Snapshots;
 /// </summary>
 internal sealed class BumpOptions
 {
-    /// <summary>As etcd's manual advises: more than a week of 1,500 writes a second. A constant, because every member must get the same.</summary>
-    private const long Recommended = 1_000_000_000;
-
     /// <summary>Leaves the revision room to grow, so that it never overflows.</summary>
     private const long Max = long.MaxValue / 4;
 
     public Option<long?> Bump { get; } = new("--bump-revision")
     {
-        Description = "Skip this many revisions, for clients that have seen later ones. With --mark-compacted. Default: 1000000000 for an archive, else none."
+        Description = "Skip exactly this many revisions. With --mark-compacted. Default: all that clients can have seen, by the time of the first start."
     };
 
     public Option<bool> MarkCompacted { get; } = new("--mark-compacted")
@@ -31,19 +28,21 @@ internal sealed class BumpOptions
     };
 
     /// <summary>What a bump, or none, means for the clients.</summary>
-    public static string Consequence(long startRevision, long bump) => bump > 0
-        ? string.Create(
+    public static string Consequence(long startRevision, long? bump) => bump switch
+    {
+        null => "at its first start the cluster jumps to a new revision and compacts all before it, so clients of the old cluster must read their keys again",
+        0 => string.Create(
+            CultureInfo.InvariantCulture,
+            $"veche: warning: the revision was not bumped. A watch or cache that has seen a revision after {startRevision} can miss changes without an error"),
+        _ => string.Create(
             CultureInfo.InvariantCulture,
             $"the cluster starts at revision {startRevision}, with all before it compacted, so clients of the old cluster must read their keys again. "
-            + $"Clients that have seen a later revision, as after an earlier restore, need a larger --bump-revision")
-        : string.Create(
-            CultureInfo.InvariantCulture,
-            $"veche: warning: the revision was not bumped. A watch or cache that has seen a revision after {startRevision} can miss changes without an error. "
-            + $"Restart such clients, or restore every member with --bump-revision {Recommended} --mark-compacted");
+            + $"Clients that have seen a later revision, as after an earlier recovery, need a restore without --bump-revision"),
+    };
 
-    /// <summary>The number of revisions; 0 for none.</summary>
+    /// <summary>The number of revisions; 0 for none, and null for the default.</summary>
     /// <exception cref="OptionException">The options contradict each other.</exception>
-    public long Read(ParseResult parsed, bool isArchive)
+    public long? Read(ParseResult parsed)
     {
         long? given = parsed.GetValue(Bump);
         if (given < 0 || given > Max || (given > 0) != parsed.GetValue(MarkCompacted))
@@ -52,7 +51,7 @@ internal sealed class BumpOptions
                 CultureInfo.InvariantCulture, $"--bump-revision takes a number above 0, at most {Max}, and goes together with --mark-compacted"));
         }
 
-        return !parsed.GetValue(NoBump) ? given ?? (isArchive ? Recommended : 0)
+        return !parsed.GetValue(NoBump) ? given
             : given > 0 ? throw new OptionException("--bump-revision and --no-bump-revision contradict each other: give one of them")
             : 0;
     }

@@ -33,7 +33,7 @@ internal sealed class PointOptions
 
     /// <summary>Restores from an archive, if one is named.</summary>
     /// <returns>What was restored; null when there is a snapshot to be restored.</returns>
-    public RestoredPoint? Restore(ParseResult parsed, string? snapshot, ServerOptions options, long bumpRevision, bool isDefaultBump)
+    public RestoredPoint? Restore(ParseResult parsed, string? snapshot, ServerOptions options, long? bumpRevision)
     {
         string? from = parsed.GetValue(From);
         long? revision = parsed.GetValue(ToRevision);
@@ -52,7 +52,7 @@ internal sealed class PointOptions
 
         ArchiveTarget target = TargetOf(parsed);
         using ArchiveReader archive = ArchiveReader.Open(from, parsed.GetValue(ClusterId), parsed.GetValue(KeyFile) ?? []);
-        return ArchiveRestore.Run(archive, target, options, bumpRevision, isDefaultBump);
+        return ArchiveRestore.Restore(archive, target, options, bumpRevision);
     }
 
     /// <exception cref="OptionException">The options name no single point.</exception>

@@ -1,11 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
-using Grpc.Core;
 using Spectre.Console;
-using Veche.Api;
 using Veche.Cli.Client;
-using Veche.Log;
 using Veche.Server.Archiving;
 using Veche.Server.Options;
 using Veche.Server.Snapshots;
@@ -18,7 +15,7 @@ internal static class SnapshotCommand
 {
     public static Command Create() => new("snapshot", "Save, inspect and restore snapshots. Their format is etcd's, in both directions.")
     {
-        CreateSave(),
+        SaveCommand.Create(),
         CreateStatus(),
         SalvageCommand.Create(),
         CreateRestore(),
@@ -44,7 +41,7 @@ internal static class SnapshotCommand
         };
         var skip = new Option<bool>("--skip-hash-check") { Description = "Accept a file whose hash is missing or wrong." };
         var bump = new BumpOptions();
-        var log = new Option<string?>("--wal-dir") { Description = "For compatibility with etcdutl. No effect: the log is in the data directory." };
+        var log = new Option<string?>("--wal-dir") { Description = "Where the log goes, as for `veche serve`. Default: in the data directory." };
         var map = new Option<long>("--initial-memory-map-size") { Description = "For compatibility with etcdutl. No effect.", Hidden = true };
         var command = new Command("restore", "Create a new member's data directory from a snapshot, or from any point in time of an archive. Restore every member from the same source.")
         {
@@ -61,17 +58,13 @@ internal static class SnapshotCommand
             ];
             flags.AddRange(parsed.GetValue(directory) is { } path ? ["--data-dir=" + path] : []);
             flags.AddRange(parsed.GetValue(cluster) is { } members ? ["--initial-cluster=" + members] : []);
-
-            long more = bump.Read(parsed, isArchive: parsed.GetValue(point.From) is not null);
-            if (parsed.GetValue(log) is not null)
-            {
-                parsed.InvocationConfiguration.Error.WriteLine("veche: --wal-dir has no effect: the log is in the data directory");
-            }
+            flags.AddRange(parsed.GetValue(log) is { } apart ? ["--wal-dir=" + apart] : []);
+            long? more = bump.Read(parsed);
 
             // The environment is for servers: what it says of another member must not be mixed in here.
             ServerOptions options = ServerOptionsParser.Parse(flags, static _ => null);
-            RestoredPoint? archived = point.Restore(parsed, parsed.GetValue(file), options, more, more > 0 && parsed.GetValue(bump.Bump) is null);
-            long revision = archived?.Revision ?? SnapshotRestore.Run(parsed.GetValue(file)!, !parsed.GetValue(skip), options, more);
+            RestoredPoint? archived = point.Restore(parsed, parsed.GetValue(file), options, more);
+            long revision = archived?.Revision ?? SnapshotRestore.Restore(parsed.GetValue(file)!, !parsed.GetValue(skip), options, more);
             TellRestored(parsed.InvocationConfiguration, options.DataDirectory, archived, revision, more);
             foreach (string warning in archived?.Warnings ?? RestoredAlarms.WarningsFor(parsed.GetValue(file)!))
             {
@@ -81,77 +74,17 @@ internal static class SnapshotCommand
         return command;
     }
 
-    private static void TellRestored(InvocationConfiguration console, string directory, RestoredPoint? archived, long revision, long bump)
+    private static void TellRestored(InvocationConfiguration console, string directory, RestoredPoint? archived, long revision, long? bump)
     {
         string restored = archived is null
             ? string.Create(CultureInfo.InvariantCulture, $"revision {revision}")
             : string.Create(
                 CultureInfo.InvariantCulture,
-                $"revision {revision - bump}, the state of {archived.Time:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} with {archived.Keys} keys,");
+                $"revision {revision - (bump ?? 0)}, the state of {archived.Time:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} with {archived.Keys} keys,");
         console.Output.WriteLine(
             $"restored {restored} into {directory}; "
             + "start it with the same --name, --initial-cluster, --initial-cluster-token and --initial-advertise-peer-urls");
-        (bump > 0 ? console.Output : console.Error).WriteLine(BumpOptions.Consequence(revision, bump));
-    }
-
-    private static Command CreateSave()
-    {
-        var file = new Argument<string>("file") { Description = "Where to save it." };
-        return new Command("save", "Save a snapshot from the first endpoint that answers.") { file }.Does(async (context, cancellationToken) =>
-        {
-            string path = context.Parsed.GetRequiredValue(file);
-            try
-            {
-                // A small question first: it finds the endpoint that answers, and says well why none does.
-                context.Connection.LogsInLocally = true;
-                StatusResponse status = await context.Connection.ReadAsync(
-                    static (member, options) => new Maintenance.MaintenanceClient(member).StatusAsync(new StatusRequest(), options),
-                    Need.Root,
-                    cancellationToken).ConfigureAwait(false);
-                Metadata trailers = await SaveAsync(context.Connection, path, cancellationToken).ConfigureAwait(false);
-                if (status.Leader == 0 || trailers.Get(MetadataNames.Warning) is not null)
-                {
-                    string why = status.Leader == 0 ? "knows no leader" : "could not catch up with a quorum";
-                    await context.Error.WriteLineAsync(
-                        $"veche: warning: {context.Connection.Endpoint} {why}, so the snapshot may lack the latest writes").ConfigureAwait(false);
-                }
-            }
-            catch (RpcException exception)
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                throw Advice.Of(exception, Need.Root, context.Connection.Endpoint, context.Connection.Settings.User);
-            }
-            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
-            {
-                throw new CommandFailedException(ExitCode.Refused, exception.Message);
-            }
-
-            if (context.Output.Format == OutputFormat.Json)
-            {
-                context.Output.WriteJson(new SavedShape(path), OutputJson.Lines.SavedShape);
-            }
-            else
-            {
-                context.Output.WriteLine($"saved {path}");
-            }
-        });
-    }
-
-    private static async Task<Metadata> SaveAsync(Connection connection, string path, CancellationToken cancellationToken)
-    {
-        (CallInvoker member, CallOptions options) = await connection.StreamAsync(cancellationToken).ConfigureAwait(false);
-        using AsyncServerStreamingCall<SnapshotResponse> call = new Maintenance.MaintenanceClient(member).Snapshot(new SnapshotRequest(), options);
-
-        // Every key and value is in it, and the hashes of passwords.
-        using var file = new AtomicFile(path, path + ".part", ownerOnly: true);
-        while (await call.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false))
-        {
-            await file.Stream.WriteAsync(call.ResponseStream.Current.Blob.Memory, cancellationToken).ConfigureAwait(false);
-        }
-
-        BackupFile.Open(file.Stream, checkHash: true);
-        file.Commit();
-        return call.GetTrailers();
+        (bump == 0 ? console.Error : console.Output).WriteLine(BumpOptions.Consequence(revision, bump));
     }
 
     private static Command CreateStatus()

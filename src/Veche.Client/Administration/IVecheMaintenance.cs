@@ -50,8 +50,9 @@ public interface IVecheMaintenance
     Task<bool> DisarmAsync(MemberAlarm alarm, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Writes a snapshot in etcd's format, which <c>veche snapshot restore</c> and etcdutl accept, and verifies its checksum. It fails over only before the
-    /// first byte. After an exception the destination holds no usable snapshot. The caller flushes and closes the destination.
+    /// Writes a snapshot in etcd's format, which <c>veche snapshot restore</c> and etcdutl accept, and verifies its checksum. It has every write that was
+    /// acknowledged before the call, so it needs a quorum. It fails over only before the first byte.
+    /// After an exception the destination holds no usable snapshot. The caller flushes and closes the destination.
     /// </summary>
     /// <param name="destination">Where to write.</param>
     /// <param name="endpoint">The member; null for any, with the leader first when it is known.</param>
@@ -66,6 +67,18 @@ public interface IVecheMaintenance
         IProgress<long>? progress = null,
         TimeSpan? idleTimeout = null,
         CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// As <see cref="SaveSnapshotAsync"/>, but with whatever state one member has, which may lack acknowledged writes. For the survivor of a lost majority,
+    /// or a standby.
+    /// </summary>
+    /// <inheritdoc cref="SaveSnapshotAsync"/>
+    Task<long> SaveStaleSnapshotAsync(
+        Stream destination,
+        string? endpoint = null,
+        IProgress<long>? progress = null,
+        TimeSpan? idleTimeout = null,
+        CancellationToken cancellationToken = default) => throw new NotSupportedException($"{GetType()} does not implement {nameof(SaveStaleSnapshotAsync)}.");
 
     /// <summary>Transfers leadership to a voting member. The current leader must be one of <see cref="Endpoints"/>.</summary>
     Task MoveLeaderAsync(ulong memberId, CancellationToken cancellationToken = default);

@@ -79,21 +79,13 @@ internal sealed class MaintenanceOperations(VecheClient client, Transport.Cluste
     public async Task<bool> DisarmAsync(MemberAlarm alarm, CancellationToken cancellationToken = default) =>
         (await ChangeAlarmAsync("alarm disarm", AlarmRequest.Types.AlarmAction.Deactivate, alarm, cancellationToken).ConfigureAwait(false)).Alarms.Count > 0;
 
-    public async Task<long> SaveSnapshotAsync(
-        Stream destination,
-        string? endpoint = null,
-        IProgress<long>? progress = null,
-        TimeSpan? idleTimeout = null,
-        CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(destination);
-        TimeSpan idle = Checked(idleTimeout) ?? TimeSpan.FromMinutes(1);
-        using var download = new SnapshotDownload(idle, client.Time);
-        await (endpoint is null
-            ? (Task)client.CallAsync("snapshot", download.OpenAsync, Repetition.Harmless, isWrite: true, cancellationToken)
-            : cluster.CallMemberAsync("snapshot", endpoint, download.OpenAsync, client.Options.Timeout, cancellationToken)).ConfigureAwait(false);
-        return await download.CopyToAsync(destination, progress, cancellationToken).ConfigureAwait(false);
-    }
+    public Task<long> SaveSnapshotAsync(
+        Stream destination, string? endpoint = null, IProgress<long>? progress = null, TimeSpan? idleTimeout = null, CancellationToken cancellationToken = default) =>
+        SaveAsync(destination, endpoint, progress, idleTimeout, allowsStale: false, cancellationToken);
+
+    public Task<long> SaveStaleSnapshotAsync(
+        Stream destination, string? endpoint = null, IProgress<long>? progress = null, TimeSpan? idleTimeout = null, CancellationToken cancellationToken = default) =>
+        SaveAsync(destination, endpoint, progress, idleTimeout, allowsStale: true, cancellationToken);
 
     // A follower answers "not leader", which makes the client try the next member.
     public Task MoveLeaderAsync(ulong memberId, CancellationToken cancellationToken = default) =>
@@ -120,6 +112,18 @@ internal sealed class MaintenanceOperations(VecheClient client, Transport.Cluste
     private static TimeSpan? Checked(TimeSpan? timeout) => timeout is null || (timeout > TimeSpan.Zero && timeout <= TimeSpan.FromDays(1))
         ? timeout
         : throw new ArgumentOutOfRangeException(nameof(timeout), timeout, "The timeout must be positive and at most one day.");
+
+    private async Task<long> SaveAsync(
+        Stream destination, string? endpoint, IProgress<long>? progress, TimeSpan? idleTimeout, bool allowsStale, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        TimeSpan idle = Checked(idleTimeout) ?? TimeSpan.FromMinutes(1);
+        using var download = new SnapshotDownload(idle, client.Time, allowsStale);
+        await (endpoint is null
+            ? (Task)client.CallAsync("snapshot", download.OpenAsync, Repetition.Harmless, isWrite: true, cancellationToken)
+            : cluster.CallMemberAsync("snapshot", endpoint, download.OpenAsync, client.Options.Timeout, cancellationToken)).ConfigureAwait(false);
+        return await download.CopyToAsync(destination, progress, cancellationToken).ConfigureAwait(false);
+    }
 
     private Task<AlarmResponse> ChangeAlarmAsync(
         string operation, AlarmRequest.Types.AlarmAction action, MemberAlarm alarm, CancellationToken cancellationToken)

@@ -6,14 +6,29 @@ using Veche.Api;
 namespace Veche.Client;
 
 /// <summary>Receives a snapshot: the database in pieces, then one message with its SHA-256.</summary>
-internal sealed class SnapshotDownload(TimeSpan idleTimeout, TimeProvider time) : IDisposable
+internal sealed class SnapshotDownload(TimeSpan idleTimeout, TimeProvider time, bool allowsStale) : IDisposable
 {
     private AsyncServerStreamingCall<SnapshotResponse>? _call;
+
+    /// <summary>
+    /// A linearizable read, after which the member has every acknowledged write. A member that is cut off refuses it, and so does a standby, whereas both
+    /// would send a snapshot.
+    /// </summary>
+    public static AsyncUnaryCall<RangeResponse> Confirm(CallInvoker member, CallOptions options)
+    {
+        Metadata headers = [.. options.Headers?.Where(static header => header.Key != MetadataNames.ReadConcern) ?? [], new(MetadataNames.ReadConcern, "linearizable")];
+        return new KV.KVClient(member).RangeAsync(new RangeRequest { Key = ByteString.CopyFrom(0), CountOnly = true }, options.WithHeaders(headers));
+    }
 
     /// <summary>One attempt, up to the first piece. The stream has no deadline, because its length depends on the data.</summary>
     public async Task<(bool Answer, Metadata Trailers)> OpenAsync(CallInvoker member, CallOptions options)
     {
         Dispose();
+        if (!allowsStale)
+        {
+            await Confirm(member, options).ConfigureAwait(false);
+        }
+
         _call = new Maintenance.MaintenanceClient(member).Snapshot(new SnapshotRequest(), options.Headers);
         return await MoveNextAsync(options.CancellationToken).ConfigureAwait(false)
             ? (true, [])
@@ -42,6 +57,12 @@ internal sealed class SnapshotDownload(TimeSpan idleTimeout, TimeProvider time) 
             cancellationToken.ThrowIfCancellationRequested();
             throw new VecheUnavailableException(
                 $"the snapshot broke off after {written} bytes; discard them and try again: {exception.Status.Detail}", exception);
+        }
+
+        // The member may have restarted since the read.
+        if (!allowsStale && MetadataCheck.WarningsOf(_call.GetTrailers()) is { } warning)
+        {
+            throw new VecheUnavailableException($"{warning}; discard it and try again");
         }
 
         return last.Span.SequenceEqual(hash.GetHashAndReset())

@@ -38,6 +38,7 @@ internal sealed record OpenedStorage(OpenedMember Member, IPeerRoster Roster, Da
         AwaitNextSecond = static () => Pause.ForAsync(ms: 1100).GetAwaiter().GetResult(),
         HasManualClock = !options.Clock.IsSystem,
         StallBoundMs = options.LeaderStallMs switch { null => 4 * options.ElectionTimeoutMs, 0 => null, int bound => bound },
+        FoundingWaitMs = (options.FoundingTimeouts ?? (options.Autopilot is null ? null : 3)) * options.ElectionTimeoutMs ?? RaftOptions.WaitsForAll,
         HasAutopilot = options.Autopilot is not null,
         LogOutlivesProcess = options is not { DataDirectory: null, MemoryDisk: null },
         ElectionTimeoutMs = options.ElectionTimeoutMs,
@@ -69,7 +70,16 @@ internal sealed record OpenedStorage(OpenedMember Member, IPeerRoster Roster, Da
                 ? null
                 : new DirectoryInfo(options.DataDirectory).EnumerateFiles(LogFiles.Segment + "*").Max(static file => (DateTime?)file.LastWriteTimeUtc);
             IPeerRoster roster = options.OpenRoster(options, disk, log);
-            member = OpenedMember.Open(disk, SettingsOf(options), stateMachine);
+            member = OpenedMember.Open(disk, SettingsOf(options) with { IsCopy = BirthFile.ShowsCopy(options.DataDirectory) }, stateMachine);
+            if (member.Start.IsCopy)
+            {
+                log.StartsFromCopy(Path.Combine(options.DataDirectory!, LogFiles.Birth));
+            }
+            else
+            {
+                BirthFile.Renew(disk, options.DataDirectory);
+            }
+
             member.Replay?.NotRecorded = log.ResultsNotRecorded;
             if (member is { Lineage.LastTerm: 0, Log.Last.Index: > 0 } && disk.Exists(LogFiles.Lineage))
             {

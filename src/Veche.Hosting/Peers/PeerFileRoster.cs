@@ -11,6 +11,7 @@ internal sealed class PeerFileRoster(ReplicaHostOptions options, IDisk disk, Hos
 {
     private readonly Lock _lock = new();
     private PeerIdentities _identities = new(options.Id, []);
+    private bool _wasForced;
     private volatile Configuration _configuration = Configuration.Empty;
 
     public string LostLogMessage =>
@@ -25,7 +26,11 @@ internal sealed class PeerFileRoster(ReplicaHostOptions options, IDisk disk, Hos
                 "the data directory has no log, so this member cannot continue the cluster. Use a member that has its data, or restore a backup.")
             : new PeerFileRoster(options, disk, log);
 
-    public void Recover(WriteAheadLog log, RaftStart start) => _identities = PeerFile.Open(disk, options.Id, start);
+    public void Recover(WriteAheadLog log, RaftStart start)
+    {
+        _identities = PeerFile.Open(disk, options.Id, start);
+        _wasForced = ForcedCluster.LastTerm(disk) > 0;
+    }
 
     /// <summary>The settings come first: an operator moves a member by editing them.</summary>
     public IEnumerable<DnsEndPoint> AddressesOf(MemberId member) =>
@@ -42,6 +47,8 @@ internal sealed class PeerFileRoster(ReplicaHostOptions options, IDisk disk, Hos
 
     public HandshakeStatus Admit(MemberId member, ulong incarnation) => options.Judge?.Invoke(member, incarnation) switch
     {
+        // Members that a forced start has removed may have a leader of their own, and then they do not ask.
+        null when _wasForced && IsRemoved(member) => HandshakeStatus.Removed,
         null => Step(() => _identities.Admit(member, incarnation)),
         PeerVerdict.Removed => HandshakeStatus.Removed,
         PeerVerdict.LostItsDisk => HandshakeStatus.LostItsDisk,

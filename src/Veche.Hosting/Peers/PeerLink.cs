@@ -226,6 +226,9 @@ internal sealed class PeerLink : IAsyncDisposable
         }
     }
 
+    /// <summary>The last dial was answered by a member of another cluster.</summary>
+    public bool IsOfAnotherCluster { get; private set; }
+
     private async Task RunAsync()
     {
         TimeSpan delay = ReconnectDelay;
@@ -237,7 +240,7 @@ internal sealed class PeerLink : IAsyncDisposable
                 if (_addresses.CandidatesOf(Peer) is { Count: > 0 } candidates)
                 {
                     using PeerConnection connection = await DialAsync(candidates).ConfigureAwait(false);
-                    isDialing = false;
+                    isDialing = IsOfAnotherCluster = false;
                     delay = ReconnectDelay;
                     Open(connection);
                     try
@@ -260,6 +263,7 @@ internal sealed class PeerLink : IAsyncDisposable
                     _refused?.Invoke(Peer);
                 }
 
+                IsOfAnotherCluster = exception is PeerRefusedException { Status: HandshakeStatus.WrongCluster };
                 _dialer.Note(Peer, exception);
             }
 

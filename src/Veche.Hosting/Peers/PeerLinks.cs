@@ -25,6 +25,9 @@ internal sealed class PeerLinks(
 
     public long BufferBytes => _links.Values.Sum(static link => link.BufferBytes);
 
+    /// <summary>This member is empty, and a listed one belongs to another cluster, as after a restore with another token. That one may have the data.</summary>
+    public bool ForbidsFounding => !hasEntries() && _links.Values.Any(static link => link.IsOfAnotherCluster);
+
     /// <summary>Where a member is to be reached; null when that is not known.</summary>
     public DnsEndPoint? AddressOf(MemberId member) => Find(member)?.Address ?? addresses.CandidatesOf(member).FirstOrDefault();
 

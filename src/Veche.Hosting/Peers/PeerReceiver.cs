@@ -14,7 +14,12 @@ internal sealed class PeerReceiver(MemberId self, ReplicaLoop loop, PeerLinks li
         switch (kind)
         {
             case FrameKind.Message:
-                batch.Add(new ReplicaInput.Received(PeerCodec.Decode(from, self, body) with { Lineage = lineage }));
+                PeerMessage message = PeerCodec.Decode(from, self, body);
+                if (message.Body is not VoteReply { PreVote: true } || !links.ForbidsFounding)
+                {
+                    batch.Add(new ReplicaInput.Received(message with { Lineage = lineage }));
+                }
+
                 break;
             case FrameKind.Call:
                 calls.OnCall(from, body);

@@ -19,9 +19,12 @@ internal sealed record PeerRefusal(PeerVerdict Verdict, MemberId Member, string 
 
     public bool IsLeaderless { get; private init; }
 
+    /// <summary>Of the peer's last forced start; 0 for none.</summary>
+    public long ForcedTerm { get; private init; }
+
     public string Summary { get; private init; } = "a state that it does not describe";
 
-    public static byte[] Write(MemberView own)
+    public static byte[] Write(MemberView own, long forcedTerm)
     {
         using var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);
@@ -31,6 +34,7 @@ internal sealed record PeerRefusal(PeerVerdict Verdict, MemberId Member, string 
         writer.Write(own.CommitIndex);
         writer.Write(own.Summary);
         writer.Write(own.Leader.IsNone);
+        writer.Write(forcedTerm);
         return bytes.ToArray();
     }
 
@@ -45,6 +49,7 @@ internal sealed record PeerRefusal(PeerVerdict Verdict, MemberId Member, string 
                 Committed = new History(Lineage.TryRead(reader.ReadBytes(reader.ReadUInt16())) ?? Lineage.Empty, reader.ReadInt64()),
                 Summary = reader.ReadString(),
                 IsLeaderless = reader.BaseStream.ReadByte() == 1,
+                ForcedTerm = reader.BaseStream.Position < bytes.Length ? reader.ReadInt64() : 0,
             };
         }
         catch (Exception exception) when (exception is IOException or FormatException)
@@ -75,10 +80,13 @@ internal sealed record PeerRefusal(PeerVerdict Verdict, MemberId Member, string 
         }
     }
 
+    public bool Supersedes(MemberView own) => Committed.Supersedes(new History(own.Lineage, own.LastIndex), ForcedTerm);
+
     /// <summary>Shows both sides, and advises neither. Null when the peer has committed every entry of this member.</summary>
     public string? WhyKeep(MemberView own) => Committed.Contains(new History(own.Lineage, own.LastIndex))
         ? null
         : $"{Peer} refuses this member, and may lack writes that this member has, as after a forced start or a restore. Do not delete this member's data. "
-            + $"This member has {own.Summary}. The other has {Summary}. To keep this side, stop the other and start this member again. To keep the other, "
-            + "move this member's directory away, and write back what is missing. See docs/runbooks.md#two-histories.";
+            + $"This member has {own.Summary}. The other has {Summary}. To keep this side, stop the other"
+            + (Supersedes(own) ? $", {Superseded.WayBack}," : string.Empty)
+            + " and start this member again. To keep the other, move this member's directory away, and write back what is missing. See docs/runbooks.md#two-histories.";
 }

@@ -44,6 +44,12 @@ internal struct OwnState(ulong seed, long nowNs)
     /// <summary>When it voted in, or learned of, an election whose winner it has not heard from.</summary>
     public long? VotedNs;
 
+    /// <summary>Since when a quorum would elect this member with its empty log, and no voter has refused.</summary>
+    public long? CouldFoundSinceNs;
+
+    /// <summary>Null unless <see cref="RaftCore.IsCopy"/>. For each voter that has shown it, a position that its log does not pass.</summary>
+    public System.Collections.Immutable.ImmutableDictionary<MemberId, LogPosition>? OtherLogs;
+
     public bool IsApplyStalled;
 
     /// <summary>See <see cref="RaftCore.KeepsToPlainRaft"/>.</summary>

@@ -90,6 +90,7 @@ public sealed partial class RaftCore
 
     private void OnVoteRequest(VoteRequest request)
     {
+        NoteLog(request.From, request.Last);
         if (!request.LeaderTransfer && OwesLease)
         {
             // Word of this very term, from somebody who was asked before, does not end what was promised to the leader of an earlier one.
@@ -107,7 +108,7 @@ public sealed partial class RaftCore
             : _own.Vote == request.From || (_own.Vote.IsNone && Leader.IsNone);
 
         // Raft §5.4.1: only a log that is at least as up to date can hold everything that is committed.
-        bool granted = free && !IsRecovering && request.Last.CompareTo(LastPosition) >= 0;
+        bool granted = free && !IsRecovering && request.Last.CompareTo(LastPosition) >= 0 && MaySupport(request.Last);
         if (free && !granted)
         {
             NoteWhoIsBehind(request.From);
@@ -154,9 +155,11 @@ public sealed partial class RaftCore
 
         // The lost leader is back, so its vote is worth waiting for. A refusal needs no sync, and would always come before it.
         _own.LostLeader = reply.From == _own.LostLeader ? MemberId.None : _own.LostLeader;
+        _own.CouldFoundSinceNs = reply.Granted ? _own.CouldFoundSinceNs : null;
         (reply.Granted ? candidate.Granted : candidate.Denied).Add(reply.From);
         if (reply is { Granted: true, PreVote: true })
         {
+            NoteLog(reply.From, LastPosition);
             NoteWhoIsThere(reply.From);
         }
 
@@ -171,7 +174,7 @@ public sealed partial class RaftCore
             {
                 BecomeLeader();
             }
-            else if (MayCampaign || !_own.WaitsForUs.IsNone)
+            else if ((MayCampaign || !_own.WaitsForUs.IsNone) && MayFound(candidate) && MaySupport(LastPosition))
             {
                 Campaign(leaderTransfer: false);
             }

@@ -33,6 +33,11 @@ public sealed partial class RaftCore
             throw new InvalidOperationException("Whether a member is unhealthy depends on times, which are not described.");
         }
 
+        if (_options.FoundingWaitMs > 0 || IsCopy)
+        {
+            throw new InvalidOperationException("The wait before a first election, and what a copy knows of other logs, are not described.");
+        }
+
         writer.Member(Id);
         writer.Number(Term);
         writer.Member(_own.Vote);

@@ -55,6 +55,7 @@ public sealed partial class RaftCore
 
         RequireOwnKind(_trail.Configuration);
         _own.LostThroughTerm = start.LostThroughTerm;
+        _own.OtherLogs = start.IsCopy ? [] : null;
         _ledger = new WriteLedger(_trail.Last.Index);
         Term = start.HardState.Term;
         _own.Vote = start.HardState.Vote;
@@ -181,6 +182,7 @@ public sealed partial class RaftCore
     {
         ConfirmFreshReads();
         EndRecovery();
+        EndCopy();
         IssueWrite();
         _out.LeadershipChanged = before.Role != Role || before.Term != Term || before.Leader != Leader;
         _out.ConfigurationChanged = !ReferenceEquals(before.Configuration, Configuration);

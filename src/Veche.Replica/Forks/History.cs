@@ -33,6 +33,16 @@ internal readonly record struct History(Lineage Lineage, long Index)
 
     public bool Contains(History other) => RelationTo(other) is HistoryRelation.Same or HistoryRelation.Ahead;
 
+    /// <summary>Whether a forced start has continued the other history into this one, without what the other has written since.</summary>
+    /// <param name="other">A member's log.</param>
+    /// <param name="forcedTerm">Of this history's last forced start; 0 for none.</param>
+    public bool Supersedes(History other, long forcedTerm)
+    {
+        // Two restores of one backup share its entry, and nothing tells which is the later.
+        long shared = SharedIndex(other);
+        return shared > (Lineage.BeginsWithRestore ? Lineage.Restored.Index : 0) && forcedTerm > Lineage.TermAt(shared);
+    }
+
     /// <summary>The last entry that both are known to have; 0 for none.</summary>
     public long SharedIndex(History other)
     {

@@ -5,7 +5,7 @@ namespace Veche.Replica.Forks;
 
 /// <summary>
 /// Decides whether a member stops when a peer refuses its id. The peer may be of another history, such as the one before a restore, so its word alone stops no
-/// majority. A refused member keeps dialing, and so asks again and again.
+/// majority, unless an operator has forced that peer to replace them. A refused member keeps dialing, and so asks again and again.
 /// </summary>
 /// <param name="electionTimeoutNs">Of this member.</param>
 /// <param name="connectedSinceNs">When a peer has accepted the connection that is open. That ends an earlier refusal: the peer may have been restored since.</param>
@@ -19,7 +19,8 @@ internal sealed class Refusals(long electionTimeoutNs, Func<MemberId, long?> con
     /// <param name="committed">The peer's history.</param>
     /// <param name="hasLeader">The peer knows a leader, or does not say.</param>
     /// <param name="nowNs">On a monotonic clock.</param>
-    public bool Stops(MemberView own, MemberId peer, History committed, bool hasLeader, long nowNs)
+    /// <param name="forcedTerm">Of the peer's last forced start; 0 for none.</param>
+    public bool Stops(MemberView own, MemberId peer, History committed, bool hasLeader, long nowNs, long forcedTerm = 0)
     {
         // Longer than an election, and than the pause between two dials.
         bool IsRecent(long? atNs) => nowNs - atNs < Math.Max(10 * electionTimeoutNs, 5_000_000_000);
@@ -32,6 +33,7 @@ internal sealed class Refusals(long electionTimeoutNs, Func<MemberId, long?> con
         // A refusal may come from an old copy of a member that accepts this one. A leader that has really lost its quorum steps down.
         bool isOutvoted = !isLed && own.Configuration.IsLost(Refuses);
         bool isNewcomer = hasLeader && !IsRecent(_ledAtNs);
-        return committed.Contains(new History(own.Lineage, own.LastIndex)) || isOutvoted || isNewcomer;
+        var log = new History(own.Lineage, own.LastIndex);
+        return committed.Contains(log) || committed.Supersedes(log, forcedTerm) || isOutvoted || isNewcomer;
     }
 }

@@ -51,6 +51,12 @@ internal sealed record MemberSettings
 
     public QueueLimits Queues { get; init; } = QueueLimits.Largest;
 
+    /// <inheritdoc cref="RaftOptions.FoundingWaitMs"/>
+    public int? FoundingWaitMs { get; init; }
+
+    /// <inheritdoc cref="RaftStart.IsCopy"/>
+    public bool IsCopy { get; init; }
+
     public bool IsWitness { get; init; }
 
     public bool HasManualClock { get; init; }

@@ -76,6 +76,7 @@ internal sealed class OpenedMember : IDisposable
             HeartbeatIntervalMs = Settings.HeartbeatIntervalMs,
             LeaseClockDriftBoundMs = Settings.LeaseClockDriftBoundMs,
             StallBoundMs = Settings.StallBoundMs,
+            FoundingWaitMs = Settings.FoundingWaitMs,
             MaxInflightBytes = Settings.Queues.InflightBytes,
             MaxUncommittedBytes = Settings.Queues.LeaderBytes,
             ReadRequestsConfirm = Settings.Extensions >= ProtocolExtensions.OneRoundTrip,
@@ -110,7 +111,7 @@ internal sealed class OpenedMember : IDisposable
     /// <exception cref="InvalidDataException">Another file is damaged, or <see cref="StartCheck"/> refuses.</exception>
     public static OpenedMember Open(IDisk disk, MemberSettings settings, IStateMachine stateMachine, Action<LogRecovery>? inspect = null)
     {
-        if (StartCheck.Of(disk, settings.Id, settings.ForceNewCluster, settings.IsWitness) is { } refusal)
+        if (StartCheck.Of(disk, settings.Id, settings.ForceNewCluster, settings.IsWitness, settings.HasAutopilot) is { } refusal)
         {
             throw new InvalidDataException(refusal.Describe());
         }
@@ -124,11 +125,16 @@ internal sealed class OpenedMember : IDisposable
         {
             inspect?.Invoke(recovery);
             ForceOutcome force = ForcedCluster.Apply(disk, settings.Log, ref recovery, settings.ForceNewCluster, settings.ForceNewClusterContext);
+            if (force == ForceOutcome.Forced)
+            {
+                Superseded.Clear(disk);
+            }
+
             HardState begun = recovery.Start.HardState is { Term: 0 } && !settings.Join ? new HardState(FoundersTerm, MemberId.None) : recovery.Start.HardState;
             member = new OpenedMember(disk, settings, stateMachine, snapshots, recovery)
             {
                 Force = force,
-                Start = recovery.Start with { LostThroughTerm = lostThroughTerm, HardState = begun },
+                Start = recovery.Start with { LostThroughTerm = lostThroughTerm, HardState = begun, IsCopy = settings.IsCopy },
             };
             RequireKind(settings, recovery.Start);
             member.OpenState();
@@ -232,14 +238,14 @@ internal sealed class OpenedMember : IDisposable
                 break;
 
             case StateAtStart.LogTooShort:
-                throw new StartRefusedException($"the state is at index {stateMachine.Applied.Index}, but the log ends at {Log.Last.Index}: the log has lost entries that were applied. Restore the whole data directory from one backup, or remove the member and add it anew with an empty directory.");
+                throw new StartRefusedException($"the state is at index {stateMachine.Applied.Index}, but the log ends at {Log.Last.Index}: the log has lost entries that were applied. Restore the whole data directory from one backup, or remove the member and add it anew with an empty directory.", new FilesMismatchException());
 
             case StateAtStart.Gap when stateMachine.Unwrapped is IRepairableState { IsRepairedAfterGap: true } durable && !IsAlone():
                 durable.Damage = $"its state is missing or an older copy: it ends at entry {stateMachine.Applied.Index}, and the log begins after {Log.Base.Index}";
                 return false;
 
             case StateAtStart.Gap:
-                throw new StartRefusedException($"the log begins after index {Log.Base.Index}, the state is at {stateMachine.Applied.Index}, and no snapshot fills the gap. Remove the member and add it anew with an empty directory.");
+                throw new StartRefusedException($"the log begins after index {Log.Base.Index}, the state is at {stateMachine.Applied.Index}, and no snapshot fills the gap. Remove the member and add it anew with an empty directory.", new FilesMismatchException());
         }
 
         // A crash may have come between the arrival of a snapshot and the decision on it.

@@ -16,6 +16,8 @@ internal sealed partial class DataFiles
     /// <summary>In etcd's log after a takeover. etcd ignores a file of this name.</summary>
     public const string LogGuardName = "0-veche.wal";
 
+    public const string TakeoverMarkName = "taken-over-by-veche";
+
     private const string GuardName = "veche-layout-2";
 
     /// <summary>All but the damaged stores.</summary>
@@ -33,8 +35,8 @@ internal sealed partial class DataFiles
 
     public string EtcdLog => InMember("wal");
 
-    /// <summary>A folder beside the database that was taken over.</summary>
-    public string TakeoverMark => Path.Combine(EtcdSnapshots, "taken-over-by-veche");
+    /// <summary>A folder beside the database that was taken over, and then its place.</summary>
+    public string TakeoverMark => Path.Combine(EtcdSnapshots, TakeoverMarkName);
 
     /// <summary>Inside the mark of a takeover, it also keeps that in a copy without empty folders.</summary>
     public string Guard => Path.Combine(files.DirectoryExists(TakeoverMark) ? TakeoverMark : EtcdSnapshots, GuardName);
@@ -56,6 +58,9 @@ internal sealed partial class DataFiles
     public bool HasLostMarker => files.FileExists(MarkerRecord) && !files.FileExists(Marker) && !HasStateIn(MemberFolder) && HasOwnMember;
 
     private string Marker => InMember("veche-data-is-beside-this-folder");
+
+    /// <summary>Makes a folder of etcd's database, so that copying it fails, and so does etcd.</summary>
+    private string DatabaseGuard => Path.Combine(EtcdDatabase, "is-no-backup");
 
     private string LogGuard => Path.Combine(EtcdLog, LogGuardName);
 
@@ -105,7 +110,7 @@ internal sealed partial class DataFiles
             files.Move(InMember(name), In(name));
         }
 
-        foreach (string guard in new[] { LogGuard, Path.Combine(EtcdSnapshots, GuardName) })
+        foreach (string guard in new[] { LogGuard, DatabaseGuard, Path.Combine(EtcdSnapshots, GuardName) })
         {
             DeleteIfExists(guard);
             DeleteIfEmpty(Path.GetDirectoryName(guard)!);
@@ -126,10 +131,27 @@ internal sealed partial class DataFiles
         if (Home == MemberFolder && HasOwnMember)
         {
             WriteIfMissing(Guard, []);
-            if (files.FileExists(EtcdDatabase))
+            if (files.DirectoryExists(TakeoverMark) && !files.FileExists(EtcdDatabase))
             {
-                WriteIfMissing(LogGuard, [.. "Veche has taken this member over. etcd's files lack all later writes.\n"u8]);
+                byte[] note = [.. "Veche has taken this member over. etcd's files lack all later writes. Back up with `veche snapshot save`.\n"u8];
+                WriteIfMissing(LogGuard, note);
+                WriteIfMissing(DatabaseGuard, note);
             }
+        }
+    }
+
+    /// <summary>
+    /// Moves the files that were taken over out of the way of backup scripts and of etcd, since they lack all later writes. Each stays on its volume. The
+    /// database goes last: while it is there, the next start goes on with this.
+    /// </summary>
+    public void PutEtcdFilesAside(IEnumerable<string> logFiles)
+    {
+        foreach (string path in logFiles.Append(EtcdDatabase))
+        {
+            string folder = Path.Combine(Path.GetDirectoryName(path)!, TakeoverMarkName), aside = Path.Combine(folder, NameOf(path) + ".before-takeover");
+            files.CreateDirectory(folder);
+            DeleteIfExists(aside);
+            files.Move(path, aside);
         }
     }
 

@@ -44,14 +44,19 @@ internal sealed partial class DataFiles(IFileSystem files, string root, string? 
     /// <summary>The log's files are in the directory itself, and whatever else is there may be the application's.</summary>
     public bool IsEmbedded { get; init; }
 
-    /// <summary>A log that began in the data directory stays there. Those of restored members do, and those that were taken over from etcd.</summary>
-    public string Log => walDirectory is not null && !files.DirectoryExists(UsualLog) ? walDirectory : UsualLog;
+    /// <summary>A log in the data directory comes first, until <see cref="MoveLogToWalDirectory"/> has moved it.</summary>
+    public string Log => walDirectory is not null && (!files.DirectoryExists(UsualLog) || (!HasSegments(UsualLog) && HasSegments(walDirectory)))
+        ? walDirectory
+        : UsualLog;
 
     public string UsualLog => IsEmbedded ? root : Find(LogName);
 
     public string Store => Find(StoreName);
 
     public string TermRevisions => Path.Combine(Store, "term-revisions");
+
+    /// <summary>With the store, so that it goes wherever that goes.</summary>
+    public string PendingSkip => Path.Combine(Store, "skip-revisions");
 
     public string Identity => Find(IdentityName);
 
@@ -135,6 +140,8 @@ internal sealed partial class DataFiles(IFileSystem files, string root, string? 
     }
 
     public void DeleteLeaveRequest() => files.Delete(LeaveRequest, recursive: false);
+
+    public void DeletePendingSkip() => DeleteIfExists(PendingSkip);
 
     public void DeleteMarkerRecord() => DeleteDurably(files, MarkerRecord);
 

@@ -19,10 +19,10 @@ public static class ArchiveRestore
     /// <exception cref="InvalidDataException">The point is not in the archive, or the archive is damaged.</exception>
     /// <exception cref="OptionException">The settings make no sense.</exception>
     public static RestoredPoint Run(ArchiveReader archive, ArchiveTarget target, ServerOptions options, long bumpRevision) =>
-        Run(archive, target, options, bumpRevision, isDefaultBump: false);
+        Restore(archive, target, options, bumpRevision);
 
-    /// <summary>The same, with a <see cref="BumpCheck"/> when the operator has not chosen the bump.</summary>
-    internal static RestoredPoint Run(ArchiveReader archive, ArchiveTarget target, ServerOptions options, long bumpRevision, bool isDefaultBump)
+    /// <summary>Without a bump, the cluster skips revisions at its first start.</summary>
+    internal static RestoredPoint Restore(ArchiveReader archive, ArchiveTarget target, ServerOptions options, long? bumpRevision)
     {
         string directory = SnapshotRestore.CheckDirectory(options);
         string work = DataFiles.OfServer(directory).ReplayScratch;
@@ -33,17 +33,12 @@ public static class ArchiveRestore
             using (KeyValueStore store = KeyValueStore.Open(new StoreOptions { DataDirectory = Path.Combine(work, "store") }))
             {
                 point = archive.Restore(store, target);
-                if (isDefaultBump)
-                {
-                    point = point with { Warnings = [.. point.Warnings, .. BumpCheck.Run(archive, point.Revision, bumpRevision)] };
-                }
-
                 using StoreBackup backup = store.OpenBackup(EtcdVersion.Server);
                 using FileStream file = File.Create(snapshot);
                 backup.WriteTo(file);
             }
 
-            long revision = SnapshotRestore.Run(snapshot, checkHash: false, options, bumpRevision);
+            long revision = SnapshotRestore.Restore(snapshot, checkHash: false, options, bumpRevision);
             return point with { Revision = revision };
         });
     }

@@ -12,11 +12,12 @@ internal static class BrowserRules
 {
     private const string Any = "*";
 
-    public static void UseBrowserRules(this IApplicationBuilder web, IReadOnlyCollection<string> origins, IReadOnlyCollection<string> hosts)
+    public static void UseBrowserRules(this IApplicationBuilder web, IReadOnlyCollection<string> origins, IReadOnlyCollection<string> hosts, IEnumerable<Uri> own)
     {
         HashSet<string> allowedOrigins = new(origins, StringComparer.Ordinal);
         HashSet<string> allowedHosts = new(hosts, StringComparer.OrdinalIgnoreCase);
-        bool anyOrigin = allowedOrigins.Count == 0 || allowedOrigins.Contains(Any);
+        HashSet<string> ownNames = new([.. hosts, "localhost", .. own.Select(static url => url.Host)], StringComparer.OrdinalIgnoreCase);
+        bool anyOrigin = allowedOrigins.Contains(Any);
         bool anyHost = allowedHosts.Count == 0 || allowedHosts.Contains(Any);
         web.Use(next => context =>
         {
@@ -39,7 +40,7 @@ internal static class BrowserRules
                 context.Response.Headers.AccessControlAllowOrigin = anyOrigin ? Any : origin;
                 context.Response.Headers.AccessControlAllowHeaders = "accept, content-type, authorization";
             }
-            else if (origin.Length > 0 && !IsOwnPage(context.Request, origin) && !IsHarmless(context.Request))
+            else if (origin.Length > 0 && !(IsOwnPage(context.Request, origin) && IsOwnName(context, ownNames)))
             {
                 return RefuseAsync(context, StatusCodes.Status403Forbidden, "pages of this origin may not call this member. Add it to --cors.\n");
             }
@@ -56,9 +57,9 @@ internal static class BrowserRules
     private static bool IsOwnPage(HttpRequest request, string origin) =>
         request.Headers["Sec-Fetch-Site"] == "same-origin" || origin.EndsWith($"://{request.Host.Value}", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>It changes nothing, and the browser hides the answer. A plain POST is sent without a preflight, and a WebSocket is not subject to CORS.</summary>
-    private static bool IsHarmless(HttpRequest request) =>
-        HttpMethods.IsOptions(request.Method) || (HttpMethods.IsGet(request.Method) && request.Headers.Upgrade.Count == 0);
+    /// <summary>Any site can point its name at this member, and its pages then have the member's origin. It cannot do that with an address, or with TLS.</summary>
+    private static bool IsOwnName(HttpContext context, HashSet<string> names) => context.Features.Get<ITlsHandshakeFeature>() is not null
+        || names.Contains(HostOf(context.Request.Host)) || System.Net.IPAddress.TryParse(context.Request.Host.Host, out _);
 
     private static Task RefuseAsync(HttpContext context, int status, string text)
     {

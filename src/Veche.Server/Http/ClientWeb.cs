@@ -86,7 +86,7 @@ internal static class ClientWeb
             web.UseOffers();
         }
 
-        web.UseBrowserRules(options.Cors, options.HostWhitelist);
+        web.UseBrowserRules(options.Cors, options.HostWhitelist, options.AdvertiseClientUrls);
         web.UseRouting();
         web.MapGrpcService<KeyValueService>();
         web.MapGrpcService<WatchService>();

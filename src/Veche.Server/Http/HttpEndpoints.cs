@@ -26,7 +26,8 @@ internal static class HttpEndpoints
     {
         string cluster = await versions.FindAsync(context.RequestAborted).ConfigureAwait(false);
         context.Response.ContentType = "application/json";
-        string json = $$"""{"etcdserver":"{{versions.Own}}","etcdcluster":"{{cluster}}"}""";
+        string storage = Version.Parse(versions.Own) >= new Version(3, 6) ? $",\"storage\":\"{EtcdVersion.Storage}\"" : string.Empty;
+        string json = $$"""{"etcdserver":"{{versions.Own}}","etcdcluster":"{{cluster}}"{{storage}}}""";
         await context.Response.WriteWholeAsync(json, context.RequestAborted).ConfigureAwait(false);
     }
 

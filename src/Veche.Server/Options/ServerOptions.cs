@@ -59,6 +59,12 @@ public sealed record ServerOptions
     /// </summary>
     public bool ForceNewCluster { get; init; }
 
+    /// <summary>
+    /// Keep the revision and its history in a forced start, or in the first start on a restore by etcd's tools (<c>--veche-no-bump-revision</c>). Watches of
+    /// earlier clients can then miss changes without an error. Default false.
+    /// </summary>
+    public bool NoBumpRevision { get; init; }
+
     /// <summary>Set in place of <see cref="ForceNewCluster"/> when an earlier start has carried that out.</summary>
     internal bool ForceNewClusterIsUsedUp { get; init; }
 
@@ -294,8 +300,8 @@ public sealed record ServerOptions
     /// <summary>Stop when this process ends (<c>--parent-pid</c>): for those who start members as children. Default null.</summary>
     public int? ParentProcessId { get; init; }
 
-    /// <summary>Origins whose pages may ask, for CORS (<c>--cors</c>). Default <c>*</c>: all.</summary>
-    public IReadOnlyList<string> Cors { get; init; } = ["*"];
+    /// <summary>Origins whose pages may ask, for CORS (<c>--cors</c>). Default none; <c>*</c> for all.</summary>
+    public IReadOnlyList<string> Cors { get; init; } = [];
 
     /// <summary>Host names by which HTTP clients may call a member that has no TLS (<c>--host-whitelist</c>). Default <c>*</c>: all.</summary>
     public IReadOnlyList<string> HostWhitelist { get; init; } = ["*"];

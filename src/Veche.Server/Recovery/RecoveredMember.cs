@@ -47,10 +47,12 @@ internal sealed class RecoveredMember(ServerOptions options, Generations generat
         ServerOptions alone = options with
         {
             DataDirectory = Directory,
+            WalDirectory = null,
             InitialCluster = [(options.Name, options.AdvertisePeerUrls[0])],
             InitialClusterToken = Guid.NewGuid().ToString(),
         };
-        long start = SnapshotRestore.Run(Snapshot, checkHash: false, alone, generations.BumpFrom(revision));
+        long byClock = PendingSkip.RevisionAt(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()) - revision;
+        long start = SnapshotRestore.Run(Snapshot, checkHash: false, alone, Math.Max(generations.BumpFrom(revision), byClock));
         return string.Join('\n', _warnings.Concat(RestoredAlarms.WarningsFor(Snapshot)).Select(static warning => $"warning: {warning}").Prepend(
             $"recovered revision {revision} from {source}. Generation {generations.Wanted} starts at revision {start}, with all before it compacted"));
     }

@@ -3,6 +3,7 @@ using Veche.Api;
 using Veche.Hosting;
 using Veche.Server.Reads;
 using Veche.Server.Semantics;
+using Veche.Server.Standby;
 using Veche.Store;
 
 namespace Veche.Server.Services;
@@ -23,13 +24,23 @@ internal sealed class AvailabilityGate(MemberContext member)
             throw redirect;
         }
 
-        return status.Leader.IsNone ? AfterElectionAsync(request, context, continuation) : continuation(request, context);
+        return status.Leader.IsNone || !member.RevisionsSkipped.IsCompleted ? AfterElectionAsync(request, context, continuation) : continuation(request, context);
     }
 
     private async Task<TResponse> AfterElectionAsync<TRequest, TResponse>(
         TRequest request, ServerCallContext context, Func<TRequest, ServerCallContext, Task<TResponse>> continuation)
     {
         await LeaderWatch.AwaitLeaderAsync(member, context).ConfigureAwait(false);
+        if (!member.RevisionsSkipped.IsCompleted && NeedsCluster(request, context))
+        {
+            await member.RevisionsSkipped.WithinAsync(TimeSpan.FromMilliseconds(member.Options.RequestTimeoutMs), member.Clock.Time, context.CancellationToken)
+                .ConfigureAwait(false);
+            if (!member.RevisionsSkipped.IsCompleted)
+            {
+                throw Errors.NoLeader();
+            }
+        }
+
         return await continuation(request, context).ConfigureAwait(false);
     }
 

@@ -1,5 +1,7 @@
 using System.Globalization;
+using Veche.Hosting;
 using Veche.Log;
+using Veche.Replica.Start;
 using Veche.Replica.Storage;
 using Veche.Server.Options;
 using Veche.Store;
@@ -117,6 +119,8 @@ internal static class DataDirectory
         Cause.ReadOnly => $"{directory} is on a file system that is mounted read-only: mount it for writing, or choose another --data-dir",
         Cause.Denied when !OperatingSystem.IsWindows() => $"user {Environment.UserName} may not write {directory}: "
             + $"give it to that user (chown -R {Environment.UserName} {directory}), or choose another --data-dir",
+        _ when exception is HostStartException { InnerException: FilesMismatchException or LogDamagedException } =>
+            $"{exception.Message} If this is a copy that was made while the member ran, `veche snapshot salvage FILE {directory}` makes a snapshot of it.",
         _ => exception.Message,
     };
 

@@ -10,7 +10,7 @@ namespace Veche.Server.Start;
 /// <summary>
 /// Starts from a data directory of etcd where its database has everything that its log has: one that <c>etcdutl snapshot restore</c> or <c>etcdctl snapshot
 /// restore</c> has made, or that of a cluster of one that was stopped in order. Ids, names and addresses are those that etcd would go on with. Its own files
-/// stay as they are.
+/// are then put aside.
 /// </summary>
 internal sealed class EtcdTakeover(ServerOptions options, ServerLog log) : IEtcdData
 {
@@ -18,19 +18,38 @@ internal sealed class EtcdTakeover(ServerOptions options, ServerLog log) : IEtcd
 
     public bool Exists => HasSnapFolder(_data.MemberFolder) && (File.Exists(Database) || !File.Exists(_data.Guard));
 
-    public bool WasTakenOver => File.Exists(Database) && TakeoverRecord.Covers(_data.Root, Database);
+    public bool WasTakenOver => File.Exists(Database) && (Directory.Exists(_data.TakeoverMark) || TakeoverRecord.Covers(_data.Root, Database));
 
     private string Database => _data.EtcdDatabase;
 
     public void CheckBesideOwnData() => new EtcdLeftovers(options, _data.MemberFolder, Database).Check();
 
+    public void PutAside()
+    {
+        if (File.Exists(Database))
+        {
+            _data.PutEtcdFilesAside(EtcdLog.FilesIn(LogFolder(options, _data.MemberFolder)));
+        }
+    }
+
+    /// <exception cref="IOException">The path is <c>snap/db</c> of a member that Veche has taken over, or of a copy of its folder.</exception>
+    public static void RefuseAsBackup(string path)
+    {
+        if (Path.GetFileName(path) == "db" && Directory.Exists(Path.Combine(Path.GetDirectoryName(Path.GetFullPath(path))!, DataFiles.TakeoverMarkName)))
+        {
+            throw new IOException($"{path} is no backup: Veche has taken that member over, and etcd's database lacks all later writes. "
+                + "Use a file of `veche snapshot save`, or make one of the whole data directory with `veche snapshot salvage`");
+        }
+    }
+
     /// <exception cref="ServerStartException">It cannot be taken over; the message says how its data comes over.</exception>
     public void TakeOver()
     {
-        ClusterIdentity identity = Identify(options, _data.MemberFolder, Database);
+        (ClusterIdentity identity, bool mayReuseRevisions) = Identify(options, _data.MemberFolder, Database);
+        long? bump = mayReuseRevisions && !options.NoBumpRevision ? null : 0;
         DataDirectory.Prepare(_data.Root);
         long revision = _data.TakeOver(
-            unfinished => SnapshotRestore.Fill(unfinished, Database, checkHash: false, bumpRevision: 0, identity), () => TakeoverRecord.Write(_data.Root, Database));
+            unfinished => SnapshotRestore.Fill(unfinished, Database, checkHash: false, bump, identity), () => TakeoverRecord.Write(_data.Root, Database));
         log.TookOverEtcd(revision, _data.MemberFolder);
         foreach (string warning in RestoredAlarms.WarningsFor(Database))
         {
@@ -38,11 +57,13 @@ internal sealed class EtcdTakeover(ServerOptions options, ServerLog log) : IEtcd
         }
     }
 
-    public static EtcdLog ReadLog(ServerOptions options, string etcd) =>
-        EtcdLog.Read(EtcdLog.FilesIn(Path.Combine(etcd, "wal")).Length > 0 ? Path.Combine(etcd, "wal") : options.WalDirectory ?? etcd);
+    public static EtcdLog ReadLog(ServerOptions options, string etcd) => EtcdLog.Read(LogFolder(options, etcd));
 
     public static IReadOnlyList<ClusterIdentity.Founder> MembersOf(EtcdLog log, BackupFile backup) =>
         log.HasRun ? [.. backup.ReadMembers().Select(EtcdLog.FounderOf)] : log.Founders;
+
+    private static string LogFolder(ServerOptions options, string etcd) =>
+        EtcdLog.FilesIn(Path.Combine(etcd, "wal")).Length > 0 ? Path.Combine(etcd, "wal") : options.WalDirectory ?? etcd;
 
     /// <summary>A restore as root leaves folders that the member may not look into. They must not pass for empty.</summary>
     private static bool HasSnapFolder(string etcd)
@@ -65,7 +86,7 @@ internal sealed class EtcdTakeover(ServerOptions options, ServerLog log) : IEtcd
         }
     }
 
-    private static ClusterIdentity Identify(ServerOptions options, string etcd, string database)
+    private static (ClusterIdentity Identity, bool MayReuseRevisions) Identify(ServerOptions options, string etcd, string database)
     {
         try
         {
@@ -86,7 +107,9 @@ internal sealed class EtcdTakeover(ServerOptions options, ServerLog log) : IEtcd
                 : log.HasRun && backup.ReadAppliedIndex() != log.LastIndex
                     ? "its log has entries that the database lacks, because etcd was not shut down cleanly: start etcd once more and stop it"
                 : null;
-            return obstacle is null ? new ClusterIdentity(log.ClusterId, log.Self, members) : throw Refused(options, database, obstacle, null);
+            return obstacle is null
+                ? (new ClusterIdentity(log.ClusterId, log.Self, members), !log.HasRun && !backup.IsBumpedByEtcd())
+                : throw Refused(options, database, obstacle, null);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException or JsonException)
         {

@@ -4,6 +4,7 @@ using Veche.Server.Membership;
 using Veche.Server.Options;
 using Veche.Server.Tls;
 using Veche.Store;
+using Veche.Store.Directories;
 using Veche.Store.Members;
 
 namespace Veche.Server.Start;
@@ -41,6 +42,11 @@ internal static class ForcedStart
             member, stored.Members.FirstOrDefault(known => known.Id == member.Value)?.PeerUrls.FirstOrDefault() ?? identity.InitialUrlOf(member)));
         PeerTls? tls = options.PeerTls is { } files ? TlsSetup.ForPeers(files, log.CertificatesNotUsed) : null;
         await OtherMembers.RefuseToPartAsync(options, identity, urls.Distinct().Select(Urls.Parse), tls, cancellationToken).ConfigureAwait(false);
+        if (DataDirectory.HasLog(options) && !options.NoBumpRevision)
+        {
+            PendingSkip.BeforeForcedStart(DataDirectory.Of(options));
+        }
+
         return options;
     }
 }

@@ -2,6 +2,7 @@ using System.Net;
 using Google.Protobuf;
 using Veche.Hosting;
 using Veche.Server.Options;
+using Veche.Store.Directories;
 using Veche.Store.Members;
 
 namespace Veche.Server.Start;
@@ -23,6 +24,10 @@ internal static class HostSettings
             DataDirectory = options.Memory ? null : DataDirectory.LogOf(options),
             InitialMembers = identity.Members.ToDictionary(static founder => founder.Id, static founder => Urls.ToPeer(founder.PeerUrls[0])),
             Join = options.JoinExisting,
+            FoundingTimeouts = 3,
+            OnSuperseded = options.Memory || options.NoBumpRevision
+                ? null
+                : () => PendingSkip.BeforeComeback(DataDirectory.Of(options), DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()),
             InitialQuorums = options.InitialQuorums,
             InitialWitnesses = [.. identity.Members.Where(static founder => founder.IsWitness).Select(static founder => founder.Id)],
             IsWitness = identity.IsWitness,

@@ -125,6 +125,8 @@ internal sealed class PartsStart
             IServiceCollection parts = PartsForClients(auth, confirmation, admission, proposals, reports);
             StandbyRunner standby = AddStandby(parts, host, proposals);
             await standby.AskStandbysAsync().ConfigureAwait(false);
+            Publication publication = new(_member, host, _log, _stop.Token, _versions);
+            _member.RevisionsSkipped = publication.RevisionsSkipped;
             WebApplication web = _parts.Add(await StartWebAsync(parts, metrics).ConfigureAwait(false));
             _parts.Add(standby).Start();
             _parts.Add(_changes).Start();
@@ -135,8 +137,7 @@ internal sealed class PartsStart
             _parts.Add(new StoreFlusher(_store, _log, host, _options.DataDirectory, DataDirectory.MinFreeBytesApart(_options))).Start();
             _parts.Add(_collector).Start(host.ReleaseBallast);
             _parts.Add(new RoundTrips(_member, samples, _versions, _log)).Start();
-            Publication publication = _parts.Add(new Publication(_member, host, _log, _stop.Token, _versions));
-            publication.Start();
+            _parts.Add(publication).Start();
             _parts.Add(canaries).Start();
             return new StartedMember(_store, host, web, _observer, publication, canaries, archive, _parts, _log, _stop);
         }
@@ -145,7 +146,7 @@ internal sealed class PartsStart
             await _stop.CancelAsync().ConfigureAwait(false);
             await _parts.DisposeAsync().ConfigureAwait(false);
             await readers.DisposeAsync().ConfigureAwait(false);
-            if (exception is HostStartException or OptionException)
+            if (exception is HostStartException or OptionException or InvalidDataException)
             {
                 throw new ServerStartException(DataDirectory.Explain(exception, _options.DataDirectory), exception);
             }

@@ -4,12 +4,19 @@ using Veche.Server.Membership;
 using Veche.Server.Options;
 using Veche.Server.Writes;
 using Veche.Store;
+using Veche.Store.Directories;
 
 namespace Veche.Server.Start;
 
 /// <summary>Tells the cluster this member's name and addresses, and the log that it is ready.</summary>
 internal sealed class Publication(MemberContext member, ReplicaHost host, ServerLog log, CancellationToken stopping, ClusterVersion versions) : IAsyncDisposable
 {
+    private readonly TaskCompletionSource _skipped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly PendingSkip? _skip = member.Options.Memory ? null : PendingSkip.Read(DataDirectory.Of(member.Options));
+
+    /// <inheritdoc cref="MemberContext.RevisionsSkipped"/>
+    public Task RevisionsSkipped => _skip is null ? Task.CompletedTask : _skipped.Task;
+
     /// <summary>Ends once the cluster knows them, or the member is stopped. Fails when it has stopped itself before.</summary>
     public Task Done { get; private set; } = Task.CompletedTask;
 
@@ -35,6 +42,7 @@ internal sealed class Publication(MemberContext member, ReplicaHost host, Server
             {
                 // First: then the log has something in it, and one that is empty later was lost.
                 await host.ReadBarrierAsync(stopping).ConfigureAwait(false);
+                await SkipRevisionsAsync().ConfigureAwait(false);
                 MemberAttributes? known = Known();
                 if (known is { Incarnation: not 0 } && known.Incarnation != host.Incarnation && host.TryResume(known.Incarnation))
                 {
@@ -79,6 +87,24 @@ internal sealed class Publication(MemberContext member, ReplicaHost host, Server
             log.Capabilities(EtcdVersion.Minor(await versions.FindAsync(CancellationToken.None).ConfigureAwait(false)));
             log.Ready(string.Join(',', options.ListenClientUrls.Select(Urls.Plain)));
         }
+    }
+
+    private async Task SkipRevisionsAsync()
+    {
+        if (RevisionsSkipped.IsCompleted)
+        {
+            return;
+        }
+
+        // A standby refuses it, and needs none: its revisions are its source's.
+        if (_skip!.CommandAt(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), host.ForcedTerm) is { } command
+            && await host.ProposeAsync(command.ToBuffer(), stopping).AsTask().WaitAsync(stopping).ConfigureAwait(false) is Api.ResponseHeader skipped)
+        {
+            log.RevisionsSkipped(skipped.Revision);
+        }
+
+        DataDirectory.Of(member.Options).DeletePendingSkip();
+        _skipped.SetResult();
     }
 
     private MemberAttributes? Known() => member.Store.Members.FirstOrDefault(known => known.Id == member.Identity.Self.Value);

@@ -138,7 +138,8 @@ internal sealed partial class Machine(Fleet fleet, MemberHost host) : ISuperviso
     public void RefusedBy(Machine peer, Expulsion why)
     {
         var committed = new History(peer.Host.Replica!.Lineage, peer.Host.Core.CommitIndex);
-        if (_expulsion == Expulsion.None && _refusals!.Stops(View()!, peer.Host.Id, committed, !peer.Host.Core.Leader.IsNone, host.LocalNow))
+        long forcedTerm = ForcedCluster.LastTerm(peer.Host.LogDisk);
+        if (_expulsion == Expulsion.None && _refusals!.Stops(View()!, peer.Host.Id, committed, !peer.Host.Core.Leader.IsNone, host.LocalNow, forcedTerm))
         {
             ToolJudge.Stops(fleet, this, peer);
             Expel(why);

@@ -26,6 +26,11 @@ internal sealed class EtcdRestore(ServerApplication server) : IEtcdData
         OperatorNotes.Write(Folder, Database, (snapshot, identity));
     }
 
+    public void PutAside()
+    {
+        // The simulator's database is not where a tool would look for it.
+    }
+
     public void CheckBesideOwnData()
     {
         if (!WasTakenOver)

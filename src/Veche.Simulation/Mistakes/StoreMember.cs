@@ -36,6 +36,7 @@ internal sealed class StoreMember(MistakesScenario world, MemberHost host) : Ser
     public override MemberSettings Adjust(MemberSettings settings) => base.Adjust(settings) with
     {
         LogIsRead = world.Archives,
+        FoundingWaitMs = 3 * settings.ElectionTimeoutMs,
         ForceNewClusterContext = MemberRoster.ForcedChange(Id, Machine.State.Members.Select(static one => one.Id)).ToByteArray(),
     };
 

@@ -144,6 +144,9 @@ public sealed class BackupFile
         return BinaryPrimitives.ReadUInt64LittleEndian(hash.GetHashAndReset()) | 1;
     }
 
+    /// <summary>It is the result of <c>etcdutl snapshot restore --bump-revision</c>.</summary>
+    internal bool IsBumpedByEtcd() => FindBumpOfEtcd() is not null;
+
     /// <summary>etcdutl bumps by an empty version, and schedules a compaction there. Returns what the snapshot had before; null without such a bump.</summary>
     private (long Compacted, long Bump, long Revision)? FindBumpOfEtcd()
     {

@@ -13,10 +13,17 @@ internal static class DirectoryStart
     /// <exception cref="IOException">The disk fails, or the member would start without data that it is meant to have.</exception>
     public static void Run(DataFiles data, IEtcdData etcd, bool mayJoin, GenerationFiles? generations, bool usesMemberFolder)
     {
+        mayJoin |= generations is not null;
+        data.RequireLog();
         data.FinishInterrupted();
         if (etcd.Exists)
         {
-            TakeOverIfDue(data, etcd, mayJoin || generations is not null);
+            TakeOverIfDue(data, etcd, mayJoin);
+        }
+        else if (!mayJoin && !data.HasOwnMember && data.Files.FileExists(data.Guard))
+        {
+            throw new IOException($"{data.MemberFolder} has only a part of a member's folder: `snap` and `wal` are no backup of Veche. "
+                + "Put the whole folder back, or restore a snapshot. To start without data, delete the folder");
         }
 
         generations?.Complete();
@@ -28,6 +35,8 @@ internal static class DirectoryStart
         {
             data.MoveOutOfMember();
         }
+
+        data.MoveLogToWalDirectory();
     }
 
     private static void TakeOverIfDue(DataFiles data, IEtcdData etcd, bool mayJoin)
@@ -35,15 +44,17 @@ internal static class DirectoryStart
         if (data.HasOwnMember)
         {
             etcd.CheckBesideOwnData();
+            etcd.PutAside();
         }
         else if (!etcd.WasTakenOver)
         {
             etcd.TakeOver();
+            etcd.PutAside();
         }
         else if (!mayJoin)
         {
             throw new IOException($"{data.EtcdDatabase} was taken over before and lacks all later writes, but Veche's own data is gone from {data.Root}. "
-                + $"Put that back, or delete {data.TakeoverRecord} to start from etcd's old state again");
+                + $"Put that back, or delete {data.TakeoverRecord} and {data.TakeoverMark} to start from etcd's old state again");
         }
     }
 }

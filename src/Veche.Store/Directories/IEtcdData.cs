@@ -5,11 +5,14 @@ internal interface IEtcdData
 {
     bool Exists { get; }
 
-    /// <summary>The directory has a record of taking over this very database.</summary>
+    /// <summary>The directory has a record or the mark of taking this database over.</summary>
     bool WasTakenOver { get; }
 
     /// <summary>Throws unless the server's own data continues it.</summary>
     void CheckBesideOwnData();
 
     void TakeOver();
+
+    /// <summary>After the takeover. It may be repeated.</summary>
+    void PutAside();
 }

@@ -16,10 +16,18 @@ internal sealed class StoreRestore(StoreVolume volume, StoredIdentity identity, 
     /// </summary>
     private static readonly LogPosition Restored = Lineage.Restored;
 
+    /// <param name="data">Empty.</param>
+    /// <param name="backup">The snapshot.</param>
+    /// <param name="bumpRevision">How many revisions to skip; null for a <see cref="PendingSkip"/>.</param>
     /// <returns>The revision of the restored state.</returns>
-    public long Fill(DataFiles data, BackupFile backup, long bumpRevision)
+    public long Fill(DataFiles data, BackupFile backup, long? bumpRevision)
     {
-        long revision = KeyValueStore.Import(new StoreHome(data.Store, volume), data.Store, backup, Restored, bumpRevision);
+        long revision = KeyValueStore.Import(new StoreHome(data.Store, volume), data.Store, backup, Restored, bumpRevision ?? 0);
+        if (bumpRevision is null)
+        {
+            PendingSkip.AfterRestore(data, revision);
+        }
+
         var options = new LogOptions
         {
             Identity = identity.OfLog,
@@ -28,7 +36,7 @@ internal sealed class StoreRestore(StoreVolume volume, StoredIdentity identity, 
             InitialBase = new SnapshotPoint(Restored, Configuration.Of(identity.Members.Select(static member => new MemberId(member.Id)))),
         };
         data.Files.UseDisk(data.Log, disk => RestoredLog.Begin(disk, options, Restored.Term));
-        data.Files.UseDisk(data.Log, disk => LineageFile.Write(disk, Lineage.Empty.Append(Restored, backup.ReadIdentity(bumpRevision))));
+        data.Files.UseDisk(data.Log, disk => LineageFile.Write(disk, Lineage.Empty.Append(Restored, backup.ReadIdentity(bumpRevision ?? 0))));
         identity.Write(data);
         return revision;
     }

@@ -19,6 +19,7 @@ internal sealed class StoreStart(StoreVolume volume, DataFiles data, LogOptions 
     public KeyValueStore Open(StoreOptions options, Action<string, string> putAside)
     {
         data.WriteGuards();
+        data.RecordLogLocation();
         ResumeRepair();
         var home = new StoreHome(options.DataDirectory, volume);
         try

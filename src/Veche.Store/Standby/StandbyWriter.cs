@@ -69,7 +69,8 @@ internal sealed class StandbyWriter(IKeyValueEngine engine, StandbyState stored,
     public static StoreError? RefusedByRole(StandbyState state, Command command) => state.Role == ClusterRole.Primary ? null : command.BodyCase switch
     {
         Command.BodyOneofCase.Put or Command.BodyOneofCase.DeleteRange or Command.BodyOneofCase.Txn or Command.BodyOneofCase.Compact
-            or Command.BodyOneofCase.LeaseGrant or Command.BodyOneofCase.LeaseRevoke or Command.BodyOneofCase.LeaseCheckpoint => StandbyErrors.NotPrimary,
+            or Command.BodyOneofCase.LeaseGrant or Command.BodyOneofCase.LeaseRevoke or Command.BodyOneofCase.LeaseCheckpoint
+            or Command.BodyOneofCase.SkipRevisions => StandbyErrors.NotPrimary,
         Command.BodyOneofCase.Auth when command.Auth.BodyCase != AuthCommand.BodyOneofCase.IssueToken => StandbyErrors.NotPrimary,
         Command.BodyOneofCase.Session when command.Session.BodyCase == SessionCommand.BodyOneofCase.Open => StandbyErrors.NotPrimary,
         _ => null,

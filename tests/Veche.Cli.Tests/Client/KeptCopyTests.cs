@@ -71,6 +71,34 @@ public sealed class KeptCopyTests : IDisposable
         Assert.Empty(after.Keys.Except(StateOf(live).Keys));
     }
 
+    [Fact]
+    public async Task A_copy_with_users_is_read_as_root()
+    {
+        async Task DoAsync(VecheServer server, params string[] lines)
+        {
+            foreach (string line in lines)
+            {
+                Ended ended = await Run.CommandAsync([.. line.Split(' '), $"--endpoints={server.ClientAddresses[0]}", "--user=root:secret"]);
+                Assert.True(ended.Code == 0, ended.Error);
+            }
+        }
+
+        await using (VecheServer first = await StartAsync("kept"))
+        {
+            await DoAsync(first, "user add root:secret", "user grant-role root root", "auth enable");
+        }
+
+        Copy("kept", "live");
+        await using (VecheServer given = await StartAsync("kept"))
+        {
+            await DoAsync(given, "put lost 1");
+        }
+
+        await using VecheServer live = await StartAsync("live");
+        await DoAsync(live, $"rollback extract {_home}/kept {_home}/lost.jsonl", $"rollback reapply {_home}/lost.jsonl");
+        Assert.Equal(1, live.Member.Store.Keys);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

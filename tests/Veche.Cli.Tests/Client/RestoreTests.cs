@@ -62,7 +62,7 @@ public sealed partial class RestoreTests : IDisposable
 
         await using VecheServer server = await Run.MemberAsync(options => options with { Memory = false, DataDirectory = Data });
         using VecheClient client = ClientOf(server.ClientAddresses[0]);
-        Assert.Equal(bumps ? 1_000_000_004 : 4, (await client.PutAsync("k9", "v")).Info.Revision);
+        Assert.InRange((await client.PutAsync("k9", "v")).Info.Revision, bumps ? 1_000_000_004 : 4, bumps ? 1L << 53 : 4);
         if (bumps)
         {
             Ended resumed = await Run.CommandAsync("watch", "--prefix", "k", "--rev", "6", "--endpoints", server.ClientAddresses[0]);
@@ -123,20 +123,17 @@ public sealed partial class RestoreTests : IDisposable
     {
         await ArchiveFourKeysAsync();
         string[] point = ["--to-revision", "3", "--cluster-id", Path.GetFileName(Assert.Single(Directory.GetDirectories(Archive)))];
-        await RestoreAsync([.. point, "--initial-cluster-token", "second"]);
-        await using (await Run.MemberAsync(options => options with { Memory = false, DataDirectory = Data, Archive = Archive }))
-        {
-            await UntilAsync(() => Directory.EnumerateFiles(Archive, "*", SearchOption.AllDirectories)
-                .Any(path => ArchiveName.Parse(Path.GetRelativePath(Archive, path).Replace('\\', '/'))?.Revision > 1_000_000_000));
-        }
-
+        long first = await RestoreAndWriteAsync();
         Directory.Delete(Data, recursive: true);
-        Ended refused = await RestoreAsync(point);
-        Assert.Equal(1, refused.Code);
-        Assert.Contains("Restore every member with --bump-revision 2000000000 --mark-compacted", refused.Error, StringComparison.Ordinal);
-        Assert.False(Directory.Exists(Data));
-        Ended restored = await RestoreAsync([.. point, "--bump-revision", "2000000000", "--mark-compacted"]);
-        Assert.Contains("starts at revision 2000000003,", restored.Output, StringComparison.Ordinal);
+        Assert.InRange(await RestoreAndWriteAsync(), first + 1, 1L << 53);
+
+        async Task<long> RestoreAndWriteAsync()
+        {
+            Assert.Equal(0, (await RestoreAsync(point)).Code);
+            await using VecheServer server = await Run.MemberAsync(options => options with { Memory = false, DataDirectory = Data });
+            using VecheClient client = ClientOf(server.ClientAddresses[0]);
+            return (await client.PutAsync("k", "v")).Info.Revision;
+        }
     }
 
     private Task<Ended> RestoreAsync(params string[] more) => Run.CommandAsync(["restore", "--from", Archive, "--data-dir", Data, .. more]);

@@ -53,7 +53,7 @@ public sealed class SnapshotCommandTests : IDisposable
             "--initial-advertise-peer-urls",
             "https://10.0.0.1:2380");
         Assert.Equal(0, restored.Code);
-        Assert.Contains("--bump-revision 1000000000 --mark-compacted", restored.Error, StringComparison.Ordinal);
+        Assert.Contains("jumps to a new revision", restored.Output, StringComparison.Ordinal);
         Assert.True(Directory.Exists(Path.Combine(data, "log")));
     }
 }

@@ -49,7 +49,8 @@ public abstract class BrokenClusterTests(bool tls, bool users, bool onlyCertific
             await CheckDoctorAsync(row, tools, answers);
             Expect(row, await tools.RunAsync("get", BrokenCluster.Key, "--serializable"), answers ? 0 : 4, answers ? "kept" : "no endpoint answers");
             string snapshot = cluster.Archive + ".db";
-            Expect(row, await tools.RunAsync("snapshot", "save", snapshot), answers ? 0 : 4, answers && !hasLeader ? "may lack the latest" : string.Empty);
+            string[] stale = row.StatusCode == 0 || row.State == BrokenState.QuotaUsedUp ? [] : ["--allow-stale"];
+            Expect(row, await tools.RunAsync(["snapshot", "save", snapshot, .. stale]), answers ? 0 : 4, answers && !hasLeader ? "may lack the latest" : string.Empty);
             if (users && answers)
             {
                 await CheckWithoutTheRightUserAsync(row, tools);

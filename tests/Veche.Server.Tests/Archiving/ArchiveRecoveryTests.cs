@@ -180,6 +180,7 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
         await StartAsync("m0", places, options => options with
         {
             ForceNewCluster = true,
+            NoBumpRevision = true,
 
             // It fails and does not wait: a round that waited would go on with its view of the log from before the writes.
             OpenArchive = path => new InterceptedStorage(

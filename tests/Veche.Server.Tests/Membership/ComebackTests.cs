@@ -120,7 +120,7 @@ public sealed class ComebackTests : SocketClusterTests
         VecheServer old = await RestartAsync("m1");
         var reason = Assert.IsType<MemberExpelledException>(await old.Failure);
         Assert.Equal(PeerVerdict.Removed, reason.Verdict);
-        Assert.Matches("Do not delete .* This member has revision .* the voters .* The other has revision 2 .* the voters .*#two-histories", reason.Message);
+        Assert.Matches("Do not delete .* This member has revision .* the voters .* The other has revision .* the voters .*#two-histories", reason.Message);
         Assert.DoesNotContain("must be removed", reason.Message, StringComparison.Ordinal);
         await PutAsync("m0", "after");
         Assert.Single(Servers["m0"].Status.Configuration.AllMembers);

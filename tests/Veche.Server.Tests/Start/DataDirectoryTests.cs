@@ -23,20 +23,43 @@ public sealed class DataDirectoryTests : IDisposable
         await RunOnceAsync(Options());
     }
 
-    [Fact]
-    public async Task The_log_is_where_it_was_asked_to_be_unless_it_began_elsewhere()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_log_is_where_it_was_asked_to_be_and_a_start_without_that_changes_nothing(bool beganInside)
     {
         string other = Path.Combine(_directory, "other");
         ServerOptions apart = Options() with { WalDirectory = other };
-        await RunOnceAsync(apart);
+        await RunOnceAsync(beganInside ? Options() : apart);
         await RunOnceAsync(apart);
         Assert.True(File.Exists(Path.Combine(other, "incarnation")));
-        Assert.False(Directory.Exists(Path.Combine(apart.DataDirectory, "member/log")));
+        string[] before = Directory.GetFileSystemEntries(_directory, "*", SearchOption.AllDirectories);
+        Assert.DoesNotContain(Path.Combine(apart.DataDirectory, "member", "log"), before);
 
-        ServerOptions together = Options() with { DataDirectory = Path.Combine(_directory, "together") };
-        await RunOnceAsync(together);
-        await RunOnceAsync(together with { WalDirectory = Path.Combine(_directory, "never") });
-        Assert.False(Directory.Exists(Path.Combine(_directory, "never")));
+        foreach (ServerOptions wrong in new[] { Options(), Options() with { WalDirectory = other + "-mistyped" } })
+        {
+            ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() => QuickServer.StartAsync(wrong));
+            Assert.Contains($"Start with --wal-dir {other},", refused.Message, StringComparison.Ordinal);
+            Assert.Equal(before, Directory.GetFileSystemEntries(_directory, "*", SearchOption.AllDirectories));
+        }
+
+        // An earlier release has left this after such a start.
+        Directory.CreateDirectory(Path.Combine(apart.DataDirectory, "member/log"));
+        await RunOnceAsync(apart);
+        Directory.Move(other, other + "-moved");
+        await RunOnceAsync(Options() with { WalDirectory = other + "-moved" });
+    }
+
+    [Fact]
+    public async Task A_log_does_not_move_to_where_another_one_is()
+    {
+        string other = Path.Combine(_directory, "other");
+        await RunOnceAsync(Options() with { DataDirectory = Path.Combine(_directory, "earlier"), WalDirectory = other });
+        byte[] earlier = File.ReadAllBytes(Path.Combine(other, "incarnation"));
+        await RunOnceAsync(Options());
+        await RunOnceAsync(Options() with { WalDirectory = other });
+        Assert.Equal(earlier, File.ReadAllBytes(Path.Combine(other, "incarnation")));
+        await RunOnceAsync(Options());
     }
 
     [Theory]

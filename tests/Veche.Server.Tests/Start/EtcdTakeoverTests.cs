@@ -3,6 +3,8 @@ using Google.Protobuf;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
+using Veche.Server.Options;
+using Veche.Server.Snapshots;
 using Veche.Server.Start;
 
 namespace Veche.Server.Tests.Start;
@@ -16,6 +18,7 @@ public sealed class EtcdTakeoverTests : IDisposable
     private const ulong SingleMember = 0x8e9e05c52164694d;
     private readonly string _directory = Directory.CreateTempSubdirectory("veche-takeover-").FullName;
     private int _layout = 2;
+    private bool _keepsRevision = true;
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
@@ -28,7 +31,7 @@ public sealed class EtcdTakeoverTests : IDisposable
     public async Task It_goes_on_where_etcd_stopped(string name, long revision)
     {
         Extract(name);
-        string[] before = FilesOfEtcd();
+        string[] before = HashesOf(Directory.GetFiles(PathOf("member/wal"), "*.wal").Append(PathOf("member/snap/db")));
         await using (VecheServer server = await StartAsync())
         {
             Assert.Equal(SingleMember, server.MemberId.Value);
@@ -37,9 +40,44 @@ public sealed class EtcdTakeoverTests : IDisposable
             await new KV.KVClient(channel).PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8("a"), Value = ByteString.CopyFromUtf8("veche") });
         }
 
-        Assert.Equal(before, FilesOfEtcd());
+        Assert.Equal(before, HashesOf(Directory.GetFiles(_directory, "*.before-takeover", SearchOption.AllDirectories)));
         await using VecheServer again = await StartAsync();
         (await RangeAsync(again)).AssertIs(revision + 1, "veche");
+    }
+
+    [Theory]
+    [InlineData("restored-3.5", null)]
+    [InlineData("bumped", 1009)]
+    [InlineData("stopped-3.5", 9)]
+    public async Task By_default_only_a_restore_without_a_bump_skips_revisions(string name, int? revision)
+    {
+        Extract(name);
+        _keepsRevision = false;
+        await using VecheServer server = await StartAsync();
+        Assert.InRange((await RangeAsync(server)).Response.Header.Revision, revision ?? 1_000_000_000, revision ?? long.MaxValue);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Etcds_files_pass_for_no_backup_after_a_takeover(bool isOfEarlierRelease)
+    {
+        Extract("stopped-3.5");
+        await PutAndStopAsync("later");
+        if (isOfEarlierRelease)
+        {
+            PutEtcdFilesBack();
+        }
+
+        ServerOptions copy = QuickServer.Options with { Memory = false, DataDirectory = PathOf("copy") };
+        Assert.Contains("is no backup", Assert.Throws<IOException>(() => SnapshotRestore.Run(PathOf("member/snap/db"), false, copy)).Message, StringComparison.Ordinal);
+        await MemberFolderTests.RunAsync(_directory, "mkdir -p copy/member && cp -r member/snap member/wal copy/member");
+        ServerStartException refused = await Assert.ThrowsAsync<ServerStartException>(() => QuickServer.StartAsync(copy));
+        Assert.Contains(isOfEarlierRelease ? "lacks all later writes" : "no backup", refused.Message, StringComparison.Ordinal);
+
+        Assert.Equal("later", await ReadAndStopAsync());
+        Assert.True(Directory.Exists(PathOf("member/snap/db")));
+        Assert.Empty(EtcdLog.FilesIn(PathOf("member/wal")));
     }
 
     [Fact]
@@ -62,10 +100,10 @@ public sealed class EtcdTakeoverTests : IDisposable
     {
         using var directory = new SyncedDirectory();
         Extract("restored-3.5", directory.PathOf("data"));
-        DataDirectory.Start(QuickServer.Options with { Memory = false, DataDirectory = directory.PathOf("data") }, new ServerLog(NullLogger.Instance));
+        ServerOptions options = QuickServer.Options with { Memory = false, DataDirectory = directory.PathOf("data"), NoBumpRevision = true };
+        DataDirectory.Start(options, new ServerLog(NullLogger.Instance));
         Assert.All(["identity.json", "log", "store/store-1"], name => Assert.True(directory.IsDurable($"data/member/{name}"), name));
-        await using VecheServer server = await QuickServer.StartAsync(
-            QuickServer.Options with { Memory = false, DataDirectory = directory.PathOf("data") });
+        await using VecheServer server = await QuickServer.StartAsync(options);
         (await RangeAsync(server)).AssertIs(9, "v5");
     }
 
@@ -91,8 +129,8 @@ public sealed class EtcdTakeoverTests : IDisposable
     [InlineData(null, 1, "rm -r member && mv restored/member .", false)]
     [InlineData("restored-3.5", 1, "rm -r member && mv restored/member .", false)]
     [InlineData(null, 2, "cp -r restored/member .", false)]
-    [InlineData("restored-3.5", 2, "rm -r member/snap && mv restored/member/snap member", false)]
-    [InlineData("stopped-3.5", 2, "mv restored/member/snap/db member/snap", true)]
+    [InlineData("restored-3.5", 2, "rm -r member/snap && mv restored/member/snap member && cp restored/member/wal/*.wal member/wal", false)]
+    [InlineData("stopped-3.5", 2, "rm -r member/snap/db && mv restored/member/snap/db member/snap && cp restored/member/wal/*.wal member/wal", true)]
     public async Task A_restore_that_leaves_Veches_data_waits_for_the_operators_choice(string? first, int layout, string restore, bool keepsOwn)
     {
         if (first is not null)
@@ -133,6 +171,7 @@ public sealed class EtcdTakeoverTests : IDisposable
     {
         Extract("restored-3.5");
         await PutAndStopAsync("later");
+        PutEtcdFilesBack();
         File.Delete(TakeoverRecord.PathIn(_directory));
         string identity = await File.ReadAllTextAsync(PathOf("member/identity.json"));
         await File.WriteAllTextAsync(PathOf("member/identity.json"), identity.Replace(",\"RecordsTakeovers\":true", string.Empty, StringComparison.Ordinal));
@@ -143,6 +182,7 @@ public sealed class EtcdTakeoverTests : IDisposable
         Assert.Equal("later", await ReadAndStopAsync());
 
         // Now there is a record, and a copy of the directory may have any times.
+        PutEtcdFilesBack();
         File.SetLastWriteTimeUtc(PathOf("member/snap/db"), DateTime.UtcNow.AddDays(1));
         Assert.Equal("later", await ReadAndStopAsync());
     }
@@ -152,9 +192,11 @@ public sealed class EtcdTakeoverTests : IDisposable
     {
         Extract("restored-3.5");
         await PutAndStopAsync("later");
+        PutEtcdFilesBack();
         Array.ForEach(Replica.Storage.DataFiles.OfServer(_directory).MemberPaths, Veche.Log.DurablePath.Delete);
         Assert.Contains("was taken over before", (await Assert.ThrowsAsync<ServerStartException>(StartAsync)).Message, StringComparison.Ordinal);
         File.Delete(TakeoverRecord.PathIn(_directory));
+        Directory.Delete(PathOf("member/snap/taken-over-by-veche"), recursive: true);
         Assert.Equal("v5", await ReadAndStopAsync());
     }
 
@@ -185,11 +227,18 @@ public sealed class EtcdTakeoverTests : IDisposable
         }
     }
 
-    private string[] FilesOfEtcd() =>
-        [.. Directory.EnumerateFiles(Path.Combine(_directory, "member"), "*", SearchOption.AllDirectories)
-            .Where(static path => Directory.GetParent(path)!.Name is "snap" or "wal" && Path.GetFileName(path) != "0-veche.wal")
-            .Order(StringComparer.Ordinal)
-            .Select(static path => path + Convert.ToHexString(System.Security.Cryptography.SHA256.HashData(File.ReadAllBytes(path))))];
+    /// <summary>As a release left them that did not put them aside.</summary>
+    private void PutEtcdFilesBack()
+    {
+        Veche.Log.DurablePath.Delete(PathOf("member/snap/db"));
+        foreach (string aside in Directory.GetFiles(_directory, "*.before-takeover", SearchOption.AllDirectories))
+        {
+            File.Move(aside, Path.Combine(Directory.GetParent(aside)!.Parent!.FullName, Path.GetFileNameWithoutExtension(aside)));
+        }
+    }
+
+    private static string[] HashesOf(IEnumerable<string> files) =>
+        [.. files.Select(static path => Convert.ToHexString(System.Security.Cryptography.SHA256.HashData(File.ReadAllBytes(path)))).Order(StringComparer.Ordinal)];
 
     private static async Task<Found> RangeAsync(VecheServer server)
     {
@@ -203,6 +252,7 @@ public sealed class EtcdTakeoverTests : IDisposable
             Memory = false,
             DataDirectory = _directory,
             DataLayout = _layout,
+            NoBumpRevision = _keepsRevision,
         });
 
     private sealed record Found(RangeResponse Response)

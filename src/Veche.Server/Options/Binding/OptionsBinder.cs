@@ -58,6 +58,7 @@ internal sealed class OptionsBinder(IReadOnlyDictionary<string, GivenValue> give
         InitialWitnesses = [.. _values.List("veche-initial-witnesses", []).Distinct(StringComparer.Ordinal)],
         Witness = _values.Switch("witness"),
         ForceNewCluster = _values.Switch("force-new-cluster"),
+        NoBumpRevision = _values.Switch("veche-no-bump-revision"),
         ForceNewClusterAlthoughOthersRun = _values.Switch("veche-force-new-cluster-although-others-run"),
         StrictReconfigCheck = _values.Switch("strict-reconfig-check", Defaults.StrictReconfigCheck),
         MaxLearners = (int)_values.Number("max-learners", Defaults.MaxLearners, 1, 100),

@@ -30,7 +30,7 @@ internal static class ClusterSettings
         new("initial-advertise-peer-urls", List, Addresses, "3.4",
             "URLs at which the other members reach this member (default: where it listens; without --initial-cluster, 0.0.0.0 and [::] mean this machine)"),
         new("socket-reuse-port", Switch, Addresses, "3.5", "set SO_REUSEPORT on listeners"),
-        new("cors", List, Addresses, "3.4", "origins allowed by CORS (default: *, all)"),
+        new("cors", List, Addresses, "3.4", "web origins whose pages may call this member, or * for all (default: none)"),
         new("host-whitelist", List, Addresses, "3.4", "Host headers accepted from HTTP clients without TLS (default: *, all)"),
     ];
 
@@ -52,6 +52,8 @@ internal static class ClusterSettings
             "start a single-member cluster from this member's data when the others are permanently lost; refused while one responds, and done only once"),
         new("veche-force-new-cluster-although-others-run", Switch, Cluster, null,
             "with --force-new-cluster: proceed although other members respond; writes that this member lacks are lost, and the two clusters diverge"),
+        new("veche-no-bump-revision", Switch, Cluster, null,
+            "keep the revision and its history after --force-new-cluster or etcdutl's restore; running watches can then miss changes without an error"),
         new("strict-reconfig-check", Switch, Cluster, "3.4", "refuse membership changes that would leave too few healthy members (default: true)"),
         new("max-learners", Number, Cluster, "3.6", "maximum number of learners (default: 1)") { Aliases = ["experimental-max-learners"] },
         new("witness", Switch, Cluster, null,

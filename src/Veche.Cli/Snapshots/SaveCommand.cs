@@ -1,0 +1,103 @@
+using System.CommandLine;
+using Grpc.Core;
+using Veche.Api;
+using Veche.Cli.Client;
+using Veche.Client;
+using Veche.Log;
+using Veche.Store.Backups;
+
+namespace Veche.Cli.Snapshots;
+
+/// <summary><c>veche snapshot save</c>. The file is replaced only by a complete snapshot, and by default only by a current one.</summary>
+internal static class SaveCommand
+{
+    private const string StaleAdvice = "To save a survivor's or a standby's state, which may lack acknowledged writes, add --allow-stale";
+
+    private static readonly Argument<string> Target = new("file") { Description = "Where to save it." };
+
+    private static readonly Option<bool> AllowStale = new("--allow-stale")
+    {
+        Description = "Save the state of the first endpoint that answers, even without a quorum or at a standby. It may lack acknowledged writes.",
+    };
+
+    public static Command Create() => new Command("save", "Save a snapshot that has every acknowledged write.") { Target, AllowStale }.Does(RunAsync);
+
+    private static async Task RunAsync(ClientContext context, CancellationToken cancellationToken)
+    {
+        string path = context.Parsed.GetRequiredValue(Target);
+        bool allowsStale = context.Parsed.GetValue(AllowStale);
+        try
+        {
+            await FindMemberAsync(context.Connection, allowsStale, cancellationToken).ConfigureAwait(false);
+            if (await SaveAsync(context.Connection, path, allowsStale, cancellationToken).ConfigureAwait(false) is { } warning)
+            {
+                await context.Error.WriteLineAsync($"veche: warning: {context.Connection.Endpoint}: {warning}").ConfigureAwait(false);
+            }
+        }
+        catch (RpcException exception)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw Advice.Of(exception, Need.Root, context.Connection.Endpoint, context.Connection.Settings.User);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            throw new CommandFailedException(ExitCode.Refused, exception.Message);
+        }
+
+        if (context.Output.Format == OutputFormat.Json)
+        {
+            context.Output.WriteJson(new SavedShape(path), OutputJson.Lines.SavedShape);
+        }
+        else
+        {
+            context.Output.WriteLine($"saved {path}");
+        }
+    }
+
+    /// <summary>A small call first: it moves on to the next endpoint after a refusal, and says well why none answers.</summary>
+    private static async Task FindMemberAsync(Connection connection, bool allowsStale, CancellationToken cancellationToken)
+    {
+        if (allowsStale)
+        {
+            connection.LogsInLocally = true;
+            await connection.ReadAsync(
+                static (member, options) => new Maintenance.MaintenanceClient(member).StatusAsync(new StatusRequest(), options), Need.Root, cancellationToken)
+                .ConfigureAwait(false);
+            return;
+        }
+
+        try
+        {
+            await connection.ReadAsync(SnapshotDownload.Confirm, Need.Root, cancellationToken).ConfigureAwait(false);
+        }
+        catch (CommandFailedException failed) when (failed.Code is not (ExitCode.NotAllowed or ExitCode.Usage))
+        {
+            throw new CommandFailedException(failed.Code, $"{failed.Message.TrimEnd('.')}. Nothing was saved. {StaleAdvice}");
+        }
+    }
+
+    /// <returns>Why the snapshot may be stale; null if the member has not said so.</returns>
+    private static async Task<string?> SaveAsync(Connection connection, string path, bool allowsStale, CancellationToken cancellationToken)
+    {
+        (CallInvoker member, CallOptions options) = await connection.StreamAsync(cancellationToken).ConfigureAwait(false);
+        using AsyncServerStreamingCall<SnapshotResponse> call = new Maintenance.MaintenanceClient(member).Snapshot(new SnapshotRequest(), options);
+
+        // Every key and value is in it, and the hashes of passwords.
+        using var file = new AtomicFile(path, path + ".part", ownerOnly: true);
+        while (await call.ResponseStream.MoveNext(cancellationToken).ConfigureAwait(false))
+        {
+            await file.Stream.WriteAsync(call.ResponseStream.Current.Blob.Memory, cancellationToken).ConfigureAwait(false);
+        }
+
+        // The member may have restarted since the first call, or a proxy may have chosen another.
+        string? warning = MetadataCheck.WarningsOf(call.GetTrailers());
+        if (warning is not null && !allowsStale)
+        {
+            throw new CommandFailedException(ExitCode.Refused, $"{connection.Endpoint}: {warning}. Nothing was saved. Try again. {StaleAdvice}");
+        }
+
+        BackupFile.Open(file.Stream, checkHash: true);
+        file.Commit();
+        return warning;
+    }
+}

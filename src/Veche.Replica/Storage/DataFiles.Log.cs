@@ -1,0 +1,117 @@
+using System.Text;
+using Veche.Log;
+
+// The build bans moves and deletions outside this type.
+#pragma warning disable RS0030
+
+namespace Veche.Replica.Storage;
+
+/// <summary>A server's log in its <c>--wal-dir</c>.</summary>
+internal sealed partial class DataFiles
+{
+    /// <summary>A full disk must not stop a start, so what can wait for a later one needs this much space.</summary>
+    private const long SpareBytes = 1 << 20;
+
+    /// <summary>Names the directory of a log that is not in the data directory.</summary>
+    private string LogLocation => InMember("log-location");
+
+    /// <summary>Whether a restore may put a log into <see cref="WalDirectory"/>.</summary>
+    public bool HasFreeWalDirectory => walDirectory is not null && LogFilesIn(walDirectory).Length == 0;
+
+    /// <summary>Refuses a start that would begin an empty log, because <c>--wal-dir</c> is missing or mistyped.</summary>
+    /// <exception cref="IOException">The log is elsewhere.</exception>
+    public void RequireLog()
+    {
+        if (files.FileExists(Identity) && files.ReadText(LogLocation) is { } recorded && recorded != walDirectory
+            && (walDirectory is null || !HasSegments(walDirectory)))
+        {
+            throw new IOException($"the log of {root} is in {recorded}. Nothing was changed. Start with --wal-dir {recorded}, or with the directory that "
+                + $"has those files now. If you have moved them to {UsualLog}, delete {LogLocation}");
+        }
+    }
+
+    public void RecordLogLocation()
+    {
+        if (Log == UsualLog)
+        {
+            DeleteIfExists(LogLocation);
+        }
+        else if (files.ReadText(LogLocation) != walDirectory && files.FreeBytes(root) > SpareBytes)
+        {
+            WriteLogLocation();
+        }
+    }
+
+    /// <summary>
+    /// Moves a log from the data directory to <see cref="WalDirectory"/>, unless that has another log or lacks space. It has happened once the complete
+    /// copy is renamed. The location is recorded before that, so the member never runs on the original again.
+    /// </summary>
+    public void MoveLogToWalDirectory()
+    {
+        if (walDirectory is null)
+        {
+            return;
+        }
+
+        string original = UsualLog, arrived = Path.Combine(walDirectory, "moved-log");
+        bool isCopied = files.DirectoryExists(arrived) && files.FileExists(LogLocation);
+        if (!isCopied && !(HasSegments(original) && HasFreeWalDirectory))
+        {
+            return;
+        }
+
+        if (!isCopied)
+        {
+            string copy = arrived + ScratchSuffix;
+            DeleteScratch(files, copy);
+            files.CreateDirectory(walDirectory);
+            if (files.FreeBytes(root) <= SpareBytes || files.FreeBytes(walDirectory) <= files.UsedBytes(original) + SpareBytes)
+            {
+                return;
+            }
+
+            WithScratch(files, copy, () => files.UseDisk(original, _ =>
+            {
+                CopyLog(original, copy);
+                DeleteDurably(files, arrived);
+                WriteLogLocation();
+                files.Move(copy, arrived);
+                return true;
+            }));
+        }
+
+        Array.ForEach(LogFilesIn(original), path => DeleteDurably(files, path));
+        Array.ForEach(LogFilesIn(arrived), path => files.Move(path, Path.Combine(walDirectory, NameOf(path))));
+        DeleteDurably(files, arrived);
+        DeleteIfExists(Path.Combine(original, RealDisk.LockName));
+        DeleteIfEmpty(original);
+    }
+
+    private void CopyLog(string from, string to)
+    {
+        // This copy is current, and must not pass for an older one.
+        foreach (string path in LogFilesIn(from).Where(static path => NameOf(path) != LogFiles.Birth))
+        {
+            files.CopyFile(path, Path.Combine(to, NameOf(path)));
+        }
+
+        files.UseDisk(to, static disk =>
+        {
+            foreach (string name in disk.List())
+            {
+                using IDiskFile file = disk.Open(name);
+                file.Sync();
+            }
+
+            disk.SyncDirectory();
+        });
+    }
+
+    private void WriteLogLocation()
+    {
+        files.CreateDirectory(MemberFolder);
+        files.Write(LogLocation, Encoding.UTF8.GetBytes(walDirectory!));
+    }
+
+    private string[] LogFilesIn(string directory) => [.. ListIfExists(directory).Where(path => files.FileExists(path) && IsLogFile(NameOf(path)))];
+}

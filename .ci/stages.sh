@@ -323,6 +323,9 @@ stage_everyday() { check_sum "everyday commands" eng/check-everyday --binary "$n
 stage member-folder root "native-build etcd-tools" "member/ is copied, moved, replaced and deleted, beside etcd; the layout changes and goes back"
 stage_member_folder() { check_sum "the folder member/" eng/check-member-folder --binary "$native" --logs "$results/member-folder"; }
 
+stage runbooks root "native-build" "the runbooks and the backup page, by their own commands, with mutual TLS, users and running clients"
+stage_runbooks() { check_sum "runbooks" eng/check-runbooks --binary "$native" --logs "$results/runbooks"; }
+
 stage deb root "native-build etcd-tools" "the Debian package on three machines"
 stage_deb() { check_sum "Debian package" eng/check-deb --native "$(dirname "$native")"; }
 

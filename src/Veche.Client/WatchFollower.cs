@@ -9,6 +9,9 @@ internal sealed class WatchFollower : IDisposable
 {
     private const int MaxDoublings = 10;
 
+    /// <summary>A recovery usually skips more revisions than this. No cluster writes as many while a watch reconnects.</summary>
+    private const long RecoveryJump = 500_000_000;
+
     private readonly VecheClient _client;
     private readonly Transport.Cluster _cluster;
     private readonly KeyRange _range;
@@ -149,7 +152,9 @@ internal sealed class WatchFollower : IDisposable
     {
         if (response.CompactRevision > 0)
         {
-            throw new WatchCompactedException(response.CompactRevision);
+            throw _hasBegun && response.CompactRevision - _request.StartRevision > RecoveryJump
+                ? new WatchHistoryChangedException("the revision jumped ahead", response.CompactRevision)
+                : new WatchCompactedException(response.CompactRevision);
         }
 
         bool isFirst = !_hasBegun;

@@ -154,7 +154,8 @@ internal sealed partial class HostLog(ILogger? logger, MemberId self) : IPeerLog
         EventId = 878,
         Level = LogLevel.Information,
         Message = "this member's files are a copy, so it votes only once it has followed a leader or all voters run. "
-            + "If the original has not run since the copy was made, you may delete {Path} and restart")]
+            + "If the original has not run since the copy was made, you may delete {Path} and restart. "
+            + "If all members go back to older copies, restart every client that watches")]
     public partial void StartsFromCopy(string path);
 
     [LoggerMessage(EventId = 840, Level = LogLevel.Warning, Message = "stalled for {Milliseconds} ms in {Cause}; GC pauses took {PausedMs} ms of that")]

@@ -21,13 +21,14 @@ internal static class LogFiles
     public const string Incarnation = "incarnation";
     public const string StateDiffers = "state-differs";
     public const string Lineage = "lineage";
+    public const string DataLocation = "data-location";
     public const string Birth = "birth";
     public const string Superseded = "superseded";
 
     private static readonly string[] All =
     [
         Segment, Snapshot, Damaged, Forced, ForceCleared, Applied, Repair, Restoring,
-        Restored, Peers, CommitHint, TermAndVote, Incarnation, StateDiffers, Lineage, Superseded, Birth,
+        Restored, Peers, CommitHint, TermAndVote, Incarnation, StateDiffers, Lineage, Superseded, Birth, DataLocation,
     ];
 
     public static bool Includes(string name) => Array.Exists(All, prefix => name.StartsWith(prefix, StringComparison.Ordinal));

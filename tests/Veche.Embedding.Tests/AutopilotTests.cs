@@ -136,6 +136,7 @@ public sealed class AutopilotTests : IAsyncDisposable
         Assert.True(this[0].IsLeader);
 
         await CrashAsync(0, 1, 2);
+        KeepSupersededSide();
         await StartAsync(1, 2);
         Assert.Equal(58, await this[1].ProposeAsync(new Count(1)));
     }
@@ -162,6 +163,7 @@ public sealed class AutopilotTests : IAsyncDisposable
 
         Assert.True(await Veche.Hosting.LeaveRequest.SendAsync(directory, _end.Token));
         await CrashAsync(0, 1, 2);
+        KeepSupersededSide();
         await StartAsync(0, 1, 2);
         await SettledAsync(0, 1, 2);
         Assert.Equal(58, await this[0].ProposeAsync(new Count(1)));
@@ -237,6 +239,13 @@ public sealed class AutopilotTests : IAsyncDisposable
             "needs mutual TLS",
             Assert.Throws<OptionsValidationException>(host.Services.GetRequiredService<IReplica<Tally>>).Message,
             StringComparison.Ordinal);
+    }
+
+    private void KeepSupersededSide()
+    {
+        string[] marks = Directory.GetFiles(_directory, "superseded", SearchOption.AllDirectories);
+        Assert.NotEmpty(marks);
+        Array.ForEach(marks, File.Delete);
     }
 
     private async Task FormAsync()

@@ -30,7 +30,7 @@ public class ScenarioTests
     [InlineData("follower-commit", 122353, 493314)]
     [InlineData("follower-commit-read", 148589, 712471)]
     [InlineData("priority", 357962, 2009573)]
-    [InlineData("witness", 198382, 729458)]
+    [InlineData("witness", 198349, 729423)]
     [InlineData("prevote", 137895, 756464)]
     [InlineData("failover", 298796, 1454090)]
     [InlineData("failover-read", 222441, 1242985)]

@@ -62,7 +62,7 @@ def run(part: Part, version: str) -> None:
     target = world.veche_urls[0]
     part.check("Veche takes puts, and etcd refuses them", world.takes_puts(target) and not world.takes_puts(source))
     part.check("no acknowledged write is lost", not traffic.lost(target), f"{len(traffic.put) + len(traffic.deleted)} writes")
-    part.check("etcd refuses deletions and reads too", world.etcd_refuses("kv/deleterange") and world.etcd_refuses("kv/range"))
+    part.check("etcd refuses deletions too", world.etcd_refuses_deletions())
     for alarm in world.call(source, "maintenance/alarm", {"action": "GET"})["alarms"]:
         if alarm["alarm"] == "CORRUPT":
             world.call(source, "maintenance/alarm", {**alarm, "action": "DEACTIVATE"})

@@ -83,7 +83,7 @@ def run(part: Part) -> None:
     reply = world.promote()
     part.check("with the command and both leaders killed, the next leader completes the cutover; the command, run again, says so",
                (reply["outcome"], reply["writable"]) == ("was-primary", "this"))
-    until("the gateways to close etcd", lambda: world.etcd_refuses("kv/deleterange"))
+    until("the gateways to close etcd", world.etcd_refuses_deletions)
     part.check("Veche alone takes puts", all(map(world.takes_puts, world.veche_urls)) and not any(map(world.takes_puts, world.etcd.urls)))
     traffic.await_more()
     traffic.stop()

@@ -137,10 +137,9 @@ class World:
                 raise
         return until(f"{url} to take or refuse a put", attempt) == "put"
 
-    def etcd_refuses(self, path: str) -> bool:
-        """Whether etcd is closed even to this call of a direct client."""
+    def etcd_refuses_deletions(self) -> bool:
         try:
-            self.call(self.etcd.urls[0], path, {"key": encode("probe")})
+            self.call(self.etcd.urls[0], "kv/deleterange", {"key": encode("probe")})
             return False
         except CallFailed as failure:
             return "corrupt cluster" in failure.reason

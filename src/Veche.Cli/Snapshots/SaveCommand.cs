@@ -96,8 +96,28 @@ internal static class SaveCommand
             throw new CommandFailedException(ExitCode.Refused, $"{connection.Endpoint}: {warning}. Nothing was saved. Try again. {StaleAdvice}");
         }
 
-        BackupFile.Open(file.Stream, checkHash: true);
+        long revision = BackupFile.Open(file.Stream, checkHash: true).ReadRevision();
+        if (!allowsStale && RevisionIn(path) is var kept && kept > revision)
+        {
+            throw new CommandFailedException(ExitCode.Refused, $"{path} has revision {kept}, and {connection.Endpoint} only {revision}: that cluster has lost "
+                + "data, or is another one. Nothing was saved. Check `veche status`. To save it anyway, choose another file or add --allow-stale");
+        }
+
         file.Commit();
         return warning;
+    }
+
+    /// <summary>0 unless the file is a snapshot.</summary>
+    private static long RevisionIn(string path)
+    {
+        try
+        {
+            using FileStream file = File.OpenRead(path);
+            return BackupFile.Open(file, checkHash: false).ReadRevision();
+        }
+        catch (Exception exception) when (exception is FileNotFoundException or UnauthorizedAccessException or InvalidDataException)
+        {
+            return 0;
+        }
     }
 }

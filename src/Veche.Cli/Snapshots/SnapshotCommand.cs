@@ -95,6 +95,7 @@ internal static class SnapshotCommand
         var command = new Command("status", "Show what a snapshot holds. Reads the whole file.") { file, format };
         command.SetAction(parsed => Try(parsed, () =>
         {
+            Server.Start.EtcdTakeover.RefuseAsBackup(parsed.GetRequiredValue(file));
             using FileStream source = File.OpenRead(parsed.GetRequiredValue(file));
             BackupFile opened = BackupFile.Open(source, checkHash: source.Length % 512 == 32);
             BackupSummary summary = opened.Summarize();

@@ -16,7 +16,7 @@ internal interface IGatewayLinks
 
     Task DisarmAsync(ulong fenceId, CancellationToken cancellationToken);
 
-    /// <summary>Makes a fenced etcd refuse reads and deletions too.</summary>
+    /// <summary>Makes a fenced etcd refuse deletions too.</summary>
     Task CloseEtcdAsync(CancellationToken cancellationToken);
 
     /// <returns>The state, and which of the standby's endpoints has applied it.</returns>

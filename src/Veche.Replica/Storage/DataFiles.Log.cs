@@ -15,11 +15,14 @@ internal sealed partial class DataFiles
     /// <summary>Names the directory of a log that is not in the data directory.</summary>
     private string LogLocation => InMember("log-location");
 
-    /// <summary>Whether a restore may put a log into <see cref="WalDirectory"/>.</summary>
-    public bool HasFreeWalDirectory => walDirectory is not null && LogFilesIn(walDirectory).Length == 0;
+    /// <summary>Names the data directory that last ran with the log in <see cref="WalDirectory"/>.</summary>
+    private string DataLocation => Path.Combine(walDirectory!, LogFiles.DataLocation);
 
-    /// <summary>Refuses a start that would begin an empty log, because <c>--wal-dir</c> is missing or mistyped.</summary>
-    /// <exception cref="IOException">The log is elsewhere.</exception>
+    /// <summary>Whether a restore may put a log into <see cref="WalDirectory"/>.</summary>
+    public bool HasFreeWalDirectory => walDirectory is not null && LogFilesIn(walDirectory).All(static path => NameOf(path) == LogFiles.DataLocation);
+
+    /// <summary>Refuses a start that would begin an empty log, or write to the log of another data directory.</summary>
+    /// <exception cref="IOException">The log is elsewhere, or is not this directory's.</exception>
     public void RequireLog()
     {
         if (files.FileExists(Identity) && files.ReadText(LogLocation) is { } recorded && recorded != walDirectory
@@ -27,6 +30,13 @@ internal sealed partial class DataFiles
         {
             throw new IOException($"the log of {root} is in {recorded}. Nothing was changed. Start with --wal-dir {recorded}, or with the directory that "
                 + $"has those files now. If you have moved them to {UsualLog}, delete {LogLocation}");
+        }
+
+        if (Log == walDirectory && HasSegments(walDirectory) && files.ReadText(DataLocation) is { } owner && owner != Path.GetFullPath(root)
+            && (!files.FileExists(Identity) || files.ReadText(new DataFiles(files, owner, walDirectory).LogLocation) == walDirectory))
+        {
+            throw new IOException($"the log in {walDirectory} belongs to the data directory {owner}, not to {root}. Nothing was changed. Check --data-dir. "
+                + $"A copy of a member needs a copy of its log. If the member has moved, and will never run on {owner} again, delete {DataLocation}");
         }
     }
 
@@ -36,9 +46,18 @@ internal sealed partial class DataFiles
         {
             DeleteIfExists(LogLocation);
         }
-        else if (files.ReadText(LogLocation) != walDirectory && files.FreeBytes(root) > SpareBytes)
+        else if (files.FreeBytes(root) > SpareBytes)
         {
-            WriteLogLocation();
+            if (files.ReadText(LogLocation) != walDirectory)
+            {
+                WriteLogLocation();
+            }
+
+            files.CreateDirectory(walDirectory!);
+            if (files.ReadText(DataLocation) != Path.GetFullPath(root) && files.FreeBytes(walDirectory!) > SpareBytes)
+            {
+                files.Write(DataLocation, Encoding.UTF8.GetBytes(Path.GetFullPath(root)));
+            }
         }
     }
 

@@ -118,6 +118,6 @@ internal sealed class EtcdTakeover(ServerOptions options, ServerLog log) : IEtcd
     }
 
     private static ServerStartException Refused(ServerOptions options, string database, string obstacle, Exception? inner) => new(
-        $"{options.DataDirectory} holds etcd data that cannot be migrated in place: {obstacle}. Save a snapshot while etcd runs (etcdctl snapshot save FILE) and restore it into a new directory for every member (veche restore FILE --data-dir DIRECTORY ...); if etcd can no longer run, do the same with {database} and --skip-hash-check.",
+        $"{options.DataDirectory} holds etcd data that cannot be migrated in place: {obstacle}. Save a snapshot while etcd runs (etcdctl snapshot save FILE) and restore it into a new directory for every member (veche restore FILE --data-dir DIRECTORY ...); if etcd can no longer run, do the same with {database} and --skip-hash-check, which loses the writes that only its log has.",
         inner);
 }

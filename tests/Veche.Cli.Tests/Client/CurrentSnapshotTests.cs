@@ -34,6 +34,19 @@ public sealed class CurrentSnapshotTests
     }
 
     [Fact]
+    public async Task A_cluster_that_has_come_back_empty_replaces_no_backup()
+    {
+        await using TestCluster full = await Clusters.StartAsync(new TestClusterOptions { Members = 1, OnDisk = true });
+        await using TestCluster empty = await Clusters.StartAsync(new TestClusterOptions { Members = 1 });
+        string file = Path.Combine(full.Directory, "backup.db");
+        await Run.CommandAsync("put", "k", "v", "--endpoints", full.Endpoints[0]);
+        Assert.Equal(0, (await Run.CommandAsync("snapshot", "save", file, "--endpoints", full.Endpoints[0])).Code);
+        byte[] good = await File.ReadAllBytesAsync(file);
+        Assert.Contains("Nothing was saved", (await Run.CommandAsync("snapshot", "save", file, "--endpoints", empty.Endpoints[0])).Error, StringComparison.Ordinal);
+        Assert.Equal(good, await File.ReadAllBytesAsync(file));
+    }
+
+    [Fact]
     public async Task An_endpoint_without_a_quorum_is_passed_over()
     {
         await using TestCluster cut = await Clusters.StartAsync(new TestClusterOptions { Members = 3, OnDisk = true });

@@ -66,7 +66,7 @@ public sealed partial class RestoreTests : IDisposable
         if (bumps)
         {
             Ended resumed = await Run.CommandAsync("watch", "--prefix", "k", "--rev", "6", "--endpoints", server.ClientAddresses[0]);
-            Assert.Contains("has been compacted", resumed.Error, StringComparison.Ordinal);
+            Assert.Contains("was restored or replaced", resumed.Error, StringComparison.Ordinal);
         }
     }
 

@@ -108,6 +108,7 @@ public sealed class ArchiveCloneTests : IDisposable
         Memory = false,
         DataDirectory = $"{_home}/{data}",
         ForceNewCluster = isForced,
+        NoBumpRevision = true,
         Archive = isArchived ? Archive : null,
         ArchiveInterval = TimeSpan.FromMilliseconds(10),
     });

@@ -25,6 +25,7 @@ public sealed class RecoverTests : IDisposable
     {
         string snapshot = Path.Combine(_home, "saved.db");
         string copy;
+        long lastStart = 1_000_000_000;
         await using (VecheServer first = await StartAsync(0))
         {
             await AskAsync("put", "k", "saved");
@@ -40,7 +41,9 @@ public sealed class RecoverTests : IDisposable
             await AssertWaitsAsync();
             Assert.Equal(1, (await RecoverAsync("--snapshot", typeof(RecoverTests).Assembly.Location)).Code);
             Ended recovered = await RecoverAsync(source);
-            Assert.Contains($"starts at revision {index + 1}000000000000,", recovered.Output + recovered.Error, StringComparison.Ordinal);
+            long start = long.Parse((recovered.Output + recovered.Error).Split("starts at revision ")[1].Split(',')[0], provider: null);
+            Assert.InRange(start, lastStart + 2, 1L << 53);
+            lastStart = start;
             await using VecheServer server = await starting;
             Assert.Equal(value, await AskAsync("get", "k", "--print-value-only"));
             await AskAsync("put", "k", "last");

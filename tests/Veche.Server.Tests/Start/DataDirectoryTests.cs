@@ -106,6 +106,19 @@ public sealed class DataDirectoryTests : IDisposable
 
     private string Explain(Exception exception) => DataDirectory.Explain(exception, _directory);
 
+    [Fact]
+    public async Task A_log_on_its_own_disk_serves_no_copy_of_its_data_directory_while_the_original_exists()
+    {
+        ServerOptions original = Options() with { WalDirectory = Path.Combine(_directory, "other") };
+        ServerOptions copy = original with { DataDirectory = Path.Combine(_directory, "copy") };
+        await RunOnceAsync(original);
+        Assert.Contains("belongs to", (await Assert.ThrowsAsync<ServerStartException>(() => QuickServer.StartAsync(copy))).Message, StringComparison.Ordinal);
+        await MemberFolderTests.RunAsync(_directory, "mkdir -p copy && cp -r data/. copy");
+        Assert.Contains("belongs to", (await Assert.ThrowsAsync<ServerStartException>(() => QuickServer.StartAsync(copy))).Message, StringComparison.Ordinal);
+        await MemberFolderTests.RunAsync(_directory, "rm -r data");
+        await RunOnceAsync(copy);
+    }
+
     private static async Task RunOnceAsync(ServerOptions options)
     {
         await using VecheServer server = await QuickServer.StartAsync(options);

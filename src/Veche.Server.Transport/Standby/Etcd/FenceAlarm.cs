@@ -27,7 +27,7 @@ internal static class FenceAlarm
     public static bool IsFence(string error) => error.Split(':', ' ').Any(static word => ulong.TryParse(word, out ulong id) && IsFence(id));
 
     /// <summary>
-    /// After a promotion, adds a CORRUPT alarm to each fence. Under that etcd refuses reads and deletions too. The standby needs to read until then.
+    /// After a promotion, adds a CORRUPT alarm to each fence. Under that, etcd refuses deletions too.
     /// </summary>
     /// <returns>Whether etcd has a fence.</returns>
     public static async Task<bool> CloseAsync(CallInvoker etcd, CallOptions options)

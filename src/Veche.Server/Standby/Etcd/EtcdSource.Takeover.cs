@@ -6,7 +6,7 @@ namespace Veche.Server.Standby.Etcd;
 
 /// <summary>
 /// The gateways are the fence. A NOSPACE alarm is a second one, for clients that bypass them: it stops puts and grants.
-/// After the promotion, a CORRUPT alarm stops the rest.
+/// After the promotion, a CORRUPT alarm stops deletions too.
 /// </summary>
 internal sealed partial class EtcdSource
 {

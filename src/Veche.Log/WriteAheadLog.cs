@@ -191,7 +191,12 @@ public sealed partial class WriteAheadLog : IDisposable
         Guard(_flush);
         lock (_indexLock)
         {
-            FindFirstNeeded();
+            // Other files wait for Forget. Without its record, a head that names entries of a deleted file looks like damage, even if they were cut off.
+            if (_index.Last == _index.Base)
+            {
+                FindFirstNeeded();
+            }
+
             return _index.Last.Index;
         }
     }

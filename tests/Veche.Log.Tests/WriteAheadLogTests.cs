@@ -110,6 +110,39 @@ public sealed class WriteAheadLogTests
         Assert.Equal(10, ReadAll(recovered.Log).Count);
     }
 
+    /// <summary>Each seed appends, cuts, forgets and ends segments in its own order.</summary>
+    [Fact]
+    public void A_log_whose_segments_are_ended_early_opens_after_every_step()
+    {
+        for (int seed = 0; seed < 200; seed++)
+        {
+            var random = new Random(seed);
+            var disk = new MemoryDisk(canCrash: true);
+            using WriteAheadLog log = Open(disk).Log;
+            for (int step = 1; step <= 12; step++)
+            {
+                LogPosition any = log.PositionAt(random.NextInt64(log.Base.Index, log.Last.Index + 1))!.Value;
+                switch (random.Next(3))
+                {
+                    case 0:
+                        log.Write(new LogWrite { WriteId = step, KeepThrough = any.Index, Entries = Entries(step, any.Index + 1, step, 10, 10).Entries });
+                        log.Sync();
+                        break;
+                    case 1:
+                        log.Compact(any, Members);
+                        break;
+                    default:
+                        log.EndSegment();
+                        log.DeleteUnusedSegments();
+                        break;
+                }
+
+                using WriteAheadLog opened = Open(disk.Crash(static () => true)).Log;
+                Assert.Equal((seed, log.Base, log.Last), (seed, opened.Base, opened.Last));
+            }
+        }
+    }
+
     /// <summary>What the file before it says of term, vote and beginning is nowhere else until its head is durable.</summary>
     [Fact]
     public void A_file_in_which_nothing_is_left_stays_until_the_next_one_is_durable()

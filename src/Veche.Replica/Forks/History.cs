@@ -53,10 +53,13 @@ internal readonly record struct History(Lineage Lineage, long Index)
             .Max();
     }
 
-    /// <summary>The first entry in which they differ, which begins a term in at least one of them. Null when there is none, or it is not known.</summary>
+    /// <summary>The first entry in which they may differ, which begins a term in at least one of them. Null when there is none, or it is not known.</summary>
     public long? ForkIndex(History other)
     {
+        // No leader writes the entry of a forced start, so in a term that the other side has too, only the entry after it shows the fork.
         long next = SharedIndex(other) + 1;
-        return next <= Math.Min(Index, other.Index) && Lineage.Compare(other.Lineage, next) == HistoryMatch.Forked ? next : null;
+        return DiffersAt(next, other) || DiffersAt(next + 1, other) ? next : null;
     }
+
+    private bool DiffersAt(long index, History other) => index <= Math.Min(Index, other.Index) && Lineage.Compare(other.Lineage, index) == HistoryMatch.Forked;
 }

@@ -6,6 +6,15 @@ namespace Veche.Replica.Tests.Forks;
 public sealed class HistoryTests
 {
     [Fact]
+    public void A_forced_start_in_a_term_that_the_other_side_has_too_is_the_fork()
+    {
+        Lineage shared = Lineage.Empty.Append(new LogPosition(1, 2), runId: 7);
+        var forced = new History(shared.Append(new LogPosition(5, 3), runId: 0).Append(new LogPosition(6, 4), runId: 8), 9);
+        var other = new History(shared.Append(new LogPosition(5, 3), runId: 9), 9);
+        Assert.Equal((5, 5), (forced.ForkIndex(other), other.ForkIndex(forced)));
+    }
+
+    [Fact]
     public void Copies_that_go_on_compare_as_their_entries_do_and_forgotten_writers_prove_nothing_false()
     {
         var random = new Random(1);
@@ -34,7 +43,10 @@ public sealed class HistoryTests
 
             History forgetful = HistoryOf(other, forgottenTerm: random.Next(1, 5));
             Assert.Contains(own.RelationTo(forgetful), new[] { relation, HistoryRelation.Unknown });
-            Assert.Contains(own.ForkIndex(forgetful), new[] { fork, null });
+
+            // A term's first entry changes no revision, so it may stand for a fork right after it.
+            long? early = forgetful.Lineage.FirstIndexes.Any(first => first == fork - 1) ? fork - 1 : null;
+            Assert.Contains(own.ForkIndex(forgetful), new[] { fork, early, null });
         }
     }
 

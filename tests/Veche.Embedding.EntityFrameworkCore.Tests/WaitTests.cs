@@ -109,6 +109,24 @@ public sealed class WaitTests
         Assert.Equal("1", connection.Run("SELECT v FROM t"));
     }
 
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(300, false)]
+    public async Task Only_a_turn_that_was_confirmed_lately_admits_a_transaction_at_once(int pauseMs, bool admits)
+    {
+        await using Databases members = await Databases.StartAsync(2);
+        int cut = await members.Cluster.LeaderAsync();
+        await members.TakeTurnAsync(cut);
+        await members.RunAsync(cut, "INSERT INTO t VALUES (1)");
+        members.CutOff(cut);
+        await ManualHosts.AdvanceAsync(members.HostOf(cut), TimeSpan.FromMilliseconds(pauseMs));
+        WriteRunner writes = DatabaseRegistration.Of(members.Cluster[cut]).Member.Writes;
+        Ticket ticket = writes.Enter(new Ticket { IsInteractive = true });
+        await (admits ? ticket.Answered : Task.CompletedTask);
+        Assert.Equal(admits, ticket.View is not null);
+        writes.Leave(ticket);
+    }
+
     [Fact]
     public async Task After_a_pause_a_transaction_reads_nothing_until_its_turn_is_confirmed()
     {

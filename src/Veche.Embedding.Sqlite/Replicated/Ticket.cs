@@ -36,7 +36,7 @@ internal sealed class Ticket : WriteTicket
     };
 
     /// <summary>Null for <see cref="Timeout.InfiniteTimeSpan"/>.</summary>
-    public static long? NanosecondsOf(TimeSpan time) => time == Timeout.InfiniteTimeSpan ? null : (long)time.TotalNanoseconds;
+    public static long? NanosecondsOf(TimeSpan time) => time == Timeout.InfiniteTimeSpan || time == TimeSpan.MaxValue ? null : (long)time.TotalNanoseconds;
 
     public async ValueTask AwaitAnswerAsync(CancellationToken cancellationToken)
     {

@@ -13,7 +13,6 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
-from pathlib import Path
 
 from harness import Checks, wait_for
 from harness.api import ALL_KEYS, CallFailed, decode, encode

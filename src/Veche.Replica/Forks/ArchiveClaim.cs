@@ -71,7 +71,9 @@ internal sealed record ArchiveClaim(ulong Writer, string Description, string Pla
     public ArchiveClaim Granted(long epoch, string end, bool isUnconfirmed) =>
         this with { IsGranted = true, Rank = (epoch, History.Index), EndAtGrant = end, IsUnconfirmed = isUnconfirmed };
 
-    public bool IsAt(ArchiveClaim process) => Address.Length > 0 ? Address == process.Address : Description == process.Description;
+    /// <summary>An earlier release's claim counts by the peer URLs at the end of its description, because an upgrade may bring a new container.</summary>
+    public bool IsAt(ArchiveClaim process) =>
+        Address.Length > 0 ? Address == process.Address : Description.Split(", ")[^1] == process.Description.Split(", ")[^1];
 
     public byte[] Write()
     {

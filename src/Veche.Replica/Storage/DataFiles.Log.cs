@@ -56,7 +56,7 @@ internal sealed partial class DataFiles
             files.CreateDirectory(walDirectory!);
             if (files.ReadText(DataLocation) != Path.GetFullPath(root) && files.FreeBytes(walDirectory!) > SpareBytes)
             {
-                files.Write(DataLocation, Encoding.UTF8.GetBytes(Path.GetFullPath(root)));
+                files.Write(DataLocation, file => file.Write(Encoding.UTF8.GetBytes(Path.GetFullPath(root))));
             }
         }
     }

@@ -42,7 +42,7 @@ public sealed class SnapshotTests : IDisposable
         }
 
         peer = Peer();
-        await OkAsync([Processes.Veche, "snapshot", "restore", In("from-etcd.db"), "--data-dir", In("veche"), .. As(peer)]);
+        await OkAsync([Processes.Veche, "snapshot", "restore", In("from-etcd.db"), "--no-bump-revision", "--data-dir", In("veche"), .. As(peer)]);
         await using SingleMember back = await SingleMember.StartAsync(isEtcd: false, In("veche"), "--initial-advertise-peer-urls=" + peer);
         Assert.Equal(hash, await HashAsync(back));
         await CheckAsync(back);
@@ -64,7 +64,8 @@ public sealed class SnapshotTests : IDisposable
 
         string peer = Peer();
         await OkAsync(["etcdctl", "snapshot", "restore", In("saved.db"), "--data-dir", In("restored"), .. As(peer)]);
-        await using SingleMember veche = await SingleMember.StartAsync(isEtcd: false, In("restored"), "--initial-advertise-peer-urls=" + peer);
+        await using SingleMember veche = await SingleMember.StartAsync(
+            isEtcd: false, In("restored"), "--initial-advertise-peer-urls=" + peer, "--veche-no-bump-revision");
         Assert.Equal(hash, await HashAsync(veche));
         await CheckAsync(veche);
     }

@@ -120,10 +120,14 @@ public sealed class SafeRecoveryTests : SocketClusterTests
             await Servers["m2"].TakeTurnAsync();
         }
 
-        Assert.All(Servers.Values, server => Assert.True(server.Status.Leader.IsNone || server.Status.Leader == Servers["m0"].MemberId));
-        if (!hasOtherToken)
+        if (hasOtherToken)
         {
-            await Member("m0").AdvanceUntilAsync(() => Servers["m0"].Status.Role == Raft.Role.Leader);
+            Assert.All(Servers.Values, static server => Assert.True(server.Status.Leader.IsNone));
+        }
+        else
+        {
+            // Any member may lead once it has the state.
+            await Member("m0").AdvanceUntilAsync(() => !Servers["m1"].Status.Leader.IsNone);
             Assert.Equal(1, await CountAsync("m1", "saved"));
         }
     }

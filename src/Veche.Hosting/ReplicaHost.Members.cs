@@ -91,6 +91,9 @@ public sealed partial class ReplicaHost
     internal bool IsConnectedAtFirstAddress(MemberId member) =>
         _links.Find(member) is { IsConnected: true, Address: { } address } && address.Equals(_addresses.CandidatesOf(member).FirstOrDefault());
 
+    /// <inheritdoc cref="PeerLinks.ForbidsFounding"/>
+    internal bool ForbidsFounding => _links.ForbidsFounding;
+
     private byte[] DescribeHistory() => PeerRefusal.Write(View(Expulsion.None), ForcedTerm);
 
     /// <summary>Autopilot looks for its own proof. Without it an operator decides, and must not be told to delete what may be the last copy.</summary>

@@ -98,21 +98,25 @@ public sealed class SafeRecoveryTests : SocketClusterTests
         Assert.Equal(1, await CountAsync("m2", "while apart"));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task An_empty_majority_founds_no_cluster_beside_a_restored_member(bool hasOtherToken)
+    /// <summary>Under the same token the restored member refuses their pre-votes, which <c>FoundingTests</c> covers.</summary>
+    [Fact]
+    public async Task An_empty_majority_founds_no_cluster_beside_a_member_that_was_restored_with_another_token()
     {
         await SaveAndLoseAsync();
-        Restore("m0", Places(3), hasOtherToken ? "restored" : null);
+        Restore("m0", Places(3), "restored");
         await StartAsync("m0", Places(3));
-        foreach (string name in new[] { "m1", "m2" })
+
+        // Their clocks may run ahead of the network, so they hear each other only once they have reached the restored member.
+        var reached = new TaskCompletionSource();
+        string[] empty = ["m1", "m2"];
+        foreach (string name in empty)
         {
             Directory.Delete(Member(name).Options.DataDirectory, recursive: true);
-            await StartAsync(name, Places(3));
+            await StartAsync(name, Places(3), options => options with { Hears = _ => reached.Task.IsCompleted });
         }
 
-        // Only the empty ones reach their election timeouts.
+        await UntilAsync(() => empty.All(name => ((ReplicaHost)Servers[name].Member.Host).ForbidsFounding));
+        reached.SetResult();
         await UntilAsync(() => ((ReplicaHost)Servers["m1"].Member.Host).IsConnected(Servers["m2"].MemberId));
         for (int second = 0; second < 20; second++)
         {
@@ -120,16 +124,7 @@ public sealed class SafeRecoveryTests : SocketClusterTests
             await Servers["m2"].TakeTurnAsync();
         }
 
-        if (hasOtherToken)
-        {
-            Assert.All(Servers.Values, static server => Assert.True(server.Status.Leader.IsNone));
-        }
-        else
-        {
-            // Any member may lead once it has the state.
-            await Member("m0").AdvanceUntilAsync(() => !Servers["m1"].Status.Leader.IsNone);
-            Assert.Equal(1, await CountAsync("m1", "saved"));
-        }
+        Assert.All(Servers.Values, static server => Assert.True(server.Status.Leader.IsNone));
     }
 
     private static ServerOptions Force(ServerOptions options) => options with { ForceNewCluster = true };

@@ -32,8 +32,8 @@ internal sealed partial class DataFiles
                 + $"has those files now. If you have moved them to {UsualLog}, delete {LogLocation}");
         }
 
-        if (Log == walDirectory && HasSegments(walDirectory) && files.ReadText(DataLocation) is { } owner && owner != Path.GetFullPath(root)
-            && (!files.FileExists(Identity) || files.ReadText(new DataFiles(files, owner, walDirectory).LogLocation) == walDirectory))
+        if (Log == walDirectory && HasSegments(walDirectory) && files.ReadText(DataLocation) is { } owner && owner != FullPath(root)
+            && (!files.FileExists(Identity) || IsWalDirectory(files.ReadText(new DataFiles(files, owner, walDirectory).LogLocation))))
         {
             throw new IOException($"the log in {walDirectory} belongs to the data directory {owner}, not to {root}. Nothing was changed. Check --data-dir. "
                 + $"A copy of a member needs a copy of its log. If the member has moved, and will never run on {owner} again, delete {DataLocation}");
@@ -54,9 +54,9 @@ internal sealed partial class DataFiles
             }
 
             files.CreateDirectory(walDirectory!);
-            if (files.ReadText(DataLocation) != Path.GetFullPath(root) && files.FreeBytes(walDirectory!) > SpareBytes)
+            if (files.ReadText(DataLocation) != FullPath(root) && files.FreeBytes(walDirectory!) > SpareBytes)
             {
-                files.Write(DataLocation, file => file.Write(Encoding.UTF8.GetBytes(Path.GetFullPath(root))));
+                files.Write(DataLocation, file => file.Write(Encoding.UTF8.GetBytes(FullPath(root))));
             }
         }
     }
@@ -105,6 +105,10 @@ internal sealed partial class DataFiles
         DeleteIfExists(Path.Combine(original, RealDisk.LockName));
         DeleteIfEmpty(original);
     }
+
+    private static string FullPath(string directory) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
+
+    private bool IsWalDirectory(string? recorded) => recorded is { Length: > 0 } && FullPath(recorded) == FullPath(walDirectory!);
 
     private void CopyLog(string from, string to)
     {

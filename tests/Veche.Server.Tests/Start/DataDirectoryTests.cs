@@ -110,7 +110,8 @@ public sealed class DataDirectoryTests : IDisposable
     public async Task A_log_on_its_own_disk_serves_no_copy_of_its_data_directory_while_the_original_exists()
     {
         ServerOptions original = Options() with { WalDirectory = Path.Combine(_directory, "other") };
-        ServerOptions copy = original with { DataDirectory = Path.Combine(_directory, "copy") };
+        ServerOptions copy = original with { DataDirectory = Path.Combine(_directory, "copy"), WalDirectory = original.WalDirectory + "/" };
+        await RunOnceAsync(original with { DataDirectory = original.DataDirectory + "/" });
         await RunOnceAsync(original);
         Assert.Contains("belongs to", (await Assert.ThrowsAsync<ServerStartException>(() => QuickServer.StartAsync(copy))).Message, StringComparison.Ordinal);
         await MemberFolderTests.RunAsync(_directory, "mkdir -p copy && cp -r data/. copy");

@@ -62,7 +62,8 @@ internal sealed class PeerFileRoster(ReplicaHostOptions options, IDisk disk, Hos
 
     public void Follow(Configuration configuration, bool isCommitted) => Step(() =>
     {
-        _identities.Follow(configuration, isCommitted);
+        // A forced configuration counts before the first election. Otherwise an old member could connect in between, and would never be refused.
+        _identities.Follow(configuration, isCommitted || (_wasForced && configuration.AllMembers is [var only] && only == options.Id));
         return _configuration = configuration;
     });
 

@@ -9,38 +9,32 @@ using Veche.Cli.Proxies;
 GCSettings.LatencyMode = GCLatencyMode.Batch;
 
 using WindowsConsole? console = WindowsConsole.UseUtf8();
-string calledAs = CalledAs.Name;
-if (args.Length > 0 && args[0] == GatewayCommand.Name)
-{
-    // Its flags are etcd's too, under either name.
-    return await GatewayCommand.RunAsync(args[1..]).ConfigureAwait(false);
-}
-
-if (args.Length > 0 && args[0] == GrpcProxyCommand.Name)
-{
-    return await GrpcProxyCommand.RunAsync(args[1..]).ConfigureAwait(false);
-}
-
-if (calledAs == "etcd")
-{
-    // Under etcd's name it takes etcd's command line.
-    return await ServeCommand.RunAsync(args).ConfigureAwait(false);
-}
-
-if (args.Length > 0 && args[0] == "serve")
-{
-    // Its flags are etcd's, in etcd's forms; they have a parser of their own.
-    return await ServeCommand.RunAsync(args[1..]).ConfigureAwait(false);
-}
-
-RoomyCollector.EnsureFor(args);
-
 try
 {
-    return await CommandLine.RunAsync(RawArguments.Restore(args)).ConfigureAwait(false);
+    // These take etcd's flags, in etcd's forms, so they have parsers of their own. Under etcd's name, the whole command line is etcd's.
+    return await (args switch
+    {
+        [GatewayCommand.Name, .. var flags] => GatewayCommand.RunAsync(flags),
+        [GrpcProxyCommand.Name, .. var flags] => GrpcProxyCommand.RunAsync(flags),
+        _ when CalledAs.Name == "etcd" => ServeCommand.RunAsync(args),
+        ["serve", .. var flags] => ServeCommand.RunAsync(flags),
+        _ => RunCommandAsync(args),
+    }).ConfigureAwait(false);
 }
 catch (CommandFailedException exception)
 {
     await Console.Error.WriteLineAsync($"veche: {exception.Message}").ConfigureAwait(false);
     return exception.Code;
+}
+catch (Exception exception) when (exception.GetBaseException() is DllNotFoundException missing)
+{
+    await Console.Error.WriteLineAsync(
+        $"veche: a native library is missing. Keep all files of the release in {AppContext.BaseDirectory}. {missing.Message}").ConfigureAwait(false);
+    return ExitCode.Refused;
+}
+
+static Task<int> RunCommandAsync(string[] arguments)
+{
+    RoomyCollector.EnsureFor(arguments);
+    return CommandLine.RunAsync(RawArguments.Restore(arguments));
 }

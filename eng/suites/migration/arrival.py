@@ -198,7 +198,7 @@ def go_back(world: World, version: str, traffic: Traffic) -> None:
     world.standby("fence").require()
     part.check("the way back: a fenced Veche refuses puts", not world.takes_puts(world.veche_urls[0]))
     revision = world.revision(world.veche_urls[0])
-    one_member = [word.split(",")[0] if word.startswith("--endpoints") else word for word in world.command("snapshot", "save", snapshot, "--allow-stale")]
+    one_member = [word.split(",")[0] if word.startswith("--endpoints") else word for word in world.command("snapshot", "save", snapshot)]
     part.run(one_member).require()
     world.etcd = Etcd(world, "restored", version, list(world.etcd.ports), MOVED_PORT)
     for machine in world.etcd.ports:

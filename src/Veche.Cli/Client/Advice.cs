@@ -31,6 +31,7 @@ internal static class Advice
             : failures.Values.Any(static text => text.Contains("certificate", StringComparison.Ordinal))
                 ? "Check this machine's clock, or replace the certificate: see docs/runbooks.md#a-certificate-expires."
             : failures.Values.Any(static text => text.Contains("plain text", StringComparison.Ordinal)) ? "Use http:// in --endpoints."
+            : failures.Values.Any(static text => text.Contains("learner", StringComparison.Ordinal)) ? "A learner does not serve this: add a voter to --endpoints."
             : "Is a member running there, and does it speak http or https as asked? --endpoints names others.";
         if (failures.Any(MayHaveRefusedCertificate))
         {

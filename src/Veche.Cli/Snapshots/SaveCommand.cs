@@ -1,10 +1,13 @@
 using System.CommandLine;
 using Grpc.Core;
 using Veche.Api;
+using Veche.Api.Replication;
 using Veche.Cli.Client;
 using Veche.Client;
 using Veche.Log;
 using Veche.Store.Backups;
+using Veche.Store.Standby;
+using StandbyClient = Veche.Api.Replication.Standby.StandbyClient;
 
 namespace Veche.Cli.Snapshots;
 
@@ -72,8 +75,21 @@ internal static class SaveCommand
         }
         catch (CommandFailedException failed) when (failed.Code is not (ExitCode.NotAllowed or ExitCode.Usage))
         {
-            throw new CommandFailedException(failed.Code, $"{failed.Message.TrimEnd('.')}. Nothing was saved. {StaleAdvice}");
+            if (!failed.Message.Contains(Advice.WithoutName(StandbyErrors.NotPrimary.Message), StringComparison.Ordinal)
+                || !await IsFencedAsync(connection, cancellationToken).ConfigureAwait(false))
+            {
+                throw new CommandFailedException(failed.Code, $"{failed.Message.TrimEnd('.')}. Nothing was saved. {StaleAdvice}");
+            }
         }
+    }
+
+    /// <summary>After <c>veche standby fence</c> a cluster refuses linearizable reads like a standby, but it follows no other and has all its writes.</summary>
+    private static async Task<bool> IsFencedAsync(Connection connection, CancellationToken cancellationToken)
+    {
+        StandbyStatus status = await connection.ReadAsync(
+            static (member, options) => new StandbyClient(member).StatusAsync(new StandbyStatusRequest(), options), Need.Root, cancellationToken)
+            .ConfigureAwait(false);
+        return status.State is { Role: ClusterRole.Standby, Source: null };
     }
 
     /// <returns>Why the snapshot may be stale; null if the member has not said so.</returns>

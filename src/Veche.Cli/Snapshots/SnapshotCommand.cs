@@ -90,16 +90,14 @@ internal static class SnapshotCommand
     private static Command CreateStatus()
     {
         var file = new Argument<string>("file") { Description = "The snapshot." };
-        var format = new Option<string>("--write-out", "-w") { Description = "table or json.", DefaultValueFactory = static _ => "table" };
-        format.AcceptOnlyFromAmong("table", "json");
-        var command = new Command("status", "Show what a snapshot holds. Reads the whole file.") { file, format };
+        var command = new Command("status", "Show what a snapshot holds. Reads the whole file.") { file, OutputOption.Format };
         command.SetAction(parsed => Try(parsed, () =>
         {
             Server.Start.EtcdTakeover.RefuseAsBackup(parsed.GetRequiredValue(file));
             using FileStream source = File.OpenRead(parsed.GetRequiredValue(file));
             BackupFile opened = BackupFile.Open(source, checkHash: source.Length % 512 == 32);
             BackupSummary summary = opened.Summarize();
-            if (parsed.GetValue(format) == "json")
+            if (OutputOption.Of(parsed) == OutputFormat.Json)
             {
                 Console.WriteLine(JsonSerializer.Serialize(
                     new SnapshotShape(summary.Hash, summary.Revision, summary.TotalKeys, summary.TotalBytes), OutputJson.Lines.SnapshotShape));

@@ -245,7 +245,10 @@ internal sealed class OpenedMember : IDisposable
                 return false;
 
             case StateAtStart.Gap:
-                throw new StartRefusedException($"the log begins after index {Log.Base.Index}, the state is at {stateMachine.Applied.Index}, and no snapshot fills the gap. Remove the member and add it anew with an empty directory.", new FilesMismatchException());
+                throw new StartRefusedException(
+                    $"the log begins after index {Log.Base.Index}, the state is at {stateMachine.Applied.Index}, and no snapshot fills the gap. "
+                    + "Check that the data directory's volume is mounted. If its files are lost, remove the member and add it anew with an empty directory.",
+                    new FilesMismatchException());
         }
 
         // A crash may have come between the arrival of a snapshot and the decision on it.

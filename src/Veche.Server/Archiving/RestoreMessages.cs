@@ -46,13 +46,15 @@ internal static class RestoreMessages
         }
     }
 
-    /// <summary>An unconfirmed timeline, and the last one before it that is not.</summary>
+    /// <summary>An unconfirmed timeline, and the confirmed ones before and after it.</summary>
     public static string Candidates(ArchiveCatalog catalog, string unconfirmed)
     {
         ArchiveStretch doubted = catalog.Stretches.First(one => one.Id == unconfirmed);
         ArchiveStretch? earlier = catalog.Stretches.TakeWhile(one => one != doubted).LastOrDefault(static one => one is { IsUnconfirmed: false, First: not null });
+        ArchiveStretch? later = catalog.Stretches.SkipWhile(one => one != doubted).FirstOrDefault(static one => one is { IsUnconfirmed: false, First: not null });
         return $"a cluster at another address, possibly a clone, has written to the archive. Choose --timeline {doubted.Id} for its data, {Span(doubted)}"
-            + (earlier is null ? null : $"; or --timeline {earlier.Id} for the earlier owner's, {Span(earlier)}");
+            + (earlier is null ? null : $"; or --timeline {earlier.Id} for the earlier owner's, {Span(earlier)}")
+            + (later is null ? null : $"; or --timeline {later.Id} for the owner's after it, {Span(later)}");
     }
 
     private static string Span(ArchiveStretch timeline) => string.Create(

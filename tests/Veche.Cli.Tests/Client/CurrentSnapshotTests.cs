@@ -47,6 +47,17 @@ public sealed class CurrentSnapshotTests
     }
 
     [Fact]
+    public async Task A_fenced_cluster_gives_a_confirmed_snapshot()
+    {
+        await using TestCluster cluster = await Clusters.StartAsync(new TestClusterOptions { Members = 1, OnDisk = true });
+        string file = Path.Combine(cluster.Directory, "backup.db");
+        await Run.CommandAsync("put", "k", "v", "--endpoints", cluster.Endpoints[0]);
+        Assert.Equal(0, (await Run.CommandAsync("standby", "fence", "--endpoints", cluster.Endpoints[0])).Code);
+        Assert.Equal(new Ended(0, $"saved {file}\n", string.Empty), await Run.CommandAsync("snapshot", "save", file, "--endpoints", cluster.Endpoints[0]));
+        Assert.Equal(0, (await Run.CommandAsync("snapshot", "status", file, "-o", "json")).Code);
+    }
+
+    [Fact]
     public async Task An_endpoint_without_a_quorum_is_passed_over()
     {
         await using TestCluster cut = await Clusters.StartAsync(new TestClusterOptions { Members = 3, OnDisk = true });

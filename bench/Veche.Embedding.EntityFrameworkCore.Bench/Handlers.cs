@@ -1,38 +1,20 @@
 using System.Text.Json.Serialization;
-using Microsoft.EntityFrameworkCore;
-using Veche.Embedding.Sqlite;
 using Veche.Replica;
 
 namespace Veche.Embedding.EntityFrameworkCore.Bench;
 
-internal sealed record PlaceOrder(long Product, bool UsesEfCore, long Category = 0) : ICommand<bool>;
+internal sealed record Descend(long Category) : ICommand<long>;
 
-[JsonSerializable(typeof(PlaceOrder)), JsonSerializable(typeof(bool))]
+[JsonSerializable(typeof(Descend)), JsonSerializable(typeof(long))]
 internal sealed partial class Formats : JsonSerializerContext;
 
-/// <summary>The same shop as a state machine, whose handler runs at every member.</summary>
-internal sealed class Handlers : SqliteStateMachine
+/// <summary>A state machine whose handler overflows the stack for a negative number.</summary>
+internal sealed class Handlers : ImmutableStateMachine<long>
 {
-    private DbContextOptions<Shop>? _options;
+    public Handlers()
+        : base(0, Formats.Default) => Handle<Descend, long>("descend", command => State += Depth(command.Category));
 
-    public Handlers(StateDirectory directory)
-        : base(directory, Formats.Default, Shop.Schema) => Handle<PlaceOrder, bool>("order", Apply);
+    public override bool IsolatesFailures => true;
 
-    /// <summary>Overflows the stack for a negative number.</summary>
     private static long Depth(long category) => category < 0 ? 1 + Depth(category) : 0;
-
-    private bool Apply(PlaceOrder order)
-    {
-        if (order.UsesEfCore)
-        {
-            using var shop = new Shop(_options ??= new DbContextOptionsBuilder<Shop>().UseSqlite(Database).Options);
-            shop.Place(order.Product);
-        }
-        else
-        {
-            Shop.OrderWithSql(Database, order.Product);
-        }
-
-        return Depth(order.Category) == 0;
-    }
 }

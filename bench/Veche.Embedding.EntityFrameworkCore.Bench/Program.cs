@@ -56,7 +56,7 @@ app.MapPost("/load", work.LoadAsync);
 app.MapPost("/lists", (string steps, bool usesEfCore) => work.RunListsAsync(JsonNode.Parse(steps)!.AsArray(), usesEfCore));
 app.MapPost("/schema", () => Run($"PRAGMA journal_mode = WAL; {Shop.Schema}; CREATE TABLE IF NOT EXISTS Lists (Key INTEGER PRIMARY KEY, Value, Padding)"));
 app.MapPost("/sql", (string sql) => Run(sql));
-app.MapPost("/overflow", () => app.Services.GetRequiredService<IReplica<Handlers>>().ProposeAsync(new PlaceOrder(1, UsesEfCore: false, Category: -1)));
+app.MapPost("/overflow", () => app.Services.GetRequiredService<IReplica<Handlers>>().ProposeAsync(new Descend(-1)));
 app.MapPost("/digest", async () =>
 {
     using var hash = SHA256.Create();

@@ -31,7 +31,7 @@ internal sealed class Work(string connectionString, IDbContextFactory<Shop> cont
         long product = 1 + Random.Shared.Next(Shop.ProductCount);
         if (handlers is not null)
         {
-            await handlers.ProposeAsync(new PlaceOrder(product, operation == Operation.EfOrder));
+            await handlers.ProposeAsync(new Descend(product));
         }
         else if (operation == Operation.EfOrder)
         {

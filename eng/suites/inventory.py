@@ -74,15 +74,13 @@ def edit(file: Path, changes: dict[str, str]) -> None:
 
 
 def build(work: str, version: str, xunit_version: str) -> None:
-    """Builds both versions of the service, its test, and the ledger in SQLite. The test also gets a state machine that oversells, which it must fail on."""
+    """Builds both versions of the service, and its test. The test also gets a state machine that oversells, which it must fail on."""
     service = f'<PackageReference Include="Veche.Embedding" Version="{version}" />'
     tests = (f'<PackageReference Include="Veche.Embedding.Testing" Version="{version}" /><Using Include="Xunit" />'
              f'<PackageReference Include="xunit.v3" Version="{xunit_version}" />')
-    ledger = "".join(f'<PackageReference Include="Veche.Embedding.{name}" Version="{version}" />' for name in ("AspNetCore", "Sqlite"))
     projects = {
         "inventory": (".Web", service, sources(SERVICE)),
         "inventory2": (".Web", service, sources(SERVICE)),
-        "ledger": (".Web", ledger, sources(ROOT / "bench/Veche.Embedding.Sqlite.Bench")),
         "inventory-tests": ("", tests + '<ProjectReference Include="../inventory/inventory.csproj" />', sources(TESTS)),
         "inventory-oversells": ("", tests, [*sources(TESTS), SERVICE / "Inventory.cs"]),
     }

@@ -51,12 +51,6 @@ internal sealed class ReplicaMeter : IDisposable
         Lag("veche.replica.follower.lag", "{entry}", "At the leader, the entries that each other member lacks.", static (peer, last) => last - peer.Match);
         Lag("veche.replica.follower.lag.size", "By", "The size of those entries, as far as the log has them.", static (peer, _) => peer.LagBytes);
         Lag("veche.replica.follower.lag.time", "s", "The age of the oldest of those entries.", static (peer, _) => peer.LagTime.TotalSeconds);
-        Size("veche.replica.database.size", "The size of the database.", static files => files.Bytes);
-        Size("veche.replica.database.free", "The part of it that a compaction would give back.", static files => files.FreeBytes);
-        Size("veche.replica.database.wal.size", "The size of the database's write-ahead log.", static files => files.WalBytes);
-
-        void Size(string instrument, string description, Func<(long Bytes, long FreeBytes, long WalBytes), long> value) => _meter.CreateObservableGauge(
-            instrument, () => (typed as DurableStateMachine)?.FileSizes is { } files ? Measure(_ => value(files)) : [], "By", description);
 
         void Gauge(string instrument, string unit, string description, Func<ReplicaHost, long> value) =>
             _meter.CreateObservableGauge(instrument, () => Measure(value), unit, description);

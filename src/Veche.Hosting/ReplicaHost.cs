@@ -125,7 +125,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         _agreement = options.IsWitness || stateMachine.HashesItself ? null : new StateAgreement(this, stateMachine, storage, _log, _life);
         peerCalls.Add([Activator?.Peers.ToPeerCall(), _agreement?.ToPeerCall(), options.Autopilot?.ToPeerCall(), .. options.Calls]);
         RecordExchange? records = storage.Replay is { } replay ? new RecordExchange(this, replay, _log, _life) : null;
-        _failures = storage.Failures is { } failures ? new FailureIsolation(this, failures, records, _log, _life) : null;
+        _failures = storage.Failures is { } failures ? new FailureIsolation(this, failures, _log, _life) : null;
         peerCalls.Add(_failures?.ToPeerCall(), records?.ToPeerCall());
         _calls = new CallTable(Id, peerCalls, _links, _life, _sweeps, Clock, options.RequestTimeoutMs, firstNumber);
         _status = new StatusBoard(_replica, Clock, _links, _metrics, _log, observer) { MembersChanged = FollowIdentities };

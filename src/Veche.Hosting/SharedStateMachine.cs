@@ -49,8 +49,6 @@ public sealed class SharedStateMachine<TStateMachine>(TStateMachine inner) : ISt
     public TResult Read<TResult>(Func<TStateMachine, TResult> read)
     {
         ArgumentNullException.ThrowIfNull(read);
-        (inner as TypedStateMachine)?.BeforeRead();
-        IDisposable? pinned;
         _lock.EnterReadLock();
         try
         {
@@ -64,20 +62,11 @@ public sealed class SharedStateMachine<TStateMachine>(TStateMachine inner) : ISt
                 throw new RefusedException(RefusalReason.StateDiffers, differs);
             }
 
-            pinned = (inner as TypedStateMachine)?.PinForRead();
-            if (pinned is null)
-            {
-                return RefuseTask(read);
-            }
+            return RefuseTask(read);
         }
         finally
         {
             _lock.ExitReadLock();
-        }
-
-        using (pinned)
-        {
-            return RefuseTask(read);
         }
     }
 

@@ -60,8 +60,6 @@ internal sealed partial class PageStore : IStateMachine, IRepairableState, IDisp
         set => _damage = value;
     }
 
-    public bool IsRepairedAfterGap => true;
-
     /// <summary>Where the next comparison goes on checking pages; null before the first.</summary>
     public int? NextScrubbedPage { get; set; }
 

@@ -25,9 +25,6 @@ public sealed class StateMachineFailedException : Exception
     /// <summary>The state is as it was before that entry.</summary>
     internal bool IsRolledBack { get; init; }
 
-    /// <summary>It would be a result, but earlier code may have accepted the command (<see cref="TypedStateMachine.ConfirmedRejection"/>).</summary>
-    internal bool IsRejectionInDoubt { get; init; }
-
     private static string Advice(Exception thrown) => thrown is not Failures.ProcessEndedException && Failures.LocalFailures.Include(thrown)
         ? "Check this member's disk, memory and build, and restart it."
         : "The same happens at every member with this code and after every start, until Apply takes this entry. "

@@ -1,10 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
-using Veche.Embedding;
-using Veche.Embedding.Testing;
 
-namespace Veche.Samples.Ledger;
+namespace Veche.Embedding.Testing.Tests;
 
-/// <summary>The sample that keeps its state in SQLite, in the simulator and in a real cluster.</summary>
+/// <summary>A state machine with a store of its own, in the simulator and in a real cluster.</summary>
 public sealed class LedgerTests
 {
     private static readonly string[] Accounts = ["bank", "ann", "bob"];

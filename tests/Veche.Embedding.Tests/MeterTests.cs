@@ -27,10 +27,8 @@ public sealed class MeterTests
         PeerMetrics peer = metrics.OfPeer(new MemberId(3));
         Array.ForEach([peer.SnapshotsSent, peer.SnapshotsSent, peer.SnapshotsReceived], static transfers => transfers.End(transfers.Begin(), arrived: true));
         metrics.SaveSeconds.Observe(500_000_000);
-        using var shop = new Sqlite.Shop(cluster.DirectoryOf(3), new Sqlite.ShopRelease());
-        shop.Flush();
         using MeterListener listener = Listen();
-        using (var meter = new ReplicaMeter(Name, () => host, shop))
+        using (var meter = new ReplicaMeter(Name, () => host, typed: null))
         {
             listener.RecordObservableInstruments();
             meter.Proposed(0, null, new RefusedException(RefusalReason.TooBusy, "busy"));
@@ -43,7 +41,6 @@ public sealed class MeterTests
             ("state.agreed", 0), ("state.differs", 0), ("state.repairs", 0), ("leader_changes", metrics.LeaderChanges),
             ("log.syncs", metrics.LogSyncSeconds.Count), ("log.sync.time", metrics.LogSyncSeconds.SumSeconds), ("snapshots.sent", 2), ("snapshots.received", 1),
             ("follower.lag 3", status.LastIndex), ("follower.lag.size 3", status.Followers[^1].LagBytes), ("follower.lag.time 3", 0),
-            ("database.size", shop.FileSizes!.Value.Bytes), ("database.free", 0), ("database.wal.size", shop.Wal.Bytes),
         ];
         Assert.All(expected, one => Assert.Equal(one.Value, _values[one.Instrument]));
         Assert.InRange(_values["snapshots.saved"], 1, metrics.SaveSeconds.Count);

@@ -1,7 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Microsoft.Data.Sqlite;
-using Veche.Embedding.Sqlite;
 using Veche.Hosting;
 using Veche.Replica;
 
@@ -55,27 +53,19 @@ public sealed partial class ReleaseTests
     [InlineData(true)]
     public async Task A_database_is_committed_so_that_a_changed_rule_meets_no_old_command(bool crashes)
     {
-        _checkInterval = TimeSpan.FromHours(1);
+        _checkInterval = TimeSpan.FromSeconds(1);
         var directory = new StateDirectory(Path.Combine(_directory, "state"));
-        using (var first = new Table(directory, fee: 0))
+        using (var first = new Ledger(directory))
         {
-            await CreditAsync(Start(first), 2500);
-            await (crashes ? ManualHosts.AdvanceUntilAsync(_host, () => HasCommittedRow(directory)) : _host.StopAsync());
+            Start(first);
+            await new CommandProposer(_host, first, TimeSpan.FromHours(1)).ProposeAsync(new Transfer("bank", "ann", 2500));
+            await (crashes ? ManualHosts.AdvanceUntilAsync(_host, () => first.DurableIndex == first.Applied.Index) : _host.StopAsync());
             await _host.DisposeAsync();
         }
 
-        using var charging = new Table(directory, fee: 1);
-        Assert.Equal(2500, Start(charging).Total);
+        using var charging = new Ledger(directory) { Fee = 1 };
+        Assert.Equal(2500, Start(charging).BalanceOf("ann"));
         await _host.DisposeAsync();
-    }
-
-    /// <summary>A read through the state machine would commit.</summary>
-    private static bool HasCommittedRow(StateDirectory directory)
-    {
-        using var database = new SqliteConnection($"Data Source={Path.Combine(directory.Path, "state.db")};Mode=ReadOnly;Pooling=False");
-        database.Open();
-        using var count = new SqliteCommand("SELECT count(*) FROM credits", database);
-        return count.ExecuteScalar() is 1L;
     }
 
     /// <summary>It restarts the member first, so that the record cannot be one from before the last command.</summary>
@@ -116,15 +106,6 @@ public sealed partial class ReleaseTests
         }
 
         protected override void Load(Stream source) => Total = (long?)JsonNode.Parse(source)![Name] ?? 0;
-    }
-
-    private sealed class Table : SqliteStateMachine
-    {
-        public Table(StateDirectory directory, long fee)
-            : base(directory, BookFormats.Default, "CREATE TABLE credits (amount INTEGER)") =>
-            Handle("credit", (Credit credit) => Execute("INSERT INTO credits VALUES ($1)", credit.Amount - fee) > 0);
-
-        public long Total => Scalar<long>("SELECT sum(amount) FROM credits");
     }
 
     /// <summary>Another class counts as another build.</summary>

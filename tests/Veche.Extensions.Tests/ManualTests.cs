@@ -9,7 +9,6 @@ public sealed class ManualTests
     [InlineData("client-integrations.md", 5)]
     [InlineData("embedding-operations.md", 1)]
     [InlineData("embedding-sqlite.md", 0)]
-    [InlineData("sqlite-state-machine.md", 1)]
     [InlineData("embedding.md", 5)]
     public void Each_piece_of_code_is_in_a_sample_or_a_test(string page, int atLeast)
     {
@@ -21,7 +20,6 @@ public sealed class ManualTests
 
         string[] compiled = [.. new[] { "samples", "tests/Veche.Testing.Tests", "tests/Veche.Orleans.Tests", "tests/Veche.Embedding.Tests" }
             .Append("tests/Veche.Client.Tests")
-            .Append("bench/Veche.Embedding.Sqlite.Bench")
             .SelectMany(room => Directory.EnumerateFiles(Path.Combine(root!, room), "*.cs", SearchOption.AllDirectories))
 
             // They have programs that use the packages from outside, and build and run them.

@@ -131,5 +131,5 @@ public sealed class FailureIsolationTests : IAsyncDisposable
         FailureReport.Read(isolation.Answer(Two, new MemoryStream([.. BitConverter.GetBytes(index), 1, 0])));
 
     private FailureIsolation Isolate() =>
-        new(_cluster.Start(1), new FailureDriver(new SkipLog(), 0, 0, isReplayVerified: true), records: null, _parts.Log, _parts.Life);
+        new(_cluster.Start(1), new FailureDriver(new SkipLog(), 0, 0, isReplayVerified: true), _parts.Log, _parts.Life);
 }

@@ -19,10 +19,6 @@ internal sealed class GuardedTally : TypedStateMachine
 
     public Func<long, long> Answer { get; init; } = static amount => amount;
 
-    public string? SchemaChange { get; set; }
-
-    public bool WasOnTrial { get; private set; }
-
     public static Entry EntryAt(long index, CommandBuffer? command = null) => new(
         index,
         1,
@@ -36,10 +32,6 @@ internal sealed class GuardedTally : TypedStateMachine
         Apply(batch);
         return batch;
     }
-
-    internal override void BeginChange(bool isMigration) => WasOnTrial = IsOnTrial;
-
-    internal override string? FindSchemaChange() => SchemaChange;
 
     protected override void Save(Stream destination) => destination.WriteByte(0);
 

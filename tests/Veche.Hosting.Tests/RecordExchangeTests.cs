@@ -83,8 +83,8 @@ public sealed class RecordExchangeTests : IAsyncDisposable
     {
         var code = new GuardedTally();
         RecordExchange exchange = Join(code, await ConnectAsync()).Exchange;
-        code.SchemaChange = "a column is gone";
-        await VerifyAsync(exchange, code.Run(EntryAt(1)), 2, 0);
+        _peer.NextTypes = new() { ["count.Amount"] = "String" };
+        await VerifyAsync(exchange, code.Run(EntryAt(1, code.Activation([code.Own]))), 2, 0);
         await Assert.ThrowsAsync<InvalidDataException>(() => VerifyAsync(exchange, code.Run(EntryAt(2)), 2, 0));
     }
 
@@ -127,7 +127,7 @@ public sealed class RecordExchangeTests : IAsyncDisposable
     /// <summary>The answer is the peer's applied index and its hashes, or nothing. The call blocks, so it gets a thread of its own.</summary>
     private Task VerifyAsync(RecordExchange exchange, ApplyBatch batch, params ulong[] answer)
     {
-        _peer.NextAnswer = answer is [] ? [] : [.. Numbers(answer), .. AppliedRecord.Encode(Peer.Types)];
+        _peer.NextAnswer = answer is [] ? [] : [.. Numbers(answer), .. AppliedRecord.Encode(_peer.NextTypes)];
         return Task.Factory.StartNew(() => exchange.Verify(batch), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
@@ -136,6 +136,8 @@ public sealed class RecordExchangeTests : IAsyncDisposable
         public static Dictionary<string, string> Types => new() { ["count.Amount"] = "Int64" };
 
         public ReadOnlySpan<byte> Magic => "\0veche.record.1\0"u8;
+
+        public Dictionary<string, string> NextTypes { get; set; } = Types;
 
         public byte[] NextAnswer { get; set; } = [];
 

@@ -77,19 +77,18 @@ public sealed class ReplayGuardTests : IDisposable
     }
 
     [Fact]
-    public void Code_is_on_trial_until_it_has_reproduced_the_results()
+    public void Code_starts_only_when_it_has_reproduced_the_results()
     {
         RunFirstBuild();
-        var sound = new GuardedTally { Scripts = { ("new", "1") } };
+        var sound = new GuardedTally();
         Assert.True(Replay(sound));
-        Assert.True(sound is { WasOnTrial: true, IsOnTrial: false, SaveProof: null, VerifiesLoad: null, Applied.Index: 2 });
+        Assert.True(sound is { SaveProof: null, VerifiesLoad: null, Applied.Index: 2 });
 
         var changed = new GuardedTally { Answer = static amount => -amount };
         AssertRefused("gets another result", changed);
-        Assert.True(changed.IsOnTrial);
         AssertRefused("entry 2 was applied before, and now throws", new GuardedTally { Answer = static _ => throw new OverflowException() });
         AssertRefused("needs the rules of version 1", new GuardedTally(2));
-        Assert.True(Replay(new GuardedTally { SchemaChange = "a column is gone" }, Options with { VerifiesReplay = false }));
+        Assert.True(Replay(new GuardedTally { Answer = static amount => -amount }, Options with { VerifiesReplay = false }));
     }
 
     [Fact]
@@ -97,7 +96,7 @@ public sealed class ReplayGuardTests : IDisposable
     {
         RunFirstBuild();
         var code = new GuardedTally { Answer = static _ => throw new StateDamagedException("a page is torn") };
-        Assert.Equal((false, false), (Replay(code), code.IsOnTrial));
+        Assert.False(Replay(code));
     }
 
     [Fact]

@@ -1,4 +1,4 @@
-"""Throughput beside handlers and plain SQLite, crowds of requests, and the pause when a member is killed."""
+"""Throughput beside plain SQLite, crowds of requests, and the pause when a member is killed."""
 import concurrent.futures
 import itertools
 import statistics
@@ -34,15 +34,14 @@ def compare(stores: list[Members], rounds: int, operation: str, callers: int, is
 
 
 def measure_throughput(site: Site, rounds: int) -> None:
-    with running(site) as pages, running(site, "handlers") as handlers, running(site, "plain") as plain:
+    with running(site) as pages, running(site, "plain") as plain:
         site.checks.that("plain SQLite syncs each commit", plain.call(1, "/sql", sql="PRAGMA synchronous") == 2)
-        for members, _, operation in itertools.product([pages, handlers, plain], range(3 * rounds), ["EfOrder", "EfOrder", "SqlOrder"]):
+        for members, _, operation in itertools.product([pages, plain], range(3 * rounds), ["EfOrder", "EfOrder", "SqlOrder"]):
             load(members, operation, 4 * len(members.ids), is_spread=True)
         print("Operations a second (microseconds of processor time for each, at all members)")
-        print("| operation | callers | replicated | handlers | plain | replicated / handlers |\n|---|---|---|---|---|---|")
+        print("| operation | callers | replicated | plain | replicated / plain |\n|---|---|---|---|---|")
         for operation, callers, is_spread in itertools.product(["EfOrder", "SqlOrder"], [1, 64], [False, True]):
-            compare([pages, handlers, plain], rounds, operation, callers, is_spread)
-        print("\n| operation | callers | replicated | plain | replicated / plain |\n|---|---|---|---|---|")
+            compare([pages, plain], rounds, operation, callers, is_spread)
         for operation in ["StaleRead", "Read"]:
             compare([pages, plain], rounds, operation, 1)
         site.checks.that("no update is lost", pages.call(2, "/sql", sql="SELECT sum(Sold) = (SELECT count(*) FROM Orders) FROM Products"))

@@ -377,11 +377,6 @@ internal sealed class Execution : IDisposable
                 $"{name} had flushed {flushed} of {position} entries, and restarts with {restarted.Position}. Keep the state and Applied in member.Directory.");
         }
 
-        if (upgrades && (restarted.Machine as TypedStateMachine)?.FindSchemaChange() is { } change)
-        {
-            throw Violation.Contract("the new code would not start", $"{restarted.Machine.GetType().Name} cannot take over the data: {change}.");
-        }
-
         if (restarted.Position > 0)
         {
             CheckState(restarted, name);

@@ -136,11 +136,6 @@ internal sealed class Instance(IStateMachine machine, SimulatedMember member, Cu
                 machine.Apply(one);
             }
 
-            if (one.ResultOf(0) is CommandOutcome { Rejection: { } rejection } && !Expected.Any(type => type.IsInstanceOfType(rejection)))
-            {
-                throw new StateMachineFailedException(machine.GetType(), one.Last, rejection);
-            }
-
             batch.SetResult(i, one.ResultOf(0));
         }
     }

@@ -110,8 +110,7 @@ internal sealed class TypeLayout
 
     /// <summary>Not <see cref="ImmutableStateMachine{TState}"/>, which holds the user's state.</summary>
     private static bool IsBaseStateMachine(Type type) =>
-        type == typeof(InMemoryStateMachine) || type == typeof(TypedStateMachine) || type == typeof(DurableStateMachine)
-        || type.FullName == "Veche.Embedding.Sqlite.SqliteStateMachine";
+        type == typeof(InMemoryStateMachine) || type == typeof(TypedStateMachine) || type == typeof(DurableStateMachine);
 
     private static bool IsOfTheEngine(PropertyInfo property) => typeof(IStateMachine).GetProperty(property.Name) is not null
         || property.Name == nameof(TypedStateMachine.IsolatesFailures);

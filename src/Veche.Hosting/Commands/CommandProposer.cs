@@ -134,7 +134,7 @@ public sealed class CommandProposer(IReplicaHost host, TypedStateMachine stateMa
         Guid.CreateVersion7(DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), RequestId.UnixMsOf(expired) + 1)));
 
     private static CommandOutcome UnlessFailed(CommandOutcome outcome) =>
-        outcome.Status == CommandStatus.Failed ? throw new CommandFailedException(outcome.Rejection) : outcome;
+        outcome.Status == CommandStatus.Failed ? throw new CommandFailedException(thrown: null) : outcome;
 
     private long Deadline() => _clock.NowNs + (long)timeout.TotalNanoseconds;
 

@@ -10,7 +10,7 @@ namespace Veche.Hosting;
 /// Runs the <see cref="FailureDriver"/> on threads and connections. A call has an entry's index (8 bytes) and whether the callee is to append a skip (1). One
 /// more byte marks an operator's order. It is answered with a <see cref="FailureReport"/>. Thread-safe.
 /// </summary>
-internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, RecordExchange? records, HostLog log, Lifetime life) : IEngineCalls
+internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, HostLog log, Lifetime life) : IEngineCalls
 {
     private const int MaxPauseMs = 256;
     private const int LongCommandSeconds = 30;
@@ -26,9 +26,6 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, R
     /// <summary>The batch that the state machine has not returned from, and since when it is seen at <see cref="_runningIndex"/>.</summary>
     private (IStateMachine StateMachine, List<Entry> Entries, long SinceNs)? _running;
     private long _runningIndex;
-
-    /// <summary>The last command that this member has rejected in doubt, and another for good.</summary>
-    private long _rejectedIndex;
 
     public ReadOnlySpan<byte> Magic => "\0veche.failures.1\0"u8;
 
@@ -55,7 +52,6 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, R
             _awaitedIndex = batch.Count == 0 ? entries[0].Index : 0;
             _running = (stateMachine, entries, host.Clock.NowNs);
             _runningIndex = entries[0].Index;
-            (stateMachine.Unwrapped as TypedStateMachine)?.ConfirmedRejection = _rejectedIndex;
         }
 
         try
@@ -216,14 +212,6 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, R
     {
         MemberId[] others = host.Context.Others;
         FailureReport[] reports = await Task.WhenAll(others.Select(other => ReportOfAsync(other, stuck, isOrdered))).ConfigureAwait(false);
-        if (stuck.Failure.IsRejectionInDoubt && records is not null && Array.IndexOf(reports, new FailureReport(EntryFate.Applied)) is >= 0 and int applied
-            && await records.HasRejectedAsync(others[applied], stuck.Entry.Position).ConfigureAwait(false))
-        {
-            Locked(() => _rejectedIndex = driver.TryRetry(stuck) ? stuck.Entry.Index : _rejectedIndex);
-            host.WakeLoop();
-            return $"Member {others[applied].Value} has rejected it too";
-        }
-
         stuck.OriginHasThisBuild = host.Activator?.Peers.HasThisBuild(stuck.Origin) == true;
         string? obstacle = Locked(() => driver.Obstacle(stuck, others.Zip(reports).ToDictionary(), host.Context, isOrdered));
         if (obstacle is null)

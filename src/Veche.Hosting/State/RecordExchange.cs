@@ -80,11 +80,6 @@ internal sealed class RecordExchange(ReplicaHost host, ReplayGuard own, HostLog 
         }
     }
 
-    /// <summary>True when that member has recorded a rejection there: a result with a format and without a hash.</summary>
-    public async Task<bool> HasRejectedAsync(MemberId member, LogPosition position) =>
-        await AskAsync(member, [position]).ConfigureAwait(false) is { } record
-        && record.Results[position] is > uint.MaxValue and var result && (uint)result == 0;
-
     private static Record? Read(Stream answer, LogPosition[] positions)
     {
         using var reader = new BinaryReader(answer);

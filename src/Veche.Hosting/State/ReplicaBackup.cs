@@ -66,11 +66,21 @@ public static class ReplicaBackup
 
     /// <summary>Reads a backup to its end, and checks all of its checksums. Returns the index of its last entry.</summary>
     /// <exception cref="InvalidDataException">The stream is not a backup, or is damaged or incomplete.</exception>
-    public static async Task<long> VerifyAsync(Stream backup, CancellationToken cancellationToken = default)
+    public static Task<long> VerifyAsync(Stream backup, CancellationToken cancellationToken = default) =>
+        ReadAsync(backup, static image => image.CopyTo(Stream.Null), cancellationToken);
+
+    /// <summary>Passes the state machine's image on, and returns the index of its last entry.</summary>
+    internal static async Task<long> ReadAsync(Stream backup, Action<Stream> read, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(backup);
         await ReadHeadAsync(backup, cancellationToken).ConfigureAwait(false);
-        return await ReadSnapshotAsync(backup, static (_, image) => image.CopyTo(Stream.Null), cancellationToken).ConfigureAwait(false);
+        return await ReadSnapshotAsync(backup, (_, image) => read(image), cancellationToken).ConfigureAwait(false);
+    }
+
+    internal static bool IsAt(string path)
+    {
+        using var file = new BinaryReader(File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        return Magic.SequenceEqual(file.ReadBytes(Magic.Length));
     }
 
     internal static async Task WriteAsync(

@@ -46,7 +46,7 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
                 return false;
             }
 
-            long intervalNs = code is { StateShape: null, Journal: null } ? (long)host.Options.StateCheckInterval.TotalNanoseconds : ShortRecordIntervalNs;
+            long intervalNs = code.StateShape is null ? (long)host.Options.StateCheckInterval.TotalNanoseconds : ShortRecordIntervalNs;
             using Lock.Scope locked = _lock.EnterScope();
             return _recording.IsCompleted && host.Status.AppliedIndex > _recorded.Index && context.NowNs - _recorded.AtNs >= intervalNs
                 && _checks.Driver.Budget.AllowsPeriodic(context.NowNs);
@@ -170,10 +170,19 @@ internal sealed class StateAgreement(ReplicaHost host, IStateMachine stateMachin
     private Action PinRecord(TypedStateMachine code, CancellationToken cancellationToken)
     {
         long index = code.Applied.Index;
-        Func<Dictionary<string, ulong>?>? hash = TrySave(() => code is DurableStateMachine durable
-            ? durable.WhileCommitted<Func<Dictionary<string, ulong>?>?>(static () => null)
-            : StateHasher.PinParts(code, storage.Snapshots.OpenScratch, cancellationToken));
+        Func<Dictionary<string, ulong>?>? hash = TrySave(Pin);
         return () => storage.Replay!.Hashed(index, hash is null ? null : TrySave(hash));
+
+        Func<Dictionary<string, ulong>?>? Pin()
+        {
+            if (code is not DurableStateMachine)
+            {
+                return StateHasher.PinParts(code, storage.Snapshots.OpenScratch, cancellationToken);
+            }
+
+            code.Flush();
+            return null;
+        }
     }
 
     private void EnterIfDamaged(StepContext context)

@@ -109,14 +109,6 @@ internal sealed class FailureDriver(SkipLog skips, long appliedIndex, long lastI
     /// <summary>The handler that is running at this entry will count as having thrown. Until it returns, the state has half of the command.</summary>
     public StuckCommand Abandoned(Entry entry, StateMachineFailedException failure, long nowNs) => Stuck = new StuckCommand(entry, failure, nowNs);
 
-    /// <summary>Lets the handler run again. False when the member is no longer stuck there.</summary>
-    public bool TryRetry(StuckCommand stuck)
-    {
-        bool retries = stuck == Stuck && !IsHalfChanged;
-        Stuck = retries ? null : Stuck;
-        return retries;
-    }
-
     /// <summary>Returns why the state is wrong, when one of these entries skips a command that it has applied; otherwise null.</summary>
     public string? Applied(List<Entry> entries)
     {

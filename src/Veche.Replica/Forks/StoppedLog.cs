@@ -13,6 +13,19 @@ internal sealed record StoppedLog(Lineage Lineage, long LastIndex)
     /// <exception cref="IOException">It cannot be read.</exception>
     public static StoppedLog? Read(IDisk disk)
     {
+        if (Open(disk, out LogIdentity identity) is not { } recovery)
+        {
+            return null;
+        }
+
+        using WriteAheadLog log = recovery.Log;
+        return new StoppedLog(LineageFile.Read(disk).FitTo(recovery.Start), log.Last.Index) { Identity = identity };
+    }
+
+    /// <inheritdoc cref="Read"/>
+    public static LogRecovery? Open(IDisk disk, out LogIdentity identity)
+    {
+        identity = default;
         if (disk.List().FirstOrDefault(static name => Segment.TryParse(name, out _)) is not { } first || LogRepair.Read(disk).Phase != RepairPhase.None)
         {
             return null;
@@ -29,10 +42,9 @@ internal sealed record StoppedLog(Lineage Lineage, long LastIndex)
             return null;
         }
 
-        var options = new LogOptions { Identity = header.Identity, InitialBase = new SnapshotPoint(LogPosition.Zero, Configuration.Empty) };
-        LogRecovery recovery = WriteAheadLog.Open(new DryRunDisk(disk), options);
-        using WriteAheadLog log = recovery.Log;
-        return new StoppedLog(LineageFile.Read(disk).FitTo(recovery.Start), log.Last.Index) { Identity = header.Identity };
+        identity = header.Identity;
+        var options = new LogOptions { Identity = identity, InitialBase = new SnapshotPoint(LogPosition.Zero, Configuration.Empty) };
+        return WriteAheadLog.Open(new DryRunDisk(disk), options);
     }
 
     /// <summary>

@@ -6,7 +6,7 @@ internal sealed class PrefixedStream(ReadOnlyMemory<byte> prefix, Stream rest) :
     private ReadOnlyMemory<byte> _prefix = prefix;
 
     /// <summary>Gets all that is read.</summary>
-    public Stream? Copy { get; init; }
+    public Stream? Copy { get; set; }
 
     public override bool CanRead => true;
 

@@ -96,8 +96,7 @@ internal sealed class StateHasher
             {
                 Dictionary<string, ulong> parts = content.HashParts(cancellationToken);
                 ulong sum = parts.Aggregate(0UL, static (sum, part) => sum + StateDigest.Mix(FormatOf([part.Key]) ^ part.Value));
-                bool hasIndexes = parts.Keys.Any(static path => path.EndsWith(IHashedImage.IndexSuffix, StringComparison.Ordinal));
-                return report with { Format = FormatOf([hasIndexes ? "parts and indexes" : "parts"]), Stored = sum, Parts = parts };
+                return report with { Format = FormatOf(["parts"]), Stored = sum, Parts = parts };
             }
 
             using var digest = new StateDigest(_comparison == StateComparison.Exact, _typed?.StateShape, cancellationToken, isShared);

@@ -240,7 +240,7 @@ internal sealed class OpenedMember : IDisposable
             case StateAtStart.LogTooShort:
                 throw new StartRefusedException($"the state is at index {stateMachine.Applied.Index}, but the log ends at {Log.Last.Index}: the log has lost entries that were applied. Restore the whole data directory from one backup, or remove the member and add it anew with an empty directory.", new FilesMismatchException());
 
-            case StateAtStart.Gap when stateMachine.Unwrapped is IRepairableState { IsRepairedAfterGap: true } durable && !IsAlone():
+            case StateAtStart.Gap when stateMachine.Unwrapped is IRepairableState durable && !IsAlone():
                 durable.Damage = $"its state is missing or an older copy: it ends at entry {stateMachine.Applied.Index}, and the log begins after {Log.Base.Index}";
                 return false;
 

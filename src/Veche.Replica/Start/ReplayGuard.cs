@@ -89,11 +89,9 @@ internal sealed class ReplayGuard : IDisposable
         }
 
         _code.VerifiesLoad = _isNewcomer ? true : null;
-        _code.IsOnTrial = true;
         try
         {
             string? change = VerifiedReplay.Run(stateMachine, storage.Log, storage.Start.CommittedIndex, _record, storage.Failures);
-            _code.IsOnTrial = change is not null;
             return change is null ? true : throw Refusal(change);
         }
         catch (StateMachineFailedException failed)
@@ -104,7 +102,6 @@ internal sealed class ReplayGuard : IDisposable
         }
         catch (StateDamagedException damaged)
         {
-            _code.IsOnTrial = false;
             return _code.ActiveVersion < _code.OldestCodeVersion ? throw Refusal(damaged.Message) : false;
         }
         finally

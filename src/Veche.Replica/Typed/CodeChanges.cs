@@ -19,18 +19,6 @@ internal static class CodeChanges
     /// <param name="before">The <see cref="TypedStateMachine.Types"/> of the code that is active; empty when they are not known.</param>
     public static string? Find(TypedStateMachine code, IReadOnlyDictionary<string, string> before)
     {
-        // A migration in C# may build another schema on an empty store. That must not keep out the build that has run it.
-        bool hasBuiltStore = code.Scripts.Count > 0 && code.IsBuildOf(before);
-        if (!hasBuiltStore && code.FindSchemaChange() is { } schemaChange)
-        {
-            return schemaChange;
-        }
-
-        if (code.Scripts.Find(script => before.GetValueOrDefault(script.Path, script.Value) != script.Value).Path is { } edited)
-        {
-            return $"{edited} has run, and is edited. Leave it as it was, and add a MigrateTo with a new CodeVersion";
-        }
-
         if (code.Active is not { } active)
         {
             return null;

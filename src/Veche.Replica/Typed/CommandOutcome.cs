@@ -27,9 +27,6 @@ public sealed record CommandOutcome(CommandStatus Status, ReadOnlyMemory<byte> R
     /// <summary>The largest session id that has expired; set for <see cref="CommandStatus.Expired"/>. A new session needs a larger one.</summary>
     internal Guid ExpiredThrough { get; init; }
 
-    /// <summary>Why the store has rejected the command at this entry; null for any other outcome, and for a retry.</summary>
-    internal Exception? Rejection { get; init; }
-
     /// <summary>Compares the status and the bytes of the result.</summary>
     public bool Equals(CommandOutcome? other) => other is not null && Status == other.Status && Result.Span.SequenceEqual(other.Result.Span);
 

@@ -5,11 +5,11 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>
-/// A <see cref="TypedStateMachine"/> that keeps its state in a transactional store, such as SQLite. Handlers write into one open transaction. Now and then
+/// A <see cref="TypedStateMachine"/> that keeps its state in a transactional store. Handlers write into one open transaction. Now and then
 /// <see cref="Commit"/> ends it together with a checkpoint: the applied position and the results kept for retries. After a crash the store is back at a
 /// checkpoint, and the member applies the log from there.
 /// </summary>
-public abstract class DurableStateMachine : TypedStateMachine, Integrity.IRepairableState
+public abstract class DurableStateMachine : TypedStateMachine
 {
     private const int PositionBytes = 16;
 
@@ -19,7 +19,6 @@ public abstract class DurableStateMachine : TypedStateMachine, Integrity.IRepair
 
     /// <summary>A call into the store has thrown, so the open transaction may be incomplete or rolled back. It must not be committed or built on.</summary>
     private bool _isBroken;
-    private volatile string? _damage;
 
     /// <inheritdoc cref="TypedStateMachine(JsonSerializerContext, ResultRetention?)"/>
     protected DurableStateMachine(JsonSerializerContext formats, ResultRetention? limits = null)
@@ -46,10 +45,6 @@ public abstract class DurableStateMachine : TypedStateMachine, Integrity.IRepair
         {
             ThrowIfBroken();
             BreakOnFailure(() => base.Apply(batch));
-            if (IsCommitDue && !IsOnTrial)
-            {
-                CommitCheckpoint(syncs: false);
-            }
         }
     }
 
@@ -73,7 +68,6 @@ public abstract class DurableStateMachine : TypedStateMachine, Integrity.IRepair
         {
             BreakOnFailure(() => base.Restore(image, applied));
             _isBroken = false;
-            _damage = DamageOfLoaded;
             CommitCheckpoint();
         }
     }
@@ -84,7 +78,7 @@ public abstract class DurableStateMachine : TypedStateMachine, Integrity.IRepair
     {
         ArgumentNullException.ThrowIfNull(checkpoint);
         using var tables = new MemoryStream(checkpoint, PositionBytes, checkpoint.Length - PositionBytes);
-        ReadTables(tables, hasActive: () => tables.Position < tables.Length);
+        LoadTables(tables);
         Applied = new LogPosition(BinaryPrimitives.ReadInt64LittleEndian(checkpoint), BinaryPrimitives.ReadInt64LittleEndian(checkpoint.AsSpan(8)));
         _durableIndex = Applied.Index;
     }
@@ -111,34 +105,7 @@ public abstract class DurableStateMachine : TypedStateMachine, Integrity.IRepair
     /// <summary>Not used: <see cref="OpenImage"/> takes its place.</summary>
     protected sealed override Action<Stream>? Freeze() => null;
 
-    internal sealed override bool IsBroken => _isBroken && _damage is null;
-
-    /// <summary>What was found wrong with the store, on any thread; null for nothing. The host then has the state replaced.</summary>
-    internal string? Damage
-    {
-        get => _damage;
-        set => _damage = value;
-    }
-
-    /// <summary>A state that ends before the log counts as damaged. Otherwise the member does not start: its state may be on a volume that is not mounted.</summary>
-    internal virtual bool IsRepairedAfterGap => false;
-
-    bool Integrity.IRepairableState.IsRepairedAfterGap => IsRepairedAfterGap;
-
-    string? Integrity.IRepairableState.Damage
-    {
-        get => Damage;
-        set => Damage = value;
-    }
-
-    /// <summary>What the last <c>Load</c> has found wrong with its image; null for nothing.</summary>
-    private protected string? DamageOfLoaded { get; set; }
-
-    /// <summary>The damage to the store that an exception shows; null for none.</summary>
-    internal virtual string? DamageIn(Exception exception) => null;
-
-    /// <summary>At the last commit; null when they are not known. Read by any thread.</summary>
-    internal virtual (long Bytes, long FreeBytes, long WalBytes)? FileSizes => null;
+    internal sealed override bool IsBroken => _isBroken;
 
     internal sealed override IStateImage CaptureState(Func<Stream>? spillTo)
     {
@@ -150,43 +117,7 @@ public abstract class DurableStateMachine : TypedStateMachine, Integrity.IRepair
         }
     }
 
-    /// <summary>The open transaction has grown enough.</summary>
-    internal virtual bool IsCommitDue => false;
-
-    /// <summary>Commits the open transaction with a checkpoint. Without a sync, a power loss may take the commit back.</summary>
-    internal virtual void Store(bool syncs) => Commit(Checkpoint());
-
-    /// <summary>Runs a call while nothing is applied or committed.</summary>
-    internal T WhileLocked<T>(Func<T> call)
-    {
-        lock (_changing)
-        {
-            ThrowIfBroken();
-            return call();
-        }
-    }
-
-    /// <summary>The same after a commit of all that is applied.</summary>
-    internal T WhileCommitted<T>(Func<T> call) => WhileLocked(() =>
-    {
-        CommitCheckpoint(syncs: false);
-        return call();
-    });
-
-    /// <summary>Closes the store between two calls into it, and makes no further ones.</summary>
-    internal void Close(Action close)
-    {
-        lock (_changing)
-        {
-            _isBroken = true;
-            close();
-        }
-    }
-
-    /// <summary>Continues by a part of the <see cref="ResultJournal"/>, after <see cref="Resume"/>.</summary>
-    internal void ResumePart(byte[] part) => Applied = ResultJournal.Replay(part, this);
-
-    internal byte[] Checkpoint()
+    private byte[] Checkpoint()
     {
         using var checkpoint = new MemoryStream();
         Span<byte> position = stackalloc byte[PositionBytes];
@@ -197,46 +128,35 @@ public abstract class DurableStateMachine : TypedStateMachine, Integrity.IRepair
         return checkpoint.ToArray();
     }
 
-    private protected void CommitCheckpoint(bool syncs = true)
+    private void CommitCheckpoint()
     {
         try
         {
-            BreakOnFailure(() => Store(syncs));
-            Volatile.Write(ref _durableIndex, syncs ? Applied.Index : _durableIndex);
+            BreakOnFailure(() => Commit(Checkpoint()));
+            Volatile.Write(ref _durableIndex, Applied.Index);
         }
-        catch (Exception exception) when (exception is not StateDamagedException || _damage is null)
+        catch (Exception exception)
         {
             // Not an IOException, after which the host would go on and save again later.
             throw new InvalidOperationException($"{GetType().Name} could not save its state: {exception.Message}", exception);
         }
     }
 
-    private protected void BreakOnFailure(Action call)
+    private void BreakOnFailure(Action call)
     {
         try
         {
             call();
         }
-        catch (Exception exception) when (exception is not StateMachineFailedException { IsRolledBack: true })
+        catch
         {
             _isBroken = true;
-            if (DamageIn(exception) is { } damage)
-            {
-                _damage = damage;
-                throw new StateDamagedException(damage, exception);
-            }
-
             throw;
         }
     }
 
     private void ThrowIfBroken()
     {
-        if (_isBroken && _damage is { } damage)
-        {
-            throw new StateDamagedException(damage);
-        }
-
         if (_isBroken)
         {
             throw new InvalidOperationException($"The store of {GetType().Name} has failed. Restart the member: it continues from the last checkpoint.");

@@ -78,11 +78,11 @@ public abstract class ImmutableStateMachine<TState> : TypedStateMachine
 
     internal sealed override string? FindEarlyValue() => EarlyValues.Find(State, StateShape, Active!);
 
-    internal sealed override void BeginChange(bool isMigration) => _beforeChange = State;
+    internal sealed override void BeginChange() => _beforeChange = State;
 
     internal sealed override void EndChange() => _beforeChange = default;
 
-    internal sealed override bool TryRollBack(ref Exception thrown)
+    internal sealed override bool TryRollBack()
     {
         State = _beforeChange!;
         EndChange();

@@ -9,10 +9,7 @@ public abstract partial class TypedStateMachine
     /// <summary>The host's time in milliseconds since 1970, for what this member proposes. Null without a host.</summary>
     internal Func<long>? ProposalClock { get; set; }
 
-    /// <summary>Of the handler or migration that is running.</summary>
-    internal CommandContext RunningContext { get; private set; } = CommandContext.Inactive;
-
-    internal virtual bool NeedsContext => _handlers.Exists(static handler => handler.UsesContext);
+    internal bool NeedsContext => _handlers.Exists(static handler => handler.UsesContext);
 
     /// <summary>For a simulation, in which every member has what this code has.</summary>
     internal CommandBuffer EncodeAt(ICommand command, RequestId id, long unixMs) => EncodeActive(command, id, Own.HasContext ? unixMs : null);
@@ -22,9 +19,5 @@ public abstract partial class TypedStateMachine
     private CommandContext ContextAt(long index, long? unixMs, UInt128 session) =>
         _active is { HasContext: true } ? new CommandContext(unixMs ?? _activatedUnixMs, session, index) : CommandContext.Inactive;
 
-    private InvariantCultureScope Enter(CommandContext context)
-    {
-        RunningContext = context;
-        return context.IsActive ? InvariantCultureScope.Enter() : default;
-    }
+    private static InvariantCultureScope Enter(CommandContext context) => context.IsActive ? InvariantCultureScope.Enter() : default;
 }

@@ -10,8 +10,6 @@ public abstract partial class TypedStateMachine
     private int _migratingTo;
     private bool _isMigrating;
     private volatile Exception? _migrationFailure;
-    private Exception? _rejection;
-    private bool _isRejectionInDoubt;
 
     /// <summary>The index of the entry whose handler or migration is running, negated once that is abandoned; 0 for none.</summary>
     private long _runningIndex;
@@ -26,19 +24,13 @@ public abstract partial class TypedStateMachine
     /// <summary>Set by a host that isolates failures.</summary>
     internal bool RollsBack { get; set; }
 
-    /// <summary>
-    /// Code whose version is not active yet may violate a constraint that the previous build keeps. So it rejects only the command at this index, which another
-    /// member has rejected; any other counts as having thrown. Null, as in a replay that is compared with its record: it decides alone.
-    /// </summary>
-    internal long? ConfirmedRejection { get; set; }
-
     /// <summary>A migration of this code has thrown, and would throw again.</summary>
     internal bool HasFailedActivation => _migrationFailure is not null;
 
     internal Exception? MigrationFailure => _migrationFailure;
 
     /// <summary>Notes the state before a handler or the migrations run.</summary>
-    internal virtual void BeginChange(bool isMigration)
+    internal virtual void BeginChange()
     {
     }
 
@@ -47,53 +39,25 @@ public abstract partial class TypedStateMachine
     {
     }
 
-    /// <summary>Goes back to the state at <see cref="BeginChange"/>; false when it cannot. May put the real cause in the exception's place.</summary>
-    internal virtual bool TryRollBack(ref Exception thrown) => false;
-
-    /// <summary>Rolls back if the exception follows from the state and the command alone, as a violated constraint does. No member needs to be asked then.</summary>
-    internal virtual bool TryReject(Exception thrown) => false;
-
-    /// <summary>Called between two entries, before a command.</summary>
-    internal virtual void BeforeCommand()
-    {
-    }
-
-    /// <summary>A handler has returned.</summary>
-    internal virtual void Handled(in Committed entry)
-    {
-    }
-
-    /// <summary>Runs a handler again, for a store that has lost its changes. Nothing was activated since.</summary>
-    internal void Redo(in Committed entry)
-    {
-        if (!CommandEnvelope.TryRead(entry.Data.Span, out CommandEnvelope command))
-        {
-            RunBytes(entry.Data.Span);
-        }
-        else if (Run(HandlerOf(command.Name), command.Payload, ContextAt(entry.Position.Index, command.UnixMs, command.Session)) is null)
-        {
-            throw new InvalidOperationException($"Entry {entry.Position.Index} was applied, and is rejected now.", _rejection);
-        }
-    }
+    /// <summary>Goes back to the state at <see cref="BeginChange"/>; false when it cannot.</summary>
+    internal virtual bool TryRollBack() => false;
 
     internal static TimeoutException Abandonment() => new("An operator has given up the handler while it was running.");
 
     /// <summary>Has the handler that is running at an entry fail, should it ever return. False when none is. Any thread may call it.</summary>
     internal bool TryAbandon(long index) => Interlocked.CompareExchange(ref _runningIndex, -index, index) == index;
 
-    private void BeginRun(bool isMigration)
+    private void BeginRun()
     {
-        BeginChange(isMigration);
+        BeginChange();
         _isChanging = true;
         Volatile.Write(ref _runningIndex, Applied.Index + 1);
     }
 
-    /// <summary>False when the handler was abandoned. From here on it cannot be.</summary>
-    private bool ClaimOutcome() => Interlocked.Exchange(ref _runningIndex, 0) >= 0;
-
     private void EndRun()
     {
-        if (!ClaimOutcome())
+        // From here on the handler cannot be abandoned.
+        if (Interlocked.Exchange(ref _runningIndex, 0) < 0)
         {
             throw Abandonment();
         }
@@ -101,49 +65,19 @@ public abstract partial class TypedStateMachine
         EndChange();
     }
 
-    /// <summary>Null when the command is rejected.</summary>
-    private byte[]? Run(CommandHandler handler, ReadOnlySpan<byte> command, CommandContext context)
+    private byte[] Run(CommandHandler handler, ReadOnlySpan<byte> command, CommandContext context)
     {
         using InvariantCultureScope culture = Enter(context);
-        BeginRun(isMigration: false);
-        byte[]? result;
-        try
-        {
-            result = handler.Apply(command, context, DropsPropertiesOf(handler));
-            EndRun();
-        }
-        catch (Exception exception) when (context.IsActive && RollsBack)
-        {
-            if (!ClaimOutcome() || !TryReject(exception))
-            {
-                throw;
-            }
-
-            _rejection = exception;
-            _isRejectionInDoubt = ActiveVersion < CodeVersion && ConfirmedRejection is { } confirmed && confirmed != Applied.Index + 1;
-            if (_isRejectionInDoubt)
-            {
-                throw;
-            }
-
-            result = null;
-        }
-
+        BeginRun();
+        byte[] result = handler.Apply(command, context, DropsPropertiesOf(handler));
+        EndRun();
         _isChanging = false;
         return result;
     }
 
-    private object? ApplyBytes(in Committed entry)
+    private object? ApplyBytes(ReadOnlySpan<byte> command)
     {
-        object? result = RunBytes(entry.Data.Span);
-        Handled(entry);
-        return result;
-    }
-
-    private object? RunBytes(ReadOnlySpan<byte> command)
-    {
-        using InvariantCultureScope culture = Enter(CommandContext.Inactive);
-        BeginRun(isMigration: false);
+        BeginRun();
         object? result = Apply(command);
         EndRun();
         _isChanging = false;
@@ -153,7 +87,7 @@ public abstract partial class TypedStateMachine
     private void Migrate(int version, CommandContext context)
     {
         using InvariantCultureScope culture = Enter(context);
-        BeginRun(isMigration: true);
+        BeginRun();
         _isMigrating = true;
         RunMigrations(after: ActiveVersion, through: version, inSteps: context.IsActive);
         EndRun();
@@ -167,17 +101,10 @@ public abstract partial class TypedStateMachine
         bool isOfHandler = _isChanging;
         Volatile.Write(ref _runningIndex, 0);
         _isChanging = false;
-        bool isInDoubt = _isRejectionInDoubt;
-        bool isRolledBack = isInDoubt || (isOfHandler && TryRollBack(ref thrown) && RollsBack);
-        _isRejectionInDoubt = false;
+        bool isRolledBack = isOfHandler && TryRollBack() && RollsBack;
         _migrationFailure = _isMigrating ? thrown : _migrationFailure;
         _isMigrating = false;
-        return new StateMachineFailedException(GetType(), at, thrown)
-        {
-            IsOfHandler = isOfHandler,
-            IsRolledBack = isRolledBack,
-            IsRejectionInDoubt = isInDoubt,
-        };
+        return new StateMachineFailedException(GetType(), at, thrown) { IsOfHandler = isOfHandler, IsRolledBack = isRolledBack };
     }
 
     /// <summary>Its caller is told that it had no effect, so a retry that is in the log already must have none either.</summary>
@@ -186,7 +113,6 @@ public abstract partial class TypedStateMachine
         if (CommandEnvelope.TryRead(skipped.Data.Span, out CommandEnvelope command) && !command.Name.IsEmpty)
         {
             ResultsOf(command).Note(command, result: null);
-            Journal?.Add(command, outcome: null);
         }
     }
 }

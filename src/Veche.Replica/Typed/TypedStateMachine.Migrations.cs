@@ -23,9 +23,6 @@ public abstract partial class TypedStateMachine
     /// <summary>Null unless a new build with a <c>Save</c> of its own is proving itself.</summary>
     internal SaveProof? SaveProof { get; set; }
 
-    /// <summary>The code is proving itself, so its store must not commit.</summary>
-    internal bool IsOnTrial { get; set; }
-
     /// <summary>New rules were activated since the host last reset this. A snapshot is due, so that no restart needs the old ones.</summary>
     internal bool WantsSnapshot { get; set; }
 
@@ -45,19 +42,15 @@ public abstract partial class TypedStateMachine
     /// <summary>Identifies the compiled code. Set by a host that records it.</summary>
     internal string? Build { get; set; }
 
-    /// <summary>A name and a hash for each script that builds the store. A new member runs them too, so one that has run must not change.</summary>
-    internal List<(string Path, string Value)> Scripts { get; } = [];
-
-    /// <summary>What must be equal at all members before an activation: the scripts, and the compiled code of each migration that has yet to run.</summary>
-    internal IEnumerable<(string Path, string Value)> ComparedScripts => Scripts.Concat(
+    /// <summary>What must be equal at all members before an activation: the compiled code of each migration that has yet to run.</summary>
+    internal IEnumerable<(string Path, string Value)> ComparedScripts =>
         from migration in _migrationHashes ??= RuntimeFeature.IsDynamicCodeSupported ? HashPendingMigrations() : []
         where migration.Version > (_active?.Version ?? 1)
-        select ($"the migration to version {migration.Version}", migration.Hash));
+        select ($"the migration to version {migration.Version}", migration.Hash);
 
-    /// <summary>By path: the type of each property, the name of each enum value, the scripts, the meanings and the version.</summary>
+    /// <summary>By path: the type of each property, the name of each enum value, the meanings and the version.</summary>
     internal SortedDictionary<string, string> Types => new(
         Shapes.SelectMany(static each => each.Shape.Types.Select(type => (Path: each.Prefix + type.Key, type.Value)))
-            .Concat(Scripts)
             .Concat(_handlers.SelectMany(ResultChanges.TypesOf))
             .Concat(Meanings.Select(static meaning => (Path: CodeChanges.MeaningOf + meaning.Subject, meaning.Value)))
             .Append((Path: CodeChanges.Version, Value: CodeVersion.ToString(CultureInfo.InvariantCulture)))
@@ -89,7 +82,7 @@ public abstract partial class TypedStateMachine
     /// <param name="after">The version of the state.</param>
     /// <param name="through">The version to reach.</param>
     /// <param name="inSteps">Each sees its own version as active. Otherwise all see the last, as before <see cref="Capabilities.Context"/>.</param>
-    internal void RunMigrations(int after, int through, bool inSteps)
+    private void RunMigrations(int after, int through, bool inSteps)
     {
         try
         {
@@ -108,9 +101,6 @@ public abstract partial class TypedStateMachine
     /// <summary>These types were recorded by this very code.</summary>
     internal bool IsBuildOf(IReadOnlyDictionary<string, string> types) =>
         types.TryGetValue(CodeChanges.Build, out string? build) && build == Build && Types.All(type => types.GetValueOrDefault(type.Key) == type.Value);
-
-    /// <summary>How the store's schema differs from the one that this code makes, and what to do; null when it does not.</summary>
-    internal virtual string? FindSchemaChange() => null;
 
     /// <inheritdoc cref="EarlyValues.Find"/>
     internal virtual string? FindEarlyValue() => null;

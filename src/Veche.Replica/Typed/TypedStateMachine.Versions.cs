@@ -21,10 +21,7 @@ public abstract partial class TypedStateMachine
     /// The rules in force after the last applied entry. It rises to <see cref="CodeVersion"/> at one position of the log, once all members have that, and is
     /// part of the state. A handler that branches on it replays each command by the rules that were in force for it.
     /// </summary>
-    public int ActiveVersion => PinnedVersion ?? (_migratingTo is > 0 and int migrating ? migrating : _active?.Version ?? 1);
-
-    /// <summary>That of the state which the calling thread has pinned (<see cref="PinForRead"/>); otherwise null.</summary>
-    internal virtual int? PinnedVersion => null;
+    public int ActiveVersion => _migratingTo is > 0 and int migrating ? migrating : _active?.Version ?? 1;
 
     /// <summary>Null until the members have once agreed on what all of them have.</summary>
     internal Capabilities? Active => _active;
@@ -36,7 +33,7 @@ public abstract partial class TypedStateMachine
             .Concat(NeedsContext ? [Capabilities.Context] : [])
             .Append(Capabilities.StringKeys));
 
-    /// <summary>What this member tells the others: also the hashes of its scripts, which are compared and never activated.</summary>
+    /// <summary>What this member tells the others: also the hashes of its migrations, which are compared and never activated.</summary>
     internal Capabilities Offer =>
         new(Own.Version, Own.Names.Concat(ComparedScripts.Select(static script => ActivationDriver.NameOfScript(script.Path, script.Value))));
 

@@ -97,10 +97,9 @@ public abstract partial class TypedStateMachine : IStateMachine
             Committed entry = batch.Entries[i];
             if (entry.Kind == EntryKind.Command)
             {
-                BeforeCommand();
                 try
                 {
-                    batch.SetResult(i, CommandEnvelope.TryRead(entry.Data.Span, out CommandEnvelope command) ? Apply(entry, command) : ApplyBytes(entry));
+                    batch.SetResult(i, CommandEnvelope.TryRead(entry.Data.Span, out CommandEnvelope command) ? Apply(entry, command) : ApplyBytes(entry.Data.Span));
                 }
                 catch (Exception exception) when (exception is not StateDamagedException)
                 {
@@ -130,19 +129,12 @@ public abstract partial class TypedStateMachine : IStateMachine
     /// <inheritdoc/>
     public virtual void Restore(Stream image, LogPosition applied)
     {
-        byte[] start = new byte[Magic.Length + 1];
-        int read = image.ReadAtLeast(start, start.Length, throwOnEndOfStream: false);
-        int format = read == start.Length && start.AsSpan().StartsWith(Magic) ? start[^1] : 0;
-        if (format > 2)
-        {
-            throw new InvalidDataException($"the snapshot has format {format}, of a later version of Veche. Run that version");
-        }
-
-        (RetainedResults, Capabilities?, RetainedResults, long) before = (_sessions, _active, _stringKeys, _activatedUnixMs);
+        using PrefixedStream state = ReadHead(image, out Tables tables);
+        var before = new Tables(_sessions, _active, _stringKeys, _activatedUnixMs);
         try
         {
             // First, so that Load sees the version under which the state was saved.
-            ReadTables(format > 0 ? image : null, hasActive: () => format == 2);
+            (_sessions, _active, _stringKeys, _activatedUnixMs) = tables;
             Require(_active);
             if (!IsUnused && ActiveVersion < OldestCodeVersion)
             {
@@ -151,7 +143,7 @@ public abstract partial class TypedStateMachine : IStateMachine
             }
 
             using StateDigest? stored = SaveProof is null ? null : new StateDigest(isExact: false, shape: null, CancellationToken.None);
-            using var state = new PrefixedStream(format > 0 ? default : start.AsMemory(0, read), image) { Copy = stored };
+            state.Copy = stored;
             Load(state);
             if (stored is not null)
             {
@@ -236,17 +228,6 @@ public abstract partial class TypedStateMachine : IStateMachine
     /// <summary>A call into its store has failed half-way, so the member cannot go on.</summary>
     internal virtual bool IsBroken => false;
 
-    /// <summary>Null unless the store keeps the results by their changes.</summary>
-    internal ResultJournal? Journal { get; set; }
-
-    /// <summary>Lets the calling thread read this state beside later commands, until it is disposed of. Null when commands have to wait for a read.</summary>
-    internal virtual IDisposable? PinForRead() => null;
-
-    /// <summary>Called before <see cref="PinForRead"/>, outside all locks. It may wait.</summary>
-    internal virtual void BeforeRead()
-    {
-    }
-
     internal RetainedResults ResultsOf(CommandEnvelope command) => command.HasStringKey ? _stringKeys : _sessions;
 
     /// <summary>Null for an entry that is no typed command.</summary>
@@ -258,28 +239,12 @@ public abstract partial class TypedStateMachine : IStateMachine
     {
         CommandOutcome { Status: CommandStatus.Applied, Result: var bytes } when HandlerOf(entry) is { } handler =>
             ((ulong)handler.ResultFormat << 32) | (uint)handler.HashOf(bytes.Span),
-        CommandOutcome { Rejection: not null } => (ulong)HandlerOf(entry)!.ResultFormat << 32,
         SkippedCommand => AppliedRecord.Skipped,
         _ => 0,
     };
 
-    /// <summary>The snapshot of a state that no command has made, and that has been migrated to a version.</summary>
-    internal IStateImage AsOfVersion(int version, IStateImage state) => new StateImage(
-        state.Applied,
-        destination =>
-        {
-            if (version > 1)
-            {
-                destination.Write([.. Magic, 2]);
-                new RetainedResults().Freeze()(destination);
-                destination.Write(new Capabilities(version, Own.Names).ToBytes());
-                new RetainedResults(byArrival: true).Freeze()(destination);
-                destination.Write(new byte[Own.HasContext ? sizeof(long) : 0]);
-            }
-
-            state.WriteTo(destination);
-        },
-        state);
+    /// <summary>The application's own state in a snapshot.</summary>
+    internal static Stream SkipTables(Stream image) => ReadHead(image, out _);
 
     /// <summary>Copies the tables now, and returns what writes the copy.</summary>
     private protected Action<Stream> FreezeTables()
@@ -295,19 +260,40 @@ public abstract partial class TypedStateMachine : IStateMachine
         return active.HasContext ? write + (destination => destination.Write(time)) : write;
     }
 
+    /// <summary>Continues from what <see cref="FreezeTables"/> wrote, which is all of the stream.</summary>
+    private protected void LoadTables(Stream source) =>
+        (_sessions, _active, _stringKeys, _activatedUnixMs) = ReadTables(source, hasActive: () => source.Position < source.Length);
+
+    /// <summary>Reads a snapshot up to the application's own state, and returns the stream of that.</summary>
+    private static PrefixedStream ReadHead(Stream image, out Tables tables)
+    {
+        byte[] start = new byte[Magic.Length + 1];
+        int read = image.ReadAtLeast(start, start.Length, throwOnEndOfStream: false);
+        int format = read == start.Length && start.AsSpan().StartsWith(Magic) ? start[^1] : 0;
+        if (format > 2)
+        {
+            throw new InvalidDataException($"the snapshot has format {format}, of a later version of Veche. Run that version");
+        }
+
+        tables = ReadTables(format > 0 ? image : null, hasActive: () => format == 2);
+        return new PrefixedStream(format > 0 ? default : start.AsMemory(0, read), image);
+    }
+
     /// <param name="source">What <see cref="FreezeTables"/> wrote; null for empty tables.</param>
     /// <param name="hasActive">Asked after the sessions.</param>
-    private protected void ReadTables(Stream? source, Func<bool> hasActive)
+    private static Tables ReadTables(Stream? source, Func<bool> hasActive)
     {
-        _sessions = source is null ? new RetainedResults() : RetainedResults.Read(source);
-        _active = source is not null && hasActive() ? Capabilities.Read(source) : null;
-        _stringKeys = _active is null ? new RetainedResults(byArrival: true) : RetainedResults.Read(source!, byArrival: true);
-        Span<byte> time = stackalloc byte[sizeof(long)];
-        if (_active is { HasContext: true })
+        RetainedResults sessions = source is null ? new RetainedResults() : RetainedResults.Read(source);
+        if (source is null || !hasActive())
         {
-            source!.ReadExactly(time);
-            _activatedUnixMs = BinaryPrimitives.ReadInt64LittleEndian(time);
+            return new Tables(sessions, Active: null, new RetainedResults(byArrival: true), ActivatedUnixMs: 0);
         }
+
+        var active = Capabilities.Read(source);
+        var stringKeys = RetainedResults.Read(source, byArrival: true);
+        Span<byte> time = stackalloc byte[sizeof(long)];
+        source.ReadExactly(active.HasContext ? time : default);
+        return new Tables(sessions, active, stringKeys, active.HasContext ? BinaryPrimitives.ReadInt64LittleEndian(time) : 0);
     }
 
     private CommandOutcome Apply(in Committed entry, CommandEnvelope command)
@@ -319,19 +305,11 @@ public abstract partial class TypedStateMachine : IStateMachine
 
         RequireRules();
         CommandHandler handler = HandlerOf(command.Name);
-        _rejection = null;
-        CommandOutcome outcome = ResultsOf(command).Apply(
+        return ResultsOf(command).Apply(
             command,
             handler.Name,
             (Code: this, Handler: handler, Context: ContextAt(entry.Position.Index, command.UnixMs, command.Session)),
             static (payload, call) => call.Code.Run(call.Handler, payload, call.Context));
-        Journal?.Add(command, outcome);
-        if (outcome.Status == CommandStatus.Applied)
-        {
-            Handled(entry);
-        }
-
-        return _rejection is null ? outcome : outcome with { Rejection = _rejection };
     }
 
     private IStateImage CaptureOrSpill(Func<Stream>? spillTo)
@@ -378,4 +356,6 @@ public abstract partial class TypedStateMachine : IStateMachine
 
         throw new NotSupportedException($"The command '{Encoding.UTF8.GetString(name)}' has no handler. Run a version that has one");
     }
+
+    private readonly record struct Tables(RetainedResults Sessions, Capabilities? Active, RetainedResults StringKeys, long ActivatedUnixMs);
 }

@@ -30,9 +30,9 @@ internal sealed class Till : TypedStateMachine, IStateMachine
 
     public bool MayUseReserve(ReadOnlyMemory<byte> command) => command.Span.EndsWith(new byte[sizeof(long)]);
 
-    internal override void BeginChange(bool isMigration) => _totalBefore = Total;
+    internal override void BeginChange() => _totalBefore = Total;
 
-    internal override bool TryRollBack(ref Exception thrown)
+    internal override bool TryRollBack()
     {
         Total = _totalBefore;
         return true;

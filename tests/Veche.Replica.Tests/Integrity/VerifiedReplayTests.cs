@@ -102,11 +102,10 @@ public sealed class VerifiedReplayTests : IDisposable
     }
 
     [Fact]
-    public void Code_needs_the_active_rules_and_schema_also_with_nothing_to_replay()
+    public void Code_needs_the_active_rules_also_with_nothing_to_replay()
     {
         Assert.Null(Replay(new Till(version: 2, oldest: 2)));
         Assert.Throws<StateDamagedException>(() => Replay(new Till(version: 2, oldest: 2).Activated(1)));
-        Assert.Equal("a column is gone", Replay(new Till { SchemaChange = "a column is gone" }));
     }
 
     public void Dispose() => _record.Dispose();

@@ -58,15 +58,6 @@ public sealed partial class CodeChangesTests
     }
 
     [Fact]
-    public void Another_schema_or_an_edited_script_is_refused()
-    {
-        Assert.Equal("a column is gone", Change(new Till(), new Till { SchemaChange = "a column is gone" }));
-        var before = new Till { Scripts = { ("first", "1") } };
-        AssertBegins("first has run, and is edited", Change(before, new Till { Scripts = { ("first", "2") } }));
-        Assert.Null(Change(before, new Till { Scripts = { ("first", "1"), ("second", "2") } }));
-    }
-
-    [Fact]
     public void A_snapshot_is_refused_when_loading_loses_or_invents_a_value()
     {
         Release<Paired> old = Storing<Paired>(1).Activated();

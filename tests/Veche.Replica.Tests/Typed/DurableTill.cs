@@ -20,15 +20,9 @@ internal sealed class DurableTill : DurableStateMachine
 
     public List<byte[]> Commits { get; } = [];
 
-    public bool WantsCommit { get; init; }
-
     public bool IsFull { get; set; }
 
-    internal override bool IsCommitDue => WantsCommit;
-
     public void SaveTo(Stream destination) => Save(destination);
-
-    internal override bool TryRollBack(ref Exception thrown) => true;
 
     protected override void Commit(byte[] checkpoint) => Commits.Add(IsFull ? throw new IOException("The disk is full.") : checkpoint);
 

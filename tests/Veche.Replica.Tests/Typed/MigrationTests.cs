@@ -11,7 +11,7 @@ public sealed class MigrationTests
         var code = new Till(version: 5);
         Array.ForEach([5, 4, 3, 2], version => code.Migrating(version, () => code.Calls.Add($"{version} in {code.ActiveVersion}")));
         code.Activated(2).Activated(2).Activated(4).Activated(3);
-        Assert.Equal(["migrate", "2 in 2", "end", "migrate", "3 in 4", "4 in 4", "end"], code.Calls);
+        Assert.Equal(["begin", "2 in 2", "end", "begin", "3 in 4", "4 in 4", "end"], code.Calls);
         Assert.Equal((true, false), (code.MigratesAfter(4), code.MigratesAfter(5)));
     }
 
@@ -57,11 +57,11 @@ public sealed class MigrationTests
     [Fact]
     public void Only_a_skipped_request_is_noted_and_its_retry_fails_too()
     {
-        var code = new Till { Journal = new ResultJournal() };
+        var code = new Till();
         code.FeedSkipped(Bytes(1));
         code.FeedSkipped(ActivationOf(code.Own));
+        Assert.True(code.IsUnused);
         code.FeedSkipped(DepositOf(1));
-        Assert.Equal(1, code.Journal!.Count);
         Assert.Equal("Failed", new Till().RestoredFrom(code).Feed(DepositOf(1)));
     }
 

@@ -60,8 +60,6 @@ internal sealed class Till : TypedStateMachine
 
     public bool CanRollBack { get; init; }
 
-    public string? SchemaChange { get; init; }
-
     public List<string> Calls { get; } = [];
 
     public Till Migrating(int to, Action migrate)
@@ -76,13 +74,11 @@ internal sealed class Till : TypedStateMachine
         return this;
     }
 
-    internal override void BeginChange(bool isMigration) => Calls.Add(isMigration ? "migrate" : "begin");
+    internal override void BeginChange() => Calls.Add("begin");
 
     internal override void EndChange() => Calls.Add("end");
 
-    internal override bool TryRollBack(ref Exception thrown) => CanRollBack;
-
-    internal override string? FindSchemaChange() => SchemaChange;
+    internal override bool TryRollBack() => CanRollBack;
 
     protected override object? Apply(ReadOnlySpan<byte> command) => Add((sbyte)command[0]);
 

@@ -16,16 +16,21 @@ public sealed class ReplicatedSqlite : IStateMachine, IDegradable, IDisposable
     private volatile Func<string?>? _refusal;
 
     /// <summary>Opens or creates the files. The registration calls this.</summary>
-    /// <exception cref="IOException">The directory is in use, or holds the database of a <see cref="SqliteStateMachine"/>.</exception>
+    /// <exception cref="IOException">The directory is in use, or holds the database of a <c>SqliteStateMachine</c>.</exception>
     public ReplicatedSqlite(StateDirectory directory)
     {
         ArgumentNullException.ThrowIfNull(directory);
-        _disk = new RealDisk(directory.Path);
+        DirectoryPath = directory.Path;
+        if (File.Exists(Path.Combine(DirectoryPath, HandlerData.DatabaseName)))
+        {
+            throw new IOException($"{DirectoryPath} belongs to a SqliteStateMachine, and was not changed. Give this member an empty DataDirectory and a new "
+                + $"ClusterId, and call {nameof(ReplicatedSqliteFiles.ImportDatabaseAsync)} with the old DataDirectory.");
+        }
+
+        _disk = new RealDisk(DirectoryPath);
         try
         {
-            Store = _disk.Exists("state.db")
-                ? throw new IOException($"{directory.Path} belongs to a {nameof(SqliteStateMachine)}. Export its database, and import that into a new cluster.")
-                : new PageStore(_disk);
+            Store = new PageStore(_disk);
         }
         catch
         {
@@ -49,6 +54,8 @@ public sealed class ReplicatedSqlite : IStateMachine, IDegradable, IDisposable
     string? IDegradable.Refusal => _refusal?.Invoke();
 
     internal PageStore Store { get; }
+
+    internal string DirectoryPath { get; }
 
     /// <summary>The member is told of each change, and disposed of with this.</summary>
     internal DatabaseMember Attach(DatabaseMember member, Func<string?> refusal)

@@ -1,5 +1,6 @@
 using Microsoft.Data.Sqlite;
 using Veche.Hosting.Threads;
+using Veche.Log;
 using Veche.Pages;
 
 namespace Veche.Embedding.Sqlite;
@@ -17,17 +18,20 @@ public static class ReplicatedSqliteFiles
     /// a majority runs. The file is only read.
     /// </summary>
     /// <param name="replica">The one that <c>AddReplicatedSqlite</c> has registered.</param>
-    /// <param name="path">The file.</param>
+    /// <param name="path">The file. Or what a <c>SqliteStateMachine</c> has left: a backup, or a stopped member's data directory.</param>
     /// <param name="cancellationToken">Gives up, until the copy has begun.</param>
     /// <returns>False when the replicated database has tables already. Nothing has changed then.</returns>
-    /// <exception cref="IOException">The file is missing or damaged, or it is at the registered path and the database has other data.</exception>
+    /// <exception cref="IOException">The file is missing or damaged, or it may lack writes, or the database would hide its data.</exception>
     /// <exception cref="SqliteException">The transaction failed, or its outcome is unknown.</exception>
     public static async Task<bool> ImportDatabaseAsync(this IReplica<ReplicatedSqlite> replica, string path, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(path);
         DatabaseRegistration database = DatabaseRegistration.Of(replica);
         bool isImported = false;
-        await LongWork.RunAsync(() => isImported = Import(database, path, cancellationToken)).ConfigureAwait(false);
+        string scratch = Path.Combine(((ReplicaService<ReplicatedSqlite>)replica).StateMachine.DirectoryPath, "import");
+        await LongWork.RunAsync(() => isImported = HandlerData.IsAt(path)
+            ? ImportHandlerData(database, path, scratch, cancellationToken)
+            : Import(database, path, cancellationToken)).ConfigureAwait(false);
         return isImported;
     }
 
@@ -51,24 +55,56 @@ public static class ReplicatedSqliteFiles
         await destination.FlushAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    private static bool Import(DatabaseRegistration database, string path, CancellationToken cancellationToken)
+    private static bool ImportHandlerData(DatabaseRegistration database, string path, string scratch, CancellationToken cancellationToken)
     {
-        string local = Vfs.LocalFileAt(path);
+        DurablePath.Delete(scratch);
+        DurablePath.CreateDirectory(scratch);
         try
         {
-            LentConnection.With(
-                local, SqliteOpenMode.ReadOnly, static _ => { }, file => IntegrityCheck.Require(file, cancellationToken.ThrowIfCancellationRequested));
+            string file = Path.Combine(scratch, HandlerData.DatabaseName);
+            long lastCommand = HandlerData.Extract(path, file, cancellationToken);
+            if (Import(database, file, cancellationToken))
+            {
+                return true;
+            }
+
+            // Each member has its own directory, and the first to import may have been behind.
+            using SqliteConnection target = OpenTarget(database);
+            if (!HasTable(target, HandlerData.Receipt) || !HasRows(target, $"{HandlerData.Receipt} WHERE Applied >= {lastCommand}"))
+            {
+                throw new IOException($"The replicated database has tables already, and lacks commands that {path} has. Stop all members, empty their new "
+                    + "directories, and import this source first, before any member migrates.");
+            }
+
+            return false;
+        }
+        finally
+        {
+            DurablePath.Delete(scratch);
+        }
+    }
+
+    private static bool Import(DatabaseRegistration database, string path, CancellationToken cancellationToken)
+    {
+        using var source = new SqliteConnection(
+            $"{new SqliteConnectionStringBuilder { DataSource = Vfs.LocalFileAt(path), Mode = SqliteOpenMode.ReadOnly, Pooling = false }}");
+        try
+        {
+            source.Open();
+            IntegrityCheck.Require(source, cancellationToken);
         }
         catch (SqliteException error)
         {
             throw new IOException($"{path} cannot be imported: {error.Message} Check the path, and run PRAGMA integrity_check on the file.", error);
         }
 
+        if (HasTable(source, HandlerData.Checkpoints))
+        {
+            throw new IOException($"{path} belongs to a SqliteStateMachine, whose log may have later commands. Pass the member's DataDirectory.");
+        }
+
         string? hash = Vfs.Resolve(path) == database.Path ? LocalPath.HashOf(path) : null;
-        using var source = new SqliteConnection($"{new SqliteConnectionStringBuilder { DataSource = local, Mode = SqliteOpenMode.ReadOnly, Pooling = false }}");
-        using var target = new SqliteConnection($"{new SqliteConnectionStringBuilder { DataSource = database.Path, Vfs = Vfs.Name, Pooling = false }}");
-        source.Open();
-        DatabaseRegistration.OpenForImport(target);
+        using SqliteConnection target = OpenTarget(database);
         DatabaseHandle handle = VfsFiles.DatabaseOf(target)!;
         handle.BeginBatchAsync(cancellationToken).GetAwaiter().GetResult();
         bool isEmpty = !HasRows(target, "sqlite_schema");
@@ -84,7 +120,7 @@ public static class ReplicatedSqliteFiles
             handle.EndBatch(target, commits: true);
         }
         else if (hash is not null && HasRows(source, "sqlite_schema")
-            && !(HasRows(target, $"sqlite_schema WHERE name = '{Receipt}'") && HasRows(target, $"{Receipt} WHERE Sha256 = '{hash}'")))
+            && !(HasTable(target, Receipt) && HasRows(target, $"{Receipt} WHERE Sha256 = '{hash}'")))
         {
             throw new IOException($"{path} cannot be imported: the replicated database has tables that did not come from this file, and would hide its data. "
                 + "Move the file away, or import it into a new cluster before any member migrates.");
@@ -97,6 +133,15 @@ public static class ReplicatedSqliteFiles
 
         return isEmpty;
     }
+
+    private static SqliteConnection OpenTarget(DatabaseRegistration database)
+    {
+        var target = new SqliteConnection($"{new SqliteConnectionStringBuilder { DataSource = database.Path, Vfs = Vfs.Name, Pooling = false }}");
+        DatabaseRegistration.OpenForImport(target);
+        return target;
+    }
+
+    private static bool HasTable(SqliteConnection connection, string name) => HasRows(connection, $"sqlite_schema WHERE name = '{name}'");
 
     private static bool HasRows(SqliteConnection connection, string rows)
     {

@@ -268,25 +268,6 @@ internal sealed partial class ServerLog(ILogger logger)
 
     public void CollectionFailed(string reason) => CollectionFailed(logger, reason);
 
-    [LoggerMessage(EventId = 272, Level = LogLevel.Information, Message = "converting the store to format 1: at key {Done} of {Keys}")]
-    private static partial void ConvertingStore(ILogger logger, long done, long keys);
-
-    public void ConvertingStore(long done, long keys) => ConvertingStore(logger, done, keys);
-
-    [LoggerMessage(EventId = 273, Level = LogLevel.Information, Message = "the store has format 1, which earlier releases open")]
-    private static partial void StoreConverted(ILogger logger);
-
-    public void StoreConverted() => StoreConverted(logger);
-
-    [LoggerMessage(
-        EventId = 274,
-        Level = LogLevel.Information,
-        Message = "all members know store format 2: large values are stored once from now on. To go back to an earlier release, first start with "
-            + "--veche-store-format=1")]
-    private static partial void StoreFormatAllowed(ILogger logger);
-
-    public void StoreFormatAllowed() => StoreFormatAllowed(logger);
-
     [LoggerMessage(EventId = 264, Level = LogLevel.Warning, Message = "the store could not be flushed and continues in memory: {Reason}")]
     private static partial void FlushFailed(ILogger logger, string reason);
 

@@ -257,7 +257,7 @@ public sealed partial class KeyValueStore : IReportsWaits
     private void BeginBatch(MvccWriter writer)
     {
         writer.Begin(_meta);
-        writer.MinReferencedBytes = MinReferencedBytes;
+        writer.MinReferencedBytes = LargeValueBytes;
         writer.MaxHeldBytes = Math.Min(MaxHeldBytes, SpillLimits?.BatchBytes / 7 * 3 ?? MaxHeldBytes);
         _engine.Batch.SpillLimits = SpillLimits;
         writer.Events.KeepsAll = EventSink is not (null or WatchHub);

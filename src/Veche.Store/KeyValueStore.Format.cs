@@ -1,6 +1,3 @@
-using Veche.Replica;
-using Veche.Store.Engine;
-using Veche.Store.Images;
 using Veche.Store.Mvcc;
 
 namespace Veche.Store;
@@ -11,11 +8,7 @@ namespace Veche.Store;
 /// </summary>
 public sealed partial class KeyValueStore
 {
-    private volatile bool _mayReference;
-
-    /// <summary>
-    /// The format that a program must know to open the store: 1, or 2 from the first large value on that was written while <see cref="IsFormat2Allowed"/>.
-    /// </summary>
+    /// <summary>1 until the first large value is written, then 2. A value of format 1 is converted when its key is written.</summary>
     public int Format
     {
         get
@@ -27,42 +20,6 @@ public sealed partial class KeyValueStore
         }
     }
 
-    /// <summary>True when large values are stored once. It is true from the start in a store that was opened empty or in format 2.</summary>
-    public bool IsFormat2Allowed => _mayReference;
-
     /// <summary>Values of so many bytes are large. Set before the store is used.</summary>
     internal int LargeValueBytes { get; set; } = ValueReference.MinValueBytes;
-
-    private int MinReferencedBytes => _mayReference ? LargeValueBytes : int.MaxValue;
-
-    /// <summary>Stores large values once from now on; those that are there are converted when their keys are written. May be called from any thread.</summary>
-    public void AllowFormat2() => (_mayReference, _installer.KeepsFormat1) = (true, false);
-
-    /// <summary>What <see cref="ConvertToFormat1"/> would write, in bytes. Reads every key.</summary>
-    /// <exception cref="IOException">The store cannot be read.</exception>
-    public long CountReferencedBytes()
-    {
-        long bytes = 0;
-        using IEngineView view = _engine.OpenView().ForLongWalk();
-        using IEngineIterator iterator = view.OpenIterator();
-        for (iterator.Seek([KeyLayout.Current]); Format != StoreMeta.InlineFormat && iterator.IsValid && iterator.Key[0] == KeyLayout.Current; iterator.Next())
-        {
-            bytes += ValueReference.Is(iterator.Value) ? ValueReference.FullLength(iterator.Value) : 0;
-        }
-
-        return bytes;
-    }
-
-    /// <summary>
-    /// Gives the store format 1, which every release opens, and keeps it until <see cref="AllowFormat2"/>. Takes the space of all large current values once
-    /// more. Called before the store is used. After a failure or a crash the store still has format 2, and the next call goes on from there.
-    /// </summary>
-    /// <param name="progress">Told after each converted value how many keys have been looked at, of <see cref="Keys"/>. Default: none.</param>
-    /// <exception cref="StateFullException">There is not enough space.</exception>
-    /// <exception cref="IOException">The store cannot be read or written.</exception>
-    public void ConvertToFormat1(Action<long>? progress = null)
-    {
-        (_mayReference, _installer.KeepsFormat1) = (false, true);
-        _meta = Installer.InFormat1(_engine, _meta, progress);
-    }
 }

@@ -27,7 +27,6 @@ public sealed partial class KeyValueStore : IStagingStateMachine
             old = _engine;
             _engine = next;
             _meta = meta;
-            _mayReference |= meta.Format == StoreMeta.ReferenceFormat;
             _durableIndex = next.IsDurable ? meta.Applied.Index : 0;
             _state = StoreState.Of(next, meta);
             _writer?.Dispose();

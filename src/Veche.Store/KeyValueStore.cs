@@ -36,7 +36,7 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
         _options = options;
         _home = home;
         _recent = RecentKeyValues.Beside(options.CacheBytes);
-        _installer = new Installer(home, () => MinReferencedBytes, reason => RemovalFailed?.Invoke(reason));
+        _installer = new Installer(home, () => LargeValueBytes, reason => RemovalFailed?.Invoke(reason));
         _engine = home.OpenEngine();
         Watch(_engine);
         _reclaimer = new HistoryReclaimer(_engine);
@@ -60,7 +60,6 @@ public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDispo
     private (StoreMeta Meta, StoreState State, AuthView Auth) Load()
     {
         _meta = LoadMeta();
-        _mayReference = _meta.Format == StoreMeta.ReferenceFormat || _meta.Applied == LogPosition.Zero;
         AdoptHash(_meta);
         _durableIndex = _engine.IsDurable ? _meta.Applied.Index : 0;
         LoadLeases();

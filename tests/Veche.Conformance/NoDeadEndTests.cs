@@ -73,7 +73,6 @@ public sealed class NoDeadEndTests
 
     [Theory]
     [InlineData("defragmentation")]
-    [InlineData("conversion")]
     [InlineData("saving a snapshot")]
     [InlineData("restoring a snapshot")]
     [InlineData("salvage")]
@@ -100,7 +99,6 @@ public sealed class NoDeadEndTests
         Output output = operation switch
         {
             "defragmentation" => await VecheAsync("defrag", endpoints, "--timeout=1m"),
-            "conversion" => await VecheAsync(["serve", .. member.Flags, "--veche-store-format=1"]),
             "saving a snapshot" => await VecheAsync("snapshot", "save", target, endpoints, "--timeout=1m"),
             "restoring a snapshot" => await VecheAsync("snapshot", "restore", snapshot, "--data-dir", target),
             _ => await VecheAsync("snapshot", "salvage", target, disk.DataDirectory),

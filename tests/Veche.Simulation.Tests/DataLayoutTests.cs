@@ -12,7 +12,7 @@ public sealed class DataLayoutTests
     [Theory]
     [InlineData(null)]
     [InlineData("wal")]
-    public void Moves_in_both_directions_lose_nothing_on_a_full_disk_wherever_the_power_is_cut(string? wal)
+    public void A_move_into_the_member_folder_loses_nothing_on_a_full_disk_wherever_the_power_is_cut(string? wal)
     {
         int cuts = 0;
         for (ulong seed = 1; seed <= 300; seed++)
@@ -33,12 +33,11 @@ public sealed class DataLayoutTests
             bool IsIn(string folder, string name) => files.ReadText($"{folder}/{name}") == $"data/{name}";
             for (int start = 0; start < 8; start++)
             {
-                bool movesIn = random.Chance(0.6);
                 (disk.FreeBytes, disk.OperationsUntilCrash) = (0, random.Below(50));
                 Exception? cut = Record.Exception(() =>
                 {
                     data.FinishInterrupted();
-                    (movesIn ? data.MoveIntoMember : (Action)data.MoveOutOfMember)();
+                    data.MoveIntoMember();
                 });
                 disk.Crash(new CrashPlan(), random);
                 cuts += cut is null ? 0 : 1;
@@ -46,19 +45,19 @@ public sealed class DataLayoutTests
                 Assert.True(cut is null or CrashException, $"seed {seed}: {cut}");
                 Assert.False(data.HasTwoStates || data.HasOnlyMarker || data.HasLostMarker, $"seed {seed}: the next start is refused");
                 Assert.All(kept, path => Assert.Equal(path, files.ReadText(path)));
-                Assert.All(state, name => Assert.True(IsIn("data", name) ^ IsIn("data/member", name) && (cut is not null || IsIn("data", name) != movesIn)));
+                Assert.All(state, name => Assert.True(IsIn("data", name) ^ IsIn("data/member", name) && (cut is not null || IsIn("data/member", name))));
                 Assert.True(files.ReadText(data.Identity) == "data/identity.json" && files.FileExists($"{data.Store}/a") && data.HasLog);
 
                 bool earlierReleaseRefuses = files.Read("data/identity.json") is []
                     || (!files.Exists("data/identity.json") && !files.Exists("data/log") && files.Exists("data/member/snap"));
                 Assert.True(earlierReleaseRefuses || state.Skip(1).All(name => IsIn("data", name)), $"seed {seed}: an earlier release lacks data");
-                if (cut is null && movesIn)
+                if (cut is null)
                 {
                     Assert.Equal(["before-reset", "member", "removed-7", "rollback"], disk.Files.At("data").Names);
                 }
             }
         }
 
-        Assert.InRange(cuts, 500, 2000);
+        Assert.InRange(cuts, 200, 2000);
     }
 }

@@ -81,7 +81,7 @@ public sealed class AnswerMessageTests
     public void A_list_bypasses_the_block_cache_after_two_mebibytes(int keys, bool bypasses)
     {
         // Each record has half a mebibyte.
-        _store.Store.ConvertToFormat1();
+        _store.Store.LargeValueBytes = int.MaxValue;
         _store.Txn(Puts("k", keys, (512 << 10) - 14));
         var request = new RangeRequest(AllKeys()) { KeysOnly = true };
         using RangeMessage message = _store.Store.OpenRangeMessage(request);

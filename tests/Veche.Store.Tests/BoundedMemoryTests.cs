@@ -22,10 +22,8 @@ public sealed class BoundedMemoryTests : IDisposable
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
-    [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public void An_install_writes_large_values_out_as_it_reads_them(int format)
+    [Fact]
+    public void An_install_writes_large_values_out_as_it_reads_them()
     {
         using StoreHarness source = WithLargeValues(16);
         using var image = new MemoryStream();
@@ -35,13 +33,9 @@ public sealed class BoundedMemoryTests : IDisposable
         }
 
         using var target = KeyValueStore.Open(new StoreOptions { DataDirectory = _directory });
-        if (format == 1)
-        {
-            target.ConvertToFormat1();
-        }
 
         // The image has each value twice, and format 2 writes it once.
-        _readBytes = format == 1 ? 0 : -16 * Mib;
+        _readBytes = -16 * Mib;
         target.Restore(new ObservedStream(image.ToArray(), Observe), source.Store.Applied);
         Assert.InRange(_heldBytes, Mib, MaxHeldBytes);
         Assert.Equal(source.Store.HashHistory(0, out _, out _), target.HashHistory(0, out _, out _));

@@ -63,25 +63,6 @@ public sealed class StagingTests : IDisposable
         AssertHasSourcesState(store, format: 2);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void A_member_that_keeps_format_1_converts_a_native_snapshot(bool keepsItWhenReceiving)
-    {
-        using StoreHarness store = OpenOld();
-        if (keepsItWhenReceiving)
-        {
-            store.Store.ConvertToFormat1();
-        }
-
-        LogPosition position = Receive(store, Image(isNative: true));
-        store.Store.ConvertToFormat1();
-        Install(store, position);
-        AssertHasSourcesState(store, format: 1);
-        using StoreHarness again = Open(CopyAsAfterCrash(Home, Path.Combine(_root, "copy")));
-        AssertHasSourcesState(again, format: 1);
-    }
-
     [Fact]
     public void A_store_in_memory_keeps_the_image_in_the_snapshot_file()
     {
@@ -98,7 +79,6 @@ public sealed class StagingTests : IDisposable
         LogPosition position = Receive(store, Image(isNative: true));
         using StoreHarness again = Open(CopyAsAfterCrash(Home, Path.Combine(_root, "copy")));
         Assert.Equal("old=x", again.Keys("\0", "\0"));
-        again.Store.AllowFormat2();
         Install(again, position);
         AssertHasSourcesState(again, format: 2);
     }

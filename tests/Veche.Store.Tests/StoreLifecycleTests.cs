@@ -40,7 +40,6 @@ public sealed class StoreLifecycleTests
         KeyValueStore store = again.Store;
         Assert.Equal((2, 2, 2, 2), (store.LeaseCount, store.Members.Count, store.RemovedMembers.Count, store.Alarms.Count));
         Assert.Equal(("3.4", 13L, 2L, Store.Standby), (store.DowngradeTarget, store.DurableIndex, store.HistoryFloor, store.Standby));
-        Assert.Equal(!installs, store.IsFormat2Allowed);
         Assert.IsNotType<StoreError>(again.Do(new() { Session = new() { Close = new() { Id = 7 } } }));
         Assert.Equal(SessionErrors.Unknown, again.Do(new() { Session = new() { Close = new() { Id = 9 } } }));
         Assert.Equal(6, Check(again).AppliedSince);
@@ -161,17 +160,6 @@ public sealed class StoreLifecycleTests
     }
 
     [Fact]
-    public void A_conversion_to_format_1_writes_the_large_current_values()
-    {
-        _store.Txn(Then(PutOp("a", 2000), PutOp("b", 5), PutOp("c", 3000)));
-        Assert.Equal((2, 2012L + 3012), (Store.Format, Store.CountReferencedBytes()));
-        Assert.Equal(4, _home.Engine.ReadsOf(() => Store.CountReferencedBytes()));
-        Store.ConvertToFormat1();
-        Assert.Equal((1, 0L, false), (Store.Format, Store.CountReferencedBytes(), _home.Open().Store.IsFormat2Allowed));
-        Assert.InRange(_home.Engine.ReadsOf(() => Store.CountReferencedBytes()), 0, 1);
-    }
-
-    [Fact]
     public void An_installed_state_is_watched_and_tidied_as_itself_and_a_restart_knows_how_far()
     {
         Store.Caches.Changes.Remember(KeyRange.All, new(default, new Revision(9, 0), []));
@@ -197,9 +185,9 @@ public sealed class StoreLifecycleTests
         using var bytes = new MemoryStream();
         ((INativeImage)image).WriteNativeTo(bytes);
         bytes.Position = 0;
-        Assert.False(old.IsFormat2Allowed);
+        Assert.Equal(1, old.Format);
         old.Restore(bytes, source.Store.Applied);
-        Assert.True(old.IsFormat2Allowed);
+        Assert.Equal(2, old.Format);
     }
 
     private static void FailIf(bool fails)

@@ -68,8 +68,10 @@ internal sealed class SnapshotExchange(
             isCostly = false;
             index = captured.Point.Position.Index;
             loop.Post(new ReplicaInput.SnapshotSending(send.To, index));
-            (PeerConnection dialed, Action<Stream> write) = await DialAsync(send, address, captured.Image).ConfigureAwait(false);
-            using PeerConnection connection = dialed;
+            (ConnectionPurpose purpose, Action<Stream> write) = captured.Image is INativeImage { HasNativeFormat: true } native
+                ? (ConnectionPurpose.NativeSnapshot, native.WriteNativeTo)
+                : (send.ForWitness ? ConnectionPurpose.WitnessSnapshot : ConnectionPurpose.Snapshot, (Action<Stream>)captured.Image.WriteTo);
+            using PeerConnection connection = await dialer.DialAsync(send.To, address, purpose, life.Stopping).ConfigureAwait(false);
             isCostly = true;
             log.SendingSnapshot(index, send.To);
             await SnapshotTransfer.SendAsync(connection.Stream, send.Term, captured.Point, write, life.Stopping).ConfigureAwait(false);
@@ -94,25 +96,6 @@ internal sealed class SnapshotExchange(
         }
 
         loop.Post(new ReplicaInput.SnapshotSent(send.To, delivered, index));
-    }
-
-    /// <summary>Connects, and returns what writes the image in the shortest format that the receiver knows.</summary>
-    private async Task<(PeerConnection Connection, Action<Stream> Write)> DialAsync(SnapshotSend send, DnsEndPoint address, IStateImage image)
-    {
-        Task<PeerConnection> Dial(ConnectionPurpose purpose) => dialer.DialAsync(send.To, address, purpose, life.Stopping);
-        if (image is not INativeImage { HasNativeFormat: true } native)
-        {
-            return (await Dial(send.ForWitness ? ConnectionPurpose.WitnessSnapshot : ConnectionPurpose.Snapshot).ConfigureAwait(false), image.WriteTo);
-        }
-
-        try
-        {
-            return (await Dial(ConnectionPurpose.NativeSnapshot).ConfigureAwait(false), native.WriteNativeTo);
-        }
-        catch (PeerRefusedException refusal) when (refusal.Status == HandshakeStatus.Malformed)
-        {
-            return (await Dial(ConnectionPurpose.Snapshot).ConfigureAwait(false), image.WriteTo);
-        }
     }
 
     public async Task ReceiveAsync(MemberId from, bool forWitness, Stream stream, CancellationToken cancellationToken)

@@ -1,6 +1,6 @@
 namespace Veche.Replica.Images;
 
-/// <summary>An image that can also be written as it is stored, which is shorter, but which earlier releases cannot restore.</summary>
+/// <summary>An image that can also be written as it is stored, which is shorter but differs between members.</summary>
 internal interface INativeImage
 {
     /// <summary>False when it is stored as <see cref="IStateImage.WriteTo"/> writes it.</summary>

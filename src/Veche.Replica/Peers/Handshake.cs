@@ -18,7 +18,7 @@ internal enum ConnectionPurpose : byte
     /// <summary>Asked by a member that starts: is there a connection from one with its id already? See <c>PresenceQuery</c>.</summary>
     Presence = 5,
 
-    /// <summary>A snapshot as its sender stores it (<see cref="Images.INativeImage"/>). An earlier release answers Malformed, and is sent a <see cref="Snapshot"/>.</summary>
+    /// <summary>A snapshot as its sender stores it (<see cref="Images.INativeImage"/>).</summary>
     NativeSnapshot = 6,
 
     /// <summary>Asked by a leader before it adds a member: see <see cref="Veche.Replica.Newcomer"/>. An earlier release answers Malformed.</summary>

@@ -71,7 +71,7 @@ internal sealed partial class DataFiles
     /// <summary>Changes to layout 2.</summary>
     public void MoveIntoMember()
     {
-        string[] names = NamesToMove(root);
+        string[] names = NamesToMove();
         if (names.Length > 0)
         {
             files.CreateDirectory(MemberFolder);
@@ -94,29 +94,11 @@ internal sealed partial class DataFiles
         DeletePlaceholder();
     }
 
-    /// <summary>Changes to layout 1.</summary>
-    public void MoveOutOfMember()
+    /// <summary>For a state that cannot move. Marks <c>member/</c>, so that a copy of it does not pass for a backup.</summary>
+    public void KeepLayout1()
     {
-        string[] names = NamesToMove(MemberFolder);
-        if (!files.FileExists(Marker))
-        {
-            // An interrupted move in has left it.
-            DeleteIfExists(MarkerRecord);
-        }
-
-        WritePlaceholder();
-        foreach (string name in names.OrderBy(static name => name == IdentityName))
-        {
-            files.Move(InMember(name), In(name));
-        }
-
-        foreach (string guard in new[] { LogGuard, DatabaseGuard, Path.Combine(EtcdSnapshots, GuardName) })
-        {
-            DeleteIfExists(guard);
-            DeleteIfEmpty(Path.GetDirectoryName(guard)!);
-        }
-
-        if (!files.FileExists(EtcdDatabase))
+        WriteGuards();
+        if (!HasStateIn(MemberFolder) && !files.FileExists(EtcdDatabase))
         {
             // In the other order, a crash in between would look like a deleted or a copied member/.
             Array.ForEach(HasOwnMember ? [Marker, MarkerRecord] : new[] { MarkerRecord, Marker }, path => WriteIfMissing(path, []));
@@ -170,7 +152,7 @@ internal sealed partial class DataFiles
 
     private IEnumerable<string> DamagedStoresIn(string folder) => ListIfExists(folder, DamagedStoreName).Where(files.DirectoryExists);
 
-    /// <summary>The placeholder, or the empty <c>log</c> that <see cref="Restore"/> puts beside it.</summary>
+    /// <summary>The placeholder, or the empty <c>log</c> that restores of earlier releases put beside it.</summary>
     private bool IsStandIn(string name) => name switch
     {
         IdentityName => HasPlaceholder,
@@ -178,9 +160,9 @@ internal sealed partial class DataFiles
         _ => false,
     };
 
-    private string[] NamesToMove(string folder)
+    private string[] NamesToMove()
     {
-        string[] names = [.. NamesIn(folder)];
+        string[] names = [.. NamesIn(root)];
         if (names.Length > 0 && HasLog)
         {
             // Throws while a member runs here.

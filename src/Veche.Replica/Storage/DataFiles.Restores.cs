@@ -27,10 +27,6 @@ internal sealed partial class DataFiles
         {
             T result = fill(unfinished);
             unfinished.WriteGuards();
-
-            // Scripts test for this folder to see that a restore has succeeded. The first start removes both.
-            unfinished.WritePlaceholder();
-            files.CreateDirectory(unfinished.In(LogName));
             DeletePlaceholder();
             files.Move(unfinished.Root, target);
             PlaceRestored();
@@ -67,11 +63,7 @@ internal sealed partial class DataFiles
         return result;
     }
 
-    public void CommitRecovery(DataFiles member)
-    {
-        member.DeletePlaceholder();
-        files.Move(member.Root, Recovered.Root);
-    }
+    public void CommitRecovery(DataFiles member) => files.Move(member.Root, Recovered.Root);
 
     /// <summary>The earlier data must be put aside, and the generation written.</summary>
     public void PlaceRecovered()

@@ -9,7 +9,7 @@ namespace Veche.Server.Membership;
 /// Asks each member that is connected, every few seconds, for a sign of life, and measures how long the answer took: the way there and back, and how busy
 /// the other is. And with the same clock, so that a member at rest wakes up no more often, it takes a sample of this one.
 /// </summary>
-internal sealed class RoundTrips(MemberContext member, MemberSamples samples, ClusterVersion versions, ServerLog log) : IAsyncDisposable
+internal sealed class RoundTrips(MemberContext member, MemberSamples samples, ClusterVersion versions) : IAsyncDisposable
 {
     /// <summary>First byte of a call between members that wants a sign of life; the answer is the member's version.</summary>
     public const byte CallKind = 90;
@@ -48,8 +48,7 @@ internal sealed class RoundTrips(MemberContext member, MemberSamples samples, Cl
                     Configuration configuration = member.Host.Status.Configuration;
                     measuring = Task.WhenAll(configuration.Voters.Concat(configuration.Learners)
                         .Where(other => other != member.Identity.Self)
-                        .Select(MeasureAsync)
-                        .Append(AllowStoreFormatAsync()));
+                        .Select(MeasureAsync));
                 }
             }
         }
@@ -59,18 +58,6 @@ internal sealed class RoundTrips(MemberContext member, MemberSamples samples, Cl
         }
 
         await measuring.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    /// <summary>No other member sees this store's files. They wait for all members so that an upgrade can be undone until it is complete.</summary>
-    private async Task AllowStoreFormatAsync()
-    {
-        if (member.Options.StoreFormat > 1
-            && !member.Store.IsFormat2Allowed
-            && await versions.FindWhoIsBehindAsync(SharedFeature.StoreFormat2, _stop.Token).ConfigureAwait(false) is null)
-        {
-            member.Store.AllowFormat2();
-            log.StoreFormatAllowed();
-        }
     }
 
     private async Task MeasureAsync(MemberId other)

@@ -14,9 +14,6 @@ internal sealed record SharedFeature(string What, int Level)
     /// <summary>An older member skips the commands that change the cluster's role, so its state would differ.</summary>
     public static SharedFeature Standby { get; } = new("following a cluster, or being followed,", 3);
 
-    /// <summary>A release below level 3 refuses to open such a store.</summary>
-    public static SharedFeature StoreFormat2 { get; } = new("store format 2", 3);
-
     /// <summary>An older leader ignores a gateway's veto, and an older member does not store that leases are open to any keep-alive.</summary>
     public static SharedFeature Cutover { get; } = new("a cutover from etcd", 4);
 

@@ -379,26 +379,6 @@ public sealed record ServerOptions
     /// <summary>Defragment at the start when that frees so many megabytes (<c>--bootstrap-defrag-threshold-megabytes</c>). Default 0: never.</summary>
     public long BootstrapDefragThresholdMegabytes { get; init; }
 
-    /// <summary>
-    /// The newest format of the store's files (<c>--veche-store-format</c>). 2 stores large values once. 1 converts the store back at the start and keeps
-    /// it so, for an earlier release. Default 2.
-    /// </summary>
-    public int StoreFormat
-    {
-        get;
-        init => field = value is 1 or 2 ? value : throw new OptionException($"--veche-store-format is 1 or 2; not {value}");
-    } = 2;
-
-    /// <summary>
-    /// Where the state is in the data directory (<c>--veche-data-layout</c>): 2 for inside <c>member/</c>, or 1 for beside it, as earlier releases need.
-    /// A start moves it. A <see cref="StoreFormat"/> of 1 implies 1. Default 2.
-    /// </summary>
-    public int DataLayout
-    {
-        get;
-        init => field = value is 1 or 2 ? value : throw new OptionException($"--veche-data-layout is 1 or 2; not {value}");
-    } = 2;
-
     /// <summary>Serve profiles of Go's runtime (<c>--enable-pprof</c>). Default false. Has no effect: there is none.</summary>
     public bool EnablePprof { get; init; }
 

@@ -22,13 +22,6 @@ internal static class LayoutCheck
             throw new ServerStartException(refusal);
         }
 
-        // Every release that needs store format 1 also needs layout 1.
-        if (options.DataLayout == 1 || options.StoreFormat == 1)
-        {
-            log.KeepsLayout1(data.MemberFolder, $"--veche-{(options.DataLayout == 1 ? "data-layout" : "store-format")} is 1");
-            return false;
-        }
-
         if (data.StateOutside is [_, ..] outside && outside.Append(data.MemberFolder).FirstOrDefault(IsLinkOrMountPoint) is { } pinned)
         {
             log.KeepsLayout1(data.MemberFolder, $"{pinned} is a link or a mount point");

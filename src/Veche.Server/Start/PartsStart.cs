@@ -97,7 +97,6 @@ internal sealed class PartsStart
         {
             _parts.Add(new CertificateWarnings(_member.Certificates, _loggers.CreateLogger("veche"), TimeProvider.System)).Start();
             ListenToStore();
-            StoreConversion.Run(_options, _store, _log);
             StartDefragmentation.Run(_options, _store, _log);
             AuditWriter? audit = readers.AddIfAny(AuditWriter.Of(_member, _log));
             ArchiveWriter? archive = readers.AddIfAny(ArchiveWriter.Of(_member, _log, _loggers));
@@ -136,7 +135,7 @@ internal sealed class PartsStart
             _parts.Add(new AutoCompactor(_member, _log, proposals)).Start();
             _parts.Add(new StoreFlusher(_store, _log, host, _options.DataDirectory, DataDirectory.MinFreeBytesApart(_options))).Start();
             _parts.Add(_collector).Start(host.ReleaseBallast);
-            _parts.Add(new RoundTrips(_member, samples, _versions, _log)).Start();
+            _parts.Add(new RoundTrips(_member, samples, _versions)).Start();
             _parts.Add(publication).Start();
             _parts.Add(canaries).Start();
             return new StartedMember(_store, host, web, _observer, publication, canaries, archive, _parts, _log, _stop);

@@ -232,8 +232,7 @@ internal sealed partial class MemberHost
         var content = new MemoryStream();
         using (image)
         {
-            // Every other receiver stands for an earlier release.
-            Action<Stream> write = image is INativeImage { HasNativeFormat: true } native && point.Position.Index % 2 == 0 ? native.WriteNativeTo : image.WriteTo;
+            Action<Stream> write = image is INativeImage { HasNativeFormat: true } native ? native.WriteNativeTo : image.WriteTo;
             write(content);
         }
 

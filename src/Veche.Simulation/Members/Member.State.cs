@@ -35,26 +35,15 @@ internal sealed partial class Member : IEventSink
     public void Reset() => _hub!.Reset();
 
     /// <summary>
-    /// Members of a world store values differently, and each start changes that: every value once, only the long ones once, or back to format 1. No random
-    /// number is drawn for it.
+    /// Members of a world store values differently, and each start changes that: every value once, only the long ones once, or all twice, as in format 1.
+    /// No random number is drawn for it.
     /// </summary>
-    private void ChooseStoreFormat()
+    private void ChooseStoreFormat() => Store.LargeValueBytes = ((_world.Plan.Seed + (ulong)Number + (ulong)Incarnation) % 3) switch
     {
-        ulong choice = (_world.Plan.Seed + (ulong)Number + (ulong)Incarnation) % 3;
-        Store.LargeValueBytes = choice == 0 ? 1 : ValueBytes.ShortLength + 1;
-        if (choice < 2 || IsStateWrong)
-        {
-            Store.AllowFormat2();
-            return;
-        }
-
-        if (Store.Format > 1)
-        {
-            _world.Count("stores converted to format 1");
-        }
-
-        Store.ConvertToFormat1();
-    }
+        0 => 1,
+        1 => ValueBytes.ShortLength + 1,
+        _ => int.MaxValue,
+    };
 
     public override bool TryApply(List<Entry> entries, ApplyBatch batch)
     {

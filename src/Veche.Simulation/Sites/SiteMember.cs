@@ -37,12 +37,8 @@ internal sealed class SiteMember(StandbyScenario world, Site site, MemberHost ho
         base.OpenState();
         if (world.IsCombined)
         {
-            Store.LargeValueBytes = 1;
-            if (!site.Cluster.IsDeployed)
-            {
-                // The old release knows no other.
-                Store.ConvertToFormat1();
-            }
+            // Before the deployment, the stores have format 1.
+            Store.LargeValueBytes = site.Cluster.IsDeployed ? 1 : int.MaxValue;
         }
 
         Store.RollingBack = forkRevision =>
@@ -70,12 +66,6 @@ internal sealed class SiteMember(StandbyScenario world, Site site, MemberHost ho
 
     public override bool TryApply(List<Entry> entries, ApplyBatch batch)
     {
-        if (site.Cluster.IsDeployed)
-        {
-            // What the new release brings, once no member has the old one.
-            Store.AllowFormat2();
-        }
-
         entries.ForEach(entry => world.Judge.Commits(site, entry));
         _savedAfter = long.MaxValue;
         Store.Apply(batch);

@@ -33,7 +33,7 @@ internal static class DirectoryStart
         }
         else
         {
-            data.MoveOutOfMember();
+            data.KeepLayout1();
         }
 
         data.MoveLogToWalDirectory();

@@ -17,9 +17,6 @@ internal sealed class Installer(IStoreHome home, Func<int> minReferencedBytes, A
     /// <summary>Keeps a staged state from being removed while it is installed.</summary>
     private readonly System.Threading.Lock _stagedLock = new();
 
-    /// <summary>The operator has asked for format 1, so a snapshot in format 2 is converted too. Set before the store is used.</summary>
-    public bool KeepsFormat1 { get; set; }
-
     /// <summary>All that the snapshot of a staged state holds.</summary>
     private static ReadOnlySpan<byte> ReceiptMagic => "vechestg"u8;
 
@@ -54,37 +51,6 @@ internal sealed class Installer(IStoreHome home, Func<int> minReferencedBytes, A
     }
 
     public void RemoveLeftovers() => Removing(home.Confirm);
-
-    public static StoreMeta InFormat1(IKeyValueEngine engine, StoreMeta meta, Action<long>? progress = null)
-    {
-        if (meta.Format == StoreMeta.InlineFormat)
-        {
-            return meta;
-        }
-
-        var loader = new BulkLoader(engine);
-        using (IEngineView view = engine.OpenView().ForLongWalk())
-        using (IEngineIterator iterator = view.OpenIterator())
-        {
-            long keys = 0;
-            for (iterator.Seek([KeyLayout.Current]); iterator.IsValid && iterator.Key[0] == KeyLayout.Current; iterator.Next())
-            {
-                keys++;
-                if (ValueReference.Is(iterator.Value))
-                {
-                    loader.Put(iterator.Key, ValueReference.Resolve(view, iterator.Value));
-                    progress?.Invoke(keys);
-                }
-            }
-        }
-
-        // Last: what survives a crash is a prefix of the batches.
-        meta = meta with { Format = StoreMeta.InlineFormat };
-        loader.Put([KeyLayout.Meta], meta.ToArray());
-        loader.Commit();
-        engine.Flush();
-        return meta;
-    }
 
     /// <summary>Reads the magic: true for a receipt, false for an image.</summary>
     private static bool IsReceipt(Stream snapshot)
@@ -124,7 +90,6 @@ internal sealed class Installer(IStoreHome home, Func<int> minReferencedBytes, A
         {
             (next, Action makeCurrent) = open();
             StoreMeta meta = image is null ? ReadImageMeta(next, applied) : Fill(next, image, applied);
-            meta = KeepsFormat1 ? InFormat1(next, meta) : meta;
             var successor = new Successor(next, meta, KeyValueStore.ReadAuth(next), StandbyWriter.Read(next));
             next.Flush();
             if (makesCurrent)

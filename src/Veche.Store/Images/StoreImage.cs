@@ -32,7 +32,7 @@ internal sealed class StoreImage(IEngineView view, StoreMeta meta) : IStateImage
         pairs.End();
     }
 
-    /// <summary>Members of every release install the image.</summary>
+    /// <summary>Equal states give equal images, whatever their stores' formats.</summary>
     private ReadOnlySpan<byte> InFormat1(IEngineIterator pair, scoped ref byte[] buffer) => pair.Key[0] switch
     {
         KeyLayout.Current => ValueReference.Resolve(view, pair.Value, ref buffer),

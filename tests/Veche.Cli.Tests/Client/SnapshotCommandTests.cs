@@ -54,6 +54,6 @@ public sealed class SnapshotCommandTests : IDisposable
             "https://10.0.0.1:2380");
         Assert.Equal(0, restored.Code);
         Assert.Contains("jumps to a new revision", restored.Output, StringComparison.Ordinal);
-        Assert.True(Directory.Exists(Path.Combine(data, "log")));
+        Assert.True(Directory.Exists(Path.Combine(data, "member", "log")));
     }
 }

@@ -17,7 +17,6 @@ public sealed class EtcdTakeoverTests : IDisposable
 {
     private const ulong SingleMember = 0x8e9e05c52164694d;
     private readonly string _directory = Directory.CreateTempSubdirectory("veche-takeover-").FullName;
-    private int _layout = 2;
     private bool _keepsRevision = true;
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
@@ -138,9 +137,12 @@ public sealed class EtcdTakeoverTests : IDisposable
             Extract(first);
         }
 
-        _layout = layout;
         await PutAndStopAsync("ruined");
-        _layout = 2;
+        if (layout == 1)
+        {
+            await MemberFolderTests.ToLayout1Async(_directory);
+        }
+
         Extract("restored-3.5", PathOf("restored"));
         await MemberFolderTests.RunAsync(_directory, restore);
         File.SetLastWriteTimeUtc(PathOf("member/snap/db"), DateTime.UnixEpoch);
@@ -251,7 +253,6 @@ public sealed class EtcdTakeoverTests : IDisposable
         {
             Memory = false,
             DataDirectory = _directory,
-            DataLayout = _layout,
             NoBumpRevision = _keepsRevision,
         });
 

@@ -67,7 +67,8 @@ public sealed class MemberFolderTests : IDisposable
     [Fact]
     public async Task Nothing_is_moved_from_under_a_running_member()
     {
-        await using VecheServer running = await StartAsync(layout: 1, wal: null, "data");
+        await CountAndWriteAsync(layout: 1);
+        using var running = new Log.RealDisk(Path.Combine(_directory, "data", "log"));
         await Assert.ThrowsAsync<ServerStartException>(() => CountAndWriteAsync());
         Assert.True(Directory.Exists(Path.Combine(_directory, "data", "store")));
     }
@@ -83,20 +84,38 @@ public sealed class MemberFolderTests : IDisposable
         Assert.Equal(0, shell.ExitCode);
     }
 
-    private Task<VecheServer> StartAsync(int layout, string? wal, string data) => QuickServer.StartAsync(QuickServer.Options with
+    /// <summary>Arranges a stopped member's files as a release with layout 1 had them.</summary>
+    internal static Task ToLayout1Async(string directory) => RunAsync(directory, """
+        for name in identity.json log store auto-compaction taken-from-etcd.json; do [ ! -e member/$name ] || mv member/$name .; done
+        rm -rf member/snap/db member/wal/0-veche.wal member/snap/veche-layout-2
+        for file in member/*/*/*.before-takeover; do [ ! -e "$file" ] || mv "$file" "${file%/*/*}/$(basename "$file" .before-takeover)"; done
+        rm -rf member/*/taken-over-by-veche
+        [ -e member/snap/db ] || { rmdir member/snap && touch member/veche-data-is-beside-this-folder member-is-marked; }
+        """);
+
+    private Task<VecheServer> StartAsync(string? wal, string data) => QuickServer.StartAsync(QuickServer.Options with
     {
         Memory = false,
-        DataLayout = layout,
         DataDirectory = Path.Combine(_directory, data),
         WalDirectory = wal is null ? null : Path.Combine(_directory, wal),
     });
 
-    /// <summary>Starts the member, writes once, and stops.</summary>
+    /// <summary>Starts the member, writes once, stops, and leaves the directory in a layout.</summary>
     /// <returns>How many writes it had before.</returns>
     private async Task<long> CountAndWriteAsync(int layout = 2, string? wal = null, string data = "data")
     {
-        await using VecheServer server = await StartAsync(layout, wal, data);
-        using GrpcChannel channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
-        return (await new KV.KVClient(channel).PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8("a"), PrevKv = true })).PrevKv?.Version ?? 0;
+        PutResponse put;
+        await using (VecheServer server = await StartAsync(wal, data))
+        {
+            using GrpcChannel channel = GrpcChannel.ForAddress(server.ClientAddresses[0]);
+            put = await new KV.KVClient(channel).PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8("a"), PrevKv = true });
+        }
+
+        if (layout == 1)
+        {
+            await ToLayout1Async(Path.Combine(_directory, data));
+        }
+
+        return put.PrevKv?.Version ?? 0;
     }
 }

@@ -1,51 +1,20 @@
-using System.Globalization;
-using System.Text.RegularExpressions;
 using Google.Protobuf;
-using Microsoft.Extensions.Logging;
 using Veche.Api;
-using Veche.Server.Options;
-using Veche.Server.Tests.Integrity;
-using Veche.Store;
 
 namespace Veche.Server.Tests.Upkeep;
 
-/// <summary>When a member's store takes format 2 and gives it up, and that the space of large values comes back.</summary>
-public sealed partial class StoreFormatTests : SocketClusterTests
+/// <summary>When a member's store takes format 2, and that the space of large values comes back.</summary>
+public sealed class StoreFormatTests : SocketClusterTests
 {
-    private const int StoreConverted = 273;
-    private const int StoreFormatAllowed = 274;
-
-    private EventLog _log = new();
-
     [Fact]
-    public async Task An_older_store_waits_for_every_member_and_can_be_converted_back()
+    public async Task A_store_takes_format_2_with_its_first_large_value()
     {
-        (string Name, Uri Url)[] cluster = Places(3);
-        await Task.WhenAll(cluster.Select(member => StartAsync(member.Name, cluster, InFormat1)));
-        await Task.WhenAll(Servers.Values.Select(static server => server.Published));
-        await PutAsync(seed: 1);
-        await StopAsync("m2");
-        Assert.Equal(1, await StopAndReadFormatAsync());
-
-        // The second keep-alive is sent when all that belongs to the first is done.
-        VecheServer m0 = await StartAsync("m0", cluster);
-        using var http = new HttpClient { BaseAddress = new Uri(m0.ClientAddresses[0]) };
-        await Member("m0").AdvanceUntilAsync(async () => KeepAlives().Matches(await http.GetStringAsync("/metrics"))
-            .Any(static count => int.Parse(count.Groups[1].Value, CultureInfo.InvariantCulture) >= 2));
-        Assert.False(_log.Said(StoreFormatAllowed).IsCompleted);
+        VecheServer server = await StartAsync("m0", Places(1));
+        using var http = new HttpClient { BaseAddress = new Uri(server.ClientAddresses[0]) };
         Assert.Contains("\nveche_store_format 1\n", await http.GetStringAsync("/metrics"), StringComparison.Ordinal);
-
-        await StartAsync("m2", cluster, InFormat1);
-        await Member("m0").AdvanceUntilAsync(() => _log.Said(StoreFormatAllowed).IsCompleted);
-        await PutAsync(seed: 2);
+        await PutAsync(seed: 1);
         await UntilAsync(async () => (await http.GetStringAsync("/metrics")).Contains("\nveche_store_format 2\n", StringComparison.Ordinal));
         Assert.Matches("\nveche_store_size_bytes [1-9]", await http.GetStringAsync("/metrics"));
-        Assert.Equal(2, await StopAndReadFormatAsync());
-
-        await StartAsync("m0", cluster, InFormat1);
-        await _log.Said(StoreConverted);
-        await PutAsync(seed: 3);
-        Assert.Equal(1, await StopAndReadFormatAsync());
     }
 
     [Theory]
@@ -72,22 +41,7 @@ public sealed partial class StoreFormatTests : SocketClusterTests
         await UntilAsync(() => Tables().Sum(static table => table.Length) is > 0 and < 6 << 20);
     }
 
-    [Theory]
-    [InlineData("0")]
-    [InlineData("3")]
-    public void There_are_two_formats(string given) => Assert.Contains(
-        "--veche-store-format",
-        Assert.Throws<OptionException>(() => ServerOptionsParser.Parse([$"--veche-store-format={given}"], static _ => null)).Message,
-        StringComparison.Ordinal);
-
-    protected override ILoggerFactory LoggersOf(string name) => name == "m0" ? _log = new EventLog() : base.LoggersOf(name);
-
     private string StoreDirectory => Server.Start.DataDirectory.StoreIn(Path.Combine(DataDirectory, "m0"));
-
-    private static ServerOptions InFormat1(ServerOptions options) => options with { StoreFormat = 1 };
-
-    [GeneratedRegex(@"^etcd_network_peer_round_trip_time_seconds_count\S* (\d+)", RegexOptions.Multiline)]
-    private static partial Regex KeepAlives();
 
     /// <summary>Puts a random value of 1 MiB through m0.</summary>
     private async Task<long> PutAsync(int seed)
@@ -96,12 +50,5 @@ public sealed partial class StoreFormatTests : SocketClusterTests
         new Random(seed).NextBytes(value);
         var request = new PutRequest { Key = ByteString.CopyFromUtf8("large"), Value = ByteString.CopyFrom(value) };
         return (await new KV.KVClient(ChannelTo("m0")).PutAsync(request)).Header.Revision;
-    }
-
-    private async Task<int> StopAndReadFormatAsync()
-    {
-        await StopAsync("m0");
-        using KeyValueStore store = KeyValueStore.Open(new StoreOptions { DataDirectory = StoreDirectory });
-        return store.Format;
     }
 }

@@ -67,31 +67,15 @@ public sealed class ImageInstallerTests
         Assert.Same(_home.Failure, Load());
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_state_is_flushed_in_the_chosen_format_before_it_becomes_the_current_one(bool keepsFormat1)
+    [Fact]
+    public void A_state_is_flushed_before_it_becomes_the_current_one()
     {
-        using StoreHarness source = StoreWith(ValueReference.MinValueBytes), inline = StoreWith(int.MaxValue);
+        using StoreHarness source = StoreWith(ValueReference.MinValueBytes);
         using var image = new MemoryStream(ImageOf([.. PairsOf(source.Store.Engine)]));
         string[] flushed = [];
         _home.Successor.Flushing = () => flushed = Hex(PairsOf(_home.Successor));
-        _installer.KeepsFormat1 = keepsFormat1;
         Assert.Throws<IOException>(() => _installer.LoadSuccessor(image, source.Store.Applied));
-        Assert.Equal(Hex(PairsOf((keepsFormat1 ? inline : source).Store.Engine)), flushed);
-    }
-
-    [Fact]
-    public void A_conversion_to_format_1_reports_the_keys_that_it_has_passed_and_is_done_once()
-    {
-        using StoreHarness source = StoreWith(ValueReference.MinValueBytes);
-        using var engine = new FailingEngine();
-        Fill(engine, PairsOf(source.Store.Engine));
-        List<string> steps = [];
-        engine.Flushing = () => steps.Add("flush");
-        StoreMeta converted = Installer.InFormat1(engine, StoreMeta.Decode(source.Store.Engine.Get([KeyLayout.Meta])), keys => steps.Add($"{keys} keys"));
-        Assert.Equal(converted, Installer.InFormat1(engine, converted));
-        Assert.Equal(["2 keys", "3 keys", "flush"], steps);
+        Assert.Equal(Hex(PairsOf(source.Store.Engine)), flushed);
     }
 
     private static StoreHarness StoreWith(int largeValueBytes)

@@ -6,7 +6,7 @@ using static Veche.Store.Tests.StoreHarness;
 
 namespace Veche.Store.Tests.Formats;
 
-/// <summary>From format 1 to format 2 and back. An earlier release opens a store whose own record begins with 1, and refuses any other.</summary>
+/// <summary>From format 1 to format 2. The store's own record begins with its format.</summary>
 public sealed class MigrationTests : IDisposable
 {
     private static readonly string Large = new('v', 400_000);
@@ -16,13 +16,11 @@ public sealed class MigrationTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void A_store_of_format_1_keeps_it_until_format_2_is_allowed_and_a_large_value_is_written()
+    public void A_store_of_format_1_keeps_it_until_a_large_value_is_written()
     {
         using ObservedHome home = InFormat1();
         using (StoreHarness store = home.Open())
         {
-            store.Put("k0", Large);
-            store.Store.AllowFormat2();
             store.Put("small", "1");
             Assert.Equal((1, 0), (store.Store.Format, home.References));
             store.Put("k1", Large);
@@ -35,20 +33,15 @@ public sealed class MigrationTests : IDisposable
     }
 
     [Fact]
-    public void No_crash_on_the_way_there_and_back_loses_a_value_or_leaves_a_reference_for_an_earlier_release()
+    public void No_crash_on_the_way_loses_a_value_or_leaves_a_reference_in_format_1()
     {
         using ObservedHome home = InFormat1();
         home.Commits.Clear();
         using (StoreHarness store = home.Open())
         {
-            store.Store.AllowFormat2();
             Fill(store);
             store.Compact(store.Store.CurrentRevision);
             store.Store.ReclaimSlice(100);
-            int before = home.Commits.Count;
-            store.Store.ConvertToFormat1();
-            Assert.Equal((1, 0), (store.Store.Format, home.References));
-            Assert.InRange(home.Commits.Count - before, 3, 10);
         }
 
         Assert.All(home.Commits, state =>
@@ -57,21 +50,7 @@ public sealed class MigrationTests : IDisposable
             Assert.True(survivor.References == 0 || state.Get([KeyLayout.Meta])![0] == 2);
             using StoreHarness store = survivor.Open();
             Assert.Equal(8, store.Range("k", "l").Kvs.Count(static kv => kv.Value == B(Large)));
-            store.Store.ConvertToFormat1();
-            Assert.Equal((1, 0), (store.Store.Format, survivor.References));
         });
-    }
-
-    [Fact]
-    public void The_way_back_is_durable_when_it_returns()
-    {
-        using var store = new StoreHarness(KeyValueStore.Open(new StoreOptions { DataDirectory = Path.Combine(_directory, "store") }));
-        store.Put("k", Large);
-        store.Store.Flush();
-        store.Store.ConvertToFormat1();
-        string copy = StoreFiles.CopyAsAfterCrash(Path.Combine(_directory, "store"), Path.Combine(_directory, "copy"));
-        using KeyValueStore survivor = KeyValueStore.Open(new StoreOptions { DataDirectory = copy });
-        Assert.Equal((1, 1), (survivor.Format, survivor.Keys));
     }
 
     [Fact]
@@ -116,8 +95,7 @@ public sealed class MigrationTests : IDisposable
     private static ObservedHome InFormat1()
     {
         var home = new ObservedHome();
-        using StoreHarness store = home.Open();
-        store.Store.ConvertToFormat1();
+        using StoreHarness store = home.Open(largeValueBytes: int.MaxValue);
         Fill(store);
         return home;
     }

@@ -31,18 +31,8 @@ public sealed class SameStateTests : IDisposable
         int round = 0;
         foreach (Command[] commands in RandomCommands.Make(random, 1200).Chunk(12))
         {
-            using StoreHarness expected = inline.Open(LargeValueBytes);
-            using StoreHarness actual = referring.Open(LargeValueBytes);
-            expected.Store.ConvertToFormat1();
-            if (round++ % 25 < 3)
-            {
-                actual.Store.ConvertToFormat1();
-            }
-            else
-            {
-                actual.Store.AllowFormat2();
-            }
-
+            using StoreHarness expected = inline.Open(int.MaxValue);
+            using StoreHarness actual = referring.Open(round++ % 25 < 3 ? int.MaxValue : LargeValueBytes);
             int batch = random.Next(1, 8);
             Sequences.AssertEqual(Apply(expected, commands, batch), Apply(actual, commands, batch));
             Sequences.AssertEqual(Observe(expected.Store), Observe(actual.Store));
@@ -65,17 +55,6 @@ public sealed class SameStateTests : IDisposable
         using KeyValueStore reopened = KeyValueStore.Open(new StoreOptions { DataDirectory = _directory });
         Assert.Equal(2, reopened.Format);
         Sequences.AssertEqual(Observe(source.Store), Observe(reopened));
-    }
-
-    [Fact]
-    public void A_store_that_keeps_format_1_installs_an_image_in_format_1()
-    {
-        using StoreHarness source = WithLargeValuesOfOneTransaction();
-        using StoreHarness target = InMemory();
-        target.Store.ConvertToFormat1();
-        target.Store.Restore(new MemoryStream(ImageOf(source.Store)), source.Store.Applied);
-        Assert.Equal((2, 1), (source.Store.Format, target.Store.Format));
-        Sequences.AssertEqual(Observe(source.Store), Observe(target.Store));
     }
 
     [Fact]

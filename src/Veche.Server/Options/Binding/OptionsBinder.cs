@@ -100,8 +100,6 @@ internal sealed class OptionsBinder(IReadOnlyDictionary<string, GivenValue> give
         KestrelOnly = _values.Switch("veche-kestrel-only"),
         WriteDelayBoundMs = _values.Milliseconds("veche-write-delay-bound-ms", Defaults.WriteDelayBoundMs, 0, 60_000),
         BootstrapDefragThresholdMegabytes = _values.Number("bootstrap-defrag-threshold-megabytes", 0, 0, long.MaxValue >> 20),
-        StoreFormat = (int)_values.Number("veche-store-format", Defaults.StoreFormat, 1, 2),
-        DataLayout = (int)_values.Number("veche-data-layout", Defaults.DataLayout, 1, 2),
     };
 
     private ServerOptions Checks(ServerOptions options)

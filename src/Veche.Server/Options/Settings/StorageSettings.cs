@@ -37,12 +37,6 @@ internal static class StorageSettings
             "defragment at startup if that frees this many megabytes; 0 disables it (default: 0)")
             { Aliases = ["experimental-bootstrap-defrag-threshold-megabytes"] },
         new("experimental-stop-grpc-service-on-defrag", Switch, Storage, "3.5", "serve no gRPC clients while the data is defragmented"),
-        new("veche-data-layout", Number, Storage, null,
-            "2 keeps the state in member/; 1 moves it beside that folder at startup, for earlier releases (default: 2)")
-            { See = "versions.md" },
-        new("veche-store-format", Number, Storage, null,
-            "newest format of the store's files: 2 stores large values once; 1 converts the store back at startup, for feature levels below 3 (default: 2)")
-            { See = "versions.md" },
     ];
 
     private static Setting[] ArchiveRows() =>

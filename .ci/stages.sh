@@ -280,11 +280,11 @@ stage_lab_real() {
 stage chaos-faults root "build etcd-tools" "each process, network and disk fault once, under load"
 stage_chaos_faults() { check_sum "faults" eng/chaos --short --out "$results/chaos.md"; }
 
-stage upgrade root "build" "a rolling upgrade from feature levels 0 and 1, and back"
+stage upgrade root "build" "a rolling upgrade from the oldest supported build, of servers and embedded members"
 stage_upgrade() {
-    check_sum "upgrade from feature level 0" eng/check-upgrade --from 1a681a7
-    check_sum "upgrade from feature level 1" eng/check-upgrade --from 9ff70b2
-    check_sum "replacements in a mixed cluster" eng/check-upgrade --from 611dc824 --replace
+    check_sum "servers and a state machine" eng/check-upgrade
+    check_sum "a replicated database" eng/check-database --no-build upgrade
+    check_sum "replacements in a mixed cluster" eng/check-upgrade --replace
 }
 
 stage archive root "native-build etcd-tools" "point-in-time restore from a disk and from S3"
@@ -320,7 +320,7 @@ stage_drill() { check_sum "drills" eng/check-drill --binary "$native" --logs "$r
 stage everyday root "native-build etcd-tools" "history, undo, top and holders: on etcd, under Kubernetes, and with a million keys"
 stage_everyday() { check_sum "everyday commands" eng/check-everyday --binary "$native" --logs "$results/everyday"; }
 
-stage member-folder root "native-build etcd-tools" "member/ is copied, moved, replaced and deleted, beside etcd; the layout changes and goes back"
+stage member-folder root "native-build etcd-tools" "member/ is copied, moved, replaced and deleted, beside etcd; layout 1 is upgraded"
 stage_member_folder() { check_sum "the folder member/" eng/check-member-folder --binary "$native" --logs "$results/member-folder"; }
 
 stage runbooks root "native-build" "the runbooks and the backup page, by their own commands, with mutual TLS, users and running clients"

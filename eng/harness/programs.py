@@ -14,6 +14,8 @@ VECHE = f"{ROOT}/{BUILT_PROGRAM}"
 NATIVE = f"{ROOT}/artifacts/native/veche"
 LOAD, SCALE = (f"{ROOT}/bench/Veche.{name}/bin/Release/net10.0/Veche.{name}.dll" for name in ("Load", "Scale"))
 RELEASES = CACHE / "veche-releases"
+# A cluster of this build is upgraded one member at a time.
+OLDEST_SUPPORTED = "7e3a2bdc"
 
 
 def build(project: str) -> None:

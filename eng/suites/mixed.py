@@ -1,4 +1,4 @@
-"""Members are replaced in a cluster of two releases, under load: servers, and the inventory sample.
+"""Members are replaced or upgraded in a cluster of two releases, under load: servers, and the inventory sample.
 
 Member 1 has the old release and member 2 the new one. One of them leads and the other is asked, while the third member is replaced again and again.
 """
@@ -74,12 +74,13 @@ class MixedShop(Shop):
     def __init__(self, checks: Checks, home: str, logs: str, folders: Mapping[str, str]) -> None:
         super().__init__(checks, home, lambda name, *command: shell.spawn(command, f"{logs}/{name}.log"))
         self.folders = folders
+        self.releases = dict(RELEASE_OF)
 
     def command(self) -> list[str]:
         return ["dotnet", f"{self.program}/Veche.Samples.Inventory.dll", "--contentRoot", self.program]
 
     def run(self, member: int, *options: str) -> None:
-        self.program = self.folders[RELEASE_OF[member]]
+        self.program = self.folders[self.releases[member]]
         super().run(member, *options)
 
     def elects(self, wanted: int) -> bool:
@@ -99,6 +100,21 @@ def check_embedded(checks: Checks, home: str, logs: str, folders: Mapping[str, s
             replace_embedded(checks, shop, each)
 
     inventory_cluster.go_through(shop, replace_all)
+
+
+def check_embedded_upgrade(checks: Checks, home: str, logs: str, folders: Mapping[str, str]) -> None:
+    shop = MixedShop(checks, home, logs, folders)
+    shop.releases = dict.fromkeys(shop.members, "old")
+
+    def upgrade_all(*_: object) -> None:
+        for member in shop.members:
+            with shop.load(f"the upgrade of embedded member {member}"):
+                shop.kill(member)
+                shop.releases[member] = "new"
+                shop.run(member)
+                shop.wait_until_healthy(*shop.members)
+
+    inventory_cluster.go_through(shop, upgrade_all)
 
 
 def replace_embedded(checks: Checks, shop: MixedShop, each: Round) -> None:

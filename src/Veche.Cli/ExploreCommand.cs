@@ -126,7 +126,7 @@ internal static class ExploreCommand
             string bounds = string.Join(
                 ", ", BoundNames.Where(bound => scenario.Limits.ContainsKey(bound.Kind)).Select(bound => $"{bound.Name} {scenario.Limits[bound.Kind]}"));
             output.WriteLine($"{scenario.Name,-14} {scenario.Description}");
-            output.WriteLine($"{string.Empty,-14} {scenario.Voters} voters{(scenario.Joiners > 0 ? $" and {scenario.Joiners} to join" : string.Empty)}, --terms {scenario.MaxTerm}{(scenario.MaxAppends is { } appends ? $", --appends {appends}" : string.Empty)}{(scenario.TimeOutsAt.Count > 0 ? $", timeouts at {string.Join(", ", scenario.TimeOutsAt.Select(static place => place + 1))}" : string.Empty)}{(bounds.Length > 0 ? ", " + bounds : string.Empty)}{(scenario.SlowDisks ? ", slow disks" : string.Empty)}{(scenario.PreVote ? ", pre-vote" : string.Empty)}{(scenario.CheckQuorum ? ", check-quorum" : string.Empty)}");
+            output.WriteLine($"{string.Empty,-14} {scenario.Voters} voters{(scenario.Joiners > 0 ? $" and {scenario.Joiners} to join" : string.Empty)}, --terms {scenario.MaxTerm}{(scenario.MaxAppends is { } appends ? $", --appends {appends}" : string.Empty)}{(scenario.TimeOutsAt.Count > 0 ? $", timeouts at {string.Join(", ", scenario.TimeOutsAt.Select(static place => place + 1))}" : string.Empty)}{(bounds.Length > 0 ? ", " + bounds : string.Empty)}{(scenario.SlowDisks ? ", slow disks" : string.Empty)}{(scenario.TriesPreVotes ? ", pre-votes in every order" : string.Empty)}");
         }
     }
 

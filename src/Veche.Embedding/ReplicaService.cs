@@ -59,9 +59,6 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
 
     public (int Code, int Active, bool AwaitsActivation)? Versions => _typed is null ? null : (_typed.CodeVersion, _typed.Active?.Version ?? 1, _typed.AwaitsActivation);
 
-    /// <summary>For calls that take their own locks.</summary>
-    public TypedStateMachine? Typed => _typed;
-
     /// <inheritdoc cref="Typed"/>
     public TStateMachine StateMachine { get; }
 

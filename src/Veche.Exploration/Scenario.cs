@@ -32,11 +32,11 @@ public sealed record Scenario
     /// <summary>Writes become durable when the disk has had its turn, not at once, so that crashes and messages come in between. Default false.</summary>
     public bool SlowDisks { get; init; }
 
-    /// <summary>As <see cref="RaftOptions.PreVote"/>. Default false: it only keeps members from doing what must be safe anyway.</summary>
-    public bool PreVote { get; init; }
-
-    /// <summary>As <see cref="RaftOptions.CheckQuorum"/>. Default false, for the same reason.</summary>
-    public bool CheckQuorum { get; init; }
+    /// <summary>
+    /// Pre-votes, failover notices and a leader's silence happen in every order. They only keep members from doing what must be safe anyway. So by default each
+    /// pre-vote is granted at once, a notice comes with its leader's first message, and a voter has lost its leader by the time a candidate asks.
+    /// </summary>
+    public bool TriesPreVotes { get; init; }
 
     /// <summary>As <see cref="RaftOptions.MaxEntriesPerAppend"/>. Default 1, so that a crash or a change of leaders can come between any two entries.</summary>
     public int MaxEntriesPerAppend { get; init; } = 1;
@@ -65,8 +65,6 @@ public sealed record Scenario
     /// <summary>Followers commit by themselves, as between distant sites. Default false.</summary>
     internal bool FollowersCommit { get; init; }
 
-    internal bool FastFailover => Limit(MoveKind.Disconnect) > 0;
-
     /// <summary>Members of all kinds.</summary>
     internal int Members => Voters + Joiners;
 
@@ -83,12 +81,9 @@ public sealed record Scenario
         Seed = member.Value,
         ElectionTimeoutMs = 600_000,
         HeartbeatIntervalMs = 1,
-        PreVote = PreVote,
-        CheckQuorum = CheckQuorum,
         MaxEntriesPerAppend = MaxEntriesPerAppend,
-        ReadRequestsConfirm = true,
-        FastFailover = FastFailover,
-        FollowerCommitRoundTripMs = FollowersCommit ? 0 : null,
+        FollowerCommitRoundTripMs = FollowersCommit ? 0 : int.MaxValue,
+        MaxLeaseMs = 600_000,
     };
 
     internal Configuration Founders => Priorities.Aggregate(

@@ -23,8 +23,6 @@ public sealed partial class ReplicaHost
     /// <inheritdoc cref="ForcedCluster.LastTerm"/>
     internal long ForcedTerm => ForcedCluster.LastTerm(_storage.Disk);
 
-    internal bool KeepsToPlainRaft => _replica.Core.KeepsToPlainRaft;
-
     /// <summary>A number that identifies this member's log, and is created and lost with it. An in-memory member gets a new one in every process.</summary>
     public ulong Incarnation => _storage.Incarnation.Value;
 

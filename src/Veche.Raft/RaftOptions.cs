@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Veche.Raft;
 
 /// <summary>Settings of the protocol. Durations are in milliseconds; the core itself measures in nanoseconds of the time handed to it.</summary>
@@ -67,24 +65,19 @@ public sealed record RaftOptions
     /// <summary>Most bytes of entries that a leader holds uncommitted before it refuses proposals. Default 64 MiB.</summary>
     public long MaxUncommittedBytes { get; init; } = 64 << 20;
 
-    /// <summary>A follower's request for a read counts as its reply to a heartbeat. Default false.</summary>
-    internal bool ReadRequestsConfirm { get; init; }
-
     /// <summary>
     /// A leader lets followers commit by themselves while no quorum has answered it faster than this. A read's index may then be beyond the commit index, and
-    /// must be asked for again after a change of leaders. Null, the default, for never.
+    /// must be asked for again after a change of leaders. Default 5.
     /// </summary>
-    internal int? FollowerCommitRoundTripMs { get; init; }
+    internal int FollowerCommitRoundTripMs { get; init; } = 5;
 
-    /// <summary>The rules of docs/design/failover.md. They need pre-vote and the check of the quorum. Default false.</summary>
-    [Experimental("VECHE900")]
-    public bool FastFailover { get; init; }
+    /// <summary>No lease is longer, and a restarted member withholds its vote for at least as long. So election timeouts may differ. Default 1000.</summary>
+    internal int MaxLeaseMs { get; init; } = 1000;
 
     /// <summary>
-    /// No lease is longer, and a restarted member withholds its vote for at least as long. With the same value everywhere, election timeouts may differ. Needs
-    /// <see cref="FastFailover"/>. Null, the default, for the election timeout.
+    /// For the laboratory's models of etcd and Consul, which lack the rules of docs/design/failover.md and docs/design/round-trips.md. No member of Veche sets it.
     /// </summary>
-    internal int? MaxLeaseMs { get; init; }
+    internal bool IsPlainRaft { get; init; }
 
     /// <summary>
     /// How long a member with an empty log waits for the pre-votes of silent voters, or <see cref="WaitsForAll"/>. A refusal begins the wait again. Needs

@@ -64,7 +64,7 @@ public sealed partial class Replica
     {
         output.Apply = entries;
         _forwarder.InFlight?.Committed(entries, output.Lost);
-        _poll?.Committed(entries);
+        _poll.Committed(entries);
     }
 
     /// <summary>Tells the protocol when a batch takes longer than a member may be ill; it is small enough to be done in a fraction of that.</summary>

@@ -47,14 +47,14 @@ public sealed partial class Replica
                 _acknowledger.OnAppliedThrough(message.From, applied);
                 break;
             case ProgressRequest:
-                if (_poll is not null && ForkedLeader.IsNone)
+                if (ForkedLeader.IsNone)
                 {
                     output.Sends.Add(PeerMessage.Of(Id, message.From, _poll.Own));
                 }
 
                 break;
             case ProgressReply progress:
-                _poll?.OnReply(message.From, progress, _nowNs, output);
+                _poll.OnReply(message.From, progress, _nowNs, output);
                 break;
             case StateWanted wanted:
                 OnStateWanted(message.From, wanted, output);

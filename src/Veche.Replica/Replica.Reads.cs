@@ -86,7 +86,7 @@ public sealed partial class Replica
         foreach (PendingRead read in _reads)
         {
             // An index that a leader has only announced may be in no later leader's log.
-            if (read.Index > _core.CommitIndex && _options.Raft.FollowerCommitRoundTripMs is not null)
+            if (read.Index > _core.CommitIndex)
             {
                 (read.Index, read.RaftReadId) = (-1, 0);
             }

@@ -17,7 +17,7 @@ public sealed partial class Replica
     private readonly StateProgress _state;
     private readonly Forwarder _forwarder;
     private readonly Acknowledger _acknowledger;
-    private readonly ProgressPoll? _poll;
+    private readonly ProgressPoll _poll;
     private readonly RollbackTracker _rollbacks;
     private readonly SnapshotSchedule _snapshots;
     private readonly HealthExchange _health;
@@ -49,14 +49,13 @@ public sealed partial class Replica
         _state = new StateProgress(applied);
         _snapshots = new SnapshotSchedule(options, _core, _state);
         _waiting = new CommandQueue(options.MaxWaitingCommands, options.MaxWaitingBytes);
-        _poll = options.PollsProgress ? new ProgressPoll(_core, _state, options.Raft.HeartbeatIntervalMs * 1_000_000L / 4) : null;
+        _poll = new ProgressPoll(_core, _state, options.Raft.HeartbeatIntervalMs * 1_000_000L / 4);
         _forwarder = new Forwarder(options, _core, _waiting, _poll, forwardEpoch);
         _lastRaftRead = forwardEpoch;
         _rollbacks = new RollbackTracker(_core);
         _acknowledger = new Acknowledger(_core, _state, _rollbacks, _poll, options.MaxPendingAcknowledgements);
         Lineage = (options.SavedLineage ?? Forks.Lineage.Empty).FitTo(start);
         IsSuspended = options.StartsSuspendedWhenAlone && IsOnlyVoter && _core.LastPosition.Index > 0;
-        FollowLevels();
         _health = new HealthExchange(options, _core, _state, nowNs) { IsSilent = IsSuspended };
     }
 
@@ -134,7 +133,7 @@ public sealed partial class Replica
                 break;
             case ReplicaInput.Resend:
                 _forwarder.Resume();
-                _poll?.AskAtOnce();
+                _poll.AskAtOnce();
                 _health.ReportAtOnce(_nowNs);
                 _askNs -= _state.NeedsState ? _options.Raft.HeartbeatIntervalMs * 1_000_000L : 0;
                 RetryReadsAtOnce();
@@ -146,9 +145,8 @@ public sealed partial class Replica
             case ReplicaInput.Disconnected disconnected:
                 Advance(new RaftInput.Disconnected(disconnected.Member), output);
                 break;
-            case ReplicaInput.LevelHeard heard:
-                HearLevel(heard);
-                _health.Connected(heard.Member, sendsReports: heard.Level >= FailoverLevel, _nowNs);
+            case ReplicaInput.Greeted greeted:
+                OnGreeted(greeted);
                 break;
             case ReplicaInput.StateSaved saved:
                 _snapshots.OnStateSaved(saved);
@@ -221,10 +219,10 @@ public sealed partial class Replica
         }
 
         _acknowledger.Acknowledge(output);
-        _poll?.AskIfDue(_nowNs, output);
+        _poll.AskIfDue(_nowNs, output);
         FinishAdministration(output);
         _health.Monitor(input, isWriting: _issuedWrite > _persistedWrite, isApplying: _state.IsApplying && !_isCapturing, _nowNs, output);
-        output.DeadlineNs = Math.Min(NextDeadline(), _poll?.DeadlineNs ?? long.MaxValue);
+        output.DeadlineNs = Math.Min(NextDeadline(), _poll.DeadlineNs);
     }
 
     /// <summary>One step of the protocol, with its effects taken over.</summary>
@@ -296,12 +294,7 @@ public sealed partial class Replica
             _health.ReportAtOnce(_nowNs);
         }
 
-        if (_step.ConfigurationChanged)
-        {
-            output.ConfigurationChanged = true;
-            FollowLevels();
-        }
-
+        output.ConfigurationChanged |= _step.ConfigurationChanged;
         output.Recovered |= _step.Recovered;
 
         // A wrong state must not spread. Who needs one gets it from the next leader, or from this one when its state is right again.

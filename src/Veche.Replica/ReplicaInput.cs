@@ -111,8 +111,8 @@ public abstract record ReplicaInput
     /// </summary>
     public sealed record StateVerified : ReplicaInput;
 
-    /// <summary>A member has connected and named its feature level and election timeout; 0 for what it did not name.</summary>
-    internal sealed record LevelHeard(MemberId Member, int Level, int ElectionTimeoutMs = 0) : ReplicaInput;
+    /// <summary>A member has connected and named its election timeout.</summary>
+    internal sealed record Greeted(MemberId Member, int ElectionTimeoutMs) : ReplicaInput;
 
     /// <summary>See <see cref="RaftInput.Disconnected"/>.</summary>
     internal sealed record Disconnected(MemberId Member) : ReplicaInput;

@@ -11,9 +11,6 @@ public sealed record ReplicaOptions
     /// <summary>Which commands a witness gets whole (<see cref="IStateMachine.IsForWitnesses"/>). Default null: none.</summary>
     public Func<ReadOnlyMemory<byte>, bool>? IsForWitnesses { get; init; }
 
-    /// <summary>Whether <see cref="ReplicaOutput.Dispatched"/> is filled. Default false.</summary>
-    public bool ReportsDispatch { get; init; }
-
     /// <summary>Most commands put into the log by one write. Default 1024, at least 1.</summary>
     public int MaxCommandsPerWrite { get; init; } = 1024;
 
@@ -94,19 +91,10 @@ public sealed record ReplicaOptions
     /// <summary>From a host that saves <see cref="ReplicaOutput.Lineage"/>. Its <see cref="RaftOptions.Seed"/> must be random at each start: it is the run id.</summary>
     internal Forks.Lineage? SavedLineage { get; init; }
 
-    /// <summary>The member exchanges <see cref="Health.HealthReport"/>s with the others, and compares itself with them.</summary>
-    internal bool MonitorsHealth { get; init; }
-
     /// <summary>A test moves the clock, so its jumps say nothing of how fast disks and links are.</summary>
     internal bool HasManualClock { get; init; }
 
-    /// <summary>The member runs a <see cref="ProgressPoll"/>, and answers those of others.</summary>
-    internal bool PollsProgress { get; init; }
-
     internal long HealthTimeoutNs => HealthTimeoutNsOf(Raft.ElectionTimeoutMs);
-
-    /// <summary>Sets <see cref="ReplicaOutput.HasLostEntries"/> where the protocol would throw.</summary>
-    internal bool ReportsLostEntries { get; init; }
 
     /// <summary>The only voter of an existing log waits for <see cref="ReplicaInput.Suspend"/>, so that its host can look for a cluster that has gone on.</summary>
     internal bool StartsSuspendedWhenAlone { get; init; }

@@ -47,7 +47,7 @@ public sealed class ReplicaOutput
     /// <summary>To be handled after <see cref="Dispatched"/> and before <see cref="Apply"/>.</summary>
     internal List<LostSubmission> Lost { get; } = [];
 
-    /// <summary>Submissions that were appended or forwarded, each with its leader's term. See <see cref="ReplicaOptions.ReportsDispatch"/>.</summary>
+    /// <summary>Submissions that were appended or forwarded, each with its leader's term.</summary>
     public List<(long Sequence, long Term)> Dispatched { get; } = [];
 
     /// <summary>Submissions that will not be proposed.</summary>

@@ -9,9 +9,6 @@ internal static class EtcdVersion
     /// <summary>The release of etcd whose interface and behaviour this member has, and which it reports by default.</summary>
     public const string Server = "3.5.30";
 
-    /// <summary>What a member speaks that answers, and does not say its version: the first release of Veche.</summary>
-    public const string OfFirstRelease = "3.4.23";
-
     /// <summary>The layout of the data as etcd names it in its status since 3.6.</summary>
     public const string Storage = "3.5.0";
 

@@ -125,7 +125,7 @@ public sealed record SimulationPlan
             Crash = CrashPlan.Draw(random),
             ClockDriftPpm = On("bad clocks") ? 50_000 : 100,
             TurnDelayUs = On("slow turns") ? random.Between(1_000L, 50_000) : 50,
-            OddProcesses = On("mixed releases or lease settings") ? 0.4 : 0,
+            OddProcesses = On("mixed lease settings") ? 0.4 : 0,
             IsEveryQuorumDistant = random.Chance(0.5),
             AcknowledgementRules = random.Chance(0.3),
         };

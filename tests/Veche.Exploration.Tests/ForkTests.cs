@@ -50,7 +50,7 @@ public class ForkTests
     [InlineData(
         typeof(RaftCore), "_ackedRoundOf _isRecentlyActive _isSelf _ledger _matchOf _options _out _own _startedNs _state _trail _write <Id>k__BackingField")]
     [InlineData("Veche.Raft.PendingWrite", "_appended _keepThrough _reset _taken <HasHardState>k__BackingField")]
-    [InlineData("Veche.Raft.OwnState", "FailoverTerm HasMemberWithoutFailover LeaselessTerm LostLeader NoticeDueNs PeerTimeouts PreferredUnhealthy PromisedUntilNs Ailments CommitIndex Comparison CopiedIndex CouldFoundSinceNs DeadlineNs HardStateWrite HeardLeaderNs IsApplyStalled KeepsToPlainRaft LateTicks LostThroughTerm NowNs OtherLogs Random Term TimeoutsSatOut TimeoutsUnled Vote VotedNs WaitsForUs WellAfterNs")]
+    [InlineData("Veche.Raft.OwnState", "FailoverTerm LeaselessTerm LostLeader NoticeDueNs PeerTimeouts PreferredUnhealthy PromisedUntilNs Ailments CommitIndex Comparison CopiedIndex CouldFoundSinceNs DeadlineNs HardStateWrite HeardLeaderNs IsApplyStalled LateTicks LostThroughTerm NowNs OtherLogs Random Term TimeoutsSatOut TimeoutsUnled Vote VotedNs WaitsForUs WellAfterNs")]
     [InlineData("Veche.Raft.LogTrail", "_configurations _runs _sums <Base>k__BackingField <Last>k__BackingField")]
     [InlineData("Veche.Raft.WriteLedger", "_pending <LastIssued>k__BackingField <LastPersisted>k__BackingField <PersistedIndex>k__BackingField")]
     [InlineData("Veche.Raft.ReadQueue", "_confirming _rounds <Fresh>k__BackingField <LastRound>k__BackingField")]

@@ -62,11 +62,12 @@ internal sealed class ListeningPeer : IPeerReceiver, IAsyncDisposable
     {
         if (kind == FrameKind.CallReply && Greeting.TryRead(body) is { } greeting)
         {
-            batch.Add(new ReplicaInput.LevelHeard(from, greeting.FeatureLevel));
+            batch.Add(new ReplicaInput.Greeted(from, greeting.ElectionTimeoutMs));
             return;
         }
 
-        batch.Add(ReplicaInput.Tick.Instance);
+        // Any frame may be the first of its connection.
+        batch.Add(new ReplicaInput.Greeted(from, 0));
         _frames.Writer.TryWrite(new Frame(from, kind, body.ToArray()));
     }
 

@@ -74,24 +74,22 @@ public sealed class PeerAddressTests : IAsyncLifetime
         Assert.Null(Greeting.TryRead(body));
     }
 
-    [Fact]
-    public void A_greeting_names_the_feature_level_and_that_of_an_earlier_release_counts_as_0()
+    [Theory]
+    [InlineData(6, 1000)]
+    [InlineData(7, 0)]
+    public async Task A_member_of_a_build_that_is_too_old_is_refused_by_name(byte level, int timeoutMs)
     {
+        await using var cluster = new HostCluster(2);
+        cluster.Start(1);
+        ReplicaHostOptions options = cluster.OptionsOf(1);
+        var dialer = new PeerDialer(
+            new MemberId(2), options.ClusterId, static () => 1, null, 60_000, HostCluster.StillClock, new HostLog(cluster.Log, options.Id), static _ => { });
+        using PeerConnection connection =
+            await dialer.DialAsync(options.Id, options.InitialMembers[options.Id], Veche.Replica.Peers.ConnectionPurpose.Messages, default);
         var buffer = new SendBuffer();
-        new Greeting([]).Write(buffer);
-        ReadOnlySpan<byte> body = buffer.Written.Span[Frames.HeaderLength..];
-        Assert.Equal(Veche.Replica.Replica.FeatureLevel, Greeting.TryRead(body)!.FeatureLevel);
-        Assert.Equal(0, Greeting.TryRead(body[..^3])!.FeatureLevel);
-    }
-
-    [Fact]
-    public async Task Members_tell_each_other_their_feature_level()
-    {
-        Start(1, [1, 2]);
-        Assert.True(_hosts[1].KeepsToPlainRaft);
-        Start(2, [1, 2]);
-        await WriteAsync(1);
-        Assert.All(_hosts.Values, static host => Assert.False(host.KeepsToPlainRaft));
+        new Greeting([]) { FeatureLevel = level, ElectionTimeoutMs = timeoutMs }.Write(buffer);
+        await connection.Stream.WriteAsync(buffer.Written);
+        await UntilAsync(() => cluster.Log.Warnings.Any(static line => line.Contains("member 2 runs a build of Veche that is too old", StringComparison.Ordinal)));
     }
 
     [Fact]

@@ -55,7 +55,7 @@ public sealed class PeerListenerTests : IAsyncDisposable
         }
 
         await HangUpAsync(stream);
-        Assert.Equal([new ReplicaInput.LevelHeard(Two, 0), .. lengths.Select(static _ => ReplicaInput.Tick.Instance)], _peer.Delivered);
+        Assert.Equal(lengths.Select(static _ => new ReplicaInput.Greeted(Two, 0)), _peer.Delivered);
         Assert.Equal(sent.Length, _peer.Metrics.OfPeer(Two).ReceivedBytes);
         foreach (int length in lengths)
         {
@@ -85,14 +85,14 @@ public sealed class PeerListenerTests : IAsyncDisposable
         await UntilAsync(async () => await PresenceAsync(Two) == 0);
         Assert.False(_peer.Listener.IsConnectedFrom(Two));
         var greeting = new SendBuffer();
-        new Greeting([]) { FeatureLevel = 6 }.Write(greeting);
+        new Greeting([]) { ElectionTimeoutMs = 60 }.Write(greeting);
         await stream.WriteAsync(greeting.Written);
         await UntilAsync(() => _peer.Listener.IsConnectedFrom(Two));
         Assert.Equal((false, false), (_peer.Listener.IsConnectedFrom(Three), _peer.Listener.HasUnread()));
         await HangUpAsync(stream);
         await UntilAsync(() => !_peer.Disconnected.IsEmpty);
         Assert.Equal((Two, false), (_peer.Disconnected.Single(), _peer.Listener.IsConnectedFrom(Two)));
-        Assert.Equal(new ReplicaInput.LevelHeard(Two, 6), _peer.Delivered.Single());
+        Assert.Equal(new ReplicaInput.Greeted(Two, 60), _peer.Delivered.Single());
     }
 
     [Fact]
@@ -137,7 +137,7 @@ public sealed class PeerListenerTests : IAsyncDisposable
         _unheard = Two;
         await stream.WriteAsync(EmptyFrame);
         await HangUpAsync(stream);
-        Assert.Equal([new ReplicaInput.LevelHeard(Two, 0), ReplicaInput.Tick.Instance], _peer.Delivered);
+        Assert.Equal([new ReplicaInput.Greeted(Two, 0)], _peer.Delivered);
     }
 
     [Theory]

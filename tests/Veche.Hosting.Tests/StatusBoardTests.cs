@@ -85,7 +85,7 @@ public sealed class StatusBoardTests : IAsyncDisposable
 
         foreach (Member member in _members.Values)
         {
-            _members.Keys.Except([member.Id]).ToList().ForEach(other => Turn(member, new ReplicaInput.LevelHeard(other, Replica.Replica.FeatureLevel)));
+            _members.Keys.Except([member.Id]).ToList().ForEach(other => Turn(member, new ReplicaInput.Greeted(other, 1000)));
         }
 
         Turn(_members[One], new ReplicaInput.Campaign());
@@ -162,7 +162,7 @@ public sealed class StatusBoardTests : IAsyncDisposable
                 IsWitness = configuration.IsWitness(id),
             };
             _replica = new(
-                new ReplicaOptions { Raft = raft, SnapshotEntries = 15, TrailingEntries = 5, MonitorsHealth = true, SavedLineage = Lineage.Empty },
+                new ReplicaOptions { Raft = raft, SnapshotEntries = 15, TrailingEntries = 5, SavedLineage = Lineage.Empty },
                 new RaftStart { Base = new SnapshotPoint(LogPosition.Zero, configuration), HardState = new HardState(1, MemberId.None) },
                 LogPosition.Zero,
                 forwardEpoch: 1,

@@ -10,9 +10,15 @@ internal sealed class CoreHarness
     {
         Options = options ?? DefaultOptions;
         Core = new RaftCore(Options, start ?? StartWith(members), 0);
+        if (!Options.CheckQuorum)
+        {
+            // The tests of what a restarted member owes to a leader all check the quorum.
+            AwaitPromise();
+        }
     }
 
-    public static RaftOptions DefaultOptions { get; } = new() { Id = Self, Seed = 42, ElectionTimeoutMs = 100, HeartbeatIntervalMs = 10, PreVote = false, CheckQuorum = false };
+    public static RaftOptions DefaultOptions { get; } =
+        new() { Id = Self, Seed = 42, ElectionTimeoutMs = 100, HeartbeatIntervalMs = 10, MaxLeaseMs = 100, PreVote = false, CheckQuorum = false };
 
     public RaftOptions Options { get; }
 
@@ -112,9 +118,20 @@ internal sealed class CoreHarness
     public List<T> Sent<T>()
         where T : Message => [.. _output.Messages.Select(static outgoing => outgoing.Message).OfType<T>()];
 
+    /// <summary>Time passes until no lease can rest on this member.</summary>
+    public void AwaitPromise() => NowNs = Math.Max(NowNs, Core.PromisedUntilNs);
+
+    /// <summary>A leader that never reads by lease.</summary>
+    public void HearLeader(int leader = 2, long term = 1)
+    {
+        Receive(new Heartbeat(M(leader), Self, term, 0, 0));
+        Receive(new FailoverNotice(M(leader), Self, term, ReadsByLease: false));
+    }
+
     /// <summary>Wins an election in the next term.</summary>
     public void BecomeLeader()
     {
+        AwaitPromise();
         Step(new RaftInput.Campaign());
         if (Core.Role == Role.PreCandidate)
         {

@@ -5,7 +5,7 @@ namespace Veche.Raft.Tests;
 /// <summary>Member 2 leads term 1, unless member 1 does. The election timeout is 100 ms.</summary>
 public sealed class FailoverTests
 {
-    private static readonly RaftOptions Fast = DefaultOptions with { PreVote = true, CheckQuorum = true, FastFailover = true };
+    private static readonly RaftOptions Fast = DefaultOptions with { PreVote = true, CheckQuorum = true };
     private static readonly LogPosition End = new(1, 1);
 
     [Theory]
@@ -85,15 +85,13 @@ public sealed class FailoverTests
     }
 
     [Theory]
-    [InlineData(null, false, 2)]
-    [InlineData(10, false, 2)]
-    [InlineData(null, true, 0)]
-    public void A_leader_repeats_whether_it_reads_by_lease_unless_releases_are_mixed(int? driftMs, bool isMixed, int notices)
+    [InlineData(null)]
+    [InlineData(10)]
+    public void A_leader_repeats_whether_it_reads_by_lease(int? driftMs)
     {
         CoreHarness node = LeaderOf(Voters(3), Fast with { LeaseClockDriftBoundMs = driftMs });
-        node.Core.HasMemberWithoutFailover = isMixed;
         node.Wait(30);
-        Assert.Equal(Enumerable.Repeat(driftMs is not null, notices), node.Sent<FailoverNotice>().Select(static notice => notice.ReadsByLease));
+        Assert.Equal(Enumerable.Repeat(driftMs is not null, 2), node.Sent<FailoverNotice>().Select(static notice => notice.ReadsByLease));
     }
 
     [Fact]

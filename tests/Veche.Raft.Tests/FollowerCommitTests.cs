@@ -5,7 +5,7 @@ namespace Veche.Raft.Tests;
 /// <summary>A follower commits what it and a distant leader hold durably.</summary>
 public sealed class FollowerCommitTests
 {
-    private static readonly RaftOptions Distant = DefaultOptions with { FollowerCommitRoundTripMs = 0, ReadRequestsConfirm = true };
+    private static readonly RaftOptions Distant = DefaultOptions with { FollowerCommitRoundTripMs = 0 };
 
     [Theory]
     [InlineData(true)]

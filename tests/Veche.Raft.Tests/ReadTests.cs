@@ -5,7 +5,7 @@ namespace Veche.Raft.Tests;
 /// <summary>thesis §6.4: reads without the log.</summary>
 public sealed class ReadTests
 {
-    private static readonly RaftOptions Confirming = DefaultOptions with { ReadRequestsConfirm = true };
+    private static readonly RaftOptions Confirming = DefaultOptions;
 
     /// <summary>With whether members 1 and 3 are a commit quorum.</summary>
     internal static readonly Dictionary<string, (Configuration, bool)> Configurations = new()
@@ -42,7 +42,7 @@ public sealed class ReadTests
         Assert.Empty(node.Sent<Heartbeat>());
         node.CommitEverything();
         Assert.Empty(node.Out.Reads);
-        node.Receive(new HeartbeatReply(M(2), Self, 2, 1));
+        node.Receive(new HeartbeatReply(M(2), Self, 2, 2));
         Assert.Equal([new ReadOutcome(7, 2, Refusal.None)], node.Out.Reads);
     }
 
@@ -155,7 +155,7 @@ public sealed class ReadTests
     [InlineData(null, true, false)]
     public void A_question_of_a_follower_is_answered_from_the_lease_only_where_it_may(int? driftBoundMs, bool allowed, bool answeredAtOnce)
     {
-        var node = new CoreHarness(options: DefaultOptions with { CheckQuorum = true, LeaseClockDriftBoundMs = driftBoundMs });
+        CoreHarness node = MemberOf(Configuration.Of([Self, M(2), M(3)], [M(4)]), DefaultOptions with { CheckQuorum = true, LeaseClockDriftBoundMs = driftBoundMs });
         if (driftBoundMs is not null)
         {
             // Where leases are in use, a member that has just started does not campaign.
@@ -165,7 +165,9 @@ public sealed class ReadTests
         node.Lead();
         node.Step(new RaftInput.ReadIndex(1, AllowLease: false));
         node.Receive(new HeartbeatReply(M(2), Self, node.Core.Term, node.Sent<Heartbeat>()[0].Round));
-        node.Receive(new ReadIndexRequest(M(3), Self, node.Core.Term, 9, allowed));
+
+        // A voter's request would confirm the read by itself.
+        node.Receive(new ReadIndexRequest(M(4), Self, node.Core.Term, 9, allowed));
         Assert.Equal(answeredAtOnce, node.Sent<ReadIndexReply>().Any(static reply => reply is { ReadId: 9, Refused: false }));
         Assert.Equal(!answeredAtOnce, node.Sent<Heartbeat>().Count > 0);
     }

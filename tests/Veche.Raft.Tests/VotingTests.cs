@@ -30,7 +30,7 @@ public sealed class VotingTests
         var node = new CoreHarness(start: StartWith(3, new HardState(2, M(votedFor))));
         if (hasLeader)
         {
-            node.Receive(new Heartbeat(M(3), Self, 2, 0, 0));
+            node.HearLeader(3, term: 2);
         }
 
         Assert.Null(node.AskForVote(M(2), term, preVote: true).Write);
@@ -107,7 +107,7 @@ public sealed class VotingTests
     public void A_follower_ignores_elections_for_a_timeout_after_it_heard_its_leader(bool checks, int afterMs, bool losesLeader, bool ignores)
     {
         var node = new CoreHarness(options: DefaultOptions with { CheckQuorum = checks });
-        node.Receive(new Heartbeat(M(2), Self, 1, 0, 0));
+        node.HearLeader();
         node.Step(losesLeader ? new RaftInput.StepDown() : new RaftInput.Tick());
         node.Pass(afterMs);
         Assert.Equal(ignores, node.AskForVote(M(3), 2, preVote: true).Messages.Count == 0);
@@ -118,7 +118,7 @@ public sealed class VotingTests
     public void Without_leases_a_follower_campaigns_when_it_is_told_to()
     {
         var node = new CoreHarness(options: Checking);
-        node.Receive(new Heartbeat(M(2), Self, 1, 0, 0));
+        node.HearLeader();
         node.Step(new RaftInput.Campaign());
         Assert.Equal(Role.Candidate, node.Core.Role);
     }

@@ -14,7 +14,7 @@ public sealed class WaitingReadTests
         node.BecomeLeader();
         ReadTwice(node);
         node.CommitEverything();
-        Assert.Equal([new ReadOutcome(1, 1, Refusal.None), new ReadOutcome(2, 1, Refusal.None)], node.ReplyFrom(M(2), 1).Reads);
+        Assert.Equal([new ReadOutcome(1, 1, Refusal.None), new ReadOutcome(2, 1, Refusal.None)], node.ReplyFrom(M(2), 2).Reads);
     }
 
     [Fact]
@@ -40,10 +40,11 @@ public sealed class WaitingReadTests
         var node = new CoreHarness(options: Leasing);
         node.Pass(100);
         node.BecomeLeader();
-        node.Step(new RaftInput.Beat());
         node.ReplyFrom(M(2), 1);
         Assert.False(node.Core.HoldsLeaseAt(node.NowNs));
         node.CommitEverything();
+        node.Step(new RaftInput.Beat());
+        node.ReplyFrom(M(2), 2);
         Assert.Equal((true, false), (node.Core.HoldsLeaseAt(179_999_999), node.Core.HoldsLeaseAt(180_000_000)));
         ReadTwice(node);
         node.Wait(80);

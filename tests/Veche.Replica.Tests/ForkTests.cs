@@ -135,7 +135,7 @@ public sealed class ForkTests
         .Aggregate(Lineage.Empty, static (lineage, entry) => lineage.Append(entry.First, entry.Second[^1] == '?' ? 0ul : entry.Second[^1]));
 
     private static Replica Start(string log, long committed, Configuration members) => new(
-        new ReplicaOptions { Raft = new RaftOptions { Id = Self, Seed = 1 }, SavedLineage = LineageOf(log), ReportsLostEntries = true },
+        new ReplicaOptions { Raft = new RaftOptions { Id = Self, Seed = 1 }, SavedLineage = LineageOf(log) },
         new RaftStart
         {
             Base = new SnapshotPoint(LogPosition.Zero, members),
@@ -145,7 +145,7 @@ public sealed class ForkTests
         },
         LogPosition.Zero,
         forwardEpoch: 1,
-        nowNs: 0);
+        nowNs: -1_000_000_000);
 
     private static ReplicaOutput Hear(Replica replica, Message message, string log)
     {

@@ -45,32 +45,6 @@ public sealed class MessageDelayTests
     }
 
     [Fact]
-    public void One_round_trip_waits_until_every_member_has_named_level_6_and_ends_when_one_goes_back()
-    {
-        Elect(3, heard: 1);
-        Assert.Equal((4, 4), DelaysAtFollower());
-
-        Step(Leader, new ReplicaInput.LevelHeard(_members[2].Core.Id, 6));
-        Assert.Equal((2, 2), DelaysAtFollower());
-
-        Step(Leader, new ReplicaInput.LevelHeard(_members[2].Core.Id, 5));
-        Assert.Equal((4, 4), DelaysAtFollower());
-    }
-
-    [Fact]
-    public void One_round_trip_waits_for_a_new_member_too()
-    {
-        Elect(3);
-        var learner = new MemberId(4);
-        Step(Leader, new ReplicaInput.Reconfigure(1, ConfigurationChange.Of(ConfigurationOperation.AddLearner, learner)));
-        DelaysUntil(() => _inFlight.Count == 0);
-        Assert.Equal((4, 4), DelaysAtFollower());
-
-        Step(Leader, new ReplicaInput.LevelHeard(learner, 6));
-        Assert.Equal((2, 2), DelaysAtFollower());
-    }
-
-    [Fact]
     public void A_read_whose_index_the_next_leader_lacks_is_asked_for_again()
     {
         Elect(3);
@@ -98,16 +72,15 @@ public sealed class MessageDelayTests
         return (read, put);
     }
 
-    private void Elect(int voters, int? heard = null)
+    private void Elect(int voters)
     {
         var all = Configuration.Of(Enumerable.Range(1, voters).Select(static number => new MemberId((ulong)number)));
         _members = [.. all.Voters.Select(id => new Replica(
-            new ReplicaOptions { Raft = new RaftOptions { Id = id, Seed = id.Value, ReadRequestsConfirm = true, FollowerCommitRoundTripMs = 5 } },
+            new ReplicaOptions { Raft = new RaftOptions { Id = id, Seed = id.Value } },
             new RaftStart { Base = new SnapshotPoint(LogPosition.Zero, all) },
             LogPosition.Zero,
             forwardEpoch: 0,
             nowNs: 0))];
-        all.Voters.Skip(1).Take(heard ?? voters).ToList().ForEach(id => Step(Leader, new ReplicaInput.LevelHeard(id, Replica.FeatureLevel)));
         Step(Leader, new ReplicaInput.Campaign());
         DelaysUntil(() => _inFlight.Count == 0);
 

@@ -186,6 +186,7 @@ public sealed class ReseedingTests
 
     private void Elect(Replica replica)
     {
+        _nowNs = Math.Max(_nowNs, replica.Core.PromisedUntilNs);
         Step(replica, new ReplicaInput.Campaign());
         Receive(replica, new VoteReply(new MemberId(2), new MemberId(1), 2, Granted: true, PreVote: true));
         Persist(replica);

@@ -13,7 +13,7 @@ internal sealed class ScriptedReplica(ReplicaOptions? options = null, RaftStart?
     public static readonly MemberId Third = new(3);
     public static readonly MemberId Fourth = new(4);
     public static readonly Configuration Three = Configuration.Of([Self, Second, Third]);
-    public static readonly ReplicaOptions Defaults = new() { Raft = new RaftOptions { Id = Self, Seed = 1 } };
+    public static readonly ReplicaOptions Defaults = new() { Raft = new RaftOptions { Id = Self, Seed = 1 }, HasManualClock = true };
 
     private long _lastWrite;
 
@@ -68,6 +68,12 @@ internal sealed class ScriptedReplica(ReplicaOptions? options = null, RaftStart?
     {
         var output = new ReplicaOutput();
         Replica.Step(input, NowNs, output);
+        if ((options ?? Defaults).HasManualClock)
+        {
+            // Only the tests of health turn that off, and look at the reports.
+            output.Sends.RemoveAll(static sent => sent.Body is Health.HealthReport);
+        }
+
         _lastWrite = output.Writes is [.., var last] ? last.WriteId : _lastWrite;
         return output;
     }
@@ -124,6 +130,7 @@ internal sealed class ScriptedReplica(ReplicaOptions? options = null, RaftStart?
 
     public void Elect()
     {
+        NowNs = Math.Max(NowNs, Core.PromisedUntilNs);
         Step(new ReplicaInput.Campaign());
         Receive(new VoteReply(Second, Self, Core.Term + 1, Granted: true, PreVote: true));
         Persist();

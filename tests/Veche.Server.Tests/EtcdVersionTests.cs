@@ -9,14 +9,11 @@ namespace Veche.Server.Tests;
 public sealed class EtcdVersionTests : SocketClusterTests
 {
     [Theory]
-    [InlineData("", "3.4.23", null, 0)]
-    [InlineData("3.5.30", "3.5.30", null, 1)]
-    [InlineData("3.6.7", "3.6.7", null, 1)]
-    [InlineData("3.5", EtcdVersion.Server, null, 1)]
-    [InlineData("anything at all", EtcdVersion.Server, null, 1)]
+    [InlineData("", EtcdVersion.Server, "", 0)]
+    [InlineData("anything at all", EtcdVersion.Server, "", 0)]
     [InlineData("3.5.30 0.1.0 2", "3.5.30", "0.1.0", 2)]
     [InlineData("3.6.7 1.2.0-rc.1 7 more", "3.6.7", "1.2.0-rc.1", 7)]
-    public void The_answer_to_a_keep_alive_says_what_a_member_runs(string answer, string etcd, string? veche, int level) =>
+    public void The_answer_to_a_keep_alive_says_what_a_member_runs(string answer, string etcd, string veche, int level) =>
         Assert.Equal(new MemberVersion(etcd, veche, level), MemberVersion.Decode(Encoding.ASCII.GetBytes(answer)));
 
     [Fact]

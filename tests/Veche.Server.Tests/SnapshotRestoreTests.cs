@@ -29,7 +29,7 @@ public sealed class SnapshotRestoreTests : IDisposable
         };
         SnapshotRestore.Run(snapshot, checkHash: true, restored);
         Assert.Equal(
-            ["identity.json", "log", "member"],
+            ["member"],
             Directory.EnumerateFileSystemEntries(restored.DataDirectory).Select(Path.GetFileName).Order(StringComparer.Ordinal));
 
         var moved = new Uri("http://127.0.0.1:2");

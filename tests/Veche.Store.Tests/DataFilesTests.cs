@@ -49,7 +49,7 @@ public sealed class DataFilesTests : IDisposable
             return unfinished.Root;
         });
         Assert.All([scratch, data.ReplayScratch], path => Assert.Equal(Data, Path.GetDirectoryName(path)));
-        Assert.Equal(["identity.json", "log", "lost+found", "member"], data.Files.List(Data).Select(Path.GetFileName));
+        Assert.Equal(["lost+found", "member"], data.Files.List(Data).Select(Path.GetFileName));
         Assert.False(data.MayRestore);
     }
 

@@ -18,13 +18,12 @@ from pathlib import Path
 
 from harness import VECHE, install, print_sum
 from harness.cluster import prepare_machine
-from harness.programs import build_release
+from harness.programs import OLDEST_SUPPORTED, build_release
 from . import report
 from .campaign import Campaign
 from .plan import Plan, draw, parse
 from .result import Script, Settings
 
-OLD_RELEASE = "9ff70b2"
 
 
 def _seeds(text: str) -> list[int]:
@@ -62,7 +61,7 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument("--steps", metavar="PLAN", help="play these steps, as a failing life prints them; with --autopilot, a number of faults")
     parser.add_argument("--jobs", type=_positive, metavar="N", help="lives at once (default: one for each core; of the other kinds, one)")
     parser.add_argument("--binary", type=_program, metavar="FILE", help="the program to test (default: the Release build)")
-    parser.add_argument("--old-binary", type=_program, metavar="FILE", help=f"the program that upgrades begin with (default: {OLD_RELEASE}, built once)")
+    parser.add_argument("--old-binary", type=_program, metavar="FILE", help=f"the program that upgrades begin with (default: {OLDEST_SUPPORTED}, built once)")
     parser.add_argument("--deadline", type=_positive, default=60, metavar="SECONDS", help="how long the cluster may take for anything (default: 60)")
     parser.add_argument("--shrink", type=int, default=12, metavar="RUNS", help="most lives spent on shrinking one failure; 0 for none (default: 12)")
     parser.add_argument("--break-syncs", action="store_true", help="syncs succeed and do nothing, so a power loss has to fail the life")
@@ -108,7 +107,7 @@ def main() -> int:
     prepare_machine()
     if options.short or options.minutes:
         install("iptables")
-    old_program = options.old_binary or (build_release(OLD_RELEASE) if any("old" in plan.features for plan in lives) else None)
+    old_program = options.old_binary or (build_release(OLDEST_SUPPORTED) if any("old" in plan.features for plan in lives) else None)
     logs, begun = (options.logs or Path(tempfile.mkdtemp(prefix="chaos-"))).resolve(), time.monotonic()
     # Lives end with this process and leave only logs, so Ctrl-C has nothing to clean up.
     signal.signal(signal.SIGINT, signal.SIG_DFL)

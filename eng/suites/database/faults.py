@@ -1,6 +1,7 @@
 """List-append transactions at all members, while they are killed, paused and partitioned. `veche check` judges the history."""
 import collections
 import concurrent.futures
+import functools
 import itertools
 import json
 import random
@@ -8,12 +9,13 @@ import signal
 import subprocess
 import threading
 import time
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
 
 from harness import VECHE, say, wait_for
 
-from .members import FAILED, NO_ANSWER, NOT_SENT, OK, UNKNOWN, Members, Site, running
+from .members import FAILED, NO_ANSWER, NOT_SENT, OK, PROGRAM, UNKNOWN, Members, Site, running
 
 CLIENTS, LIVE_KEYS, APPENDS_PER_KEY, COMMITS_PER_ROUND = 9, 4, 40, 30
 FAULTS = ["kill", "pause", "isolate", "one link", "kill all"]
@@ -68,14 +70,29 @@ def judge(events: list[dict[str, Any]], path: Path) -> subprocess.CompletedProce
 
 def check(site: Site, seed: int, rounds: int) -> None:
     draw = random.Random(seed)
-    with running(site, settings={"SnapshotEntries": 100, "Replica:Sqlite:WaitTimeout": "00:00:04"}) as members:
+    go_through(site, draw, [functools.partial(inject, fault=fault, draw=draw) for fault in itertools.islice(itertools.cycle(FAULTS), rounds)])
+
+
+def check_upgrade(site: Site, seed: int, old: Path) -> None:
+    def upgrade(members: Members, member: int) -> None:
+        members.kill(member)
+        members.program = PROGRAM
+        members.start(member)
+        # The old members must follow an erasure too.
+        members.eventually(member, "/sql", sql="PRAGMA secure_delete = ON; CREATE TABLE IF NOT EXISTS Erased AS SELECT zeroblob(99999); DROP TABLE Erased")
+
+    go_through(site, random.Random(seed), [functools.partial(upgrade, member=member) for member in (1, 2, 3)], old)
+
+
+def go_through(site: Site, draw: random.Random, events: Sequence[Callable[[Members], None]], program: Path = PROGRAM) -> None:
+    with running(site, settings={"SnapshotEntries": 100, "Replica:Sqlite:WaitTimeout": "00:00:04"}, program=program) as members:
         history = History(members)
         with concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
             clients = [pool.submit(history.client, 1 + client % 3, random.Random(draw.random())) for client in range(CLIENTS)]
             try:
-                for fault in itertools.islice(itertools.cycle(FAULTS), rounds):
+                for event in events:
                     history.await_commits()
-                    inject(members, fault, draw)
+                    event(members)
                 history.await_commits()
             finally:
                 history.over.set()

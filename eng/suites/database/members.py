@@ -28,12 +28,13 @@ class Site(NamedTuple):
 
 
 class Members:
-    def __init__(self, site: Site, store: str, settings: dict[str, object]) -> None:
+    def __init__(self, site: Site, store: str, settings: dict[str, object], program: Path) -> None:
         self.site, self.store, self.settings = site, store, settings
         self.ids = [1] if store == "plain" else [1, 2, 3]
         self.port = 5000 + ["pages", "handlers", "plain"].index(store)
         self.home = site.home / store
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
+        self.program = program
         self.limits: dict[int, list[str]] = {}
 
     def start(self, member: int) -> None:
@@ -43,8 +44,8 @@ class Members:
                     **{f"Replica:Members:{each}": f"{address_of(each)}:{self.port + 2000}" for each in self.ids}}
         with open(self.site.logs / f"{self.store}{member}.log", "a") as log:
             self.processes[member] = subprocess.Popen(
-                [*self.limits.get(member, []), *self.site.network.enter(member), "dotnet", str(PROGRAM), *(f"--{k}={v}" for k, v in settings.items())],
-                cwd=PROGRAM.parent, stdout=log, stderr=log)
+                [*self.limits.get(member, []), *self.site.network.enter(member), "dotnet", str(self.program), *(f"--{k}={v}" for k, v in settings.items())],
+                cwd=self.program.parent, stdout=log, stderr=log)
 
     def kill(self, member: int) -> None:
         process = self.processes.pop(member)
@@ -93,8 +94,9 @@ class Members:
 
 
 @contextlib.contextmanager
-def running(site: Site, store: str = "pages", settings: dict[str, object] | None = None, memory_mib: int = 0) -> Iterator[Members]:
-    members = Members(site, store, settings or {})
+def running(site: Site, store: str = "pages", settings: dict[str, object] | None = None, memory_mib: int = 0,
+            program: Path = PROGRAM) -> Iterator[Members]:
+    members = Members(site, store, settings or {}, program)
     members.home.mkdir(exist_ok=True)
     with contextlib.ExitStack() as limits:
         try:

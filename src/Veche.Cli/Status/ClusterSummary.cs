@@ -107,8 +107,7 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
 
     private static Version NumberOf(string version) => Version.TryParse(version.Split('-')[0], out Version? number) ? number : new Version();
 
-    private static string ReleaseOf(DescribeReply member) =>
-        member.FeatureLevel == 0 ? "an earlier Veche (feature level below 2)" : $"Veche {member.VecheVersion} (feature level {member.FeatureLevel})";
+    private static string ReleaseOf(DescribeReply member) => $"Veche {member.VecheVersion} (feature level {member.FeatureLevel})";
 
     private static string? TwoHistories(IReadOnlyList<EndpointStatus> statuses)
     {

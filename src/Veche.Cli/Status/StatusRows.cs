@@ -132,8 +132,8 @@ internal static class StatusRows
             string.Create(CultureInfo.InvariantCulture, $"{status.Took.TotalMilliseconds:0.0} ms"))
         {
             Priority = status.View is { IsLearner: false, IsWitness: false } view ? view.Priority : null,
-            VecheVersion = status.More is { FeatureLevel: > 0 } ? status.More.VecheVersion : null,
-            FeatureLevel = status.More is { FeatureLevel: > 0 } ? status.More.FeatureLevel : null,
+            VecheVersion = status.More?.VecheVersion,
+            FeatureLevel = status.More?.FeatureLevel,
             Standby = status.More?.Standby is { } standby ? StandbyShape.Of(standby) : null,
             SizeBytes = response.DbSize,
             LatencyMs = Math.Round(status.Took.TotalMilliseconds, 3),

@@ -6,7 +6,7 @@ namespace Veche.Exploration.Members;
 /// A core with a log, as a server holds it: what was written and what of it is durable, and the messages that wait for a write. Copied before
 /// each move, so arrays are never written to after they were made.
 /// </summary>
-internal sealed class Machine
+internal sealed partial class Machine
 {
     private readonly Scenario _scenario;
     private readonly RaftOutput _output = new();
@@ -93,10 +93,11 @@ internal sealed class Machine
 
     public void Do(Move move, MessageTable messages)
     {
+        bool hasLed = Core.Role == Role.Leader;
         switch (move.Kind)
         {
             case MoveKind.Deliver:
-                Step(new RaftInput.Received(messages[move.Argument]));
+                Deliver(messages[move.Argument]);
                 break;
             case MoveKind.Persist:
                 Persist();
@@ -115,9 +116,7 @@ internal sealed class Machine
                 Step(new RaftInput.Tick());
                 break;
             case MoveKind.Silence:
-                // Time is handed in with an input; a message to nobody is the one that does nothing else.
-                _nowNs += ElectionTimeoutNs;
-                Step(new RaftInput.Received(new TimeoutNow(MemberId.None, MemberId.None, 0)));
+                Wait();
                 break;
             case MoveKind.Disconnect:
                 Step(new RaftInput.Disconnected(Core.Leader));
@@ -141,6 +140,12 @@ internal sealed class Machine
                 throw new ArgumentException($"Unknown move {move.Kind}.", nameof(move));
         }
 
+        PersistUnlessSlow();
+        SkipPreVote(hasLed);
+    }
+
+    private void PersistUnlessSlow()
+    {
         while (!_scenario.SlowDisks && Pending.Length > 0)
         {
             Persist();

@@ -27,7 +27,7 @@ internal sealed class Judge(Scenario scenario, Symmetry symmetry)
 
     private void CheckNeed(GlobalState before, Move move, RaftCore moved)
     {
-        if (scenario is { FastFailover: true, BeginsLed: true } && HasOnlyHints && moved.Term > 1)
+        if (scenario.BeginsLed && HasOnlyHints && moved.Term > 1)
         {
             int hints = before.Spent[MoveKind.Disconnect] + (move.Kind == MoveKind.Disconnect ? 1 : 0);
             Require(hints > scenario.Voters / 2, "a leader that a quorum hears is not deposed", $"{moved.Id} is in term {moved.Term} after {hints} hints");

@@ -17,8 +17,8 @@ internal sealed class Universe
         scenario.Validate();
         _scenario = scenario;
 
-        // In a fast failover, ids decide who gives way.
-        _symmetry = new Symmetry(scenario.Members, useSymmetry && !scenario.FastFailover ? Alike(scenario) : []);
+        // Among rivals in a pre-vote, ids decide who gives way.
+        _symmetry = new Symmetry(scenario.Members, useSymmetry && !scenario.TriesPreVotes ? Alike(scenario) : []);
         Messages = new MessageTable(_symmetry);
         Members = new MemberTable(scenario, _symmetry, Messages);
         _moves = new Moves(scenario, Messages);

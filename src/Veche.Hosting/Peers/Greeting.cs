@@ -8,8 +8,8 @@ namespace Veche.Hosting.Peers;
 
 /// <summary>
 /// The first frame on a message connection: where the sender listens, whom it knows, its election timeout and its feature level. It travels as the reply to
-/// call 0, which is never made, because earlier versions ignore such a reply and close the connection on an unknown frame. After the reply's header come fields
-/// of tag (1 byte), length (1) and value. Unknown tags are skipped.
+/// call 0, which is never made: the oldest supported build expects it there. After the reply's header come fields of tag (1 byte), length (1) and value.
+/// Unknown tags are skipped.
 /// </summary>
 /// <param name="Addresses">Best first.</param>
 internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
@@ -24,11 +24,15 @@ internal sealed record Greeting(IReadOnlyList<DnsEndPoint> Addresses)
 
     public IReadOnlyList<PeerIdentity> Identities { get; init; } = [];
 
-    /// <summary>0 from a release below level 6, which does not name it here.</summary>
     public byte FeatureLevel { get; init; } = Veche.Replica.Replica.FeatureLevel;
 
-    /// <summary>0 from a release that does not name it.</summary>
     public int ElectionTimeoutMs { get; init; }
+
+    /// <summary>Every supported build names its election timeout.</summary>
+    public bool IsTooOld => FeatureLevel < Veche.Replica.Replica.OldestFeatureLevel || ElectionTimeoutMs == 0;
+
+    public static InvalidDataException RefusalOf(Raft.MemberId member) => new(
+        $"member {member} runs a build of Veche that is too old for this one. Upgrade that member. To leave such a build, stop all members, upgrade them, and start them");
 
     /// <summary>Reads the body of a <see cref="FrameKind.CallReply"/>; null when it is a real reply.</summary>
     /// <exception cref="InvalidDataException">A field is cut short.</exception>

@@ -6,9 +6,8 @@ using Veche.Replica.Wire;
 namespace Veche.Hosting.Peers;
 
 /// <summary>
-/// A message that its receiver may do without. Like a <see cref="Greeting"/> it is the reply to a call that is never made, number -2, so earlier releases
-/// ignore it. Those of feature level 7 have the number -3, because a release that knows -2 would fail to decode them. For the same reason, the messages
-/// of a <see cref="ProgressPoll"/> have -4.
+/// A message that its receiver may do without. Like a <see cref="Greeting"/> it is the reply to a call that is never made, where the oldest supported build
+/// expects it: number -2 for a <see cref="DurableNotice"/>, -4 for a <see cref="ProgressPoll"/>, and -3 for the rest.
 /// </summary>
 internal static class NoticeFrame
 {

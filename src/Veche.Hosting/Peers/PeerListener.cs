@@ -465,10 +465,9 @@ internal sealed class PeerListener : IAsyncDisposable
 
             if (batch.Count > 0)
             {
-                if (!caller.HasDelivered && batch[0] is not ReplicaInput.LevelHeard)
+                if (!caller.HasDelivered && batch[0] is not ReplicaInput.Greeted)
                 {
-                    // The first releases send no greeting. Without a level, the replica would wait for their health reports.
-                    batch.Insert(0, new ReplicaInput.LevelHeard(from, 0));
+                    throw Greeting.RefusalOf(from);
                 }
 
                 caller.HasDelivered = true;

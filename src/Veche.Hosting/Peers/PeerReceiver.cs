@@ -25,8 +25,8 @@ internal sealed class PeerReceiver(MemberId self, ReplicaLoop loop, PeerLinks li
                 calls.OnCall(from, body);
                 break;
             case FrameKind.CallReply when Greeting.TryRead(body) is { } greeting:
-                links.Greeted(from, greeting);
-                batch.Add(new ReplicaInput.LevelHeard(from, greeting.FeatureLevel, greeting.ElectionTimeoutMs));
+                links.Greeted(from, greeting.IsTooOld ? throw Greeting.RefusalOf(from) : greeting);
+                batch.Add(new ReplicaInput.Greeted(from, greeting.ElectionTimeoutMs));
                 break;
             case FrameKind.CallReply when LineageFrame.TryRead(body) is { } told:
                 lineage = told;

@@ -52,12 +52,6 @@ internal struct OwnState(ulong seed, long nowNs)
 
     public bool IsApplyStalled;
 
-    /// <summary>See <see cref="RaftCore.KeepsToPlainRaft"/>.</summary>
-    public bool KeepsToPlainRaft;
-
-    /// <summary>See <see cref="RaftCore.HasMemberWithoutFailover"/>.</summary>
-    public bool HasMemberWithoutFailover;
-
     /// <summary>See <see cref="RaftCore.FailoverTerm"/>.</summary>
     public long FailoverTerm;
 

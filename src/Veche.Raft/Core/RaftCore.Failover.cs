@@ -6,13 +6,6 @@ namespace Veche.Raft;
 /// </summary>
 public sealed partial class RaftCore
 {
-    /// <summary>A member is known to run a release without these rules, so a leader announces none.</summary>
-    internal bool HasMemberWithoutFailover
-    {
-        get => _own.HasMemberWithoutFailover;
-        set => _own.HasMemberWithoutFailover = value;
-    }
-
     /// <summary>The last term of whose leader this member has a <see cref="FailoverNotice"/>; 0 for none.</summary>
     internal long FailoverTerm => _own.FailoverTerm;
 
@@ -27,7 +20,7 @@ public sealed partial class RaftCore
     /// <summary>The first round of heartbeats carries the notice, and shows whether followers should commit by themselves.</summary>
     private void EndFailover(LeaderState leader)
     {
-        if (_options.FastFailover)
+        if (!_options.IsPlainRaft)
         {
             (_own.LostLeader, _own.NoticeDueNs) = (MemberId.None, _own.NowNs);
             BeginRound(leader);
@@ -37,7 +30,7 @@ public sealed partial class RaftCore
     /// <summary>The commands that have waited for the election go out without a round trip for the first probe, which seldom fails.</summary>
     private void RepeatFirstProbes(LeaderState leader)
     {
-        if (_options.FastFailover && LastPosition.Index == leader.TermStartIndex)
+        if (!_options.IsPlainRaft && LastPosition.Index == leader.TermStartIndex)
         {
             leader.Followers.ForEach(static follower => follower.ProbeSent = false);
         }
@@ -55,7 +48,7 @@ public sealed partial class RaftCore
 
     private void SendFailoverNotice(Progress follower)
     {
-        if (_options.FastFailover && !HasMemberWithoutFailover)
+        if (!_options.IsPlainRaft)
         {
             Send(new FailoverNotice(Id, follower.Member, Term, ReadsByLease: _options.LeaseClockDriftBoundMs is not null));
         }
@@ -63,17 +56,14 @@ public sealed partial class RaftCore
 
     private void OnFailoverNotice(FailoverNotice notice)
     {
-        if (_options.FastFailover)
-        {
-            _own.FailoverTerm = Term;
-            _own.LeaselessTerm = notice.ReadsByLease ? 0 : Term;
-            HearLeader(notice.From);
-        }
+        _own.FailoverTerm = Term;
+        _own.LeaselessTerm = notice.ReadsByLease ? 0 : Term;
+        HearLeader(notice.From);
     }
 
     /// <summary>Any leader may read by lease unless it says otherwise. The leases of earlier terms had ended before it was elected.</summary>
     private void PromiseLease(int leaderTimeoutMs) => _own.PromisedUntilNs =
-        _options.FastFailover && _own.LeaselessTerm != Term ? _own.NowNs + Math.Max(ElectionTimeoutNs, LeaseNs(leaderTimeoutMs)) : long.MinValue;
+        !_options.IsPlainRaft && _own.LeaselessTerm != Term ? _own.NowNs + Math.Max(ElectionTimeoutNs, LeaseNs(leaderTimeoutMs)) : long.MinValue;
 
     /// <summary>A follower that could restart in an earlier term, or with an empty log, would not know that it may have promised anything.</summary>
     private bool IsPromisedDurably(long round) => Configuration.HasCommitQuorum(member => _ackedRoundOf(member) >= round && _matchOf(member) > 0);

@@ -6,26 +6,12 @@ namespace Veche.Raft;
 /// </summary>
 public sealed partial class RaftCore
 {
-    /// <summary>As a leader, it announces nothing more, and confirms reads with heartbeats. That may change at any time.</summary>
-    internal bool KeepsToPlainRaft
-    {
-        get => _own.KeepsToPlainRaft;
-        set => _own.KeepsToPlainRaft = value;
-    }
-
-    private bool ReadRequestsConfirm => _options.ReadRequestsConfirm && !KeepsToPlainRaft;
-
     private long ReadIndexOf(LeaderState leader) => Math.Max(CommitIndex, leader.AnnouncedIndex);
 
     private void AnnounceDurable(LeaderState leader)
     {
         // A read by lease is answered at the commit index.
-        if (_options.LeaseClockDriftBoundMs is not null || !IsWorthAnnouncing(leader))
-        {
-            return;
-        }
-
-        if (KeepsToPlainRaft)
+        if (_options.IsPlainRaft || _options.LeaseClockDriftBoundMs is not null || !IsWorthAnnouncing(leader))
         {
             return;
         }

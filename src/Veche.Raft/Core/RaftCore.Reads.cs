@@ -71,7 +71,7 @@ public sealed partial class RaftCore
     /// <summary>A request of this term shows what a heartbeat's reply would: its sender had voted for no later leader when the read began.</summary>
     private bool GrantWithoutRound((MemberId From, long ReadId) read)
     {
-        bool isConfirmed = IsCommitQuorum(Id, ReadRequestsConfirm ? read.From : MemberId.None);
+        bool isConfirmed = IsCommitQuorum(Id, _options.IsPlainRaft ? MemberId.None : read.From);
         if (isConfirmed)
         {
             GrantRead(read.From, read.ReadId, ReadIndexOf((LeaderState)_state));
@@ -90,7 +90,7 @@ public sealed partial class RaftCore
         long round = Configuration.QuorumIndex(_ackedRoundOf);
         if (leader.Reads.Confirmed(round) is { } sentNs)
         {
-            bool needsDurableTerm = _options is { FastFailover: true, LeaseClockDriftBoundMs: not null };
+            bool needsDurableTerm = _options.LeaseClockDriftBoundMs is not null;
             leader.ConfirmedAtNs = needsDurableTerm && !IsPromisedDurably(round) ? leader.ConfirmedAtNs : sentNs;
             leader.ShortestRoundNs = Math.Min(leader.ShortestRoundNs ?? long.MaxValue, _own.NowNs - sentNs);
         }

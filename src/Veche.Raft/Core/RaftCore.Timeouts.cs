@@ -19,5 +19,5 @@ public sealed partial class RaftCore
     private long OwnLeaseNs => LeaseNs(_options.ElectionTimeoutMs);
 
     /// <summary>The lease of a leader with this election timeout, before the drift bound is subtracted.</summary>
-    private long LeaseNs(int electionTimeoutMs) => Math.Min(electionTimeoutMs, _options.MaxLeaseMs ?? _options.ElectionTimeoutMs) * 1_000_000L;
+    private long LeaseNs(int electionTimeoutMs) => Math.Min(electionTimeoutMs, _options.MaxLeaseMs) * 1_000_000L;
 }

@@ -1,4 +1,4 @@
 namespace Veche.Raft;
 
-/// <summary>The leader follows <see cref="RaftOptions.FastFailover"/> in this term, and says whether it ever reads by lease in it.</summary>
+/// <summary>The leader follows the rules of docs/design/failover.md in this term, and says whether it ever reads by lease in it.</summary>
 internal sealed record FailoverNotice(MemberId From, MemberId To, long Term, bool ReadsByLease) : Message(From, To, Term);

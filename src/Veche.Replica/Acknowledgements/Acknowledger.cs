@@ -8,7 +8,7 @@ internal sealed class Acknowledger
     private readonly RaftCore _core;
     private readonly StateProgress _state;
     private readonly RollbackTracker _rollbacks;
-    private readonly ProgressPoll? _poll;
+    private readonly ProgressPoll _poll;
     private readonly PendingAcknowledgements _pending;
     private readonly List<PendingAcknowledgement> _reached = [];
     private readonly SortedDictionary<MemberId, long> _appliedAt = [];
@@ -20,7 +20,7 @@ internal sealed class Acknowledger
     /// <summary>Who asked how far this member applies, in which term, and through where.</summary>
     private (MemberId Leader, long Term, long Through) _appliedAsked;
 
-    public Acknowledger(RaftCore core, StateProgress state, RollbackTracker rollbacks, ProgressPoll? poll, int maxPending)
+    public Acknowledger(RaftCore core, StateProgress state, RollbackTracker rollbacks, ProgressPoll poll, int maxPending)
     {
         _core = core;
         _state = state;
@@ -116,7 +116,7 @@ internal sealed class Acknowledger
 
     private void Report(AcknowledgedSubmission acknowledged, ReplicaOutput output)
     {
-        _poll?.Acknowledged(acknowledged);
+        _poll.Acknowledged(acknowledged);
         output.Acknowledged.Add(acknowledged);
     }
 

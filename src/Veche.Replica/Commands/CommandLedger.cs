@@ -157,7 +157,7 @@ internal sealed class CommandLedger(long electionTimeoutNs, bool failsFast)
     /// <summary>The state has reached a term above <see cref="AppliedTerm"/>. What an earlier leader appended has been applied by now, or is lost.</summary>
     public List<EndedCommand> EnterTerm(long term, long nowNs)
     {
-        // A leader of an earlier release may still hand the command back.
+        // The earlier leader may still hand the command back.
         AppliedTerm = term;
         _newTerms.Enqueue((term, nowNs + (failsFast ? 0 : 2 * electionTimeoutNs)));
         return EndEarlierTerms(nowNs);

@@ -6,7 +6,7 @@ namespace Veche.Replica;
 /// <summary>Keeps members of another history away from this log. Raft alone would merge the two, or replace this one by a snapshot.</summary>
 public sealed partial class Replica
 {
-    /// <summary>The last leader that was let through, and its lineage; null for an earlier release.</summary>
+    /// <summary>The last leader that was let through, and its lineage.</summary>
     private (MemberId Id, Lineage? Lineage) _checkedLeader;
     private bool _isLineageFromLeader;
     private bool _staysSuspended;
@@ -85,7 +85,7 @@ public sealed partial class Replica
     /// <summary>A heartbeat commits only what this member has acknowledged. A log that ends before that is an older copy, and may have forgotten a vote too.</summary>
     private bool HasAcknowledgedEntries(Heartbeat heartbeat, ReplicaOutput output)
     {
-        if (!_options.ReportsLostEntries || heartbeat.Commit <= _core.CommitIndex)
+        if (heartbeat.Commit <= _core.CommitIndex)
         {
             return true;
         }

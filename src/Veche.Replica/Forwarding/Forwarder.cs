@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>Both ends of a forward: sends waiting commands to the leader, and at the leader accepts or refuses them, each at most once.</summary>
-internal sealed class Forwarder(ReplicaOptions options, RaftCore core, CommandQueue queue, ProgressPoll? poll, long firstNumber)
+internal sealed class Forwarder(ReplicaOptions options, RaftCore core, CommandQueue queue, ProgressPoll poll, long firstNumber)
 {
     /// <summary>How long another member's command may wait here. A forward carries no deadline, so this is the default request timeout.</summary>
     private const long MaxForwardedWaitNs = 7_000_000_000;
@@ -17,8 +17,8 @@ internal sealed class Forwarder(ReplicaOptions options, RaftCore core, CommandQu
     /// <summary>The term for which other members' commands wait here.</summary>
     private long? _forwardedTerm;
 
-    /// <summary>Null without <see cref="RaftOptions.FastFailover"/>, and at a witness, which would not recognize its commands.</summary>
-    public InFlightCommands? InFlight { get; } = options.Raft is { FastFailover: true, IsWitness: false } ? new InFlightCommands(core.Id) : null;
+    /// <summary>Null at a witness, which would not recognize its commands.</summary>
+    public InFlightCommands? InFlight { get; } = options.Raft.IsWitness ? null : new InFlightCommands(core.Id);
 
     private MemberId Id => core.Id;
 
@@ -41,7 +41,7 @@ internal sealed class Forwarder(ReplicaOptions options, RaftCore core, CommandQu
     /// <summary>Their senders count them as lost in any later term, even if this member leads that one too.</summary>
     public void HandBackForwarded(ReplicaOutput output)
     {
-        if (!options.Raft.FastFailover || _forwardedTerm is not { } term || LeadsTerm(term))
+        if (_forwardedTerm is not { } term || LeadsTerm(term))
         {
             return;
         }
@@ -63,11 +63,7 @@ internal sealed class Forwarder(ReplicaOptions options, RaftCore core, CommandQu
 
     public void FollowInFlight(Message received, LogPosition applied, long nowNs, ReplicaOutput output)
     {
-        if (received is FailoverNotice && received.Term == core.Term)
-        {
-            InFlight?.Promised(received.From, received.Term);
-        }
-        else if (received is Heartbeat && received.Term == core.Term && applied == core.LastPosition)
+        if (received is Heartbeat && received.Term == core.Term && applied == core.LastPosition)
         {
             InFlight?.CaughtUp(received.Term, nowNs, output.Lost);
         }
@@ -140,11 +136,8 @@ internal sealed class Forwarder(ReplicaOptions options, RaftCore core, CommandQu
         }
 
         InFlight?.Add(command.Submission, core.Leader, core.Term, nowNs);
-        poll?.Dispatched(command.Submission, nowNs);
-        if (options.ReportsDispatch)
-        {
-            output.Dispatched.Add((command.Submission.Sequence, core.Term));
-        }
+        poll.Dispatched(command.Submission, nowNs);
+        output.Dispatched.Add((command.Submission.Sequence, core.Term));
     }
 
     private void SendForward(List<ReadOnlyMemory<byte>> commands, List<AckRule?>? rules, ReplicaOutput output) =>
@@ -174,7 +167,7 @@ internal sealed class Forwarder(ReplicaOptions options, RaftCore core, CommandQu
 
         _lastForwardSeen[from] = forwarded.Number;
         List<long>? refused = null;
-        bool accepts = options.Raft.FastFailover ? LeadsTerm(forwarded.Term) : Leads;
+        bool accepts = LeadsTerm(forwarded.Term);
         bool tooBusy = accepts && queue.IsFull;
         for (int i = 0; i < forwarded.Commands.Count; i++)
         {
@@ -214,7 +207,7 @@ internal sealed class Forwarder(ReplicaOptions options, RaftCore core, CommandQu
             _lastRefusalSeen[from] = refused.Number;
         }
 
-        if (!refused.TooBusy && (from == core.Leader || !options.Raft.FastFailover))
+        if (!refused.TooBusy && from == core.Leader)
         {
             // The leader it knows of says it is none. Word of the real one comes with its next heartbeat; asking faster only burns time.
             _forwardPausedUntilNs = nowNs + (options.Raft.HeartbeatIntervalMs * 1_000_000L);

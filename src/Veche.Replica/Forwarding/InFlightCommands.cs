@@ -3,8 +3,8 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>
-/// Finds out what became of this member's commands after they went to a leader. A leader that has sent a <see cref="FailoverNotice"/> appends them in order, and
-/// only in the term that they name. So one is lost for good when a later one of them, or an entry of a later term, is committed without it.
+/// Finds out what became of this member's commands after they went to a leader. A leader appends them in order, and only in the term that they name.
+/// So one is lost for good when a later one of them, or an entry of a later term, is committed without it.
 /// </summary>
 internal sealed class InFlightCommands(MemberId self)
 {
@@ -15,7 +15,6 @@ internal sealed class InFlightCommands(MemberId self)
 
     /// <summary>By leader, the highest sequence that was lost there and may have been submitted again.</summary>
     private readonly Dictionary<MemberId, long> _retriedThrough = [];
-    private Leadership? _leadership;
     private long _lastNumber;
 
     /// <summary>A snapshot may hold the attempts through this number and term.</summary>
@@ -23,9 +22,6 @@ internal sealed class InFlightCommands(MemberId self)
 
     /// <summary>The attempts through this number may never be met, and until when that is waited for.</summary>
     private (long Number, long UntilNs) _doubted;
-
-    /// <summary>The leader of this term keeps the rule above.</summary>
-    public void Promised(MemberId leader, long term) => Of(leader, term).KeepsOrder = true;
 
     public void Add(in Submission submission, MemberId leader, long term, long nowNs)
     {
@@ -35,7 +31,7 @@ internal sealed class InFlightCommands(MemberId self)
         }
 
         _open[submission.Sequence] = ++_lastNumber;
-        _attempts.Enqueue(new Attempt(_lastNumber, submission.Sequence, submission.DeadlineNs, Of(leader, term)));
+        _attempts.Enqueue(new Attempt(_lastNumber, submission.Sequence, submission.DeadlineNs, leader, term));
     }
 
     /// <summary>False for a refusal that may be of an earlier attempt. To act on it could run the command twice.</summary>
@@ -85,7 +81,7 @@ internal sealed class InFlightCommands(MemberId self)
     /// <summary>The leader still leads, and all that it has sent is applied here.</summary>
     public void CaughtUp(long term, long nowNs, List<LostSubmission> lost)
     {
-        while (nowNs >= _doubted.UntilNs && _attempts.TryPeek(out Attempt first) && first.Number <= _doubted.Number && first.To.Term == term)
+        while (nowNs >= _doubted.UntilNs && _attempts.TryPeek(out Attempt first) && first.Number <= _doubted.Number && first.Term == term)
         {
             if (Close(_attempts.Dequeue()))
             {
@@ -96,17 +92,16 @@ internal sealed class InFlightCommands(MemberId self)
 
     private void Pass(long number, long term, List<LostSubmission> lost)
     {
-        while (_attempts.TryPeek(out Attempt first) && (first.Number <= number || first.To.Term < term))
+        while (_attempts.TryPeek(out Attempt first) && (first.Number <= number || first.Term < term))
         {
-            // A leader of an earlier release may still propose it, or hand it back.
-            if (!Close(_attempts.Dequeue()) || !first.To.KeepsOrder)
+            if (!Close(_attempts.Dequeue()))
             {
                 continue;
             }
 
-            bool mayBeHidden = first.Number <= _hiddenThrough.Number && first.To.Term <= _hiddenThrough.Term;
+            bool mayBeHidden = first.Number <= _hiddenThrough.Number && first.Term <= _hiddenThrough.Term;
             lost.Add(new LostSubmission(first.Sequence, mayBeHidden ? null : term));
-            _retriedThrough[first.To.Leader] = Math.Max(first.Sequence, _retriedThrough.GetValueOrDefault(first.To.Leader));
+            _retriedThrough[first.Leader] = Math.Max(first.Sequence, _retriedThrough.GetValueOrDefault(first.Leader));
         }
     }
 
@@ -114,13 +109,5 @@ internal sealed class InFlightCommands(MemberId self)
 
     private bool Close(in Attempt attempt) => IsOpen(attempt) && _open.Remove(attempt.Sequence);
 
-    private Leadership Of(MemberId leader, long term) =>
-        _leadership is { } known && (known.Leader, known.Term) == (leader, term) ? known : _leadership = new Leadership(leader, term) { KeepsOrder = leader == self };
-
-    private readonly record struct Attempt(long Number, long Sequence, long DeadlineNs, Leadership To);
-
-    private sealed record Leadership(MemberId Leader, long Term)
-    {
-        public bool KeepsOrder { get; set; }
-    }
+    private readonly record struct Attempt(long Number, long Sequence, long DeadlineNs, MemberId Leader, long Term);
 }

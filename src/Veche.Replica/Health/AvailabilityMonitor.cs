@@ -94,7 +94,7 @@ internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, Health
 
     private bool CatchesUp(long appliedIndex, long nowNs)
     {
-        bool needsNoReport = core.Role == Role.Leader || core.Configuration.AllMembers.Count == 1 || peers.RunsEarlierRelease(core.Leader, nowNs);
+        bool needsNoReport = core.Role == Role.Leader || core.Configuration.AllMembers.Count == 1;
         _catchUpIndex ??= needsNoReport ? 0 : peers.ReportOf(core.Leader, nowNs)?.AppliedIndex;
         return _catchUpIndex is null || appliedIndex < _catchUpIndex;
     }

@@ -32,7 +32,7 @@ internal sealed class HealthExchange
     /// <summary>A suspended member sends no reports.</summary>
     public bool IsSilent { get; set; }
 
-    public long DeadlineNs => _options is { MonitorsHealth: true, HasManualClock: false } ? _reportDueNs : long.MaxValue;
+    public long DeadlineNs => _options.HasManualClock ? long.MaxValue : _reportDueNs;
 
     private MemberId Id => _core.Id;
 
@@ -42,9 +42,9 @@ internal sealed class HealthExchange
     /// <summary>Followers have committed everything without this leader's disk. The next batch need not wait for it either.</summary>
     public bool IsOvertakenByFollowers(long nowNs) => _health.Disk.AgeNs(Measured(nowNs)) > _health.WorkMarginNs && _core.CommitIndex == _core.LastPosition.Index;
 
-    public void Connected(MemberId member, bool sendsReports, long nowNs)
+    public void Connected(MemberId member, long nowNs)
     {
-        _peers.Connected(member, sendsReports, Measured(nowNs));
+        _peers.Connected(member, Measured(nowNs));
         _reportDueNs = Math.Min(_reportDueNs, nowNs + ReportIntervalNs);
     }
 
@@ -53,11 +53,6 @@ internal sealed class HealthExchange
     /// <summary>Called at the end of each step.</summary>
     public void Monitor(ReplicaInput input, bool isWriting, bool isApplying, long nowNs, ReplicaOutput output)
     {
-        if (!_options.MonitorsHealth)
-        {
-            return;
-        }
-
         nowNs = Measured(nowNs);
         TimeWork(input, isWriting, isApplying, nowNs);
         long elapsedNs = 0;
@@ -118,7 +113,7 @@ internal sealed class HealthExchange
     {
         nowNs = Measured(nowNs);
         _peers.Hear(from, report, nowNs);
-        if (report.EchoNs == 0 && report.SentNs != 0 && _options.MonitorsHealth)
+        if (report.EchoNs == 0 && report.SentNs != 0)
         {
             // It has just connected, and waits to learn whether it is up to date.
             SendHealthReports([from], nowNs, output);

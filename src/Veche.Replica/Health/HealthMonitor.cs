@@ -47,9 +47,6 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
 
     private Configuration Members => core.Configuration;
 
-    /// <summary>The voters that count when members compare their links. A dead one of an earlier release would count only where it had once connected.</summary>
-    private IEnumerable<MemberId> MeasuredVoters => Members.Voters.Where(peers.CanMeasure);
-
     private long Delays => OfQuorum(member => peers.DelaysOf(member));
 
     /// <summary>About how long a write takes at this member.</summary>
@@ -69,8 +66,8 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
             PauseNs = _pauses.WorstNs(nowNs),
             RoundTripNs = OfQuorum(member => peers.WorstRoundTripNs(member, nowNs)),
             Delays = Delays,
-            NearVoters = isSteady ? MeasuredVoters.Count(IsNear) : 0,
-            ReachedVoters = isSteady ? MeasuredVoters.Count(IsReached) : 0,
+            NearVoters = isSteady ? Members.Voters.Count(IsNear) : 0,
+            ReachedVoters = isSteady ? Members.Voters.Count(IsReached) : 0,
         };
     }
 
@@ -120,9 +117,9 @@ internal sealed class HealthMonitor(RaftCore core, PeerTable peers, long timeout
     /// <summary>The others count by half this member's limits, so a link near a limit moves no leadership. It hides a difference at one of the two at most.</summary>
     private MemberId FindBetterConnected()
     {
-        int near = MeasuredVoters.Count(voter => peers.RoundTripNs(voter, _nowNs) <= LinkMarginNs);
-        int reached = MeasuredVoters.Count(voter => peers.RoundTripNs(voter, _nowNs) <= timeoutNs);
-        return near == MeasuredVoters.Count() ? MemberId.None : Members.Voters
+        int near = Members.Voters.Count(voter => peers.RoundTripNs(voter, _nowNs) <= LinkMarginNs);
+        int reached = Members.Voters.Count(voter => peers.RoundTripNs(voter, _nowNs) <= timeoutNs);
+        return near == Members.Voters.Count() ? MemberId.None : Members.Voters
             .Where(voter => Members.MayTakeOver(voter) && peers.RoundTripNs(voter, _nowNs) <= LinkMarginNs)
             .Where(voter => ReportOf(voter) is { } report && (report.NearVoters > near || report.ReachedVoters > reached))
             .Where(voter => ReportOf(voter)!.Delays <= Members.Voters.Max(peers.DelaysOf) / DelayFactor)

@@ -13,15 +13,14 @@ internal sealed class PeerTable(MemberId self, long timeoutNs, long startedNs)
     /// <summary>A longer round trip is a stall.</summary>
     public long StallNs => timeoutNs / 2;
 
-    /// <summary>It may have restarted, with any release.</summary>
-    public void Connected(MemberId member, bool sendsReports, long nowNs) =>
-        _peers[member] = new Peer { SendsReports = sendsReports, HeardNs = nowNs, AnsweredNs = nowNs };
+    /// <summary>It may have restarted.</summary>
+    public void Connected(MemberId member, long nowNs) => _peers[member] = new Peer { HeardNs = nowNs, AnsweredNs = nowNs };
 
     public void Hear(MemberId member, HealthReport report, long nowNs)
     {
         if (!_peers.ContainsKey(member))
         {
-            Connected(member, sendsReports: true, nowNs);
+            Connected(member, nowNs);
         }
 
         Peer peer = _peers[member];
@@ -53,12 +52,6 @@ internal sealed class PeerTable(MemberId self, long timeoutNs, long startedNs)
 
     public HealthReport? LastReportOf(MemberId member) => _peers.GetValueOrDefault(member)?.Report;
 
-    /// <summary>It has connected, and sends no reports.</summary>
-    public bool RunsEarlierRelease(MemberId member, long nowNs) => _peers.GetValueOrDefault(member) is { Report: null } peer && nowNs - peer.HeardNs > timeoutNs;
-
-    /// <summary>False for a member of an earlier release: it sends no reports, so its silence says nothing about it or its link.</summary>
-    public bool CanMeasure(MemberId member) => _peers.GetValueOrDefault(member) is not { Report: null, SendsReports: false };
-
     /// <summary>Messages pass both ways, however slowly.</summary>
     public bool Reaches(MemberId member, long nowNs) => SilenceNs(member, nowNs) < timeoutNs;
 
@@ -89,19 +82,15 @@ internal sealed class PeerTable(MemberId self, long timeoutNs, long startedNs)
 
     public bool HasStalled(MemberId member, long sinceNs) => _peers.GetValueOrDefault(member)?.StalledNs > sinceNs;
 
-    /// <summary>Silence is not held against a member of an earlier release.</summary>
     private long SilenceNs(MemberId member, long nowNs) => _peers.GetValueOrDefault(member) switch
     {
-        _ when member == self || !CanMeasure(member) => 0,
+        _ when member == self => 0,
         null => nowNs - startedNs + timeoutNs,
         { } peer => nowNs - peer.AnsweredNs,
     };
 
     private sealed class Peer
     {
-        /// <summary>By its greeting. It may die before its first report.</summary>
-        public bool SendsReports { get; init; }
-
         public HealthReport? Report { get; set; }
 
         public long HeardNs { get; set; }

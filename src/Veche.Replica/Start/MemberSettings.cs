@@ -3,15 +3,6 @@ using Veche.Raft;
 
 namespace Veche.Replica.Start;
 
-/// <summary>The protocol's extensions, in the order of the releases that brought them. Each includes those before it.</summary>
-internal enum ProtocolExtensions
-{
-    None,
-    OneRoundTrip,
-    FastFailover,
-    Current,
-}
-
 /// <summary>All that a host can choose about a start. <c>ReplicaHostOptions</c> explains the settings that it shares with this.</summary>
 internal sealed record MemberSettings
 {
@@ -29,9 +20,6 @@ internal sealed record MemberSettings
 
     /// <summary>Returns when the wall clock shows another second.</summary>
     public required Action AwaitNextSecond { get; init; }
-
-    /// <summary>Only the simulator changes it, for the older members of a mixed cluster.</summary>
-    public ProtocolExtensions Extensions { get; init; } = ProtocolExtensions.Current;
 
     public required int ElectionTimeoutMs { get; init; }
 

@@ -4,7 +4,6 @@ using System.Text;
 using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Commands;
-using Veche.Server.Membership;
 using Veche.Server.Reads;
 using Veche.Server.Writes;
 using Veche.Store.Auth;
@@ -13,10 +12,9 @@ namespace Veche.Server.Auth;
 
 /// <summary>
 /// Tokens that mean nothing by themselves: sixteen random letters, a dot, and the index of the entry that issued them, as etcd's. The entry holds only
-/// a hash of the letters, unless a member would not understand that.
+/// a hash of the letters.
 /// </summary>
-internal sealed class SimpleTokens(
-    MemberContext member, SimpleTokenTable table, Proposals proposals, ReadConfirmation confirmation, ClusterVersion? versions = null) : ITokens
+internal sealed class SimpleTokens(MemberContext member, SimpleTokenTable table, Proposals proposals, ReadConfirmation confirmation) : ITokens
 {
     private const int RandomLetters = 16;
     private const string Letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
@@ -50,8 +48,7 @@ internal sealed class SimpleTokens(
     public async ValueTask<AuthenticateResponse?> IssueAsync(string user, ulong checkedRevision, CancellationToken cancellationToken)
     {
         string secret = RandomNumberGenerator.GetString(Letters, RandomLetters);
-        bool isPlain = versions is not null && await versions.IsAnyKnownToLackAsync(SharedFeature.HashedTokens, cancellationToken).ConfigureAwait(false);
-        var issue = new IssueToken { User = user, RandomPart = isPlain ? secret : HashOf(secret), CheckedRevision = checkedRevision };
+        var issue = new IssueToken { User = user, RandomPart = HashOf(secret), CheckedRevision = checkedRevision };
         try
         {
             AuthenticateResponse issued = await proposals.ProposeAsync<AuthenticateResponse>(

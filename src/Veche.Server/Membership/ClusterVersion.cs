@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Grpc.Core;
 using Veche.Hosting;
 using Veche.Raft;
-using Veche.Replica;
 
 namespace Veche.Server.Membership;
 
@@ -86,18 +85,6 @@ internal sealed class ClusterVersion(MemberContext member, MemberDirectory direc
         List<MemberId> others = [.. Others()];
         bool[] answered = await TryAskAsync(others, cancellationToken).ConfigureAwait(false);
         return feature.Judge(others.Select((other, i) => (directory.NameOf(other), answered[i] ? _heard[other] : null)));
-    }
-
-    /// <summary>Whether all others knew something when they were last heard.</summary>
-    public bool AllKnew(SharedFeature feature) =>
-        VersionGate.Obstacles(Others().Select(other => (other, _heard.GetValueOrDefault(other))), feature.IsKnownTo).Count == 0;
-
-    /// <summary>Whether another member has said that it does not know something. One that does not answer does not count.</summary>
-    public async ValueTask<bool> IsAnyKnownToLackAsync(SharedFeature feature, CancellationToken cancellationToken)
-    {
-        Task asking = FindAsync(cancellationToken).AsTask();
-        await asking.WaitAsync(Patience, TimeProvider.System, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return Others().Any(other => _heard.GetValueOrDefault(other)?.FeatureLevel < feature.Level);
     }
 
     private IEnumerable<MemberId> Others() => member.Host.Status.Configuration.AllMembers.Where(other => other != member.Identity.Self);

@@ -20,7 +20,7 @@ namespace Veche.Server.Membership;
 /// Changes who the members are. The leader judges and carries out; other members pass the wish on. A new voter begins as a learner and becomes a voter
 /// when it has caught up, so that one that never starts does not count against those that decide; clients see a voter from the beginning, as with etcd.
 /// </summary>
-internal sealed class MembershipChanges(MemberContext member, MemberDirectory directory, ClusterVersion versions) : IAsyncDisposable
+internal sealed class MembershipChanges(MemberContext member, MemberDirectory directory) : IAsyncDisposable
 {
     /// <summary>First byte of a call between members that is about membership.</summary>
     public const byte CallKind = 80;
@@ -60,7 +60,7 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
             MembershipReply? reply = await AskLeaderAsync(call, cancellationToken).ConfigureAwait(false);
             if (reply is { NotLeader: false })
             {
-                return reply.Code == 0 ? reply : throw new RpcException(Explain(new Status((StatusCode)reply.Code, reply.Text)));
+                return reply.Code == 0 ? reply : throw new RpcException(new Status((StatusCode)reply.Code, reply.Text));
             }
 
             if (member.Clock.NowNs >= deadlineNs)
@@ -73,11 +73,6 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
             await Pause.ForAsync(LookIntervalMs, cancellationToken).ConfigureAwait(false);
         }
     }
-
-    /// <summary>A leader of an earlier version can only say that it does not know the change.</summary>
-    private Status Explain(Status refused) => refused.StatusCode != StatusCode.Unimplemented ? refused : new Status(
-        refused.StatusCode,
-        $"veche: {directory.NameOf(member.Host.Status.Leader)} is the leader, and its version does not support this change. Upgrade it, or transfer leadership: veche move-leader MEMBER");
 
     /// <summary>Answers a member that passes on a change.</summary>
     public async ValueTask<ReadOnlyMemory<byte>> HandleAsync(ReadOnlyMemory<byte> call, CancellationToken cancellationToken) =>
@@ -175,7 +170,7 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
 
     private async Task AddAsync(Member wanted, bool isWitness, EtcdPolicy policy, CancellationToken cancellationToken)
     {
-        List<string> urls = await UsableUrlsAsync(wanted.PeerURLs, cancellationToken).ConfigureAwait(false);
+        List<string> urls = PeerUrls.Normalize(wanted.PeerURLs);
         var id = new MemberId(NewId(urls));
         var context = new MembershipChange { Added = { new MemberAttributes { Id = id.Value, PromoteWhenReady = !wanted.IsLearner, PeerUrls = { urls } } } };
         await member.Host.ChangeConfigurationAsync(
@@ -186,7 +181,7 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
 
     private async Task UpdateAsync(MemberUpdateRequest wanted, EtcdPolicy policy, CancellationToken cancellationToken)
     {
-        List<string> urls = await UsableUrlsAsync(wanted.PeerURLs, cancellationToken).ConfigureAwait(false);
+        List<string> urls = PeerUrls.Normalize(wanted.PeerURLs);
         if (policy.WhyNotMove(new MemberId(wanted.ID), urls) is { } refusal)
         {
             throw new RpcException(MembershipErrors.Of(refusal));
@@ -195,18 +190,6 @@ internal sealed class MembershipChanges(MemberContext member, MemberDirectory di
         var update = new MemberUpdate { Id = wanted.ID, PeerUrls = { urls } };
         await member.Host.ProposeAsync(new Command { MemberUpdate = update }.ToBuffer(), cancellationToken).ConfigureAwait(false);
     }
-
-    /// <summary>Normalized. Where a member has a socket file already, all that run know of them.</summary>
-    private async Task<List<string>> UsableUrlsAsync(IEnumerable<string> given, CancellationToken cancellationToken)
-    {
-        List<string> urls = PeerUrls.Normalize(given);
-        return urls.Exists(IsSocketFile) && !directory.List().Exists(static known => known.PeerURLs.Any(IsSocketFile))
-            && await versions.FindWhoIsBehindAsync(SharedFeature.SocketFilesBetweenMembers, cancellationToken).ConfigureAwait(false) is { } early
-            ? throw new RpcException(early)
-            : urls;
-    }
-
-    private static bool IsSocketFile(string url) => Urls.IsSocketFile(Urls.Parse(url));
 
     private async Task PromoteAsync(ulong id, EtcdPolicy? policy, CancellationToken cancellationToken)
     {

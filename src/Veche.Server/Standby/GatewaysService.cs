@@ -38,7 +38,7 @@ internal sealed class GatewaysService(MemberContext member, StandbyCommands comm
         }
 
         StandbyState state = member.Store.Standby;
-        return state.Takeover is { } takeover && commands.AllKnowCutover()
+        return state.Takeover is { } takeover
             ? new StandbyState(state) { FenceId = Etcd.FenceAlarm.IdOf(member.Identity.ClusterId, takeover.Attempt) }
             : state;
     }

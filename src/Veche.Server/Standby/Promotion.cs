@@ -166,7 +166,6 @@ internal sealed class Promotion(MemberContext member, Sources sources, StandbyCo
         await using ISource source = sources.Open(state.Source);
         try
         {
-            Require(state.Source.Kind == Kind.Etcd ? await commands.AskForCutoverAsync(cancellationToken).ConfigureAwait(false) : null);
             Require(await WhyTakenAsync(state.Source, cancellationToken).ConfigureAwait(false));
             reply.Warnings.AddRange(await source.PrepareTakeoverAsync(request.AllowsDirectClients, cancellationToken).ConfigureAwait(false));
             Comparison comparison = reply.Comparison = await new SourceComparison(member, source).RunAsync(cancellationToken).ConfigureAwait(false);

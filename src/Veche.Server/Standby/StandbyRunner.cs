@@ -96,8 +96,6 @@ internal sealed class StandbyRunner(MemberContext member, Sources sources, Stand
             NowMs = () => member.Clock.NowMs,
             NewEpochId = StandbyCommands.NewEpochId,
             Contacted = member.Standby.Record,
-            MayInheritKeepAlives = commands.AllKnowCutover,
-            AcceptsDeletedRanges = commands.AllKnowDeletedRanges,
             MaxCommandBytes = Math.Min(member.Options.MaxRequestBytes, 1 << 20),
         });
         await using var steps = new StandbySteps(member, sources, commands, copy => Report(driver.Problem, copy));

@@ -40,7 +40,6 @@ internal sealed class StandbyService(
 
     public override Task<StandbyStatus> Follow(FollowRequest request, ServerCallContext context) => WithSourceAsync(context, async cancellationToken =>
     {
-        await commands.RequireFeatureAsync(cancellationToken).ConfigureAwait(false);
         RemoteCluster remote = await sources.IdentifyAsync(request, cancellationToken).ConfigureAwait(false);
         remote.MayReplace = request is { CopyAgain: true, ClusterId: not 0 };
         var fetch = new FetchRequest { After = member.Store.CurrentRevision, AcceptsDeletedRanges = true };

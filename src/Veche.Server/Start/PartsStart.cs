@@ -74,7 +74,7 @@ internal sealed class PartsStart
         _directory = new MemberDirectory(_member);
         _versions = new ClusterVersion(_member, _directory, _log);
         _leases = new LeaseKeeper(_member);
-        _changes = new MembershipChanges(_member, _directory, _versions);
+        _changes = new MembershipChanges(_member, _directory);
         _follower = new MembershipFollower(_member, _directory);
         _observer = new MemberObserver(lessor, _guard, _member.Standby, options.Clock, options.ElectionTimeoutMs);
         _reclaims = new ReclaimWaiters(store);
@@ -290,7 +290,7 @@ internal sealed class PartsStart
     {
         ScratchStore.RemoveAll(_options);
         var sources = new Sources(_member);
-        var commands = new StandbyCommands(_member, proposals, _directory, _versions);
+        var commands = new StandbyCommands(_member, proposals, _directory);
         parts.AddSingleton(sources).AddSingleton(commands).AddSingleton(_parts.Add(new HistoryHold(_member, host.WakeTidying)));
         return new StandbyRunner(_member, sources, commands, new StandbyLog(_loggers.CreateLogger("veche")));
     }

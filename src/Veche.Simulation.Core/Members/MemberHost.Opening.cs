@@ -12,7 +12,7 @@ internal sealed partial class MemberHost
 {
     private const long FirstWallClockMs = 1_700_000_000_000;
 
-    private ReplicaInput.LevelHeard? _greeting;
+    private ReplicaInput.Greeted? _greeting;
     private OpenedMember? _opened;
     private WriteAheadLog? _log;
     private SnapshotStore? _snapshots;
@@ -164,13 +164,7 @@ internal sealed partial class MemberHost
         OpenRequests();
         ReplicaOptions options = WithSmallSizes(Opened.ReplicaOptions);
         _greetings.Clear();
-        _greeting = Opened.Settings.Extensions switch
-        {
-            ProtocolExtensions.None => new(Id, Level: 0),
-            ProtocolExtensions.OneRoundTrip => new(Id, Level: 6),
-            ProtocolExtensions.FastFailover => new(Id, Level: 7),
-            _ => new(Id, Veche.Replica.Replica.FeatureLevel, options.Raft.ElectionTimeoutMs),
-        };
+        _greeting = new ReplicaInput.Greeted(Id, options.Raft.ElectionTimeoutMs);
         Replica = Opened.CreateReplica(options, LocalNow);
         LogPosition applied = Replica.Applied;
         _savedThrough = options.SavedIndex ?? applied.Index;
@@ -193,7 +187,6 @@ internal sealed partial class MemberHost
         Random = _startLuck.Next,
         WallClockMs = () => FirstWallClockMs + (_world.NowNs / 1_000_000),
         AwaitNextSecond = () => _world.Count("starts that wait for the wall clock"),
-        Extensions = isOdd && Plan.LeaseClockDriftBoundMs is null ? (ProtocolExtensions)Random.Below((int)ProtocolExtensions.Current) : ProtocolExtensions.Current,
         ElectionTimeoutMs = Plan.ElectionTimeoutMs,
         HeartbeatIntervalMs = Plan.HeartbeatIntervalMs,
         LeaseClockDriftBoundMs = isOdd ? null : Plan.LeaseClockDriftBoundMs,
@@ -212,7 +205,7 @@ internal sealed partial class MemberHost
     {
         Raft = shipped.Raft with
         {
-            MaxLeaseMs = shipped.Raft.MaxLeaseMs is { } maxMs ? Math.Min(maxMs, Cluster.Plan.ElectionTimeoutMs * 6 / 5) : null,
+            MaxLeaseMs = Math.Min(shipped.Raft.MaxLeaseMs, Cluster.Plan.ElectionTimeoutMs * 6 / 5),
             MaxEntriesPerAppend = Plan.MaxEntriesPerAppend,
             MaxInflightAppends = Plan.MaxInflightAppends,
             ProbeWithoutEntries = Plan.ProbeWithoutEntries,

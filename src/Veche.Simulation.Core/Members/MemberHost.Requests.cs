@@ -169,8 +169,7 @@ internal sealed partial class MemberHost
             return;
         }
 
-        // A leader of an earlier release may append a forward in any later term.
-        if (_lastAppliedSequence > caller.AnsweredAtSequence && Plan.OddProcesses == 0)
+        if (_lastAppliedSequence > caller.AnsweredAtSequence)
         {
             throw new ViolationException("an answered write is applied after a later one", $"{Id} applies {sequence} at {index}, after {_lastAppliedSequence}");
         }

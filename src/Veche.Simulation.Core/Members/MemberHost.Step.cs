@@ -10,7 +10,7 @@ internal sealed partial class MemberHost
     public int ProbationTimeouts => Core.ProbationTimeouts;
 
     private readonly ReplicaOutput _output = new();
-    private readonly Dictionary<MemberId, ReplicaInput.LevelHeard> _greetings = [];
+    private readonly Dictionary<MemberId, ReplicaInput.Greeted> _greetings = [];
     private long _tickAtNs;
     private long _stateFreeAtNs;
     private long _postedUntilNs;
@@ -70,7 +70,7 @@ internal sealed partial class MemberHost
         After(_postedUntilNs - _world.NowNs, turn);
     }
 
-    /// <summary>A real member learns the sender's level and timeout when that connects, before its first message.</summary>
+    /// <summary>A real member learns the sender's election timeout when that connects, before its first message.</summary>
     private void Receive(ReplicaInput.Received received, MemberHost sender)
     {
         if (!ReferenceEquals(_greetings.GetValueOrDefault(received.Message.From), sender._greeting))

@@ -44,7 +44,7 @@ public sealed record MemberPlan
     /// <summary>Followers commit by themselves however near a quorum is, if their release can.</summary>
     internal bool IsEveryQuorumDistant { get; init; }
 
-    /// <summary>The share of processes that start without lease reads or, in a world that has none, run an earlier release.</summary>
+    /// <summary>The share of processes that start without lease reads.</summary>
     internal double OddProcesses { get; init; }
 
     /// <summary>Bytes of recent entries kept in memory.</summary>

@@ -143,7 +143,7 @@ public sealed partial class StandbyDriver
         }
 
         StandbyStep.Propose promote = Propose(state, new StandbyCommand { Promote = new Promote { EpochId = options.NewEpochId(), Revision = revision } });
-        promote.Command.Promote.AcceptsAnyKeepAlive = report.AcceptsAnyKeepAlive && options.MayInheritKeepAlives();
+        promote.Command.Promote.AcceptsAnyKeepAlive = report.AcceptsAnyKeepAlive;
         yield return promote;
         attempt.Problem = promote.Error;
         Problem = null;

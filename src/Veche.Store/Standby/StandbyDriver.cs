@@ -145,7 +145,7 @@ public sealed partial class StandbyDriver(KeyValueStore store, StandbyDriverOpti
             AuthRevision = store.Auth.Revision,
             IsAuthEnabled = store.Auth.IsEnabled,
             IsFinal = state.Takeover is not null,
-            AcceptsDeletedRanges = options.AcceptsDeletedRanges(),
+            AcceptsDeletedRanges = true,
         };
         SourceReport own = store.Report(new FetchRequest(request) { WantsInventory = false });
         own.Revision = request.After;

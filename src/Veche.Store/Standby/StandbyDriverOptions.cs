@@ -34,12 +34,6 @@ public sealed record StandbyDriverOptions
 
     /// <summary>The pause after a failure. Default 250 ms.</summary>
     public long RetryMs { get; init; } = 250;
-
-    /// <summary>Whether every member is known to have feature level 4. Default: yes.</summary>
-    public Func<bool> MayInheritKeepAlives { get; init; } = static () => true;
-
-    /// <summary>Whether every member is known to have feature level 5. Default: no.</summary>
-    public Func<bool> AcceptsDeletedRanges { get; init; } = static () => false;
 }
 
 /// <summary>What a report says about the standby's lag.</summary>

@@ -92,9 +92,9 @@ public sealed class StatusRowsTests
         };
 
         Assert.Equal(
-            "m3 on an earlier Veche (feature level below 2), m2 on Veche 0.9.0 (feature level 2), m1 on Veche 0.10.0 (feature level 2): "
+            "m3 on Veche 1.0.0 (feature level 1), m2 on Veche 0.9.0 (feature level 2), m1 on Veche 0.10.0 (feature level 2): "
                 + "the cluster speaks the lowest version until the last member is updated",
-            ClusterSummary.VersionsOf([Member(1, "0.10.0", 2), Member(2, "0.9.0", 2), Member(3, string.Empty, 0)]));
+            ClusterSummary.VersionsOf([Member(1, "0.10.0", 2), Member(2, "0.9.0", 2), Member(3, "1.0.0", 1)]));
         Assert.Null(ClusterSummary.VersionsOf([Member(1, "0.9.0", 2), Member(2, "0.9.0", 2), Member(3, null, 0)]));
     }
 

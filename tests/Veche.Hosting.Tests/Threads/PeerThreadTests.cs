@@ -15,7 +15,7 @@ namespace Veche.Hosting.Tests.Threads;
 public sealed class PeerThreadTests : IPeerLog, IPeerReceiver
 {
     private readonly TaskCompletionSource<string?> _taken = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<ReplicaInput> _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<string> _refusal = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     [Theory]
     [InlineData(false)]
@@ -46,8 +46,8 @@ public sealed class PeerThreadTests : IPeerLog, IPeerReceiver
         await connection.Stream.WriteAsync(new byte[] { 0, 0, 0, 0, (byte)FrameKind.Message }, TestContext.Current.CancellationToken);
         Assert.Equal("veche-peer", await _taken.Task);
 
-        // It came without a greeting, as from the first releases.
-        Assert.Equal(new ReplicaInput.LevelHeard(new MemberId(2), 0), await _first.Task);
+        // This receiver has made no greeting of it.
+        Assert.Contains("too old", await _refusal.Task, StringComparison.Ordinal);
     }
 
     void IPeerReceiver.ReceiveFrame(MemberId from, FrameKind kind, ReadOnlySpan<byte> body, List<ReplicaInput> batch, ref Lineage? lineage)
@@ -56,7 +56,7 @@ public sealed class PeerThreadTests : IPeerLog, IPeerReceiver
         batch.Add(new ReplicaInput.Suspend(false));
     }
 
-    void IPeerReceiver.Deliver(List<ReplicaInput> batch) => _first.TrySetResult(batch[0]);
+    void IPeerReceiver.Deliver(List<ReplicaInput> batch) => _refusal.TrySetResult("it was delivered");
 
     void IPeerReceiver.ReceivedBytes(MemberId from, int count)
     {
@@ -72,7 +72,7 @@ public sealed class PeerThreadTests : IPeerLog, IPeerReceiver
 
     void IPeerLog.PeerUnreachable(LogLevel level, MemberId peer, string reason) => _taken.TrySetException(new IOException(reason));
 
-    void IPeerLog.PeerRefused(string remote, string reason) => _taken.TrySetException(new IOException(reason));
+    void IPeerLog.PeerRefused(string remote, string reason) => _refusal.TrySetResult(reason);
 
     private static X509Certificate2 Certificate()
     {

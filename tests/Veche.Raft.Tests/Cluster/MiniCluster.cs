@@ -17,7 +17,6 @@ internal sealed class MiniCluster
     private readonly Dictionary<long, long> _readFloor = [];
     private readonly HashSet<(MemberId, MemberId)> _cut = [];
     private readonly bool _leases;
-    private readonly bool _preVote;
     private readonly bool _measuresHealth;
     private readonly int _seed;
     private long _lastRead;
@@ -34,7 +33,6 @@ internal sealed class MiniCluster
         _seed = seed;
         _random = new Random(seed);
         _leases = _random.Next(2) == 0;
-        _preVote = _random.Next(4) != 0;
         _measuresHealth = _random.Next(2) == 0;
         int founders = 1 + (2 * _random.Next(3));
         Configuration configuration = Configuration.Of(Enumerable.Range(1, founders).Select(static i => new MemberId((ulong)i)));
@@ -82,7 +80,8 @@ internal sealed class MiniCluster
         Seed = ((ulong)_seed * 1000) + id.Value,
         ElectionTimeoutMs = 100,
         HeartbeatIntervalMs = 10,
-        PreVote = _preVote,
+        MaxLeaseMs = 100,
+        FollowerCommitRoundTripMs = _seed % 2 == 0 ? 0 : 5,
         LeaseClockDriftBoundMs = _leases ? 30 : null,
         StallBoundMs = _measuresHealth ? 100 : null,
         MaxBytesPerAppend = 200,

@@ -33,6 +33,8 @@ internal sealed class ReplicaCluster
     /// <summary>Makes a member lead, everything delivered and synced.</summary>
     public void Elect(int member)
     {
+        // A member that has restarted withholds its vote for a while.
+        Members.ForEach(static node => node.NowNs = Math.Max(node.NowNs, node.Replica.Core.PromisedUntilNs));
         Step(this[member], new ReplicaInput.Campaign());
         Settle();
         Assert.Equal(Role.Leader, this[member].Replica.Core.Role);

@@ -106,14 +106,6 @@ public sealed class ReplicaLineageTests
     }
 
     [Fact]
-    public void Lost_entries_suspend_only_a_member_that_is_to_report_them()
-    {
-        Start("2a 2a", committed: 1, guards: false);
-        Hear(new Heartbeat(Second, Self, 3, 2, 1), "2a 3b");
-        Assert.False(_replica.IsSuspended);
-    }
-
-    [Fact]
     public void The_lineage_follows_each_append_and_learns_the_writers_from_a_leader_that_knows_them()
     {
         Start("2a", committed: 1);
@@ -145,11 +137,12 @@ public sealed class ReplicaLineageTests
     {
         Start("2a", committed: 1, guards: isSaved);
         Assert.Null(Assert.Single(Hear(new Heartbeat(Second, Self, 2, 0, 1), "2a").Sends).Lineage);
+        Hear(new FailoverNotice(Second, Self, 2, ReadsByLease: false), log: null);
         Assert.Equal(isSaved, Step(new ReplicaInput.Campaign()).Sends[0].Lineage is not null);
     }
 
     private void Start(string log, long committed, Configuration? members = null, bool guards = true) => _replica = new(
-        new ReplicaOptions { Raft = new RaftOptions { Id = Self, Seed = 's' - 1 }, SavedLineage = guards ? LineageOf(log) : null, ReportsLostEntries = guards },
+        new ReplicaOptions { Raft = new RaftOptions { Id = Self, Seed = 's' - 1 }, SavedLineage = guards ? LineageOf(log) : null },
         new RaftStart
         {
             Base = new SnapshotPoint(LogPosition.Zero, members ?? Three),
@@ -159,7 +152,7 @@ public sealed class ReplicaLineageTests
         },
         LogPosition.Zero,
         forwardEpoch: 1,
-        nowNs: 0);
+        nowNs: -1_000_000_000);
 
     private ReplicaOutput Append(string log, int after, long term, string? told)
     {
@@ -182,6 +175,7 @@ public sealed class ReplicaLineageTests
             _replica.Step(new ReplicaInput.Persisted(output.Writes[i].WriteId), 0, output);
         }
 
+        output.Sends.RemoveAll(static sent => sent.Body is Health.HealthReport);
         return output;
     }
 }

@@ -29,7 +29,7 @@ public sealed class DifferentTimeoutTests
     public void A_follower_keeps_out_of_elections_for_its_leaders_lease(int leaderTimeoutMs, int promisedMs)
     {
         var member = new ScriptedReplica(With(200));
-        member.Step(new ReplicaInput.LevelHeard(Second, Replica.FeatureLevel, leaderTimeoutMs));
+        member.Step(new ReplicaInput.Greeted(Second, leaderTimeoutMs));
         member.Hear();
         member.Receive(new FailoverNotice(Second, Self, 1, ReadsByLease: true));
         AssertAbstainsFor(member, promisedMs);
@@ -41,8 +41,8 @@ public sealed class DifferentTimeoutTests
     [Fact]
     public void Heartbeats_and_health_reports_come_as_often_as_the_shortest_timeout_needs()
     {
-        ScriptedReplica leader = Leading(With(20_000) with { MonitorsHealth = true });
-        leader.Step(new ReplicaInput.LevelHeard(Third, Replica.FeatureLevel, 1000));
+        ScriptedReplica leader = Leading(With(20_000) with { HasManualClock = false });
+        leader.Step(new ReplicaInput.Greeted(Third, 1000));
         List<object> sent = [];
         for (ReplicaOutput output = leader.Step(new ReplicaInput.Resend()); output.DeadlineNs <= 1000 * Ms;)
         {
@@ -55,7 +55,7 @@ public sealed class DifferentTimeoutTests
     }
 
     private static ReplicaOptions With(int timeoutMs) =>
-        Defaults with { Raft = Defaults.Raft with { ElectionTimeoutMs = timeoutMs, HeartbeatIntervalMs = timeoutMs / 10, FastFailover = true, MaxLeaseMs = 1000 } };
+        Defaults with { Raft = Defaults.Raft with { ElectionTimeoutMs = timeoutMs, HeartbeatIntervalMs = timeoutMs / 10 } };
 
     private static void AssertAbstainsFor(ScriptedReplica member, int ms)
     {

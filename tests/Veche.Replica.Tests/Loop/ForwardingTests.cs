@@ -95,6 +95,8 @@ public sealed class ForwardingTests
     {
         ScriptedReplica follower = Following();
         Refuse(follower, 5);
+        follower.NowNs += 100 * Ms;
+        follower.Submit(Command(7), Command(8));
         Assert.Equal(freed, Refuse(follower, number).Refused.Count);
         Assert.Empty(Refuse(follower, 5).Refused);
     }

@@ -7,7 +7,7 @@ namespace Veche.Replica.Tests.Loop;
 /// <summary>What a member concludes from the others' reports. The simulator's scenario "gray" tests whole clusters.</summary>
 public sealed class HealthMonitorTests
 {
-    private static readonly ReplicaOptions Options = Defaults with { MonitorsHealth = true, Raft = Defaults.Raft with { StallBoundMs = 4000 } };
+    private static readonly ReplicaOptions Options = Defaults with { HasManualClock = false, Raft = Defaults.Raft with { StallBoundMs = 4000 } };
     private static readonly HealthReport Fast = new();
 
     private ScriptedReplica _member = Following(Options);
@@ -122,25 +122,11 @@ public sealed class HealthMonitorTests
         Assert.Equal(Availability.Serving, _member.Replica.Availability);
     }
 
-    [Fact]
-    public void Members_of_an_earlier_release_send_no_reports_and_count_as_reached()
-    {
-        _member.Step(new ReplicaInput.LevelHeard(Second, 0));
-        for (; _member.NowNs < 20_000 * Ms; _member.NowNs += 100 * Ms)
-        {
-            _member.Hear();
-        }
-
-        Assert.Equal((Ailments.None, Availability.Serving), (_member.Core.Ailments, _member.Replica.Availability));
-    }
-
     /// <summary>This member would look better connected than the others for good, and keep the leadership from a preferred one.</summary>
-    [Theory]
-    [InlineData(6)]
-    [InlineData(7)]
-    public void A_member_that_is_silent_after_its_greeting_is_not_reported_as_reached(int level)
+    [Fact]
+    public void A_member_that_is_silent_after_its_greeting_is_not_reported_as_reached()
     {
-        _member.Step(new ReplicaInput.LevelHeard(Third, level));
+        _member.Step(new ReplicaInput.Greeted(Third, 1000));
         Pass(5000, Fast, null);
         Assert.Equal((2, 2), ReportedVoters());
     }
@@ -175,25 +161,6 @@ public sealed class HealthMonitorTests
         Pass(1000, Fast, Fast, thirdMs: 600);
         Pass(1000, Fast, Fast);
         Assert.Equal((3, 3), ReportedVoters());
-    }
-
-    [Theory]
-    [InlineData(2, false)]
-    [InlineData(3, true)]
-    public void A_member_of_an_earlier_release_does_not_hide_a_cut_link(int reachedBySecond, bool givesWay)
-    {
-        _member = Following(Options, LogOf(0, members: Configuration.Of([Self, Second, Third, Fourth])));
-        _member.Step(new ReplicaInput.LevelHeard(Fourth, 6));
-        Pass(5000, Fast with { NearVoters = reachedBySecond, ReachedVoters = reachedBySecond }, null);
-        Assert.Equal(givesWay ? Second : MemberId.None, _member.Core.Comparison.BetterConnected);
-    }
-
-    [Fact]
-    public void A_peer_that_counts_a_member_of_an_earlier_release_is_not_better_connected_for_that()
-    {
-        _member.Step(new ReplicaInput.LevelHeard(Third, 6));
-        Pass(5000, Fast with { NearVoters = 3, ReachedVoters = 3 }, null);
-        Assert.Equal(MemberId.None, _member.Core.Comparison.BetterConnected);
     }
 
     [Fact]

@@ -6,8 +6,6 @@ namespace Veche.Replica.Tests.Loop;
 /// <summary>A follower has forwarded the commands 1 to 3 in term 1. It may submit one again only when that can never commit.</summary>
 public sealed class LostCommandTests
 {
-    private static readonly ReplicaOptions Fast = Defaults with { Raft = Defaults.Raft with { FastFailover = true } };
-
     [Fact]
     public void A_later_term_shows_what_is_lost_once_it_has_committed()
     {
@@ -30,15 +28,6 @@ public sealed class LostCommandTests
 
     [Fact]
     public void A_later_command_shows_it_in_the_same_term() => Assert.Equal([new(1, 1)], Commit(Forwarding(), Self, 2));
-
-    [Fact]
-    public void A_leader_of_an_earlier_release_may_still_append_it()
-    {
-        ScriptedReplica member = Forwarding(hasNotice: false);
-        member.HearNextTerm();
-        Assert.Empty(Commit(member, Third, 1));
-        Assert.Single(Refuse(member, Second, 1));
-    }
 
     [Fact]
     public void A_snapshot_may_hold_what_was_sent_before_it()
@@ -114,34 +103,19 @@ public sealed class LostCommandTests
         Assert.Equal([new(1, 3)], leader.Persist().Lost);
     }
 
-    [Theory]
-    [InlineData(6, 0)]
-    [InlineData(7, 2)]
-    public void A_leader_sends_no_notice_beside_an_earlier_release(int level, int notices)
-    {
-        ScriptedReplica leader = Leader();
-        leader.Step(new ReplicaInput.LevelHeard(Third, level));
-        Assert.Equal(notices, Sent<FailoverNotice>(leader.TickAt(leader.NowNs + (300 * Ms))).Count);
-    }
-
     private static ScriptedReplica Leader()
     {
-        var leader = new ScriptedReplica(Fast) { NowNs = 1000 * Ms };
+        var leader = new ScriptedReplica(Defaults) { NowNs = 1000 * Ms };
         leader.Elect();
         leader.Commit();
         leader.Applied(1);
         return leader;
     }
 
-    private static ScriptedReplica Forwarding(bool hasNotice = true)
+    private static ScriptedReplica Forwarding()
     {
-        ScriptedReplica member = Following(Fast);
+        ScriptedReplica member = Following(Defaults);
         member.Submit(Commands(3));
-        if (hasNotice)
-        {
-            member.Receive(new FailoverNotice(Second, Self, 1, ReadsByLease: false));
-        }
-
         return member;
     }
 

@@ -8,8 +8,6 @@ namespace Veche.Replica.Tests.Loop;
 /// <summary>A follower's command with a rule is committed at index 1, and its leader is replaced before it has acknowledged that.</summary>
 public sealed class ProgressPollTests
 {
-    private static readonly ReplicaOptions Polling = Defaults with { PollsProgress = true };
-
     [Theory]
     [InlineData(AckStage.Durable, 2, 1, 0, true)]
     [InlineData(AckStage.Durable, 2, 0, 0, false)]
@@ -47,7 +45,7 @@ public sealed class ProgressPollTests
     [Fact]
     public void A_reply_counts_only_entries_that_are_both_committed_and_synced()
     {
-        ScriptedReplica member = Following(Polling);
+        ScriptedReplica member = Following(Defaults);
         long DurableIndex() => Assert.Single(Sent<ProgressReply>(member.Receive(OverWire(PeerMessage.Of(Third, Self, new ProgressRequest()))))).DurableIndex;
         member.Append(through: 3, commit: 2);
         Assert.Equal(0, DurableIndex());
@@ -57,7 +55,7 @@ public sealed class ProgressPollTests
 
     private static ScriptedReplica Waiting(Submission command)
     {
-        ScriptedReplica member = Following(Polling);
+        ScriptedReplica member = Following(Defaults);
         member.Submit(command);
         member.Receive(new AppendRequest(Second, Self, 1, At(0), 1, 1) { Entries = [new Entry(1, 1, EntryKind.Command, command.Data)] });
         member.Persist();

@@ -55,17 +55,14 @@ public sealed class ProposalTests
         Assert.Equal(2, Assert.Single(Sent<ForwardedCommands>(leader.HearNextTerm())).Commands.Count);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Own_commands_are_reported_with_their_leaders_term_on_request(bool reports)
+    [Fact]
+    public void Own_commands_are_reported_with_their_leaders_term()
     {
-        ScriptedReplica member = Leading(Defaults with { ReportsDispatch = reports, MaxProposalWritesInFlight = 9 });
+        ScriptedReplica member = Leading(Defaults with { MaxProposalWritesInFlight = 9 });
         List<(long, long)> dispatched = [.. member.Submit(Commands(2)).Dispatched, .. member.Forwarded(Third, 1, [7]).Dispatched];
         member.HearNextTerm();
         dispatched.AddRange(member.Submit(Command(5)).Dispatched);
-        List<(long, long)> expected = reports ? [(1, 2), (2, 2), (5, 3)] : [];
-        Assert.Equal(expected, dispatched);
+        Assert.Equal([(1, 2), (2, 2), (5, 3)], dispatched);
     }
 
     [Theory]

@@ -59,12 +59,11 @@ public sealed class ReadRetryTests
     }
 
     [Theory]
-    [InlineData(5, 3, 1)]
-    [InlineData(5, 2, 0)]
-    [InlineData(null, 3, 0)]
-    public void A_confirmation_outlives_its_leader_unless_the_index_may_be_uncommitted(int? roundTripMs, long index, int retries)
+    [InlineData(3, 1)]
+    [InlineData(2, 0)]
+    public void A_confirmation_outlives_its_leader_unless_the_index_may_be_uncommitted(long index, int retries)
     {
-        ScriptedReplica follower = Following(Defaults with { Raft = Defaults.Raft with { FollowerCommitRoundTripMs = roundTripMs } }, LogOf(3));
+        ScriptedReplica follower = Following(Defaults, LogOf(3));
         follower.Hear(commit: 2);
         Answer(follower, Ask(follower, 1), index);
         Assert.Equal(retries, Sent<ReadIndexRequest>(follower.HearNextTerm()).Count);

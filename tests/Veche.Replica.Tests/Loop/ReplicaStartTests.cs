@@ -37,9 +37,6 @@ public sealed class ReplicaStartTests
     }
 
     [Fact]
-    public void A_member_that_has_heard_no_levels_keeps_to_plain_Raft() => Assert.True(new ScriptedReplica().Core.KeepsToPlainRaft);
-
-    [Fact]
     public void The_host_is_told_of_a_new_leader_lineage_and_configuration_and_of_the_end_of_a_repair()
     {
         var member = new ScriptedReplica(start: LogOf(0) with { LostThroughTerm = 0 });

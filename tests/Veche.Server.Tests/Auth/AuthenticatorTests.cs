@@ -3,7 +3,6 @@ using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Microsoft.Extensions.Time.Testing;
 using Veche.Server.Auth;
-using Veche.Server.Membership;
 using Veche.Store;
 using Veche.Store.Auth;
 
@@ -22,10 +21,9 @@ public sealed class AuthenticatorTests : IDisposable
     public AuthenticatorTests()
     {
         var table = new SimpleTokenTable(TimeSpan.FromHours(1), new FakeTimeProvider());
-        var versions = new ClusterVersion(_member.Context, new MemberDirectory(_member.Context));
         _member.Store.AuthObserver = table;
         _member.AddUsers();
-        _tokens = new SimpleTokens(_member.Context, table, _member.Proposals, _member.Confirmation, versions);
+        _tokens = new SimpleTokens(_member.Context, table, _member.Proposals, _member.Confirmation);
         _authenticator = new Authenticator(_member.Context, _tokens, _passwords, new ServerLog(_log), _member.Confirmation);
     }
 

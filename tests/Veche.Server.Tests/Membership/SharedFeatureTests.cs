@@ -1,43 +1,30 @@
-using Grpc.Core;
 using Veche.Api;
 using Veche.Server.Membership;
 
 namespace Veche.Server.Tests.Membership;
 
-/// <summary>What would harm members of an earlier version waits until all members know it. eng/check-upgrade shows the same with the first release.</summary>
+/// <summary>What would harm members of an earlier version waits until all members know it.</summary>
 public sealed class SharedFeatureTests : SocketClusterTests
 {
     [Fact]
-    public void Whoever_is_behind_is_named()
+    public async Task A_feature_waits_for_members_that_are_behind_or_silent_and_names_them()
     {
-        SharedFeature feature = SharedFeature.SocketFilesBetweenMembers;
-        Assert.Null(feature.Judge([("m1", new MemberVersion("3.5.30", null, 1)), ("m2", MemberVersion.Own)]));
-        Status early = Assert.NotNull(feature.Judge([("m1", new MemberVersion("3.4.23", null, 0)), ("m2", MemberVersion.Own), ("m3", null)]));
-        Assert.Equal(StatusCode.FailedPrecondition, early.StatusCode);
-        Assert.EndsWith(": m1 speaks 3.4.23 at level 0, m3 does not answer. Update or start these first", early.Detail, StringComparison.Ordinal);
-
-        // The same version of etcd is not enough.
-        Assert.NotNull(new SharedFeature("a later format", MemberVersion.Own.FeatureLevel + 1).Judge([("m1", MemberVersion.Own)]));
-    }
-
-    [Fact]
-    public async Task Socket_files_between_members_wait_for_one_that_does_not_answer()
-    {
-        Platform.NeedsUnix("paths in unix:// URLs");
         (string Name, Uri Url)[] cluster = Places(3);
-        await Task.WhenAll(cluster.Select(member => StartAsync(member.Name, cluster, static options => options with { StrictReconfigCheck = false })));
+        await Task.WhenAll(cluster.Select(member => StartAsync(member.Name, cluster)));
         await Task.WhenAll(Servers.Values.Select(static server => server.Published));
+        MemberContext member = Servers["m0"].Member;
+        var versions = new ClusterVersion(member, new MemberDirectory(member));
+        var known = new SharedFeature("a format", MemberVersion.Own.FeatureLevel);
+        await UntilAsync(async () => await versions.FindWhoIsBehindAsync(known, default) is null);
+
         await StopAsync("m2");
-        await LeaderAsync();
-        var members = new Cluster.ClusterClient(ChannelTo("m0"));
-        var wanted = new MemberAddRequest { PeerURLs = { $"unix://{DataDirectory}/m3.sock" }, IsLearner = true };
-        RpcException early = await Assert.ThrowsAsync<RpcException>(async () => await members.MemberAddAsync(wanted));
-        Assert.Contains(": m2 does not answer. Update or start these first", early.Status.Detail, StringComparison.Ordinal);
-        await members.MemberAddAsync(new MemberAddRequest { PeerURLs = { "http://127.0.0.1:1" }, IsLearner = true });
+        string detail = Assert.NotNull(await versions.FindWhoIsBehindAsync(known with { Level = known.Level + 1 }, default)).Detail;
+        Assert.Contains($"m1 runs Veche {MemberVersion.Own.Veche} at level {known.Level}", detail, StringComparison.Ordinal);
+        Assert.Contains("m2 does not answer", detail, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Where_all_members_know_them_they_are_taken()
+    public async Task A_member_may_have_a_socket_file_as_its_peer_URL()
     {
         (string Name, Uri Url)[] cluster = Places(1);
         await StartAsync("m0", cluster);

@@ -18,7 +18,7 @@ public sealed class UnreachableLeaderTests
             Others = static (_, _) => throw new RefusedException(RefusalReason.Unreachable, "not connected"),
         };
         var directory = new MemberDirectory(member.Context);
-        await using var changes = new MembershipChanges(member.Context, directory, new ClusterVersion(member.Context, directory));
+        await using var changes = new MembershipChanges(member.Context, directory);
         Task change = changes.ChangeAsync(new MembershipRequest { Remove = 3 }, default);
         member.Context.Options.Advance(TimeSpan.FromSeconds(7));
         Assert.Equal((StatusCode.Unavailable, "etcdserver: request timed out"), await LaggingMember.RefusedAsync(() => change));

@@ -86,8 +86,8 @@ public sealed class CommandLinesOfOthersTests
 
     [Fact]
     public void A_variable_that_lacks_the_settings_own_prefix_is_given_its_name() => Assert.Equal(
-        ["ignoring unknown environment variables: VECHE_STORE_FORMAT (did you mean VECHE_VECHE_STORE_FORMAT?)"],
-        ServerOptionsParser.Parse([], new Dictionary<string, string> { ["VECHE_STORE_FORMAT"] = "1" }).Warnings);
+        ["ignoring unknown environment variables: VECHE_CACHE_BYTES (did you mean VECHE_VECHE_CACHE_BYTES?)"],
+        ServerOptionsParser.Parse([], new Dictionary<string, string> { ["VECHE_CACHE_BYTES"] = "1" }).Warnings);
 
     private static ServerOptions Parse(string line) => ServerOptionsParser.Parse(line.Split(' '), static _ => null);
 }

@@ -22,7 +22,7 @@ internal sealed class ScriptedCluster : CallInvoker, IDisposable
         Member.Store.StandbyChanged = Member.Context.Standby.Look;
         Sources = new Sources(Member.Context);
         var directory = new MemberDirectory(Member.Context);
-        Commands = new StandbyCommands(Member.Context, Member.Proposals, directory, new ClusterVersion(Member.Context, directory));
+        Commands = new StandbyCommands(Member.Context, Member.Proposals, directory);
     }
 
     public LaggingMember Member { get; }

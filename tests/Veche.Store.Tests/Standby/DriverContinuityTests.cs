@@ -270,16 +270,9 @@ public sealed class DriverContinuityTests
     [Fact]
     public void The_comparison_is_at_the_requested_revision_although_the_store_moves_on()
     {
-        Action? whileAsking = null;
-        bool AcceptsDeletedRanges()
-        {
-            whileAsking?.Invoke();
-            return false;
-        }
-
-        using var site = new ScriptedStandby(options: usual => usual with { AcceptsDeletedRanges = AcceptsDeletedRanges });
+        using var site = new ScriptedStandby();
         site.Source.Put("c", "1");
-        whileAsking = site.CatchUp;
+        site.Before["Fetch"] = site.CatchUp;
         site.Round();
         Assert.Equal(3, site.Last<StandbyStep.Hash>().Revision);
     }

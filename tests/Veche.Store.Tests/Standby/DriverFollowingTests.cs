@@ -16,7 +16,7 @@ public sealed class DriverFollowingTests
     public void A_new_leader_compares_everything_once_and_then_the_leases_at_its_interval(Kind kind, ulong authRevision, string first)
     {
         using var site = new ScriptedStandby(StandbyOfKind(kind));
-        var usual = new FetchRequest { After = 3, MaxBytes = 768 << 10, WaitMs = 100, AuthRevision = 1 };
+        var usual = new FetchRequest { After = 3, MaxBytes = 768 << 10, WaitMs = 100, AuthRevision = 1, AcceptsDeletedRanges = true };
         Assert.Equal(new FetchRequest(usual) { WantsInventory = true, AuthRevision = authRevision }, site.NextRequest());
         Assert.Equal(first, site.Round());
         site.NowMs += 999;

@@ -115,15 +115,14 @@ public sealed class DriverTakeoverTests
     }
 
     [Theory]
-    [InlineData(true, true)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    public void Lenient_keep_alives_are_inherited_only_if_every_member_can(bool isLenient, bool mayInherit)
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Lenient_keep_alives_are_inherited(bool isLenient)
     {
-        using var site = new ScriptedStandby(TakingOver(), options: usual => usual with { MayInheritKeepAlives = () => mayInherit });
+        using var site = new ScriptedStandby(TakingOver());
         site.Round();
         site.Round(report => report.AcceptsAnyKeepAlive = isLenient);
-        Assert.Equal(isLenient && mayInherit, site.State.History[1].AcceptsAnyKeepAlive);
+        Assert.Equal(isLenient, site.State.History[1].AcceptsAnyKeepAlive);
     }
 
     [Fact]

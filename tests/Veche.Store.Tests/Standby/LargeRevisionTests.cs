@@ -17,7 +17,7 @@ public sealed class LargeRevisionTests : IDisposable
     public LargeRevisionTests()
     {
         _source = new Site(_sites, new StoreHarness(KeyValueStore.Open(new StoreOptions { MaxAnswerBytes = 100_000 })));
-        _standby = new Site(_sites) { AcceptsDeletedRanges = true };
+        _standby = new Site(_sites);
         Assert.Null(_standby.Follow(_source));
         _standby.Run();
     }
@@ -71,13 +71,12 @@ public sealed class LargeRevisionTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Ranges_are_sent_only_when_every_member_knows_them(bool isKnown)
+    public void Ranges_are_sent_only_to_a_standby_that_accepts_them(bool accepts)
     {
         _source.Store.MaxPlainEvents = 0;
-        _standby.AcceptsDeletedRanges = isKnown;
         DeleteMany(10, isRevocation: false);
-        StandbyStep.Fetch fetch = Enumerable.Range(0, 10).Select(_ => _standby.Step()).OfType<StandbyStep.Fetch>().First();
-        Assert.Equal(isKnown ? 1 : 0, Assert.Single(fetch.Report!.Revisions).DeletedRanges.Count);
+        SourceReport report = _source.Store.Report(new FetchRequest { After = _standby.Store.CurrentRevision, AcceptsDeletedRanges = accepts });
+        Assert.Equal(accepts ? 1 : 0, Assert.Single(report.Revisions).DeletedRanges.Count);
     }
 
     [Fact]

@@ -48,7 +48,7 @@ public sealed class RevisionReaderTests : IDisposable
     [InlineData("a", 0, "-a -b -d", "0:a-b/0 0:d-d/0")]
     public void Deletions_become_the_longest_ranges_that_a_standby_replays_alike(string leased, int maxPlainEvents, string steps, string ranges)
     {
-        using var site = new ScriptedStandby(writes: store => Fill(store, "abcde", leased), options: usual => usual with { AcceptsDeletedRanges = () => true });
+        using var site = new ScriptedStandby(writes: store => Fill(store, "abcde", leased));
         site.Source.Store.MaxPlainEvents = maxPlainEvents;
         Assert.IsType<TxnResponse>(site.Source.Txn(new() { Success = { steps.Split(' ').Select(Operation) } }));
         site.Source.Put("z", "1");

@@ -39,8 +39,6 @@ internal sealed class Site : IDisposable
     /// <summary>Steps that fail without being carried out. Default none.</summary>
     public Predicate<StandbyStep>? Loses { get; set; }
 
-    public bool AcceptsDeletedRanges { get; set; }
-
     public int Downloads { get; private set; }
 
     /// <summary>A new leader, in a new term.</summary>
@@ -57,7 +55,6 @@ internal sealed class Site : IDisposable
             NewEpochId = NewEpochId,
             MaxCommandBytes = 100,
             BatchBytes = 150,
-            AcceptsDeletedRanges = () => AcceptsDeletedRanges,
         });
         _steps = Driver.Run().GetEnumerator();
     }

@@ -74,6 +74,7 @@ internal class RaftNode(IReadOnlyList<int> servers, SettingValues settings) : No
             HeartbeatIntervalMs = (int)settings[RaftSystem.HeartbeatInterval],
             PreVote = settings[RaftSystem.PreVote],
             CheckQuorum = settings[RaftSystem.CheckQuorum],
+            IsPlainRaft = true,
         };
         _core = new RaftCore(Tuned(options), start, NowNs);
         Step(RaftInput.Tick.Instance);

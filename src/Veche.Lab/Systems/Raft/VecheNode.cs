@@ -60,7 +60,7 @@ internal sealed class VecheNode(IReadOnlyList<int> members, Func<int, int> zoneO
     protected override RaftOptions Tuned(RaftOptions options) => options with
     {
         LeaseClockDriftBoundMs = options.ElectionTimeoutMs / 10,
-        FastFailover = true,
+        IsPlainRaft = false,
         StallBoundMs = _stallMs switch { < 0 => 4 * options.ElectionTimeoutMs, 0 => null, _ => (int)_stallMs },
     };
 

@@ -1,7 +1,4 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Veche.Api.Replication;
 
 // Only a primary and its standby exchange it. It is public because protoc gives all messages of a file one visibility.
-[Experimental("VECHE900")]
-public sealed partial class DeletedRange;
+internal sealed partial class DeletedRange;

@@ -1,7 +1,7 @@
 namespace Veche.Archive;
 
 /// <summary>What is in the archive of a cluster, by the names of its objects.</summary>
-public sealed class ArchiveCatalog
+internal sealed class ArchiveCatalog
 {
     private readonly SortedDictionary<string, ArchiveStretch> _stretches = new(StringComparer.Ordinal);
 

@@ -11,7 +11,7 @@ namespace Veche.Archive;
 /// <param name="store">Any; what is in it is replaced. Other threads may read it.</param>
 /// <param name="list">Lists the objects whose names sort after one, or all.</param>
 /// <param name="read">Reads the content of an object.</param>
-public sealed class ArchiveFollower(KeyValueStore store, Func<ArchiveName?, IEnumerable<ArchiveName>> list, Func<ArchiveName, byte[]> read)
+internal sealed class ArchiveFollower(KeyValueStore store, Func<ArchiveName?, IEnumerable<ArchiveName>> list, Func<ArchiveName, byte[]> read)
 {
     /// <summary>A second writer's segment may sort before the last one read. Only a full listing shows it.</summary>
     private const int PollsBetweenListings = 60;

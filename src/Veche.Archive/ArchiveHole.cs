@@ -5,7 +5,7 @@ namespace Veche.Archive;
 /// <summary>Something that was archived and cannot be read now. The objects that follow it show that it existed.</summary>
 /// <param name="Timeline">The timeline that lacks it.</param>
 /// <param name="Description">What is missing or damaged, for the operator.</param>
-public sealed record ArchiveHole(string Timeline, string Description)
+internal sealed record ArchiveHole(string Timeline, string Description)
 {
     /// <summary>The hole that ends a replay at an index; null when the timeline really ends there.</summary>
     /// <param name="timeline">As it was listed, with the objects that cannot be read.</param>

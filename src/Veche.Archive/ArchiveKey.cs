@@ -5,7 +5,7 @@ using System.Security.Cryptography;
 namespace Veche.Archive;
 
 /// <summary>A key of 256 bits that objects of an archive are encrypted with, by AES-GCM.</summary>
-public sealed class ArchiveKey
+internal sealed class ArchiveKey
 {
     /// <summary>Length of a key in bytes.</summary>
     public const int Length = 32;
@@ -60,4 +60,4 @@ public sealed class ArchiveKey
 }
 
 /// <summary>Something in an archive cannot be read without another key. It need not be damaged.</summary>
-public sealed class ArchiveKeyException(string message) : IOException(message);
+internal sealed class ArchiveKeyException(string message) : IOException(message);

@@ -4,7 +4,7 @@ using Veche.Raft;
 namespace Veche.Archive;
 
 /// <summary>What an object of an archive holds.</summary>
-public enum ArchiveKind
+internal enum ArchiveKind
 {
     /// <summary>Entries of the log.</summary>
     Segment,
@@ -22,7 +22,7 @@ public enum ArchiveKind
 /// leading zeros; <c>STRETCH</c> is <c>TIME-WRITER</c> of its beginning, and the last part of a state has <c>e</c> behind its number, others <c>m</c>.
 /// The stretch of an owner that may be a clone is <c>TIME_WRITER</c>.
 /// </summary>
-public sealed record ArchiveName
+internal sealed record ArchiveName
 {
     private const string SegmentPrefix = "log-";
     private const string BasePrefix = "base-";

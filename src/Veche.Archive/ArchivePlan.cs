@@ -8,10 +8,10 @@ namespace Veche.Archive;
 /// <param name="NowMs">Now, on a clock that only goes forward.</param>
 /// <param name="WallMs">Now, in milliseconds since 1970.</param>
 /// <param name="Stops">The member stops, and writes what is missing without waiting for others to do it.</param>
-public readonly record struct LogView(bool Leads, long FirstIndex, long AppliedIndex, long LastIndex, long NowMs, long WallMs, bool Stops = false);
+internal readonly record struct LogView(bool Leads, long FirstIndex, long AppliedIndex, long LastIndex, long NowMs, long WallMs, bool Stops = false);
 
 /// <summary>What to do next for an archive.</summary>
-public abstract record ArchiveStep
+internal abstract record ArchiveStep
 {
     private ArchiveStep()
     {
@@ -44,7 +44,7 @@ public abstract record ArchiveStep
 /// the others see to it when it does not, so neither a leader without a way to the storage nor one that lacks entries makes a gap while another member has
 /// them. Who writes what somebody else has written too does no harm: committed entries are the same everywhere, and names tell writers apart.
 /// </summary>
-public sealed class ArchivePlan(ArchivePolicy policy, ulong writer)
+internal sealed class ArchivePlan(ArchivePolicy policy, ulong writer)
 {
     /// <summary>Others get so many times the patience before a gap is made.</summary>
     private const int BeforeGap = 2;

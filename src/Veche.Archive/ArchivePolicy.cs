@@ -1,7 +1,7 @@
 namespace Veche.Archive;
 
 /// <summary>How often what is written into an archive.</summary>
-public sealed record ArchivePolicy
+internal sealed record ArchivePolicy
 {
     /// <summary>
     /// The leader writes. When the archive has not moved for so long although there is more to write, other members write too; in milliseconds. Default 30 s.

@@ -12,7 +12,7 @@ namespace Veche.Archive;
 /// <param name="store">Restored from a state of the archive.</param>
 /// <param name="target">Where to stop.</param>
 /// <param name="timeMs">When that state was taken, in milliseconds since 1970.</param>
-public sealed class ArchiveReplay(KeyValueStore store, ArchiveTarget target, long timeMs)
+internal sealed class ArchiveReplay(KeyValueStore store, ArchiveTarget target, long timeMs)
 {
     private const int MostAtOnce = 1024;
 
@@ -230,4 +230,4 @@ public sealed class ArchiveReplay(KeyValueStore store, ArchiveTarget target, lon
 /// <param name="Index">Its last entry.</param>
 /// <param name="Revision">Its revision.</param>
 /// <param name="TimeMs">When it was applied, in milliseconds since 1970.</param>
-public readonly record struct ReplayPoint(long Index, long Revision, long TimeMs);
+internal readonly record struct ReplayPoint(long Index, long Revision, long TimeMs);

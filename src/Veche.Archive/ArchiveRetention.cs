@@ -1,7 +1,7 @@
 namespace Veche.Archive;
 
 /// <summary>What may go from an archive.</summary>
-public static class ArchiveRetention
+internal static class ArchiveRetention
 {
     /// <summary>A state that nobody has finished writing after so long is not finished any more.</summary>
     private const long UnfinishedMs = 24 * 3600 * 1000L;

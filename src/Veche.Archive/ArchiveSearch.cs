@@ -6,13 +6,13 @@ namespace Veche.Archive;
 /// <param name="Timeline">The timeline that has it.</param>
 /// <param name="Revision">Its revision.</param>
 /// <param name="TimeMs">By when everything in it had been applied, in milliseconds since 1970.</param>
-public sealed record ArchivePoint(string Timeline, long Revision, long TimeMs);
+internal sealed record ArchivePoint(string Timeline, long Revision, long TimeMs);
 
 /// <summary>How a search for a point ended.</summary>
 /// <param name="IsFound">The store holds the state that was asked for.</param>
 /// <param name="Point">That state; else the last one before it that can be restored, or null when there is none.</param>
 /// <param name="Hole">What lies between <paramref name="Point"/> and the target; null when the archive never had the target.</param>
-public sealed record ArchiveSearchResult(bool IsFound, ArchivePoint? Point, ArchiveHole? Hole);
+internal sealed record ArchiveSearchResult(bool IsFound, ArchivePoint? Point, ArchiveHole? Hole);
 
 /// <summary>
 /// Restores a point, or says why it cannot. Invariant: a result that is found is exactly the state asked for, never an earlier one that a hole cut short.
@@ -20,7 +20,7 @@ public sealed record ArchiveSearchResult(bool IsFound, ArchivePoint? Point, Arch
 /// </summary>
 /// <param name="catalog">What is listed.</param>
 /// <param name="read">Reads the content of an object.</param>
-public sealed class ArchiveSearch(ArchiveCatalog catalog, Func<ArchiveName, byte[]> read)
+internal sealed class ArchiveSearch(ArchiveCatalog catalog, Func<ArchiveName, byte[]> read)
 {
     private const string WrongClock = "a member's clock was wrong, so the archive's times run backwards and do not say which revision that was. "
         + "Every revision is still there: choose one with --to-revision, or restore the latest";

@@ -1,7 +1,7 @@
 namespace Veche.Archive;
 
 /// <summary>What was archived without a gap: whole states, and the entries from the first of them on.</summary>
-public sealed class ArchiveStretch
+internal sealed class ArchiveStretch
 {
     private readonly SortedDictionary<(long Index, string Name), ArchiveName> _segments = [];
     private readonly SortedDictionary<(long Index, long TimeMs, ulong Writer), List<ArchiveName>> _bases = [];

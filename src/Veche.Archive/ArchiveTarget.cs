@@ -3,7 +3,7 @@ namespace Veche.Archive;
 /// <summary>The point to restore. With neither, the latest there is.</summary>
 /// <param name="Revision">The state right after the change that made this revision.</param>
 /// <param name="TimeMs">Everything that was applied by then, in milliseconds since 1970, and nothing that was applied later.</param>
-public readonly record struct ArchiveTarget(long? Revision, long? TimeMs)
+internal readonly record struct ArchiveTarget(long? Revision, long? TimeMs)
 {
     /// <summary>The only timeline to look in. Default null: the latest one that has the point.</summary>
     public string? Timeline { get; init; }

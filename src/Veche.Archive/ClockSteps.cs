@@ -3,7 +3,7 @@ namespace Veche.Archive;
 /// <summary>
 /// An archive keeps the times that its writers' clocks showed. Where they run backwards, a clock was wrong before that place or after it, and nothing says which.
 /// </summary>
-public static class ClockSteps
+internal static class ClockSteps
 {
     /// <summary>Members' clocks may differ by so much, and a follower may apply so much later than the leader.</summary>
     private const long ToleranceMs = 5000;

@@ -10,7 +10,7 @@ namespace Veche.Archive;
 /// name, length of the content (4), length of the body (4), body; then, when it is encrypted, the tag of AES-GCM (16), with everything before the body as its
 /// associated data; at the end SHA-256 of everything before it (32). The body is the content compressed with Brotli.
 /// </summary>
-public static class ObjectFormat
+internal static class ObjectFormat
 {
     /// <summary>Longest content.</summary>
     public const int MaxContentBytes = 512 << 20;

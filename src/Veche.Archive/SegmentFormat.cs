@@ -6,13 +6,13 @@ namespace Veche.Archive;
 /// <summary>When entries were applied: all through this index, by that time.</summary>
 /// <param name="Index">The last of them.</param>
 /// <param name="TimeMs">Milliseconds since 1970, by the clock of the writer.</param>
-public readonly record struct TimeMark(long Index, long TimeMs);
+internal readonly record struct TimeMark(long Index, long TimeMs);
 
 /// <summary>
 /// Entries of the log as an archive keeps them. Little-endian: number of entries (4), number of marks (4); for each entry index (8), term (8), kind (1), length
 /// (4), data; for each mark index (8) and milliseconds since 1970 (8).
 /// </summary>
-public static class SegmentFormat
+internal static class SegmentFormat
 {
     private const int HeadLength = 8;
     private const int EntryHeadLength = 21;

@@ -1,7 +1,7 @@
 namespace Veche.Checking;
 
 /// <summary>How much a checker may spend before it says <see cref="Verdict.Unknown"/>.</summary>
-public sealed record CheckLimits
+internal sealed record CheckLimits
 {
     /// <summary>The limits used when none are given.</summary>
     public static CheckLimits Default { get; } = new();

@@ -1,7 +1,7 @@
 namespace Veche.Checking;
 
 /// <summary>What a checker says about a history.</summary>
-public enum Verdict
+internal enum Verdict
 {
     /// <summary>Every rule that was asked about holds.</summary>
     Valid,

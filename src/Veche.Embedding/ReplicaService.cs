@@ -59,7 +59,7 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
 
     public (int Code, int Active, bool AwaitsActivation)? Versions => _typed is null ? null : (_typed.CodeVersion, _typed.Active?.Version ?? 1, _typed.AwaitsActivation);
 
-    /// <inheritdoc cref="Typed"/>
+    /// <summary>For calls that take their own locks.</summary>
     public TStateMachine StateMachine { get; }
 
     /// <summary>The application's.</summary>

@@ -1,7 +1,7 @@
 namespace Veche.Exploration;
 
 /// <summary>When to give up. Giving up is never called complete.</summary>
-public sealed record ExploreLimits
+internal sealed record ExploreLimits
 {
     /// <summary>Most states. Default 20 million.</summary>
     public int MaxStates { get; init; } = 20_000_000;
@@ -20,4 +20,4 @@ public sealed record ExploreLimits
 /// <param name="States">States found.</param>
 /// <param name="Waiting">States found and not looked at yet.</param>
 /// <param name="Depth">Moves from the beginning to those that are being looked at.</param>
-public readonly record struct ExploreProgress(int States, int Waiting, int Depth);
+internal readonly record struct ExploreProgress(int States, int Waiting, int Depth);

@@ -1,7 +1,7 @@
 namespace Veche.Exploration;
 
 /// <summary>How an exploration ended.</summary>
-public enum ExploreVerdict
+internal enum ExploreVerdict
 {
     /// <summary>Every state within the bounds was looked at, and no rule is broken in any.</summary>
     Complete,
@@ -17,7 +17,7 @@ public enum ExploreVerdict
 }
 
 /// <summary>What an exploration found.</summary>
-public sealed record ExploreResult
+internal sealed record ExploreResult
 {
     /// <summary>The scenario.</summary>
     public required Scenario Scenario { get; init; }

@@ -4,7 +4,7 @@ using Veche.Exploration.Telling;
 namespace Veche.Exploration;
 
 /// <summary>Looks at every state within a scenario's bounds, nearest first, so that the way to a violation is a shortest one.</summary>
-public sealed class Explorer
+internal sealed class Explorer
 {
     private const int AskEvery = 1 << 14;
 

@@ -1,7 +1,7 @@
 namespace Veche.Exploration;
 
 /// <summary>What can happen next. A scenario bounds how often; finished writes are not bounded, and of deliveries at most those of appends.</summary>
-public enum MoveKind
+internal enum MoveKind
 {
     /// <summary>A message arrives, for the first time or again.</summary>
     Deliver,

@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Exploration;
 
 /// <summary>A cluster, how it begins, and the bounds within which everything that can happen to it is tried.</summary>
-public sealed record Scenario
+internal sealed record Scenario
 {
     /// <summary>What it is called on the command line.</summary>
     public required string Name { get; init; }
@@ -114,7 +114,7 @@ public sealed record Scenario
 /// <summary>Something that must be reached at least once, or the exploration has not looked at what it should.</summary>
 /// <param name="Description">What, in a few words.</param>
 /// <param name="Holds">Whether it is so among these members.</param>
-public sealed record Sometimes(string Description, Func<IReadOnlyList<MemberView>, bool> Holds);
+internal sealed record Sometimes(string Description, Func<IReadOnlyList<MemberView>, bool> Holds);
 
 /// <summary>What can be seen of a member.</summary>
 /// <param name="Id">The member's id.</param>
@@ -123,4 +123,4 @@ public sealed record Sometimes(string Description, Func<IReadOnlyList<MemberView
 /// <param name="Commit">Last index it knows committed.</param>
 /// <param name="LogTerms">The terms of its entries, from index 1 on.</param>
 /// <param name="Configuration">The configuration in force there.</param>
-public sealed record MemberView(MemberId Id, Role Role, long Term, long Commit, IReadOnlyList<long> LogTerms, Configuration Configuration);
+internal sealed record MemberView(MemberId Id, Role Role, long Term, long Commit, IReadOnlyList<long> LogTerms, Configuration Configuration);

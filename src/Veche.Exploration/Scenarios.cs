@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Exploration;
 
 /// <summary>The scenarios that are always explored. Their numbers of states are pinned by tests.</summary>
-public static class Scenarios
+internal static class Scenarios
 {
     private static readonly Sometimes ALeaderOfALaterTerm = new("a leader of a later term commits", static members =>
         members.Any(static member =>

@@ -12,7 +12,7 @@ public sealed partial class ReplicaHost
     /// <param name="maxBytes">Stop before more bytes than this; one entry is always read.</param>
     /// <param name="into">Receives the entries.</param>
     /// <returns>The number of entries read; 0 when the first one is trimmed or not available yet.</returns>
-    public int ReadLog(long first, long maxBytes, List<Entry> into)
+    internal int ReadLog(long first, long maxBytes, List<Entry> into)
     {
         try
         {

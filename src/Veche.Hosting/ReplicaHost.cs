@@ -350,7 +350,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
     /// <summary>Searches the committed log for a command.</summary>
     /// <exception cref="RefusedException">No leader confirmed what is committed before the deadline, or the member is stopping.</exception>
-    public Task<CommandSearch> FindCommandAsync(CommandIdentity command, CancellationToken cancellationToken = default) =>
+    internal Task<CommandSearch> FindCommandAsync(CommandIdentity command, CancellationToken cancellationToken = default) =>
         new CommandFinder(this, _storage.Log, _life).FindAsync(command, cancellationToken);
 
     internal ReplicaHostOptions Options => _options;

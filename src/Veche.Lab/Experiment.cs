@@ -10,7 +10,7 @@ using Veche.Simulation.Tracing;
 namespace Veche.Lab;
 
 /// <summary>One run of a system under a script, from one seed: everything is repaired in the end, and then it is asked for all that it has.</summary>
-public sealed record Experiment
+internal sealed record Experiment
 {
     /// <summary>The default of <see cref="RoundTripMs"/>: two regions of one continent.</summary>
     public const int DefaultRoundTripMs = 30;
@@ -175,7 +175,7 @@ public sealed record Experiment
 }
 
 /// <summary>How an experiment ended.</summary>
-public sealed record ExperimentResult
+internal sealed record ExperimentResult
 {
     /// <summary>What was run.</summary>
     public required Experiment Experiment { get; init; }

@@ -1,4 +1,4 @@
 namespace Veche.Lab;
 
 /// <summary>The laboratory was asked for something that there is not. The message says what, and what there is.</summary>
-public sealed class LabException(string message) : Exception(message);
+internal sealed class LabException(string message) : Exception(message);

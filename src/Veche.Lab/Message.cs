@@ -3,7 +3,7 @@ using Veche.Simulation.Tracing;
 namespace Veche.Lab;
 
 /// <summary>What one process says to another. Never changed after it was sent.</summary>
-public abstract record Message
+internal abstract record Message
 {
     /// <summary>What kind of message it is; gives it its colour in a report.</summary>
     public abstract TraceMessage Kind { get; }

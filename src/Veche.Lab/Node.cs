@@ -10,7 +10,7 @@ namespace Veche.Lab;
 /// A process of a protocol, from its start to its end. It does no input or output itself: the world hands in what happens, and carries out what the
 /// process asks for. What it remembers across a restart is in its journal alone.
 /// </summary>
-public abstract class Node
+internal abstract class Node
 {
     /// <summary>Nanoseconds of a millisecond: settings are in milliseconds, the world counts nanoseconds.</summary>
     protected const long Millisecond = 1_000_000;

@@ -1,7 +1,7 @@
 namespace Veche.Lab;
 
 /// <summary>Finds the shortest history among those that break a promise, and tells it by the way of one write.</summary>
-public static class StoryTeller
+internal static class StoryTeller
 {
     /// <summary>So many runs are looked at more closely.</summary>
     private const int Candidates = 5;

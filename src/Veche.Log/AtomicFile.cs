@@ -8,7 +8,7 @@ namespace Veche.Log;
 /// the new. Disposing without <see cref="Commit"/> deletes what was written.
 /// </summary>
 /// <remarks>Every method throws <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/> when a write, a sync or the rename fails.</remarks>
-public sealed class AtomicFile : IDisposable
+internal sealed class AtomicFile : IDisposable
 {
     private readonly string _path;
     private readonly string _temporaryPath;

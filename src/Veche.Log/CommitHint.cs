@@ -9,7 +9,7 @@ namespace Veche.Log;
 /// The file is never synced: one that is stale, torn or missing only means that less is applied.
 /// Layout, little-endian: the log's incarnation (8), index (8), term (8), CRC-32C of those (4).
 /// </summary>
-public static class CommitHint
+internal static class CommitHint
 {
     private const string FileName = LogFiles.CommitHint;
     private const int ContentLength = 24;

@@ -11,7 +11,7 @@ namespace Veche.Log;
 /// build bans it.
 /// </summary>
 /// <remarks>After a failed sync the kernel may have dropped the data, and a second sync may succeed without it. Write the data again, or stop.</remarks>
-public static class DiskSync
+internal static class DiskSync
 {
     private const int Interrupted = 4;
     private const int InvalidArgument = 22;

@@ -5,7 +5,7 @@ namespace Veche.Log;
 
 /// <summary>Creates, renames and deletes so that the change survives a power loss once the call returns.</summary>
 /// <remarks>Every method throws <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/> when the change or its sync fails.</remarks>
-public static class DurablePath
+internal static class DurablePath
 {
     private const int PermissionDenied = 13;
     private const int ReadOnlyFileSystem = 30;

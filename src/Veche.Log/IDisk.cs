@@ -5,7 +5,7 @@ namespace Veche.Log;
 /// assembly that touches a file system; tests and the simulator bring their own, with faults. Names are plain file names, without separators.
 /// Every failure is an <see cref="IOException"/>.
 /// </summary>
-public interface IDisk
+internal interface IDisk
 {
     /// <summary>Names of all files, in ordinal order.</summary>
     IReadOnlyList<string> List();
@@ -30,7 +30,7 @@ public interface IDisk
 }
 
 /// <summary>An open file. What was written is durable only after <see cref="Sync"/>.</summary>
-public interface IDiskFile : IDisposable
+internal interface IDiskFile : IDisposable
 {
     /// <summary>Length in bytes.</summary>
     long Length { get; }

@@ -5,14 +5,14 @@ namespace Veche.Log;
 /// <summary>Whose files these are. Written into every file, so that those of another member or cluster are never taken for one's own.</summary>
 /// <param name="ClusterId">The cluster.</param>
 /// <param name="MemberId">The member.</param>
-public readonly record struct LogIdentity(ulong ClusterId, MemberId MemberId)
+internal readonly record struct LogIdentity(ulong ClusterId, MemberId MemberId)
 {
     /// <inheritdoc/>
     public override string ToString() => $"member {MemberId} of cluster {ClusterId:x}";
 }
 
 /// <summary>How to open a log.</summary>
-public sealed record LogOptions
+internal sealed record LogOptions
 {
     /// <summary>Smallest <see cref="SegmentBytes"/>.</summary>
     public const long MinSegmentBytes = 8 << 10;
@@ -40,7 +40,7 @@ public sealed record LogOptions
 /// <param name="Log">The log, ready for writing.</param>
 /// <param name="Start">What the protocol starts from.</param>
 /// <param name="TornTailBytesCut">Bytes of a write that a crash interrupted and that were cut off; 0 when there were none. Nothing in them was ever acknowledged.</param>
-public sealed record LogRecovery(WriteAheadLog Log, RaftStart Start, long TornTailBytesCut)
+internal sealed record LogRecovery(WriteAheadLog Log, RaftStart Start, long TornTailBytesCut)
 {
     /// <summary>Name of the segment that is written next, and where in it: behind that there are only zeros, durably.</summary>
     public (string Name, long Offset) End { get; init; }

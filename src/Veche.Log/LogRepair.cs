@@ -4,7 +4,7 @@ using Veche.Raft;
 namespace Veche.Log;
 
 /// <summary>How far the repair of a damaged log is.</summary>
-public enum RepairPhase
+internal enum RepairPhase
 {
     /// <summary>No repair is under way.</summary>
     None = 0,
@@ -21,7 +21,7 @@ public enum RepairPhase
 /// member can have promised anything; until it holds an entry of such a term it must not help to elect anybody
 /// (<see cref="RaftStart.LostThroughTerm"/>). Each step is durable before the next and may be repeated after a crash.
 /// </summary>
-public static class LogRepair
+internal static class LogRepair
 {
     private const string FileName = LogFiles.Repair;
     private const string NewFileName = LogFiles.Repair + "-new";

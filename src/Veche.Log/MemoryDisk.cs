@@ -4,7 +4,7 @@ namespace Veche.Log;
 /// A disk in memory. For members that keep nothing, and for tests: it can keep apart what was written and what was synced, and lose or
 /// tear the difference, sector by sector, as a crash does.
 /// </summary>
-public sealed class MemoryDisk : IDisk
+internal sealed class MemoryDisk : IDisk
 {
     /// <summary>What a disk writes whole or not at all, in bytes.</summary>
     public const int SectorBytes = 512;

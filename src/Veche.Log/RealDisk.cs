@@ -7,7 +7,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Veche.Log;
 
 /// <summary>A directory of a real file system, held by one process at a time.</summary>
-public sealed class RealDisk : IDisk, IDisposable
+internal sealed class RealDisk : IDisk, IDisposable
 {
     internal const string LockName = "lock";
     private readonly string _directory;

@@ -6,7 +6,7 @@ namespace Veche.Log;
 /// The snapshot files of a member. A file has its name only when it is whole and durable: it is written under another one, synced,
 /// and renamed. Safe to use from several threads.
 /// </summary>
-public sealed class SnapshotStore
+internal sealed class SnapshotStore
 {
     private readonly IDisk _disk;
     private readonly LogIdentity _identity;

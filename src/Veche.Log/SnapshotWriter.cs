@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace Veche.Log;
 
 /// <summary>A snapshot that is being written. Disposing it without <see cref="Commit"/> leaves nothing behind.</summary>
-public sealed class SnapshotWriter : IDisposable
+internal sealed class SnapshotWriter : IDisposable
 {
     private readonly IDisk _disk;
     private readonly string _temporary;

@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Log;
 
 /// <summary>Opening a log: reading everything, and judging what a crash or a disk has done to it (see <see cref="RecoveryTable"/>).</summary>
-public sealed partial class WriteAheadLog
+internal sealed partial class WriteAheadLog
 {
     /// <summary>Opens the log of a directory, or begins one when there is none.</summary>
     /// <exception cref="LogOpenException">It cannot be used as it is; the message says why and what to do.</exception>

@@ -4,7 +4,7 @@ using Veche.Raft;
 namespace Veche.Log;
 
 /// <summary>Entries back from disk, beside the writer.</summary>
-public sealed partial class WriteAheadLog
+internal sealed partial class WriteAheadLog
 {
     /// <summary>Bytes that are read at once to be verified.</summary>
     private const int VerifiedAtOnceBytes = 64 << 10;

@@ -6,7 +6,7 @@ namespace Veche.Log;
 /// The replicated log of one member on disk: entries, term and vote in one order of writes. One thread writes; reading may happen beside it.
 /// <see cref="Write"/> gathers, <see cref="Sync"/> makes everything gathered durable with one write and one sync.
 /// </summary>
-public sealed partial class WriteAheadLog : IDisposable
+internal sealed partial class WriteAheadLog : IDisposable
 {
     /// <summary>Room at the end of each segment that only term and vote may use, so that a full disk never keeps a member from an election.</summary>
     private const int HardStateReserveBytes = 4096;

@@ -16,7 +16,7 @@ namespace Veche.Proxy;
 /// Speaks the etcd v3 API to many clients over few connections to the cluster. Watches of one range by many clients are one watch at the cluster; what the
 /// proxy has no part in goes through as it came. See docs/proxies.md.
 /// </summary>
-public sealed class GrpcProxy : IAsyncDisposable
+internal sealed class GrpcProxy : IAsyncDisposable
 {
     private readonly ProxyLife _life;
     private readonly MemberPool _members;

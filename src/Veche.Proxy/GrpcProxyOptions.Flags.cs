@@ -5,7 +5,7 @@ using Veche.Server.Options;
 namespace Veche.Proxy;
 
 /// <summary>The command line of the gRPC proxy.</summary>
-public sealed partial record GrpcProxyOptions
+internal sealed partial record GrpcProxyOptions
 {
     private static readonly string[] WithoutEffect = ["enable-pprof", "grpc-keepalive-min-time"];
 

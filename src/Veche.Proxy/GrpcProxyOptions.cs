@@ -3,7 +3,7 @@ using Veche.Proxy.Options;
 namespace Veche.Proxy;
 
 /// <summary>Settings of the gRPC proxy, named as the flags of <c>etcd grpc-proxy start</c>. See docs/proxies.md.</summary>
-public sealed partial record GrpcProxyOptions
+internal sealed partial record GrpcProxyOptions
 {
     /// <summary>Members, as URLs or <c>host:port</c>. Default <c>127.0.0.1:2379</c>.</summary>
     public IReadOnlyList<string> Endpoints { get; init; } = ["127.0.0.1:2379"];
@@ -96,7 +96,7 @@ public sealed partial record GrpcProxyOptions
 /// <param name="KeyFile">The key to it (<c>--key</c>). Default none.</param>
 /// <param name="TrustedCaFile">Authority of the members' certificates (<c>--cacert</c>). Default the system's.</param>
 /// <param name="SkipsVerification">Any certificate will do (<c>--insecure-skip-tls-verify</c>). Default false.</param>
-public sealed record MemberTlsFiles(string? CertificateFile = null, string? KeyFile = null, string? TrustedCaFile = null, bool SkipsVerification = false)
+internal sealed record MemberTlsFiles(string? CertificateFile = null, string? KeyFile = null, string? TrustedCaFile = null, bool SkipsVerification = false)
 {
     /// <summary>Whether any of it was set: an endpoint without a scheme is then spoken to with TLS.</summary>
     public bool IsSet => CertificateFile is not null || KeyFile is not null || TrustedCaFile is not null || SkipsVerification;

@@ -1,7 +1,7 @@
 namespace Veche.Raft;
 
 /// <summary>How a leader sends to a follower.</summary>
-public enum ReplicationState
+internal enum ReplicationState
 {
     /// <summary>One append at a time, to find where the logs match.</summary>
     Probe,
@@ -19,4 +19,4 @@ public enum ReplicationState
 /// <param name="Next">Index of the next entry to send.</param>
 /// <param name="State">How it is sent to.</param>
 /// <param name="RecentlyActive">It has answered since the last check of the quorum.</param>
-public readonly record struct FollowerProgress(MemberId Member, long Match, long Next, ReplicationState State, bool RecentlyActive);
+internal readonly record struct FollowerProgress(MemberId Member, long Match, long Next, ReplicationState State, bool RecentlyActive);

@@ -4,7 +4,7 @@ namespace Veche.Raft;
 /// One write to the log, in the one order of writes that term, vote and entries share.
 /// Its parts take effect in this order: <see cref="Reset"/>, <see cref="HardState"/>, <see cref="KeepThrough"/>, <see cref="Entries"/>.
 /// </summary>
-public sealed record LogWrite
+internal sealed record LogWrite
 {
     /// <summary>Number of this write: 1, 2, 3, …, without gaps since the member started. A write is durable only when all before it are.</summary>
     public required long WriteId { get; init; }

@@ -4,4 +4,4 @@ namespace Veche.Raft;
 /// <param name="From">Sender.</param>
 /// <param name="To">Receiver.</param>
 /// <param name="Term">The sender's term; for a pre-vote request, the term it would campaign in.</param>
-public abstract record Message(MemberId From, MemberId To, long Term);
+internal abstract record Message(MemberId From, MemberId To, long Term);

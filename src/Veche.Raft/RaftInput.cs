@@ -1,9 +1,7 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Veche.Raft;
 
 /// <summary>What can happen to a member. A closed set: exactly the records nested here.</summary>
-public abstract record RaftInput
+internal abstract record RaftInput
 {
     private RaftInput()
     {
@@ -73,6 +71,5 @@ public abstract record RaftInput
     internal sealed record Disconnected(MemberId Member) : RaftInput;
 
     /// <summary>Become a follower without a leader, in the same term.</summary>
-    [Experimental("VECHE900")]
     public sealed record StepDown : RaftInput;
 }

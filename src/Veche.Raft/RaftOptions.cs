@@ -1,7 +1,7 @@
 namespace Veche.Raft;
 
 /// <summary>Settings of the protocol. Durations are in milliseconds; the core itself measures in nanoseconds of the time handed to it.</summary>
-public sealed record RaftOptions
+internal sealed record RaftOptions
 {
     internal const int WaitsForAll = -1;
 

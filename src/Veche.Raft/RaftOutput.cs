@@ -4,7 +4,7 @@ namespace Veche.Raft;
 /// Everything a member wants done after one step, in one place. Reused: the caller clears it before each step.
 /// The order of doing: hand <see cref="Write"/> to the log; send each message once its <see cref="Outgoing.AfterWrite"/> is durable; the rest at once.
 /// </summary>
-public sealed class RaftOutput
+internal sealed class RaftOutput
 {
     /// <summary>The write to make durable, or null. At most one a step.</summary>
     public LogWrite? Write { get; set; }
@@ -68,16 +68,16 @@ public sealed class RaftOutput
 /// <summary>A message and the write that must be durable before it may leave.</summary>
 /// <param name="Message">What to send.</param>
 /// <param name="AfterWrite">Number of the write that must be durable first; 0 when it may leave at once.</param>
-public readonly record struct Outgoing(Message Message, long AfterWrite);
+internal readonly record struct Outgoing(Message Message, long AfterWrite);
 
 /// <summary>What became of a linearizable read.</summary>
 /// <param name="ReadId">The id it was asked with.</param>
 /// <param name="Index">The index that must be applied before the state machine is read; 0 when refused.</param>
 /// <param name="Refusal"><see cref="Refusal.None"/> when granted.</param>
-public readonly record struct ReadOutcome(long ReadId, long Index, Refusal Refusal);
+internal readonly record struct ReadOutcome(long ReadId, long Index, Refusal Refusal);
 
 /// <summary>Why the core did not do what it was asked.</summary>
-public enum Refusal
+internal enum Refusal
 {
     /// <summary>It did.</summary>
     None,

@@ -1,7 +1,7 @@
 namespace Veche.Raft;
 
 /// <summary>What a member's log holds when it starts: everything the protocol remembers across a crash.</summary>
-public sealed record RaftStart
+internal sealed record RaftStart
 {
     /// <summary>Term and vote; the default for a new member.</summary>
     public HardState HardState { get; init; }
@@ -33,4 +33,4 @@ public sealed record RaftStart
 /// <param name="Term">Term of the leader that appended it.</param>
 /// <param name="SizeBytes">As <see cref="Entry.SizeBytes"/>.</param>
 /// <param name="Configuration">For an entry that changes the configuration, the one it brings; otherwise null.</param>
-public readonly record struct EntrySummary(long Index, long Term, int SizeBytes, Configuration? Configuration = null);
+internal readonly record struct EntrySummary(long Index, long Term, int SizeBytes, Configuration? Configuration = null);

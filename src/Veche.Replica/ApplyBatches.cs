@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>Turns entries of the log into what a state machine sees.</summary>
-public static class ApplyBatches
+internal static class ApplyBatches
 {
     /// <summary>
     /// Adds an entry to a batch, without the replica's headers. Returns the command's sequence number if this member proposed it and a caller waits for its

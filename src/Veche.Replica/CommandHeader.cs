@@ -7,7 +7,7 @@ namespace Veche.Replica;
 /// What a replica puts before each command in the log: who proposed it and under which number, so that the proposer
 /// recognises its own command when it is applied, whichever leader appended it.
 /// </summary>
-public static class CommandHeader
+internal static class CommandHeader
 {
     /// <summary>Length in bytes.</summary>
     public const int Length = 16;

@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>Something one replica tells another: exactly one of its parts is set.</summary>
-public readonly record struct PeerMessage
+internal readonly record struct PeerMessage
 {
     private PeerMessage(MemberId from, MemberId to, object body)
     {
@@ -57,7 +57,7 @@ public readonly record struct PeerMessage
 /// <param name="Term">The term in which the receiver is believed to lead. Its process may have been started since, and then cannot know whether it
 /// has proposed them before.</param>
 /// <param name="Commands">Entry payloads with their headers.</param>
-public sealed record ForwardedCommands(long Number, long Term, IReadOnlyList<ReadOnlyMemory<byte>> Commands)
+internal sealed record ForwardedCommands(long Number, long Term, IReadOnlyList<ReadOnlyMemory<byte>> Commands)
 {
     /// <summary>When each is to be acknowledged, beside <see cref="Commands"/>; null, the default, when none of them has a rule.</summary>
     public IReadOnlyList<AckRule?>? Rules { get; init; }
@@ -68,4 +68,4 @@ public sealed record ForwardedCommands(long Number, long Term, IReadOnlyList<Rea
 /// same command. 0 when the message was made by its receiver, because a forward could not leave.</param>
 /// <param name="Sequences">Their numbers.</param>
 /// <param name="TooBusy">True when the leader had too much to do; false when it does not lead, or did not come to them in time.</param>
-public sealed record RefusedCommands(long Number, IReadOnlyList<long> Sequences, bool TooBusy);
+internal sealed record RefusedCommands(long Number, IReadOnlyList<long> Sequences, bool TooBusy);

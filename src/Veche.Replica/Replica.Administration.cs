@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>Leadership transfers and membership changes that a caller waits for.</summary>
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     private (long Token, long Term, MemberId To)? _transfer;
     private (long Token, long Term, bool IsCommitted)? _reconfiguration;

@@ -4,7 +4,7 @@ using Veche.Replica.Integrity;
 namespace Veche.Replica;
 
 /// <summary>Committed entries to the state machine, one batch at a time, so that each batch is as large as what gathered during the last.</summary>
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     /// <summary>The batch that is applied. There is one at a time, so all of them are in the same list.</summary>
     private readonly List<Entry> _toApply = [];

@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>What members tell each other when they connect.</summary>
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     /// <summary>A release that adds something that the other members must know raises it by one.</summary>
     internal const int FeatureLevel = 7;

@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>Messages in, and messages out in the order and at the moment they may leave.</summary>
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     private const int CachesThatMayWait = 4;
 

@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>Commands on their way into the log: this member's own, and at a leader those that others forwarded.</summary>
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     private readonly CommandQueue _waiting;
     private readonly Queue<long> _proposalWrites = new();

@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>Linearizable reads (thesis §6.4): first the leader's confirmation, then this member's state machine must have caught up to it.</summary>
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     private readonly List<PendingRead> _reads = [];
     private long _lastRaftRead;

@@ -6,7 +6,7 @@ namespace Veche.Replica;
 /// A state that is damaged, or not the one that the others have, is replaced by another member's. The log is sound and stays: what is in it is acknowledged and
 /// voted with as ever. The new state stands at a committed index; it is taken once the log durably holds that index, and what follows is applied from the log.
 /// </summary>
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     /// <summary>The term that a state which was asked for travels with: no leader's, so that it is never taken for a snapshot that replaces a log.</summary>
     public const long ReseedTerm = 0;

@@ -8,7 +8,7 @@ namespace Veche.Replica;
 /// snapshots and compaction, as one deterministic loop body. It never blocks and knows no clock: one input in, effects out.
 /// The same code runs in the server on threads and in the simulator in virtual time.
 /// </summary>
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     private readonly ReplicaOptions _options;
     private readonly RaftCore _core;

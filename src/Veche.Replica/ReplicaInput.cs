@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>What can happen to a replica. A closed set: exactly the records nested here.</summary>
-public abstract record ReplicaInput
+internal abstract record ReplicaInput
 {
     private ReplicaInput()
     {

@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>Settings of one member. All have defaults but <see cref="Raft"/>.</summary>
-public sealed record ReplicaOptions
+internal sealed record ReplicaOptions
 {
     /// <summary>Settings of the protocol.</summary>
     public required RaftOptions Raft { get; init; }

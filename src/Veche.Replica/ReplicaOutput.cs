@@ -6,7 +6,7 @@ namespace Veche.Replica;
 /// The effects that a replica requests. They accumulate over any number of steps; the host carries out all of them, then clears them.
 /// Nothing in it may be done before the writes of earlier outputs were handed to the log.
 /// </summary>
-public sealed class ReplicaOutput
+internal sealed class ReplicaOutput
 {
     /// <summary>Writes for the log, in order. Answer the last durable one with <see cref="ReplicaInput.Persisted"/>.</summary>
     public List<LogWrite> Writes { get; } = [];
@@ -109,19 +109,19 @@ public sealed class ReplicaOutput
 /// <param name="LastIndex">Last.</param>
 /// <param name="MaxBytes">Stop before more bytes than this, but return at least one entry.</param>
 /// <param name="For">The follower they are for, or <see cref="MemberId.None"/> when they are to be applied.</param>
-public sealed record LogRead(long FirstIndex, long LastIndex, long MaxBytes, MemberId For);
+internal sealed record LogRead(long FirstIndex, long LastIndex, long MaxBytes, MemberId For);
 
 /// <summary>A follower that needs a snapshot.</summary>
 /// <param name="To">The follower's id.</param>
 /// <param name="Term">The term in which this member leads; travels with the snapshot.</param>
 /// <param name="ForWitness">It is a witness, and gets <see cref="IStateMachine.CaptureForWitness"/>.</param>
-public readonly record struct SnapshotSend(MemberId To, long Term, bool ForWitness);
+internal readonly record struct SnapshotSend(MemberId To, long Term, bool ForWitness);
 
 /// <summary>How a transfer or configuration change ended.</summary>
 /// <param name="Token">Which.</param>
 /// <param name="Refusal"><see cref="Refusal.None"/> when it is done.</param>
 /// <param name="OutcomeUnknown">True when leadership was lost after it began, so it may still take effect.</param>
-public readonly record struct AdministrationOutcome(long Token, Refusal Refusal, bool OutcomeUnknown)
+internal readonly record struct AdministrationOutcome(long Token, Refusal Refusal, bool OutcomeUnknown)
 {
     /// <summary>Why a checked change was refused as invalid, in words; otherwise null.</summary>
     public string? Reason { get; init; }

@@ -15,4 +15,4 @@ public enum StateTrust
 
 /// <summary>A member whose state is not to be trusted asks another one for its state. Answered with a snapshot of term 0.</summary>
 /// <param name="AtLeast">The state must stand at this index or later: what comes before is gone from the asking member's log.</param>
-public sealed record StateWanted(long AtLeast);
+internal sealed record StateWanted(long AtLeast);

@@ -4,7 +4,7 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>Which state a member goes on from when it starts.</summary>
-public enum StateAtStart
+internal enum StateAtStart
 {
     /// <summary>The one that the state machine had kept itself, or an empty one: the log has everything after it.</summary>
     Kept = 0,
@@ -20,7 +20,7 @@ public enum StateAtStart
 }
 
 /// <summary>Brings together what a member finds when it starts: log, snapshots and state machine.</summary>
-public static class StoredState
+internal static class StoredState
 {
     /// <summary>
     /// Brings the state machine to where the log can carry it on: between the log's base and its end. A durable state that is there already stays as it is.

@@ -5,14 +5,14 @@ namespace Veche.Replica;
 /// <param name="DeadlineNs">After this it is dropped instead of proposed, because its caller no longer waits.</param>
 /// <param name="Data">The entry's payload: <see cref="CommandHeader"/> and command.</param>
 /// <param name="Rule">When to report it in <see cref="ReplicaOutput.Acknowledged"/>. With null, the default, the caller waits until it is applied.</param>
-public readonly record struct Submission(long Sequence, long DeadlineNs, ReadOnlyMemory<byte> Data, AckRule? Rule = null)
+internal readonly record struct Submission(long Sequence, long DeadlineNs, ReadOnlyMemory<byte> Data, AckRule? Rule = null)
 {
     /// <summary>It is proposed only by this member as the leader of that term, and never forwarded. Default null: by any leader.</summary>
     public long? OnlyInTerm { get; init; }
 }
 
 /// <summary>Why a submission was not proposed. None of these leaves any doubt: it will never take effect.</summary>
-public enum SubmissionRefusal
+internal enum SubmissionRefusal
 {
     /// <summary>Its deadline passed while no leader was known.</summary>
     NoLeader,
@@ -30,4 +30,4 @@ public enum SubmissionRefusal
 /// <summary>A submission that was not proposed.</summary>
 /// <param name="Sequence">Which.</param>
 /// <param name="Reason">Why.</param>
-public readonly record struct RefusedSubmission(long Sequence, SubmissionRefusal Reason);
+internal readonly record struct RefusedSubmission(long Sequence, SubmissionRefusal Reason);

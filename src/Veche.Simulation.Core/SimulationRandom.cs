@@ -3,7 +3,7 @@ using System.Numerics;
 namespace Veche.Simulation;
 
 /// <summary>The only source of chance in a world: xoshiro256**, with draws that give the same numbers on every machine.</summary>
-public sealed class SimulationRandom
+internal sealed class SimulationRandom
 {
     private ulong _s0;
     private ulong _s1;

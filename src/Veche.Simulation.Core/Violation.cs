@@ -4,7 +4,7 @@ namespace Veche.Simulation;
 /// <param name="Property">Which promise it breaks, in a few words that never change.</param>
 /// <param name="Detail">Who, when and what.</param>
 /// <param name="TimeNs">Simulated time, in nanoseconds since the world began.</param>
-public sealed record Violation(string Property, string Detail, long TimeNs)
+internal sealed record Violation(string Property, string Detail, long TimeNs)
 {
     /// <inheritdoc/>
     public override string ToString() => $"{Property} at {TimeNs / 1e9:F6} s: {Detail}";

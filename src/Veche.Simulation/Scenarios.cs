@@ -7,7 +7,7 @@ using Veche.Simulation.Network;
 namespace Veche.Simulation;
 
 /// <summary>Worlds that look hard at one part of the system: everything else is still drawn from the seed.</summary>
-public static class Scenarios
+internal static class Scenarios
 {
     private static readonly SortedDictionary<string, (string Description, Func<SimulationPlan, SimulationRandom, SimulationPlan> Shape)> All = new(
         StringComparer.Ordinal)

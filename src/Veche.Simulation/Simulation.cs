@@ -17,7 +17,7 @@ namespace Veche.Simulation;
 /// Runs one world to its end, in two phases: first everything breaks, and nothing wrong may be seen; then a random majority is healed, all
 /// other faults become permanent, and the majority must make progress within a bound.
 /// </summary>
-public sealed class Simulation
+internal sealed class Simulation
 {
     private readonly StoreScenario _world;
     private readonly SimulationPlan _plan;

@@ -7,7 +7,7 @@ using Veche.Simulation.Network;
 namespace Veche.Simulation;
 
 /// <summary>Everything about a world that is decided before it begins. All of it can be drawn from a seed.</summary>
-public sealed record SimulationPlan
+internal sealed record SimulationPlan
 {
     /// <summary>The seed: of everything that is left to chance.</summary>
     public required ulong Seed { get; init; }

@@ -8,7 +8,7 @@ namespace Veche.Simulation;
 /// <param name="Events">Events that happened.</param>
 /// <param name="TimeNs">Time that passed in the world, in nanoseconds.</param>
 /// <param name="Counts">How often what happened, by name.</param>
-public sealed record SimulationResult(
+internal sealed record SimulationResult(
     SimulationPlan Plan,
     Violation? Violation,
     string? Unrecoverable,

@@ -4,7 +4,7 @@ using Veche.Api;
 namespace Veche.Store;
 
 /// <summary>An answer as the bytes of one message that are made piece by piece, so that its length costs no memory.</summary>
-public interface IAnswerMessage : IDisposable
+internal interface IAnswerMessage : IDisposable
 {
     /// <summary>The header, of which only the revision is set; whatever else it is to say must be there before <see cref="Measure"/>.</summary>
     ResponseHeader Header { get; }

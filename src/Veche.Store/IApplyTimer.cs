@@ -5,7 +5,7 @@ namespace Veche.Store;
 /// <summary>
 /// Is told when the store begins and ends applying a command, to measure it: the store itself has no clock. Called on the thread that applies.
 /// </summary>
-public interface IApplyTimer
+internal interface IApplyTimer
 {
     /// <summary>The next command is applied from here on.</summary>
     void Begins();

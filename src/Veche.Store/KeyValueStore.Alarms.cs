@@ -10,7 +10,7 @@ using Veche.Store.Standby;
 namespace Veche.Store;
 
 /// <summary>Alarms: raised and cleared through the log, and from then on every member refuses the same commands at the same place in it.</summary>
-public sealed partial class KeyValueStore
+internal sealed partial class KeyValueStore
 {
     /// <summary>With whether it says only that the member's own state is being replaced.</summary>
     private readonly SortedDictionary<(AlarmType Kind, ulong Member), bool> _raised = [];

@@ -13,7 +13,7 @@ using Veche.Store.Watching;
 namespace Veche.Store;
 
 /// <summary>Committed commands into the state. A batch goes to the engine as one, together with the position it ends at.</summary>
-public sealed partial class KeyValueStore : IReportsWaits
+internal sealed partial class KeyValueStore : IReportsWaits
 {
     private readonly byte[] _metaBytes = new byte[StoreMeta.Length];
     private MvccWriter? _writer;

@@ -6,7 +6,7 @@ using Veche.Store.Mvcc;
 namespace Veche.Store;
 
 /// <summary>Users, roles and permissions.</summary>
-public sealed partial class KeyValueStore
+internal sealed partial class KeyValueStore
 {
     private AuthView _auth;
     private AuthWriter? _authWriter;

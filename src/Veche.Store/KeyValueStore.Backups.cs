@@ -8,7 +8,7 @@ using Veche.Store.Standby;
 namespace Veche.Store;
 
 /// <summary>Backups in etcd's format, and back.</summary>
-public sealed partial class KeyValueStore
+internal sealed partial class KeyValueStore
 {
     /// <summary>Pins the state as it is now, to be written as etcd's database file. Cheap; writing it later holds up nobody.</summary>
     /// <param name="clusterVersion">What the file says the cluster's version is, such as 3.4.0.</param>

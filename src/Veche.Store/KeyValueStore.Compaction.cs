@@ -3,7 +3,7 @@ using Veche.Store.Mvcc;
 namespace Veche.Store;
 
 /// <summary>Taking back the room of compacted history, in slices on the thread that applies.</summary>
-public sealed partial class KeyValueStore
+internal sealed partial class KeyValueStore
 {
     /// <summary>How many versions are removed in one slice: what a write may have to wait for, about half a millisecond.</summary>
     private const int VersionsRemovedAtOnce = 200;

@@ -7,7 +7,7 @@ using Veche.Store.Mvcc;
 namespace Veche.Store;
 
 /// <summary>The space that a large deletion takes until it is flushed.</summary>
-public sealed partial class KeyValueStore
+internal sealed partial class KeyValueStore
 {
     /// <summary>A deletion writes a key three times, and a fourth time if it has a lease.</summary>
     private const int CopiesOfDeletedKey = 4;

@@ -6,7 +6,7 @@ using Veche.Store.Mvcc;
 namespace Veche.Store;
 
 /// <summary>Whether the cluster is to go back to an earlier version: every member knows, and one at a time.</summary>
-public sealed partial class KeyValueStore
+internal sealed partial class KeyValueStore
 {
     private volatile string? _downgradeTarget;
 

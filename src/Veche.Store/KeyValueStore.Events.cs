@@ -6,7 +6,7 @@ using Veche.Store.Watching;
 namespace Veche.Store;
 
 /// <summary>The history as watchers read it.</summary>
-public sealed partial class KeyValueStore
+internal sealed partial class KeyValueStore
 {
     long IEventHistory.MaxRevisionBytes => MaxAnswerBytes;
 

@@ -7,7 +7,7 @@ using Veche.Store.Mvcc;
 namespace Veche.Store;
 
 /// <summary>etcd's hash of the history, by which its tools compare members.</summary>
-public sealed partial class KeyValueStore
+internal sealed partial class KeyValueStore
 {
     /// <summary>
     /// etcd's hash of the keys and their history up to a revision: CRC-32C over the name of its bucket and each version's encoded revision and key-value.

@@ -4,7 +4,7 @@ using Veche.Store.Images;
 namespace Veche.Store;
 
 /// <summary>The whole state as a stream of its pairs.</summary>
-public sealed partial class KeyValueStore
+internal sealed partial class KeyValueStore
 {
     /// <inheritdoc/>
     public IStateImage Capture() => Capture(out _);

@@ -9,7 +9,7 @@ using Veche.Store.Mvcc;
 namespace Veche.Store;
 
 /// <summary>Another member's state in place of this one.</summary>
-public sealed partial class KeyValueStore : IStagingStateMachine
+internal sealed partial class KeyValueStore : IStagingStateMachine
 {
     private readonly Installer _installer;
 

@@ -9,7 +9,7 @@ using Veche.Store.Mvcc;
 namespace Veche.Store;
 
 /// <summary>Whether the state is what it should be: hashed where a check stands in the log, compared elsewhere, and no longer shown when it is not.</summary>
-public sealed partial class KeyValueStore
+internal sealed partial class KeyValueStore
 {
     /// <summary>The value of an alarm that says only that one member's state is being replaced: the others go on.</summary>
     private static readonly byte[] QuarantineMark = [1];

@@ -6,7 +6,7 @@ using Veche.Store.Mvcc;
 namespace Veche.Store;
 
 /// <summary>What is known of the members, and who was removed.</summary>
-public sealed partial class KeyValueStore
+internal sealed partial class KeyValueStore
 {
     private volatile IReadOnlyList<MemberAttributes> _memberList = [];
     private volatile IReadOnlySet<ulong> _removedMembers = new HashSet<ulong>();

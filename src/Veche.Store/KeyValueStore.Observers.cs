@@ -7,7 +7,7 @@ using Veche.Store.Watching;
 namespace Veche.Store;
 
 /// <summary>Who is told what happens to the state. All of them are set before the first command is applied, or miss what came before.</summary>
-public sealed partial class KeyValueStore
+internal sealed partial class KeyValueStore
 {
     /// <summary>Told about every change of a key. Set before the store is used.</summary>
     public IEventSink? EventSink { get; set; }

@@ -11,7 +11,7 @@ using Veche.Store.Standby;
 namespace Veche.Store;
 
 /// <summary>Reads. Each sees one committed state, whatever is applied meanwhile.</summary>
-public sealed partial class KeyValueStore
+internal sealed partial class KeyValueStore
 {
     /// <summary>One large answer at a time may keep so many bytes, and so read them only once. All others keep what they do by default.</summary>
     private const int LongBeginningBytes = 16 << 20;

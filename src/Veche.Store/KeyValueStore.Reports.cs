@@ -10,7 +10,7 @@ using Veche.Store.Standby;
 namespace Veche.Store;
 
 /// <summary>The store as the source of a standby.</summary>
-public sealed partial class KeyValueStore
+internal sealed partial class KeyValueStore
 {
     /// <summary>Every revision after this one is whole, compacted or not. Read and changed under the lock.</summary>
     private long _historyFloor;

@@ -8,10 +8,10 @@ namespace Veche.Store;
 /// <param name="IsDeletion">Then <paramref name="Kv"/> has only the key.</param>
 /// <param name="Kv">What it wrote.</param>
 /// <param name="ModRevisionAtFork">The key's mod_revision at the last shared revision; 0 when it did not exist, null when compaction has removed that.</param>
-public readonly record struct RolledBackChange(long Revision, bool IsDeletion, KeyValue Kv, long? ModRevisionAtFork);
+internal readonly record struct RolledBackChange(long Revision, bool IsDeletion, KeyValue Kv, long? ModRevisionAtFork);
 
 /// <summary>What a superseded primary saves before it drops its data.</summary>
-public sealed partial class KeyValueStore
+internal sealed partial class KeyValueStore
 {
     /// <summary>
     /// Every revision after this one is whole, compacted or not. Of earlier ones, deletions and values that were overwritten by then may be gone.

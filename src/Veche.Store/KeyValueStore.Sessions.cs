@@ -10,7 +10,7 @@ using Veche.Store.Sessions;
 namespace Veche.Store;
 
 /// <summary>Client sessions: what is asked for twice is done once.</summary>
-public sealed partial class KeyValueStore
+internal sealed partial class KeyValueStore
 {
     private readonly SessionTable _sessions = new();
 

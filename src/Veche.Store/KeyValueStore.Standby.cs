@@ -7,7 +7,7 @@ using Veche.Store.Standby;
 namespace Veche.Store;
 
 /// <summary>The cluster's role, and what a change of it does to the store (docs/design/standby.md).</summary>
-public sealed partial class KeyValueStore
+internal sealed partial class KeyValueStore
 {
     private volatile StandbyState _standby = new();
     private StandbyWriter _standbyWriter = null!;

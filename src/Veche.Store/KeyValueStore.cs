@@ -14,7 +14,7 @@ namespace Veche.Store;
 /// etcd's data model as a replicated state machine: keys with their history, transactions, leases, and the members' addresses. Applies on one
 /// thread; every read may run beside it and sees one state.
 /// </summary>
-public sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDisposable
+internal sealed partial class KeyValueStore : IStateMachine, IEventHistory, IDisposable
 {
     /// <summary>The revision of an empty store, as etcd counts.</summary>
     public const long FirstRevision = 1;

@@ -4,7 +4,7 @@ using Veche.Replica;
 namespace Veche.Store;
 
 /// <summary>Tells a full volume or a used-up disk quota from other failures of a write.</summary>
-public static class OutOfSpace
+internal static class OutOfSpace
 {
     /// <summary>True when the exception, or one inside it, says that a write found no space.</summary>
     public static bool IsCauseOf(Exception exception)

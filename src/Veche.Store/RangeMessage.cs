@@ -11,7 +11,7 @@ namespace Veche.Store;
 /// whatever is applied or compacted meanwhile, and never more than one window of it in memory. A message says first how long it is, so what
 /// follows the first window is walked over twice: <see cref="Measure"/>, then <see cref="WriteNext"/> until it answers false. Not for several threads at once.
 /// </summary>
-public sealed class RangeMessage : IAnswerMessage
+internal sealed class RangeMessage : IAnswerMessage
 {
     private const int HeaderTag = (1 << 3) | 2;
     private const int KeyValuesTag = (2 << 3) | 2;

@@ -9,7 +9,7 @@ namespace Veche.Store;
 /// A range that is read piece by piece. All pieces are of the one state it was opened on, whatever is applied or compacted meanwhile, and only one piece
 /// is in memory at a time. Merged, they are what <see cref="KeyValueStore.Range"/> would have answered. Not for several threads at once.
 /// </summary>
-public sealed class RangeScan : IDisposable
+internal sealed class RangeScan : IDisposable
 {
     private readonly RangeRequest _request;
     private readonly CommittedKeyValues _source;

@@ -4,7 +4,7 @@ using Veche.Api.Commands;
 namespace Veche.Store;
 
 /// <summary>What a command may add to the data, in bytes, before it is done. The estimates are etcd's; deletions and compactions cost nothing.</summary>
-public static class RequestCost
+internal static class RequestCost
 {
     private const int PutOverheadBytes = 256;
     private const int LeaseBytes = 64;

@@ -5,7 +5,7 @@ using Veche.Api;
 namespace Veche.Store;
 
 /// <summary>What can be said of a request without looking at the state. Checked before it is proposed, so that nothing senseless gets into the log.</summary>
-public static class RequestValidator
+internal static class RequestValidator
 {
     /// <summary>Checks a range; null when it is fine.</summary>
     public static StoreError? Check(RangeRequest request) =>

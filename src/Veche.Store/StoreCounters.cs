@@ -4,7 +4,7 @@ using Veche.Store.Mvcc;
 namespace Veche.Store;
 
 /// <summary>What a store has done since the process started. May be read from any thread.</summary>
-public sealed class StoreCounters
+internal sealed class StoreCounters
 {
     private long _puts;
     private long _deletions;

@@ -1,7 +1,7 @@
 namespace Veche.Store;
 
 /// <summary>What kind of refusal it is; the names are gRPC's.</summary>
-public enum StoreErrorCode
+internal enum StoreErrorCode
 {
     /// <summary>The request makes no sense.</summary>
     InvalidArgument,
@@ -37,17 +37,17 @@ public enum StoreErrorCode
 /// <summary>Why a request was refused. The text is etcd's where etcd has one: clients compare it.</summary>
 /// <param name="Code">Kind.</param>
 /// <param name="Message">Text.</param>
-public sealed record StoreError(StoreErrorCode Code, string Message);
+internal sealed record StoreError(StoreErrorCode Code, string Message);
 
 /// <summary>Thrown by reads that are refused.</summary>
-public sealed class StoreException(StoreError error) : Exception(error.Message)
+internal sealed class StoreException(StoreError error) : Exception(error.Message)
 {
     /// <summary>Why.</summary>
     public StoreError Error { get; } = error;
 }
 
 /// <summary>Every refusal of the store.</summary>
-public static class StoreErrors
+internal static class StoreErrors
 {
     /// <summary>A request without a key.</summary>
     public static readonly StoreError EmptyKey = new(StoreErrorCode.InvalidArgument, "etcdserver: key is not provided");

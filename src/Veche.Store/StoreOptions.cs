@@ -1,7 +1,7 @@
 namespace Veche.Store;
 
 /// <summary>How to open a store.</summary>
-public sealed record StoreOptions
+internal sealed record StoreOptions
 {
     /// <summary>Directory of the data; created when missing. Null keeps it in memory.</summary>
     public string? DataDirectory { get; init; }
@@ -23,7 +23,7 @@ public sealed record StoreOptions
 }
 
 /// <summary>Bounds on requests.</summary>
-public sealed record RequestLimits
+internal sealed record RequestLimits
 {
     /// <summary>
     /// Most entries in each list of a transaction, with the longest list of each transaction around it. Default 128, as etcd's <c>--max-txn-ops</c>.

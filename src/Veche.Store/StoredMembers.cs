@@ -5,7 +5,7 @@ namespace Veche.Store;
 /// <summary>Who the members of a cluster are by what one of them has stored.</summary>
 /// <param name="Members">Those that are known.</param>
 /// <param name="Removed">Ids of those that were removed for good.</param>
-public sealed record StoredMembers(IReadOnlyList<MemberAttributes> Members, IReadOnlySet<ulong> Removed)
+internal sealed record StoredMembers(IReadOnlyList<MemberAttributes> Members, IReadOnlySet<ulong> Removed)
 {
     /// <summary>Nothing is stored.</summary>
     public static StoredMembers None { get; } = new([], new HashSet<ulong>());

@@ -11,7 +11,7 @@ namespace Veche.Store;
 /// walked over twice, as in <see cref="RangeMessage"/>, and what comes between the ranges is a few bytes.
 /// It keeps no key-values between its pieces. Not for several threads at once.
 /// </summary>
-public sealed class TransactionMessage : IAnswerMessage
+internal sealed class TransactionMessage : IAnswerMessage
 {
     private const uint ResponsesTag = (3 << 3) | 2;
     private const uint RangeTag = (1 << 3) | 2;

@@ -144,7 +144,7 @@ public sealed class PeerListenerTests : IAsyncDisposable
     [InlineData(HandshakeStatus.Removed, "mine")]
     [InlineData(HandshakeStatus.LostItsDisk, "mine")]
     [InlineData(HandshakeStatus.Removed, "")]
-    public async Task A_member_whose_id_is_refused_gets_this_history_and_may_tell_its_own(HandshakeStatus verdict, string summary)
+    internal async Task A_member_whose_id_is_refused_gets_this_history_and_may_tell_its_own(HandshakeStatus verdict, string summary)
     {
         _peer.Admit = (_, _) => verdict;
         NetworkStream stream = await ConnectAsync(Two, expected: verdict);

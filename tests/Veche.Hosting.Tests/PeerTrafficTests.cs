@@ -234,7 +234,7 @@ public sealed class PeerTrafficTests : IAsyncDisposable
     [InlineData(HandshakeStatus.Removed, PeerVerdict.Removed)]
     [InlineData(HandshakeStatus.LostItsDisk, PeerVerdict.LostItsDisk)]
     [InlineData(HandshakeStatus.WrongCluster, null)]
-    public async Task Only_a_refusal_of_this_members_id_is_a_verdict_on_it(HandshakeStatus answer, PeerVerdict? verdict)
+    internal async Task Only_a_refusal_of_this_members_id_is_a_verdict_on_it(HandshakeStatus answer, PeerVerdict? verdict)
     {
         _peer.Admit = (_, _) => answer;
         Task dial = _parts.Dialer.DialAsync(Two, _peer.Address, ConnectionPurpose.Messages, default);

@@ -88,7 +88,7 @@ public sealed class WaitingCallerTests : IAsyncDisposable
     [InlineData(SubmissionRefusal.LeadershipEnded, true, "NotLeader")]
     [InlineData(SubmissionRefusal.NoLeader, true, "TimedOut")]
     [InlineData(SubmissionRefusal.NoLeader, false, "NoLeader")]
-    public void A_refused_command_says_why_and_one_without_a_caller_is_counted(SubmissionRefusal refusal, bool knowsLeader, string expected)
+    internal void A_refused_command_says_why_and_one_without_a_caller_is_counted(SubmissionRefusal refusal, bool knowsLeader, string expected)
     {
         List<Caller> callers = [Propose(_parts.Commands), Propose(_parts.Commands, new ProposalTerms { AwaitsResult = false })];
         _parts.Commands.Observe(RefusalsOf(callers, refusal), knowsLeader);

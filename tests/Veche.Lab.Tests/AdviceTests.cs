@@ -112,7 +112,7 @@ public sealed class AdviceTests
     [InlineData("zookeeper zookeeper.forceSync=false", "normal", "storm", null)]
     [InlineData("vr", "normal", "storm", null)]
     [InlineData("veche veche-write-concern=majority-memory", "normal", "reboot-after-ack", null)]
-    public void What_was_once_recommended_is_refuted_by_a_fault_of_its_kind(string label, string data, string fault, Consistency? atMost) =>
+    internal void What_was_once_recommended_is_refuted_by_a_fault_of_its_kind(string label, string data, string fault, Consistency? atMost) =>
         AssertRefuted(Rows.Single(row => row.Label == label), data, atMost, fault);
 
     /// <summary>Storms break these too, but with five servers only one in ten or fewer.</summary>

@@ -87,7 +87,7 @@ public sealed class FlowControlTests
     [InlineData(ReplicationState.Replicate, 4, 0, true, 4)]
     [InlineData(ReplicationState.Replicate, 3, 0, false, 9)]
     [InlineData(ReplicationState.Snapshot, 8, 5, false, 9)]
-    public void Only_a_current_rejection_moves_back_and_never_into_what_matches(ReplicationState state, long rejected, long hint, bool moves, long next)
+    internal void Only_a_current_rejection_moves_back_and_never_into_what_matches(ReplicationState state, long rejected, long hint, bool moves, long next)
     {
         var progress = new Progress(M(2), false, 9, DefaultOptions);
         progress.Accepted(3);

@@ -22,7 +22,7 @@ public sealed class HandOverTests
     [InlineData(9, Refusal.BadTransferee)]
     [InlineData(2, Refusal.None)]
     [InlineData(3, Refusal.TransferInProgress)]
-    public void A_transfer_is_not_redirected_or_prolonged_and_keeps_the_members_as_they_are(int second, Refusal expected)
+    internal void A_transfer_is_not_redirected_or_prolonged_and_keeps_the_members_as_they_are(int second, Refusal expected)
     {
         CoreHarness node = LeaderOf(Voters(3));
         node.Step(new RaftInput.TransferLeadership(M(2)));

@@ -18,7 +18,7 @@ public sealed class SnapshotTests
     [Theory]
     [InlineData(3, ReplicationState.Snapshot)]
     [InlineData(4, ReplicationState.Replicate)]
-    public void Appends_go_on_when_the_follower_has_all_that_was_compacted(long match, ReplicationState expected)
+    internal void Appends_go_on_when_the_follower_has_all_that_was_compacted(long match, ReplicationState expected)
     {
         CoreHarness node = SendingSnapshot();
         Assert.Empty(node.Accept(M(3), match).SnapshotsNeeded);

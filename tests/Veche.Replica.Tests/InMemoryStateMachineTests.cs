@@ -29,7 +29,7 @@ public sealed class InMemoryStateMachineTests
     [Theory]
     [InlineData(false, StateAtStart.Kept, 0)]
     [InlineData(true, StateAtStart.Restored, 5)]
-    public void A_start_prefers_a_snapshot_to_a_replay_of_the_whole_log(bool hasSnapshot, StateAtStart expected, int total)
+    internal void A_start_prefers_a_snapshot_to_a_replay_of_the_whole_log(bool hasSnapshot, StateAtStart expected, int total)
     {
         var disk = new MemoryDisk();
         var options = new LogOptions { Identity = new LogIdentity(1, Self), InitialBase = Point(0), SegmentBytes = 16 << 10 };

@@ -11,7 +11,7 @@ public sealed class PeerCodecTests
     private static readonly MemberId From = new(7);
     private static readonly MemberId To = new(9);
 
-    public static TheoryData<Message> Messages => new((Message[])[
+    public static IEnumerable<ITheoryDataRow> Messages => new TheoryData<Message>((Message[])[
         new AppendRequest(From, To, 3, new LogPosition(5, 2), 7, 4)
         {
             Entries = [new Entry(6, 3, EntryKind.NoOp, default), new Entry(7, 3, EntryKind.Command, "data"u8.ToArray())]
@@ -55,7 +55,7 @@ public sealed class PeerCodecTests
 
     [Theory]
     [MemberData(nameof(Messages))]
-    public void Messages_survive_the_wire(Message message)
+    internal void Messages_survive_the_wire(Message message)
     {
         var decoded = (Message)PeerCodec.Decode(From, To, Encode(PeerMessage.Of(message))).Body;
         if (message is AppendRequest append)

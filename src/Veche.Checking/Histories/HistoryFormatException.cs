@@ -1,7 +1,7 @@
 namespace Veche.Checking.Histories;
 
 /// <summary>A history that cannot be read, and where.</summary>
-public sealed class HistoryFormatException : Exception
+internal sealed class HistoryFormatException : Exception
 {
     /// <summary>An error in a line.</summary>
     /// <param name="line">From 1.</param>

@@ -1,7 +1,7 @@
 namespace Veche.Checking.Histories;
 
 /// <summary>How large a history may be. A history comes from outside; what is larger is refused with its line.</summary>
-public sealed record HistoryLimits
+internal sealed record HistoryLimits
 {
     /// <summary>The deepest nesting in an event, the event itself included.</summary>
     internal const int MaxDepth = 64;

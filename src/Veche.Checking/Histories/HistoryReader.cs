@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace Veche.Checking.Histories;
 
 /// <summary>Reads a history from JSON, EDN or a Jepsen log, as <c>docs/checking.md</c> describes them.</summary>
-public static class HistoryReader
+internal static class HistoryReader
 {
     /// <summary>Reads until the end of a stream.</summary>
     /// <param name="source">UTF-8 or UTF-16, with or without a byte-order mark. Its first characters tell the format.</param>

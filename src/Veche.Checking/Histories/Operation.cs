@@ -1,7 +1,7 @@
 namespace Veche.Checking.Histories;
 
 /// <summary>One operation of a history, from its call to its return.</summary>
-public sealed record Operation
+internal sealed record Operation
 {
     /// <summary>The place of a return that has not been seen.</summary>
     public const long NotReturned = long.MaxValue;

@@ -1,7 +1,7 @@
 namespace Veche.Checking.Histories;
 
 /// <summary>What an operation does.</summary>
-public enum OperationKind
+internal enum OperationKind
 {
     /// <summary>Reads the value of a key: <c>read</c> or <c>get</c>.</summary>
     Read,

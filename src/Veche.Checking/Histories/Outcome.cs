@@ -1,7 +1,7 @@
 namespace Veche.Checking.Histories;
 
 /// <summary>How an operation ended, as its client knows it.</summary>
-public enum Outcome
+internal enum Outcome
 {
     /// <summary>It happened, between its call and its return.</summary>
     Ok,

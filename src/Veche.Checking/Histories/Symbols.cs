@@ -8,7 +8,7 @@ namespace Veche.Checking.Histories;
 /// The scalars of a history, each once. Operations name them by number, so that equality is equality of numbers.
 /// A string and a number are never the same; 1, 1.0 and 1e0 are.
 /// </summary>
-public sealed class Symbols
+internal sealed class Symbols
 {
     /// <summary>The symbol of <c>null</c>: an absent value, and the key of a history with one register.</summary>
     public const int Null = 0;

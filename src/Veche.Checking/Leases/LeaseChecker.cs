@@ -5,7 +5,7 @@ namespace Veche.Checking.Leases;
 /// a lease that was not there), <c>orphaned-key</c> (a lease ended and a key of it stayed), <c>deleted-while-alive</c> (a key was deleted for a lease
 /// that had not ended, or was not its own), <c>ended-twice</c> (a lease ended that was not there).
 /// </summary>
-public static class LeaseChecker
+internal static class LeaseChecker
 {
     /// <summary>Checks a history of leases.</summary>
     /// <param name="events">

@@ -1,7 +1,7 @@
 namespace Veche.Checking.Leases;
 
 /// <summary>What happened to a lease or to a key with one.</summary>
-public enum LeaseEventKind
+internal enum LeaseEventKind
 {
     /// <summary>A client was granted the lease.</summary>
     Granted,
@@ -28,7 +28,7 @@ public enum LeaseEventKind
 /// <summary>One event of the true history of leases.</summary>
 /// <param name="Kind">What happened.</param>
 /// <param name="Lease">The lease; for <see cref="LeaseEventKind.Detached"/> 0.</param>
-public readonly record struct LeaseEvent(LeaseEventKind Kind, long Lease)
+internal readonly record struct LeaseEvent(LeaseEventKind Kind, long Lease)
 {
     /// <summary>
     /// For <see cref="LeaseEventKind.Granted"/> and <see cref="LeaseEventKind.KeptAlive"/>: when the client called; the time to live cannot have begun earlier.

@@ -4,7 +4,7 @@ namespace Veche.Checking.Linearizability;
 /// A sequential object whose states are numbers, together with the operations of one history by their index.
 /// Equal numbers must mean equal states. <see cref="SequentialModel{TState, TInput, TOutput}"/> makes one from states of any type.
 /// </summary>
-public interface IOperationModel
+internal interface IOperationModel
 {
     /// <summary>The state at the start; not negative.</summary>
     int Initial { get; }

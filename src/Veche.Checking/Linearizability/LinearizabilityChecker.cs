@@ -1,7 +1,7 @@
 namespace Veche.Checking.Linearizability;
 
 /// <summary>Decides whether operations on one object could have taken effect one at a time, each between its call and its return (Herlihy and Wing 1990).</summary>
-public static class LinearizabilityChecker
+internal static class LinearizabilityChecker
 {
     /// <summary>Searches for such an order.</summary>
     /// <typeparam name="TModel">The object; fastest as a readonly struct.</typeparam>

@@ -6,4 +6,4 @@ namespace Veche.Checking.Linearizability;
 /// <param name="Blocked">When invalid, a completed operation at whose return every order had failed; otherwise -1.</param>
 /// <param name="Steps">Operations tried.</param>
 /// <param name="Reason">When unknown, what ran out; otherwise null.</param>
-public sealed record LinearizabilityResult(Verdict Verdict, IReadOnlyList<int> Order, int Blocked, long Steps, string? Reason);
+internal sealed record LinearizabilityResult(Verdict Verdict, IReadOnlyList<int> Order, int Blocked, long Steps, string? Reason);

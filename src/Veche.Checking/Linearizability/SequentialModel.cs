@@ -6,13 +6,13 @@ namespace Veche.Checking.Linearizability;
 /// <param name="Interval">When it was under way.</param>
 /// <param name="Input">What it was called with.</param>
 /// <param name="Output">What it returned; of no meaning while the interval is open.</param>
-public readonly record struct TimedOperation<TInput, TOutput>(Interval Interval, TInput Input, TOutput? Output);
+internal readonly record struct TimedOperation<TInput, TOutput>(Interval Interval, TInput Input, TOutput? Output);
 
 /// <summary>A sequential object, written as plainly as possible: it is the specification.</summary>
 /// <typeparam name="TState">Its states, immutable, with equality.</typeparam>
 /// <typeparam name="TInput">What its operations are called with.</typeparam>
 /// <typeparam name="TOutput">What they return.</typeparam>
-public abstract class SequentialModel<TState, TInput, TOutput>
+internal abstract class SequentialModel<TState, TInput, TOutput>
     where TState : notnull
 {
     /// <summary>The state at the start.</summary>

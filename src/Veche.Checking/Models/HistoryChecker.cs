@@ -6,7 +6,7 @@ using Veche.Checking.Transactions;
 namespace Veche.Checking.Models;
 
 /// <summary>Judges a recorded history by a model.</summary>
-public static class HistoryChecker
+internal static class HistoryChecker
 {
     // Most keys are decided at once; one that is hard must not keep a short proof on another from being found.
     private const long StepsOfFirstPass = 200_000;

@@ -1,7 +1,7 @@
 namespace Veche.Checking.Models;
 
 /// <summary>What a recorded history is a history of.</summary>
-public enum HistoryModel
+internal enum HistoryModel
 {
     /// <summary>A value under each key that is read and written.</summary>
     Register,

@@ -5,4 +5,4 @@ namespace Veche.Checking.Models;
 /// <param name="Summary">In one line.</param>
 /// <param name="CounterExample">When invalid, lines that show why; otherwise empty.</param>
 /// <param name="Violations">When invalid, the rules that are broken.</param>
-public sealed record HistoryVerdict(Verdict Verdict, string Summary, IReadOnlyList<string> CounterExample, IReadOnlyList<Violation> Violations);
+internal sealed record HistoryVerdict(Verdict Verdict, string Summary, IReadOnlyList<string> CounterExample, IReadOnlyList<Violation> Violations);

@@ -4,10 +4,10 @@ namespace Veche.Checking.Revisions;
 /// <param name="Revision">The revision that it made, or was part of.</param>
 /// <param name="Key">Its key.</param>
 /// <param name="Value">What was put; null when the key was deleted.</param>
-public readonly record struct StoredChange(long Revision, string Key, string? Value);
+internal readonly record struct StoredChange(long Revision, string Key, string? Value);
 
 /// <summary>That what was acknowledged is still there when everything is over.</summary>
-public static class AcknowledgedWrites
+internal static class AcknowledgedWrites
 {
     /// <summary>Compares what clients were promised with what the store holds.</summary>
     /// <param name="acknowledged">Every change that a client was told had happened. Rules: <c>lost-write</c> when it is gone, <c>altered-write</c> when

@@ -1,7 +1,7 @@
 namespace Veche.Checking.Revisions;
 
 /// <summary>The sequential specification, replayed once. The caller keeps requests and responses; operations are named by their index.</summary>
-public interface IRevisionModel
+internal interface IRevisionModel
 {
     /// <summary>Applies a write to the state.</summary>
     /// <param name="operation">Its index.</param>

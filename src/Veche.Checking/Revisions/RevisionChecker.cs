@@ -9,7 +9,7 @@ namespace Veche.Checking.Revisions;
 /// <c>revision-order</c> (a write was given a revision that was seen before it was called), <c>stale-read</c> (a linearizable read is older than
 /// what was acknowledged before it was called), <c>revision-origin</c> (a revision that nobody can have made).
 /// </remarks>
-public static class RevisionChecker
+internal static class RevisionChecker
 {
     /// <summary>Checks a history.</summary>
     /// <typeparam name="TModel">The specification; fastest as a struct.</typeparam>

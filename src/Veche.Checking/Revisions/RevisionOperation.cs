@@ -1,7 +1,7 @@
 namespace Veche.Checking.Revisions;
 
 /// <summary>An operation of a store that numbers its states, as etcd does.</summary>
-public readonly record struct RevisionOperation
+internal readonly record struct RevisionOperation
 {
     /// <summary>The return of an operation whose outcome its client does not know.</summary>
     public const long NotReturned = long.MaxValue;

@@ -1,7 +1,7 @@
 namespace Veche.Checking.Revisions;
 
 /// <summary>What an operation promises about its revision.</summary>
-public enum RevisionOperationKind : byte
+internal enum RevisionOperationKind : byte
 {
     /// <summary>Made the revision. A transaction or deletion that changed nothing made none and is a <see cref="Read"/>.</summary>
     Write,

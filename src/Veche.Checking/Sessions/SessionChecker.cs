@@ -4,13 +4,13 @@ namespace Veche.Checking.Sessions;
 /// <param name="Session">Whose.</param>
 /// <param name="IsWrite">It made its revision; otherwise it saw it.</param>
 /// <param name="Revision">The revision.</param>
-public readonly record struct SessionOperation(int Session, bool IsWrite, long Revision);
+internal readonly record struct SessionOperation(int Session, bool IsWrite, long Revision);
 
 /// <summary>
 /// The four session guarantees (Terry and others 1994), for a store that numbers its states: what one client does one after another must not go
 /// back in revisions. Rules by name: <c>read-your-writes</c>, <c>monotonic-reads</c>, <c>monotonic-writes</c>, <c>writes-follow-reads</c>.
 /// </summary>
-public static class SessionChecker
+internal static class SessionChecker
 {
     /// <summary>Checks all sessions.</summary>
     /// <param name="operations">Each session's in the order in which it called them, one after another; sessions in any order among each other.</param>

@@ -1,7 +1,7 @@
 namespace Veche.Checking.Watching;
 
 /// <summary>Everything that truly happened, in order, with what each event found.</summary>
-public sealed class TrueLog
+internal sealed class TrueLog
 {
     private readonly List<(TrueEvent Event, string? Before)> _events = [];
     private readonly Dictionary<(long, string), int> _places = [];

@@ -6,7 +6,7 @@ namespace Veche.Checking.Watching;
 /// <c>Bookmarkable</c> (a progress notification means that everything up to it was told), <c>PrevKV</c> (the value before is the true one),
 /// <c>IsCreate</c> (created exactly when it did not exist), <c>Filter</c> (only what was asked for).
 /// </summary>
-public static class WatchChecker
+internal static class WatchChecker
 {
     /// <summary>Checks one watch against what truly happened.</summary>
     /// <param name="watch">What was asked and told.</param>

@@ -4,14 +4,14 @@ namespace Veche.Checking.Watching;
 /// <param name="Revision">The revision it belongs to.</param>
 /// <param name="Key">Its key.</param>
 /// <param name="Value">What was put; null when the key was deleted.</param>
-public readonly record struct TrueEvent(long Revision, string Key, string? Value);
+internal readonly record struct TrueEvent(long Revision, string Key, string? Value);
 
 /// <summary>An event as a watch was told it.</summary>
 /// <param name="Revision">Its revision.</param>
 /// <param name="Key">Its key.</param>
 /// <param name="Value">What was put; null when the key was deleted.</param>
 /// <param name="IsCreate">It says that the key did not exist before.</param>
-public readonly record struct WatchedEvent(long Revision, string Key, string? Value, bool IsCreate)
+internal readonly record struct WatchedEvent(long Revision, string Key, string? Value, bool IsCreate)
 {
     /// <summary>The value before, when the watch asked for it and there was one.</summary>
     public string? Previous { get; init; }
@@ -20,14 +20,14 @@ public readonly record struct WatchedEvent(long Revision, string Key, string? Va
 /// <summary>One response of a watch.</summary>
 /// <param name="Revision">The revision of its header.</param>
 /// <param name="Events">Its events. A response without any is a progress notification: all up to its revision has been told.</param>
-public sealed record WatchedResponse(long Revision, IReadOnlyList<WatchedEvent> Events)
+internal sealed record WatchedResponse(long Revision, IReadOnlyList<WatchedEvent> Events)
 {
     /// <summary>More of the same revision follows in the next response.</summary>
     public bool IsFragment { get; init; }
 }
 
 /// <summary>One watch: what was asked, and everything it was told.</summary>
-public sealed record WatchRecord
+internal sealed record WatchRecord
 {
     /// <summary>For messages.</summary>
     public required string Name { get; init; }

@@ -14,4 +14,4 @@ public readonly record struct CommandIdentity(MemberId Origin, long Sequence, lo
 /// The first index searched. It is greater than <see cref="CommandIdentity.AfterIndex"/> + 1 when those entries were trimmed from the log.
 /// </param>
 /// <param name="SearchedThrough">The last index searched: the commit index when the search began.</param>
-public readonly record struct CommandSearch(long Index, long SearchedFrom, long SearchedThrough);
+internal readonly record struct CommandSearch(long Index, long SearchedFrom, long SearchedThrough);

@@ -7,7 +7,7 @@ namespace Veche.Hosting;
 /// <see cref="Begin"/>, empty the state machine, call <see cref="StateIsEmpty"/>, and start again. Until the member has recovered every entry that it may have
 /// acknowledged, it replicates but neither votes nor campaigns. The other members must form a majority.
 /// </summary>
-public static class DamagedLogRepair
+internal static class DamagedLogRepair
 {
     /// <summary>
     /// Renames the log to <c>damaged-*</c> in the same directory, and creates a new one. Changes nothing when that is unsafe. May be called again after a

@@ -7,7 +7,7 @@ using Veche.Replica.Peers;
 namespace Veche.Hosting;
 
 /// <summary>Queries a running member about its cluster, for a joining member that does not know its own id yet.</summary>
-public static class ClusterQuery
+internal static class ClusterQuery
 {
     private const int MaxDescriptionBytes = 4 << 20;
 

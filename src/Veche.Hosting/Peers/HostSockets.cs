@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace Veche.Hosting;
 
 /// <summary>Creates and configures peer and client sockets, with options that .NET does not expose.</summary>
-public static class HostSockets
+internal static class HostSockets
 {
     private const int TcpLevel = 6;
     private const int TcpUserTimeout = 18;

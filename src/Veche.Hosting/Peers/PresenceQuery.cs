@@ -12,7 +12,7 @@ namespace Veche.Hosting;
 /// Finds out, before a member starts, whether another process runs as that member already: on a copy of its data directory, or where the member was
 /// before it was moved. Two processes that vote under one id can elect two leaders.
 /// </summary>
-public static class PresenceQuery
+internal static class PresenceQuery
 {
     /// <summary>A machine that answers does so in a fraction of this; one that does not must not hold up the start.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);

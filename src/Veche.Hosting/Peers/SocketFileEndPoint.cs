@@ -5,7 +5,7 @@ namespace Veche.Hosting;
 
 /// <summary>A Unix domain socket as a member's address, in place of a host and port.</summary>
 /// <param name="path">The socket file. A relative path starts at the working directory.</param>
-public sealed class SocketFileEndPoint(string path) : DnsEndPoint(path, 0)
+internal sealed class SocketFileEndPoint(string path) : DnsEndPoint(path, 0)
 {
     /// <summary>
     /// What the certificate of a member must be for that is reached here: what stands before the first colon or slash, as in etcd's

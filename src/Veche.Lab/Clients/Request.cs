@@ -3,7 +3,7 @@ using Veche.Lab.Settings;
 namespace Veche.Lab.Clients;
 
 /// <summary>What a client asks for.</summary>
-public enum RequestKind
+internal enum RequestKind
 {
     /// <summary>Give a key a value.</summary>
     Write,
@@ -19,7 +19,7 @@ public enum RequestKind
 }
 
 /// <summary>A client's question to one process.</summary>
-public sealed class Request
+internal sealed class Request
 {
     /// <summary>Unique in the run. A repeated attempt has another one.</summary>
     public required long Id { get; init; }
@@ -50,7 +50,7 @@ public sealed class Request
 }
 
 /// <summary>How a question ended.</summary>
-public enum AnswerKind
+internal enum AnswerKind
 {
     /// <summary>Done, as asked.</summary>
     Done,
@@ -64,7 +64,7 @@ public enum AnswerKind
 
 /// <summary>What a client is told.</summary>
 /// <param name="Kind">How it ended.</param>
-public sealed record Answer(AnswerKind Kind)
+internal sealed record Answer(AnswerKind Kind)
 {
     /// <summary>Stands between the values of a key that has several. No single value has a space.</summary>
     public const string SiblingSeparator = " or ";

@@ -1,7 +1,7 @@
 namespace Veche.Lab.Clients;
 
 /// <summary>What clients do.</summary>
-public enum ClientWork
+internal enum ClientWork
 {
     /// <summary>They write keys of their own, each once, and read those of everybody: what is missing was lost.</summary>
     Keys,

@@ -5,7 +5,7 @@ namespace Veche.Lab.Comparing;
 /// <param name="Keys">What each fault did to keys that are written once, by its name.</param>
 /// <param name="Registers">What it did to registers; empty for a system without them.</param>
 /// <param name="Cost">What a write costs.</param>
-public sealed record ChoiceRow(
+internal sealed record ChoiceRow(
     ComparedSystem Compared, IReadOnlyDictionary<string, FaultSummary> Keys, IReadOnlyDictionary<string, FaultSummary> Registers, Cost Cost)
 {
     /// <summary>The system and the setting.</summary>
@@ -54,7 +54,7 @@ public sealed record ChoiceRow(
 /// <param name="Data">The least important kind of data whose faults include this one. It refutes the setting for the more important kinds too.</param>
 /// <param name="Summary">What the run found.</param>
 /// <param name="Experiment">The run; its <see cref="Experiment.Command"/> repeats it.</param>
-public sealed record Counterexample(DataKind Data, FaultSummary Summary, Experiment Experiment)
+internal sealed record Counterexample(DataKind Data, FaultSummary Summary, Experiment Experiment)
 {
     /// <summary>The worst of what it found, in a few words.</summary>
     public string Finding => Describe(Summary);

@@ -8,7 +8,7 @@ namespace Veche.Lab.Comparing;
 /// <param name="System">The system.</param>
 /// <param name="Variation">How it is set.</param>
 /// <param name="Settings">All of its settings.</param>
-public sealed record ComparedSystem(LabSystem System, Variation Variation, SettingValues Settings)
+internal sealed record ComparedSystem(LabSystem System, Variation Variation, SettingValues Settings)
 {
     /// <summary>Its servers and data centres.</summary>
     public Topology Topology { get; init; } = new();
@@ -48,7 +48,7 @@ public sealed record ComparedSystem(LabSystem System, Variation Variation, Setti
 /// <param name="Servers">Machines with a server.</param>
 /// <param name="DataCentres">How many data centres they are dealt out to, in turn.</param>
 /// <param name="RoundTripMs">The round trip between two of these.</param>
-public sealed record Topology(int Servers = 3, int DataCentres = 1, int RoundTripMs = Experiment.DefaultRoundTripMs);
+internal sealed record Topology(int Servers = 3, int DataCentres = 1, int RoundTripMs = Experiment.DefaultRoundTripMs);
 
 /// <summary>What a fault did to a system, over all seeds.</summary>
 /// <param name="Runs">How many seeds there were.</param>
@@ -60,7 +60,7 @@ public sealed record Topology(int Servers = 3, int DataCentres = 1, int RoundTri
 /// <param name="FailoverMs">Time to the first successful write after the fault: middle and longest; null when there was none.</param>
 /// <param name="AloneMs">How long clients beside the old leader could still write, in the middle run.</param>
 /// <param name="OthersMs">How long the others could.</param>
-public sealed record FaultSummary(
+internal sealed record FaultSummary(
     int Runs,
     int RunsWithLoss,
     int LostWrites,

@@ -6,7 +6,7 @@ namespace Veche.Lab.Comparing;
 /// <param name="Compared">The system and how it is set.</param>
 /// <param name="Faults">What each fault did, by its name.</param>
 /// <param name="Cost">What a write costs.</param>
-public sealed record ComparisonRow(ComparedSystem Compared, IReadOnlyDictionary<string, FaultSummary> Faults, Cost Cost)
+internal sealed record ComparisonRow(ComparedSystem Compared, IReadOnlyDictionary<string, FaultSummary> Faults, Cost Cost)
 {
     /// <summary>Whoever wrote for less than that after a cut only had answers on their way.</summary>
     private const double AtOnceMs = 500;

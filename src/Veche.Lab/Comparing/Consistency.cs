@@ -4,7 +4,7 @@ using Veche.Lab.Scripts;
 namespace Veche.Lab.Comparing;
 
 /// <summary>What readers can rely on, from the weakest to the strongest.</summary>
-public enum Consistency
+internal enum Consistency
 {
     /// <summary>What was acknowledged is there in the end; until then a read may show anything that was written.</summary>
     Eventual,
@@ -23,7 +23,7 @@ public enum Consistency
 /// <param name="Name">As people call it.</param>
 /// <param name="Faults">The faults: drawn ones, the two that the search enumerates, and the scripts of lessons and incidents.</param>
 /// <param name="Meaning">The same in words.</param>
-public sealed record DataKind(string Name, IReadOnlyList<string> Faults, string Meaning)
+internal sealed record DataKind(string Name, IReadOnlyList<string> Faults, string Meaning)
 {
     private static readonly string[] Slow = ["none", "slow", .. ScriptsFor("disposable")];
     private static readonly string[] Single =

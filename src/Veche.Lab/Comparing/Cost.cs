@@ -6,4 +6,4 @@ namespace Veche.Lab.Comparing;
 /// <param name="RoundTrips">Ways there and back between machines that the client waits for, one after the other.</param>
 /// <param name="SyncsInSeries">Syncs of disks that it waits for, one after the other.</param>
 /// <param name="DisksAwaited">How many disks must have synced before it is answered: the others may be as slow as they like.</param>
-public sealed record Cost(double Messages, double RoundTrips, double SyncsInSeries, int DisksAwaited);
+internal sealed record Cost(double Messages, double RoundTrips, double SyncsInSeries, int DisksAwaited);

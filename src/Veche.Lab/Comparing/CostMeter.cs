@@ -9,7 +9,7 @@ namespace Veche.Lab.Comparing;
 /// Measures what a write waits for, without knowing the protocol: once messages take long and syncs no time, once the other way round, and once some
 /// disks are slow.
 /// </summary>
-public static class CostMeter
+internal static class CostMeter
 {
     private const long Millisecond = 1_000_000;
     private const long Second = 1_000 * Millisecond;

@@ -4,7 +4,7 @@ using Veche.Lab.Incidents;
 namespace Veche.Lab.Comparing;
 
 /// <summary>Tries to break a setting: with every drawn fault, lesson and incident, every partition, and sequences of faults of one machine.</summary>
-public static class Search
+internal static class Search
 {
     /// <summary>Each drawn fault runs with the seeds from 1 to this, unless the caller asks for others.</summary>
     public const int DefaultLastSeed = 5;

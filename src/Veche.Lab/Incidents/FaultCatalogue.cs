@@ -6,7 +6,7 @@ using Veche.Lab.Systems;
 namespace Veche.Lab.Incidents;
 
 /// <summary>Everything that <c>--fault</c> can name: the drawn faults, and the script of every lesson and incident, which any system can be run under.</summary>
-public static class FaultCatalogue
+internal static class FaultCatalogue
 {
     /// <summary>Lessons and incidents that have a script of their own.</summary>
     internal static IReadOnlyList<Incident> Scripted { get; } = [.. LessonCatalogue.All.Concat(IncidentCatalogue.All).Where(static known => known.Fault is null)];

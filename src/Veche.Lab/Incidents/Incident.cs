@@ -4,7 +4,7 @@ using Veche.Lab.Systems;
 namespace Veche.Lab.Incidents;
 
 /// <summary>Something that happened to people, as a script: once with the setting that caused it, once with the one that cures it.</summary>
-public sealed record Incident
+internal sealed record Incident
 {
     /// <summary>As it is named on the command line.</summary>
     public required string Name { get; init; }
@@ -76,7 +76,7 @@ public sealed record Incident
 /// <param name="Title">In a few words.</param>
 /// <param name="System">Its name.</param>
 /// <param name="Changes">Settings that differ from the defaults.</param>
-public sealed record IncidentSide(string Title, string System, IReadOnlyDictionary<string, string> Changes)
+internal sealed record IncidentSide(string Title, string System, IReadOnlyDictionary<string, string> Changes)
 {
     /// <summary>Servers, when they are others than the incident's.</summary>
     public int? Servers { get; init; }

@@ -1,7 +1,7 @@
 namespace Veche.Lab.Incidents;
 
 /// <summary>The incidents that there are.</summary>
-public static class IncidentCatalogue
+internal static class IncidentCatalogue
 {
     /// <summary>A link that fails and works by turns, as that of a half-failed switch does.</summary>
     private static readonly string Flapping = "at 10s cut follower from leader\n"

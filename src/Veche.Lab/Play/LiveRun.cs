@@ -9,7 +9,7 @@ namespace Veche.Lab.Play;
 /// A run that goes on while somebody watches and breaks things. What was done is a script, and the script does the same again: <see cref="Judge"/> runs
 /// it from the beginning, as <c>veche lab run</c> does.
 /// </summary>
-public sealed class LiveRun
+internal sealed class LiveRun
 {
     /// <summary>How clients ask where a script does not say it: they cannot hurry before a step that nobody has thought of yet.</summary>
     public const string DefaultClients = "clients every 100ms";

@@ -13,7 +13,7 @@ namespace Veche.Lab.Play;
 /// <param name="Story">What happened last, newest first.</param>
 /// <param name="Script">What was done, as a script.</param>
 /// <param name="End">The last line of that script when it is saved: everything is repaired.</param>
-public sealed record LiveView(
+internal sealed record LiveView(
     long NowNs,
     IReadOnlyList<MachineView> Machines,
     IReadOnlyList<int[]> Cuts,
@@ -32,7 +32,7 @@ public sealed record LiveView(
 /// <param name="HasPower">False after a loss of power.</param>
 /// <param name="IsSlow">Its disk was made slow.</param>
 /// <param name="Processes">What runs on it, the database server first.</param>
-public sealed record MachineView(int Number, bool HasPower, bool IsSlow, IReadOnlyList<ProcessView> Processes);
+internal sealed record MachineView(int Number, bool HasPower, bool IsSlow, IReadOnlyList<ProcessView> Processes);
 
 /// <summary>A process.</summary>
 /// <param name="Name">What people call it.</param>
@@ -44,7 +44,7 @@ public sealed record MachineView(int Number, bool HasPower, bool IsSlow, IReadOn
 /// <param name="Term">Its term, epoch, view or timeline, with the system's own word; empty without one.</param>
 /// <param name="Copies">Writes that it has.</param>
 /// <param name="Unsynced">Those of them that a loss of power would take.</param>
-public sealed record ProcessView(string Name, string Target, bool IsServer, string State, bool Leads, string Role, string Term, int Copies, int Unsynced);
+internal sealed record ProcessView(string Name, string Target, bool IsServer, string State, bool Leads, string Role, string Term, int Copies, int Unsynced);
 
 /// <summary>A message between two machines.</summary>
 /// <param name="From">The machine that sent it.</param>
@@ -53,7 +53,7 @@ public sealed record ProcessView(string Name, string Target, bool IsServer, stri
 /// <param name="Text">Who says what to whom, in the protocol's words.</param>
 /// <param name="SentNs">When it was sent.</param>
 /// <param name="EndNs">When it arrives; -1 for never.</param>
-public sealed record MessageView(int From, int To, string Kind, string Text, long SentNs, long EndNs);
+internal sealed record MessageView(int From, int To, string Kind, string Text, long SentNs, long EndNs);
 
 /// <summary>Messages from one machine to another.</summary>
 /// <param name="From">The machine that sent them.</param>
@@ -61,7 +61,7 @@ public sealed record MessageView(int From, int To, string Kind, string Text, lon
 /// <param name="Kind">What most of them are.</param>
 /// <param name="Count">How many arrived.</param>
 /// <param name="Lost">How many were lost.</param>
-public sealed record TrafficView(int From, int To, string Kind, int Count, int Lost);
+internal sealed record TrafficView(int From, int To, string Kind, int Count, int Lost);
 
 /// <summary>A write, and who has it.</summary>
 /// <param name="Key">Its key.</param>
@@ -72,7 +72,7 @@ public sealed record TrafficView(int From, int To, string Kind, int Count, int L
 /// <param name="State"><c>lost</c>: it was acknowledged and nobody has it; <c>undone</c>: it was read and nobody has it; <c>alone</c>: it was acknowledged and
 /// one server has it; empty otherwise.</param>
 /// <param name="Why">How the last copy went; empty while there is one.</param>
-public sealed record WriteView(string Key, int Client, long AskedNs, string Answer, IReadOnlyList<int> Copies, string State, string Why);
+internal sealed record WriteView(string Key, int Client, long AskedNs, string Answer, IReadOnlyList<int> Copies, string State, string Why);
 
 /// <summary>Promises that are broken as it stands, without any repair.</summary>
 /// <param name="Lost">How many writes were acknowledged and are nowhere.</param>
@@ -81,7 +81,7 @@ public sealed record WriteView(string Key, int Client, long AskedNs, string Answ
 /// <param name="Alone">How many acknowledged writes one server alone has.</param>
 /// <param name="Gone">The first of those that are lost or undone.</param>
 /// <param name="LastStale">The last stale read, in words; empty without one.</param>
-public sealed record BrokenView(int Lost, int Undone, int Stale, int Alone, IReadOnlyList<WriteView> Gone, string LastStale);
+internal sealed record BrokenView(int Lost, int Undone, int Stale, int Alone, IReadOnlyList<WriteView> Gone, string LastStale);
 
 /// <summary>A client.</summary>
 /// <param name="Number">It is on the machine of this number.</param>
@@ -90,10 +90,10 @@ public sealed record BrokenView(int Lost, int Undone, int Stale, int Alone, IRea
 /// <param name="Refused">Writes that did not happen.</param>
 /// <param name="Unknown">Writes of which nobody told it anything.</param>
 /// <param name="LastDoneNs">When it was told of success last; -1 for never.</param>
-public sealed record ClientView(int Number, int Waiting, int Done, int Refused, int Unknown, long LastDoneNs);
+internal sealed record ClientView(int Number, int Waiting, int Done, int Refused, int Unknown, long LastDoneNs);
 
 /// <summary>Something that happened.</summary>
 /// <param name="Number">Which it was, from 0.</param>
 /// <param name="TimeNs">When.</param>
 /// <param name="Text">In words.</param>
-public sealed record StoryView(int Number, long TimeNs, string Text);
+internal sealed record StoryView(int Number, long TimeNs, string Text);

@@ -7,7 +7,7 @@ namespace Veche.Lab.Play;
 /// <param name="Follower">Who copies them.</param>
 /// <param name="Candidate">Who wants to lead, or looks for a leader.</param>
 /// <param name="Term">The number; empty where there is none.</param>
-public sealed record Words(string Leader, string Follower, string Candidate, string Term)
+internal sealed record Words(string Leader, string Follower, string Candidate, string Term)
 {
     private static readonly Words Raft = new("leader", "follower", "candidate", "term");
 

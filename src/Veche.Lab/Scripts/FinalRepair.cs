@@ -4,7 +4,7 @@ namespace Veche.Lab.Scripts;
 /// <param name="TimeNs">When.</param>
 /// <param name="OpenRequests">How many requests of the script were still open after the last step, and were waited for.</param>
 /// <param name="Text">What was repaired.</param>
-public sealed record FinalRepair(long TimeNs, int OpenRequests, string Text)
+internal sealed record FinalRepair(long TimeNs, int OpenRequests, string Text)
 {
     internal static readonly FinalRepair None = new(0, 0, string.Empty);
 }

@@ -4,7 +4,7 @@ using Veche.Lab.Settings;
 namespace Veche.Lab.Scripts;
 
 /// <summary>What is broken when, and what clients ask besides. Drawn or written before the run, so that it is the same for every system.</summary>
-public sealed record Script
+internal sealed record Script
 {
     private const long Millisecond = 1_000_000;
 

@@ -4,7 +4,7 @@ using Veche.Lab.Clients;
 namespace Veche.Lab.Scripts;
 
 /// <summary>Reads a script that a person wrote: a step a line, each with the moment at which it comes.</summary>
-public static class ScriptReader
+internal static class ScriptReader
 {
     private const string Steps = "clients, cut, heal, kill, power-off, lose-disk, start, pause, resume, slow-link, slow-disk, shift-clock, write, change, read";
 

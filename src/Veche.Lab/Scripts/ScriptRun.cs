@@ -238,7 +238,7 @@ internal sealed class ScriptRun(LabWorld world, SettingValues settings, bool has
 /// <param name="Kind">How it ended.</param>
 /// <param name="Value">What was read; null when the key was not there.</param>
 /// <param name="Reason">Why it was refused or is unknown.</param>
-public sealed record ScriptedAnswer(string Question, string Server, long AskedNs, long AnsweredNs, AnswerKind Kind, string? Value, string Reason)
+internal sealed record ScriptedAnswer(string Question, string Server, long AskedNs, long AnsweredNs, AnswerKind Kind, string? Value, string Reason)
 {
     /// <summary>Which of the script's requests it is, from 1. Answers may come in another order.</summary>
     public int Number { get; init; }

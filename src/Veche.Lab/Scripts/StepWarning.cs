@@ -5,4 +5,4 @@ namespace Veche.Lab.Scripts;
 /// <param name="Step">Its text.</param>
 /// <param name="Reason">What happened instead.</param>
 /// <param name="IsSkipped">True when it did not run: the run then says nothing about the situation that the script describes.</param>
-public sealed record StepWarning(int Line, string Step, string Reason, bool IsSkipped);
+internal sealed record StepWarning(int Line, string Step, string Reason, bool IsSkipped);

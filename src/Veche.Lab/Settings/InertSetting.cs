@@ -3,7 +3,7 @@ namespace Veche.Lab.Settings;
 /// <summary>A setting of the real system that changes no run. It is accepted with a note, so that a configuration can be entered as it is written.</summary>
 /// <param name="Name">The official name.</param>
 /// <param name="Why">Why it has no effect, or what to set instead.</param>
-public sealed record InertSetting(string Name, string Why) : Setting(Name, "unset", string.Empty, $"No effect here: {Why}.")
+internal sealed record InertSetting(string Name, string Why) : Setting(Name, "unset", string.Empty, $"No effect here: {Why}.")
 {
     internal const string NoLoad = "the laboratory has no load, and logs and buffers have no limit";
     internal const string FixedPatience = "every client gives up after 5 s";

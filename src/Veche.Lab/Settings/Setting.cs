@@ -7,7 +7,7 @@ namespace Veche.Lab.Settings;
 /// <param name="Default">The official default, as text.</param>
 /// <param name="Unit">What it is counted in; empty for none.</param>
 /// <param name="Meaning">What it does in the laboratory, in one sentence.</param>
-public abstract record Setting(string Name, string Default, string Unit, string Meaning)
+internal abstract record Setting(string Name, string Default, string Unit, string Meaning)
 {
     /// <summary>What values there are, for a person.</summary>
     public abstract string Values { get; }
@@ -29,7 +29,7 @@ public abstract record Setting(string Name, string Default, string Unit, string 
 }
 
 /// <summary>A whole number within bounds.</summary>
-public sealed record NumberSetting(string Name, long Value, long Least, long Most, string Unit, string Meaning)
+internal sealed record NumberSetting(string Name, long Value, long Least, long Most, string Unit, string Meaning)
     : Setting(Name, Value.ToString(CultureInfo.InvariantCulture), Unit, Meaning)
 {
     private static readonly (string Suffix, long Ms)[] TimeUnits = [("ms", 1), ("s", 1000), ("min", 60_000), ("m", 60_000), ("h", 3_600_000)];
@@ -70,7 +70,7 @@ public sealed record NumberSetting(string Name, long Value, long Least, long Mos
 }
 
 /// <summary>One of several words, in upper or lower case.</summary>
-public sealed record ChoiceSetting(string Name, string Default, IReadOnlyList<string> Choices, string Meaning) : Setting(Name, Default, string.Empty, Meaning)
+internal sealed record ChoiceSetting(string Name, string Default, IReadOnlyList<string> Choices, string Meaning) : Setting(Name, Default, string.Empty, Meaning)
 {
     /// <summary>Other official spellings, each with the choice that it means.</summary>
     public IReadOnlyList<(string Spelling, string Choice)> Synonyms { get; init; } = [];
@@ -94,7 +94,7 @@ public sealed record ChoiceSetting(string Name, string Default, IReadOnlyList<st
 }
 
 /// <summary>On or off.</summary>
-public sealed record SwitchSetting(string Name, bool IsOn, string Meaning) : Setting(Name, IsOn ? "true" : "false", string.Empty, Meaning)
+internal sealed record SwitchSetting(string Name, bool IsOn, string Meaning) : Setting(Name, IsOn ? "true" : "false", string.Empty, Meaning)
 {
     /// <inheritdoc/>
     public override string Values => "true, false";

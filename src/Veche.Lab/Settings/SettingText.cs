@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Veche.Lab.Settings;
 
 /// <summary>Reads settings as manuals and configuration files write them.</summary>
-public static partial class SettingText
+internal static partial class SettingText
 {
     /// <summary>
     /// Reads <c>NAME=VALUE</c> or <c>NAME: VALUE</c>, or several with commas or on lines. <c>writeConcern: { w: 1 }</c> is <c>writeConcern.w=1</c>.

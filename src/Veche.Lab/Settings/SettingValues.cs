@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Veche.Lab.Settings;
 
 /// <summary>What the settings of a system are in a run: those that were given, and the defaults.</summary>
-public sealed class SettingValues
+internal sealed class SettingValues
 {
     private readonly IReadOnlyList<Setting> _known;
     private readonly SortedDictionary<string, string> _given;

@@ -1,7 +1,7 @@
 namespace Veche.Lab.Systems;
 
 /// <summary>The systems that there are.</summary>
-public static class Catalogue
+internal static class Catalogue
 {
     /// <summary>In the order of the comparison.</summary>
     public static IReadOnlyList<LabSystem> All { get; } =

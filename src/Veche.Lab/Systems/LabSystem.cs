@@ -4,7 +4,7 @@ using Veche.Lab.Worlds;
 namespace Veche.Lab.Systems;
 
 /// <summary>A system whose protocol the laboratory runs.</summary>
-public abstract class LabSystem
+internal abstract class LabSystem
 {
     /// <summary>As it is named on the command line.</summary>
     public abstract string Name { get; }
@@ -85,7 +85,7 @@ public abstract class LabSystem
 /// <summary>A way of running a system.</summary>
 /// <param name="Title">In a few words.</param>
 /// <param name="Changes">Settings that differ from the defaults.</param>
-public sealed record Variation(string Title, IReadOnlyDictionary<string, string> Changes)
+internal sealed record Variation(string Title, IReadOnlyDictionary<string, string> Changes)
 {
     /// <summary>With pairs of a setting and its value.</summary>
     public static Variation Of(string title, params (string Name, string Value)[] changes) =>

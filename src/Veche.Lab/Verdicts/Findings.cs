@@ -7,7 +7,7 @@ namespace Veche.Lab.Verdicts;
 /// <param name="Undone">Dirty reads: values that were read and are gone in the end.</param>
 /// <param name="Stale">Values that stayed, and that a read did not see although an earlier one had, or their writer had been told
 /// that they were written.</param>
-public sealed record Findings(IReadOnlyList<string> Lost, IReadOnlyList<string> Undone, IReadOnlyList<string> Stale)
+internal sealed record Findings(IReadOnlyList<string> Lost, IReadOnlyList<string> Undone, IReadOnlyList<string> Stale)
 {
     /// <summary>Values that a client did not see although it had written or read them itself: a session without its guarantees.</summary>
     public IReadOnlyList<string> Forgotten { get; init; } = [];

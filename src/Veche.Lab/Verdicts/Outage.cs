@@ -6,7 +6,7 @@ namespace Veche.Lab.Verdicts;
 /// <param name="FromNs">When the first of these writes began.</param>
 /// <param name="LengthMs">How long it lasted.</param>
 /// <param name="HasEnded">False when no write was acknowledged after it, so that it may be longer.</param>
-public sealed record Outage(long FromNs, double LengthMs, bool HasEnded)
+internal sealed record Outage(long FromNs, double LengthMs, bool HasEnded)
 {
     /// <summary>A shorter wait is latency.</summary>
     public const int MinMs = 500;

@@ -7,7 +7,7 @@ namespace Veche.Lab.Verdicts;
 /// <param name="FailoverMs">From the fault to the answer of the first write that was begun after it and not lost; null when there was none.</param>
 /// <param name="AloneMs">How long after the fault clients beside the leader of that time were still told of success.</param>
 /// <param name="OthersMs">How long after the fault the others were.</param>
-public sealed record Service(double LongestPauseMs, double? FailoverMs, double AloneMs, double OthersMs)
+internal sealed record Service(double LongestPauseMs, double? FailoverMs, double AloneMs, double OthersMs)
 {
     internal static Service Of(Ledger ledger, FinalState end, long faultNs, long untilNs, int siteOfLeader)
     {

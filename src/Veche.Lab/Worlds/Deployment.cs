@@ -3,7 +3,7 @@ using Veche.Lab.Settings;
 namespace Veche.Lab.Worlds;
 
 /// <summary>Which processes a system has, and on which machines.</summary>
-public sealed class Deployment
+internal sealed class Deployment
 {
     private readonly List<Placement> _placements = [];
 

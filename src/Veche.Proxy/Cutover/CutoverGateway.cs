@@ -26,7 +26,7 @@ namespace Veche.Proxy.Cutover;
 /// A gateway that moves its clients from etcd to Veche: it passes calls on to etcd, holds them while the standby takes over, and then passes them on to
 /// Veche. It stores nothing, and obeys the standby's replicated state. See docs/migrating.md.
 /// </summary>
-public sealed class CutoverGateway : IAsyncDisposable
+internal sealed class CutoverGateway : IAsyncDisposable
 {
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(3);
 

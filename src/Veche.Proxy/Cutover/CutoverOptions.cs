@@ -5,7 +5,7 @@ namespace Veche.Proxy.Cutover;
 
 /// <summary>Settings of a gateway that moves its clients from etcd to a standby. See docs/migrating.md.</summary>
 /// <param name="Standby">Client URLs of the Veche cluster that follows etcd, or is going to.</param>
-public sealed record CutoverOptions(IReadOnlyList<string> Standby)
+internal sealed record CutoverOptions(IReadOnlyList<string> Standby)
 {
     internal static readonly Flag[] Flags =
     [

@@ -5,7 +5,7 @@ using Veche.Server.Options;
 namespace Veche.Proxy.Gateway;
 
 /// <summary>Settings of the TCP gateway, named as the flags of <c>etcd gateway start</c>.</summary>
-public sealed record GatewayOptions
+internal sealed record GatewayOptions
 {
     private static readonly Flag[] Flags =
     [

@@ -12,7 +12,7 @@ namespace Veche.Proxy.Gateway;
 /// <summary>
 /// Passes TCP connections on to members of a cluster, each to one that can be reached. It does not look into them, so TLS stays between client and member.
 /// </summary>
-public sealed class TcpGateway : IAsyncDisposable
+internal sealed class TcpGateway : IAsyncDisposable
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);

@@ -5,7 +5,7 @@ namespace Veche.Raft;
 /// could elect a leader that lacks committed entries. So it supports only a candidate whose log is known to be as up to date as every voter's, until it
 /// follows a leader. If all members were copied, they elect one as soon as all run.
 /// </summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     /// <summary>True while this member's own log proves nothing about what is committed.</summary>
     internal bool IsCopy => _own.OtherLogs is not null;

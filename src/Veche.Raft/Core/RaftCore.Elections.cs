@@ -1,7 +1,7 @@
 namespace Veche.Raft;
 
 /// <summary>Who leads (Raft §5.2, §5.4.1; thesis §9.6 for the question before).</summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     private void OnElectionTimeout()
     {

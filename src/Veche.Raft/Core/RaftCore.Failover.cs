@@ -4,7 +4,7 @@ namespace Veche.Raft;
 /// The first pre-vote after a leader is lost needs no random wait: candidates give way to each other in an order that all know. If it fails, plain Raft takes
 /// over. See docs/design/failover.md.
 /// </summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     /// <summary>The last term of whose leader this member has a <see cref="FailoverNotice"/>; 0 for none.</summary>
     internal long FailoverTerm => _own.FailoverTerm;

@@ -4,7 +4,7 @@ namespace Veche.Raft;
 /// A follower that makes a commit quorum with its leader knows an entry to be committed once both hold it durably. That is a round trip before the leader
 /// could tell it, and before the leader knows. So the leader's reads cover what it has announced, and not only what it has committed.
 /// </summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     private long ReadIndexOf(LeaderState leader) => Math.Max(CommitIndex, leader.AnnouncedIndex);
 

@@ -1,7 +1,7 @@
 namespace Veche.Raft;
 
 /// <summary>The follower's side of replication (Raft §5.3).</summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     private void OnAppend(AppendRequest append)
     {

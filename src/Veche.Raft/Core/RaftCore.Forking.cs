@@ -1,7 +1,7 @@
 namespace Veche.Raft;
 
 /// <summary>For those who explore what a member can do: the same member twice, and when two are the same.</summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     /// <summary>An equal core that shares nothing that changes with this one. Not during a step.</summary>
     internal RaftCore Fork()

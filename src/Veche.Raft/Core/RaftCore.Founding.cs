@@ -4,7 +4,7 @@ namespace Veche.Raft;
 /// The first election. A majority of empty members would elect a leader and serve an empty cluster, although another member has the data: one that was
 /// restored alone, or one of a running cluster that they were meant to join. So a member with an empty log wants the pre-vote of every voter.
 /// </summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     /// <summary>Called for a pre-vote that has a quorum.</summary>
     private bool MayFound(CandidateState candidate)

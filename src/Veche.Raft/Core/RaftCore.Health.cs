@@ -4,7 +4,7 @@ namespace Veche.Raft;
 /// A stalled leader still sends heartbeats, so the others would keep following it. Each member therefore measures its own progress, by the times of its
 /// steps, and an unhealthy leader transfers leadership to a healthy member.
 /// </summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     /// <summary>A single late tick proves nothing.</summary>
     private const int LateTicksThatAreIllness = 3;

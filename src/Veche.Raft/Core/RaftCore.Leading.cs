@@ -1,7 +1,7 @@
 namespace Veche.Raft;
 
 /// <summary>The leader's side of replication (Raft §5.3; thesis §10.2 for pipelining and the disk beside the network).</summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     /// <summary>A probe is repeated after every heartbeat until it is answered. Large ones would fill a narrow link with copies.</summary>
     private const int MaxProbeBytes = 256 << 10;

@@ -1,7 +1,7 @@
 namespace Veche.Raft;
 
 /// <summary>Who is a member (Raft §6: joint consensus, each configuration effective as soon as it is in the log).</summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     private void OnChangeConfiguration(ConfigurationChange change)
     {

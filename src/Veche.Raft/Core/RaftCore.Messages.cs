@@ -1,7 +1,7 @@
 namespace Veche.Raft;
 
 /// <summary>The one place where terms are compared; what passes it is of this member's term, or a question about a later one.</summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     /// <summary>
     /// No cluster gets there by elections. Who says so is broken, and whoever believed it could never campaign again, for there would be no term left.

@@ -3,7 +3,7 @@ namespace Veche.Raft;
 /// <summary>
 /// Who should rather lead. A priority decides who takes over from a leader that works, and never who wins an election: there the log decides.
 /// </summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     /// <summary>
     /// How many looks are let pass after one at which leadership was offered: the offer stops proposals for up to an election timeout when it is not taken.

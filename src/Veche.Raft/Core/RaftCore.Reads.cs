@@ -1,7 +1,7 @@
 namespace Veche.Raft;
 
 /// <summary>Linearizable reads without the log: ReadIndex (thesis §6.4) and the leader's lease (thesis §6.4.1).</summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     private void OnReadIndex(long readId, bool allowLease)
     {

@@ -5,7 +5,7 @@ namespace Veche.Raft;
 /// count, because it holds what it acknowledges now. It must not vote: it could elect a candidate that lacks an entry which was committed with its
 /// earlier acknowledgement.
 /// </summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     /// <summary>True while it keeps out of elections, because it may lack what it had acknowledged.</summary>
     public bool IsRecovering => _own.LostThroughTerm is not null;

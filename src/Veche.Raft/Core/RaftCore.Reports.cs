@@ -1,7 +1,7 @@
 namespace Veche.Raft;
 
 /// <summary>What members have in memory, for those who want to hear of it before it is durable. Commits never rest on it.</summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     /// <summary>On a leader, the last index that a member is known to hold durably; 0 for one that is not known, and elsewhere.</summary>
     public long DurableAt(MemberId member) => _state is LeaderState ? _matchOf(member) : 0;

@@ -1,7 +1,7 @@
 namespace Veche.Raft;
 
 /// <summary>Snapshots for followers that need compacted entries, and compaction of the log (Raft §7).</summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     private void OnCompacted(LogPosition through)
     {

@@ -1,7 +1,7 @@
 namespace Veche.Raft;
 
 /// <summary>The times that depend on the other members' election timeouts. See docs/design/reads.md#leases.</summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     /// <summary>The range of the other members' election timeouts. A member's timeout must be in it before its first message arrives.</summary>
     internal (int ShortestMs, int LongestMs) PeerTimeouts

@@ -1,7 +1,7 @@
 namespace Veche.Raft;
 
 /// <summary>Handing leadership over (thesis §3.10).</summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     private void OnTransferLeadership(MemberId to)
     {

@@ -1,12 +1,10 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Veche.Raft;
 
 /// <summary>
 /// Voters without data (Paris and Long, 1986: voting with witnesses). A witness stores each entry's index and term, but not its payload.
 /// It counts for elections and commits like any voter. It never leads, so it never has to send entries or snapshots.
 /// </summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     /// <summary>
     /// The last committed index that, for all this member knows, as many members with data hold durably as a commit needs. Behind <see cref="CommitIndex"/>
@@ -21,7 +19,6 @@ public sealed partial class RaftCore
     /// <summary>
     /// On a leader, the voters with data that may lack an entry of which a witness knows, and so would not get its vote. Empty elsewhere, and without witnesses.
     /// </summary>
-    [Experimental("VECHE900")]
     public IReadOnlyList<MemberId> BehindWitnesses => Configuration.Witnesses.Count > 0 && _state is LeaderState leader ? DataVotersBehind(leader) : [];
 
     private MemberId[] DataVotersBehind(LeaderState leader) =>

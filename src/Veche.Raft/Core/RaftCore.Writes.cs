@@ -1,7 +1,7 @@
 namespace Veche.Raft;
 
 /// <summary>What goes to the log in a step, and which messages wait for it.</summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     /// <summary>Stands for "the last write issued", whose number is known only at the end of the step.</summary>
     private const long AfterLastWrite = -1;

@@ -4,7 +4,7 @@ namespace Veche.Raft;
 /// The Raft protocol of one member: one input in, every effect out. No clock, no randomness but its seed, no I/O.
 /// Not thread-safe: one step at a time.
 /// </summary>
-public sealed partial class RaftCore
+internal sealed partial class RaftCore
 {
     private readonly RaftOptions _options;
     private readonly LogTrail _trail;

@@ -6,10 +6,10 @@ namespace Veche.Raft;
 /// <summary>
 /// The payload of a configuration entry: format version, members with a kind each, and the context of the change.
 /// Layout: version (1 byte), count (2 bytes); in version 2 the sizes of quorums (election, commit, outgoing election, outgoing commit: 2 bytes each);
-/// per member id (8), kind (1) and length of attributes (2) with as many bytes (<see cref="MemberAttributes"/>); then the context to the end. Little-endian.
+/// per member id (8), kind (1) and length of attributes (2) with as many bytes (<see cref="AttributeCodec"/>); then the context to the end. Little-endian.
 /// Version 2 is written only where sizes are set: who does not know it must not go on with majorities.
 /// </summary>
-public static class ConfigurationEntry
+internal static class ConfigurationEntry
 {
     private const byte Majorities = 1;
     private const byte WithSizes = 2;
@@ -31,7 +31,7 @@ public static class ConfigurationEntry
         bool hasSizes = configuration.Quorums != QuorumSizes.Majority || configuration.OutgoingQuorums != QuorumSizes.Majority;
         byte[] data = new byte[HeaderLength
             + (hasSizes ? SizesLength : 0)
-            + configuration.AllMembers.Sum(member => MemberLength + MemberAttributes.LengthOf(configuration, member))
+            + configuration.AllMembers.Sum(member => MemberLength + AttributeCodec.LengthOf(configuration, member))
             + context.Length];
         data[0] = hasSizes ? WithSizes : Majorities;
         BinaryPrimitives.WriteUInt16LittleEndian(data.AsSpan(1), (ushort)configuration.AllMembers.Count);
@@ -53,7 +53,7 @@ public static class ConfigurationEntry
             kind |= configuration.OutgoingVoters.Contains(member) ? Kind.OutgoingVoter : 0;
             BinaryPrimitives.WriteUInt64LittleEndian(data.AsSpan(position), member.Value);
             data[position + 8] = (byte)kind;
-            int attributes = MemberAttributes.Write(configuration, member, data.AsSpan(position + MemberLength));
+            int attributes = AttributeCodec.Write(configuration, member, data.AsSpan(position + MemberLength));
             BinaryPrimitives.WriteUInt16LittleEndian(data.AsSpan(position + 9), (ushort)attributes);
             position += MemberLength + attributes;
         }
@@ -98,7 +98,7 @@ public static class ConfigurationEntry
             int attributes = BinaryPrimitives.ReadUInt16LittleEndian(span[(position + 9)..]);
             position += MemberLength;
             if (position + attributes > span.Length || kind == 0 || (kind & ~(Kind.Voter | Kind.OutgoingVoter | Kind.Learner)) != 0
-                || !MemberAttributes.TryRead(span.Slice(position, attributes), out int? priority, out bool isWitness, out string? address))
+                || !AttributeCodec.TryRead(span.Slice(position, attributes), out int? priority, out bool isWitness, out string? address))
             {
                 return false;
             }

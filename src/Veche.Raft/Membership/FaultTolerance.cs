@@ -1,10 +1,7 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Veche.Raft;
 
 /// <summary>How many voters may fail, whichever they are, so that the others still elect a leader and commit.</summary>
-[Experimental("VECHE900")]
-public static class FaultTolerance
+internal static class FaultTolerance
 {
     /// <summary>Negative when too many have failed already.</summary>
     /// <param name="healthy">The voters that work, witnesses included.</param>

@@ -10,7 +10,7 @@ namespace Veche.Raft;
 /// <param name="Previous">The entry right before the first one carried.</param>
 /// <param name="LastIndex">Index of the last entry carried; equal to <c>Previous.Index</c> when none is.</param>
 /// <param name="Commit">The leader's commit index.</param>
-public sealed record AppendRequest(MemberId From, MemberId To, long Term, LogPosition Previous, long LastIndex, long Commit)
+internal sealed record AppendRequest(MemberId From, MemberId To, long Term, LogPosition Previous, long LastIndex, long Commit)
     : Message(From, To, Term)
 {
     /// <summary>
@@ -34,7 +34,7 @@ public sealed record AppendRequest(MemberId From, MemberId To, long Term, LogPos
 /// <param name="To">The leader.</param>
 /// <param name="Term">The follower's term.</param>
 /// <param name="Match">Last index now known to equal the leader's, and durable.</param>
-public sealed record AppendAccepted(MemberId From, MemberId To, long Term, long Match) : Message(From, To, Term);
+internal sealed record AppendAccepted(MemberId From, MemberId To, long Term, long Match) : Message(From, To, Term);
 
 /// <summary>Answer to an append whose previous entry did not match.</summary>
 /// <param name="From">The follower.</param>
@@ -42,4 +42,4 @@ public sealed record AppendAccepted(MemberId From, MemberId To, long Term, long 
 /// <param name="Term">The follower's term.</param>
 /// <param name="RejectedIndex">The previous index that did not match.</param>
 /// <param name="Hint">The furthest position at which the follower's log may still match; skips whole terms at a time.</param>
-public sealed record AppendRejected(MemberId From, MemberId To, long Term, long RejectedIndex, LogPosition Hint) : Message(From, To, Term);
+internal sealed record AppendRejected(MemberId From, MemberId To, long Term, long RejectedIndex, LogPosition Hint) : Message(From, To, Term);

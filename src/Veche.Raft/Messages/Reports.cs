@@ -2,7 +2,7 @@ namespace Veche.Raft;
 
 /// <summary>Extra progress reports that a leader requests from a follower, because a caller waits for them. The protocol does not depend on them.</summary>
 [Flags]
-public enum AppendReports : byte
+internal enum AppendReports : byte
 {
     /// <summary>Nothing: the usual case, which costs nothing.</summary>
     None = 0,
@@ -22,4 +22,4 @@ public enum AppendReports : byte
 /// <param name="To">The leader.</param>
 /// <param name="Term">The follower's term.</param>
 /// <param name="Match">Last index now known to equal the leader's, durable or not.</param>
-public sealed record AppendReceived(MemberId From, MemberId To, long Term, long Match) : Message(From, To, Term);
+internal sealed record AppendReceived(MemberId From, MemberId To, long Term, long Match) : Message(From, To, Term);

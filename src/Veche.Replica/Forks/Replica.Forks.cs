@@ -4,7 +4,7 @@ using Veche.Replica.Forks;
 namespace Veche.Replica;
 
 /// <summary>Keeps members of another history away from this log. Raft alone would merge the two, or replace this one by a snapshot.</summary>
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     /// <summary>The last leader that was let through, and its lineage.</summary>
     private (MemberId Id, Lineage? Lineage) _checkedLeader;

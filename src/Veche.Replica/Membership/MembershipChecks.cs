@@ -5,7 +5,7 @@ namespace Veche.Replica;
 /// <summary>Asks the leader to refuse a configuration change that could stop the cluster, and tells it what the host has found out beforehand.</summary>
 /// <param name="Reachable">Members that the change adds and that answer at their address. The leader has no other contact with them yet.</param>
 /// <param name="Loading">Learners whose state machine lacks committed entries, whatever their log holds.</param>
-public sealed record MembershipChecks(IReadOnlyCollection<MemberId> Reachable, IReadOnlyCollection<MemberId> Loading)
+internal sealed record MembershipChecks(IReadOnlyCollection<MemberId> Reachable, IReadOnlyCollection<MemberId> Loading)
 {
     /// <summary>Members whose addresses are kept outside the configuration.</summary>
     internal IReadOnlyCollection<MemberId> Addressed { get; init; } = [];

@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Replica;
 
 /// <summary>Configuration changes that wait for proof that they are safe, and proof that this member was removed.</summary>
-public sealed partial class Replica
+internal sealed partial class Replica
 {
     private CheckedChange? _checking;
 

@@ -1,7 +1,7 @@
 namespace Veche.Replica.Peers;
 
 /// <summary>A member's answer to a peer that connects. The numbers are on the wire.</summary>
-public enum HandshakeStatus : byte
+internal enum HandshakeStatus : byte
 {
     /// <summary>The peer may send.</summary>
     Welcome = 0,

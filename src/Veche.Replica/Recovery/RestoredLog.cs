@@ -4,7 +4,7 @@ using Veche.Raft;
 namespace Veche.Replica.Recovery;
 
 /// <summary>The log of a member whose state comes from a backup.</summary>
-public static class RestoredLog
+internal static class RestoredLog
 {
     /// <summary>
     /// Begins it, durably. The log starts behind the restored state, so a member that joins with an empty directory lacks entries that no log has, and is

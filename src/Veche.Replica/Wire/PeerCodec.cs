@@ -7,7 +7,7 @@ namespace Veche.Replica.Wire;
 /// What replicas tell each other, as bytes. Format version 1: one byte of kind, then the message's fields in order, little-endian,
 /// with lengths before everything of variable length. Sender and receiver are not in it: the connection says who they are.
 /// </summary>
-public static class PeerCodec
+internal static class PeerCodec
 {
     private const int BytesPerEntry = 8 + 8 + 1 + 4;
     private const int BytesPerCommand = 4;

@@ -5,7 +5,7 @@ using Veche.Archive;
 namespace Veche.Server.Archiving;
 
 /// <summary>Opens archives and their keys by what people call them.</summary>
-public static class ArchiveLocation
+internal static class ArchiveLocation
 {
     private const int MaxKeyFileBytes = 4096;
 

@@ -9,7 +9,7 @@ namespace Veche.Server.Archiving;
 /// <param name="Revision">Its revision.</param>
 /// <param name="Time">By when everything in it had been applied.</param>
 /// <param name="Keys">Keys that there were.</param>
-public sealed record RestoredPoint(long Revision, DateTimeOffset Time, long Keys)
+internal sealed record RestoredPoint(long Revision, DateTimeOffset Time, long Keys)
 {
     /// <summary>What the operator should know about the archive that it came from.</summary>
     internal IReadOnlyList<string> Warnings { get; init; } = [];
@@ -21,7 +21,7 @@ public sealed record RestoredPoint(long Revision, DateTimeOffset Time, long Keys
 }
 
 /// <summary>The archive of one cluster, for whoever wants something back from it. Not thread-safe.</summary>
-public sealed class ArchiveReader : IDisposable
+internal sealed class ArchiveReader : IDisposable
 {
     private readonly IArchiveStorage _storage;
     private readonly IReadOnlyList<ArchiveKey> _keys;

@@ -8,7 +8,7 @@ using Veche.Store.Backups;
 namespace Veche.Server.Archiving;
 
 /// <summary>Makes the data directory of one member of a new cluster out of an archive, as <see cref="SnapshotRestore"/> does out of a snapshot.</summary>
-public static class ArchiveRestore
+internal static class ArchiveRestore
 {
     /// <summary>Restores.</summary>
     /// <param name="archive">Where from.</param>

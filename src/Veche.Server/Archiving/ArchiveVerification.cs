@@ -18,7 +18,7 @@ namespace Veche.Server.Archiving;
 /// <param name="States">Whole states in it.</param>
 /// <param name="Entries">Entries that were applied to the first of them.</param>
 /// <param name="Hashes">Hashes of members, of the state at a place in the log, that the restored state has too.</param>
-public sealed record VerifiedStretch(DateTimeOffset From, long FromRevision, DateTimeOffset To, long ToRevision, int States, long Entries, int Hashes)
+internal sealed record VerifiedStretch(DateTimeOffset From, long FromRevision, DateTimeOffset To, long ToRevision, int States, long Entries, int Hashes)
 {
     /// <summary>The timeline that it is, or is a part of, as <c>veche restore --timeline</c> takes it.</summary>
     public string Timeline { get; init; } = string.Empty;
@@ -28,7 +28,7 @@ public sealed record VerifiedStretch(DateTimeOffset From, long FromRevision, Dat
 /// An archive that was restored from its beginning to its end. The members had put hashes of their states into the log while they ran; the
 /// restored state must have the same at the same places, and must be what each whole state of the archive says.
 /// </summary>
-public sealed class ArchiveVerification
+internal sealed class ArchiveVerification
 {
     private readonly ArchiveReader _archive;
     private readonly string? _workDirectory;

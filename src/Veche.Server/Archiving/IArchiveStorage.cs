@@ -1,7 +1,7 @@
 namespace Veche.Server.Archiving;
 
 /// <summary>Where the objects of archives are kept, by name. What is written is whole and durable when the call returns, or not there at all.</summary>
-public interface IArchiveStorage : IDisposable
+internal interface IArchiveStorage : IDisposable
 {
     /// <summary>What is before the first slash of the names that there are.</summary>
     /// <exception cref="IOException">The storage cannot be read; the message says why.</exception>

@@ -6,7 +6,7 @@ using System.Text.Json;
 namespace Veche.Server.Audit;
 
 /// <summary>What a line of an audit trail is about.</summary>
-public enum AuditLineKind
+internal enum AuditLineKind
 {
     /// <summary>The first of a file: whose trail it is, and the hash of the line before, which is in the file before.</summary>
     Head,
@@ -22,7 +22,7 @@ public enum AuditLineKind
 /// A line of an audit trail: a JSON object that ends with a hash of itself and of the hash of the line before, so that no line can be changed, left out or put
 /// in without every later hash being wrong.
 /// </summary>
-public sealed record AuditLine
+internal sealed record AuditLine
 {
     /// <summary>What the first line of all follows.</summary>
     public static readonly string NoHash = new('0', 64);

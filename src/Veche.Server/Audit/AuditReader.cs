@@ -4,7 +4,7 @@ using System.Text;
 namespace Veche.Server.Audit;
 
 /// <summary>A trail read back, by whoever wants to know, also while its member writes it.</summary>
-public static class AuditReader
+internal static class AuditReader
 {
     /// <summary>A line of a member's trail is megabytes at most: a transaction names many keys, and no values.</summary>
     private const int MaxLineChars = 64 << 20;
@@ -103,7 +103,7 @@ public static class AuditReader
 }
 
 /// <summary>A trail is not as it was written.</summary>
-public sealed class AuditDamagedException : FormatException
+internal sealed class AuditDamagedException : FormatException
 {
     /// <summary>Says where and what.</summary>
     public AuditDamagedException(string file, int line, string what)

@@ -9,18 +9,18 @@ namespace Veche.Server.Audit;
 /// <param name="Last">Index of the last line.</param>
 /// <param name="Entries">How many entries it tells of.</param>
 /// <param name="Gaps">What it says is missing.</param>
-public sealed record AuditedTrail(string Directory, string Member, long First, long Last, long Entries, IReadOnlyList<AuditGap> Gaps);
+internal sealed record AuditedTrail(string Directory, string Member, long First, long Last, long Entries, IReadOnlyList<AuditGap> Gaps);
 
 /// <summary>Entries that are not there.</summary>
 /// <param name="From">First index.</param>
 /// <param name="Through">Last index.</param>
 /// <param name="Why">What the trail says about it; empty for what no trail has.</param>
-public sealed record AuditGap(long From, long Through, string Why);
+internal sealed record AuditGap(long From, long Through, string Why);
 
 /// <summary>
 /// What several members' trails say together: each is whole, they tell the same of the same entries, and what one lacks another has.
 /// </summary>
-public sealed class AuditVerification
+internal sealed class AuditVerification
 {
     private readonly List<string> _findings = [];
     private readonly List<AuditGap> _missing = [];

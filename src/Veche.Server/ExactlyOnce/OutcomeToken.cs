@@ -9,7 +9,7 @@ namespace Veche.Server.Semantics;
 /// <param name="Command">The command in the log, for a request without a session.</param>
 /// <param name="Session">The session, for a request in one; else 0.</param>
 /// <param name="Sequence">The request's number in the session.</param>
-public readonly record struct OutcomeToken(CommandIdentity Command, long Session, long Sequence)
+internal readonly record struct OutcomeToken(CommandIdentity Command, long Session, long Sequence)
 {
     /// <summary>For a request without a session.</summary>
     public static OutcomeToken Of(CommandIdentity command) => new(command, 0, 0);

@@ -13,7 +13,7 @@ namespace Veche.Server;
 /// <param name="ClusterId">Id of the cluster.</param>
 /// <param name="Self">Id of this member.</param>
 /// <param name="Members">The founding members.</param>
-public sealed record ClusterIdentity(ulong ClusterId, MemberId Self, IReadOnlyList<ClusterIdentity.Founder> Members)
+internal sealed record ClusterIdentity(ulong ClusterId, MemberId Self, IReadOnlyList<ClusterIdentity.Founder> Members)
 {
     /// <summary>A founding member.</summary>
     /// <param name="Id">Its id.</param>

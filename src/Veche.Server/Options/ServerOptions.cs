@@ -280,7 +280,7 @@ public sealed record ServerOptions
     /// The default read concern (<c>--veche-read-concern</c>, and by key prefix <c>--veche-read-rules</c>).
     /// Default linearizable, as in etcd.
     /// </summary>
-    public ReadRules ReadRules { get; init; } = ReadRules.None;
+    internal ReadRules ReadRules { get; init; } = ReadRules.None;
 
     /// <summary>
     /// Most that the members' clocks drift apart in an election timeout, in milliseconds (<c>--veche-lease-clock-drift-ms</c>); the same on every member.

@@ -8,7 +8,7 @@ namespace Veche.Server.Options;
 /// Settings from the command line, the environment (<c>VECHE_</c> or <c>ETCD_</c> before the name in capitals, with underscores) and a YAML file,
 /// the earlier winning over the later.
 /// </summary>
-public static class ServerOptionsParser
+internal static class ServerOptionsParser
 {
     /// <summary>What a person who asks for help sees.</summary>
     public static string Help => SettingsPage.Help;

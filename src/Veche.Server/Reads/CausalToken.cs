@@ -11,7 +11,7 @@ namespace Veche.Server.Semantics;
 /// <param name="Revision">Revision to be seen; 0 for none.</param>
 /// <param name="Index">Place in the log to be applied; 0 for none.</param>
 /// <param name="Term">Term when it was given out, for people.</param>
-public readonly record struct CausalToken(ulong ClusterId, long Revision, long Index, long Term)
+internal readonly record struct CausalToken(ulong ClusterId, long Revision, long Index, long Term)
 {
     /// <summary>Most tokens in one request.</summary>
     public const int MaxTokens = 64;

@@ -9,7 +9,7 @@ using Veche.Store.Directories;
 namespace Veche.Server.Snapshots;
 
 /// <summary>Makes the data directory of one member of a new cluster out of a snapshot, Veche's or etcd's.</summary>
-public static class SnapshotRestore
+internal static class SnapshotRestore
 {
     /// <summary>Restores. At its first start, the cluster jumps over the revisions that clients may have seen, and compacts all before.</summary>
     /// <param name="snapshot">The file.</param>

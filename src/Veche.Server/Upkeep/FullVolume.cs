@@ -9,7 +9,7 @@ namespace Veche.Server;
 /// A restart on a full volume. Opening the store and the log writes a few small files, so a member cannot start with no space at all. It has lost nothing,
 /// and its process should wait for space and start it again.
 /// </summary>
-public static class FullVolume
+internal static class FullVolume
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 

@@ -7,7 +7,7 @@ namespace Veche.Server;
 /// A disk quota that is used up. It does not show in what the disk has free. The store and the log wait for space by themselves; a member that has stopped
 /// because another write hit the quota is started again once there is space, and goes on from its log.
 /// </summary>
-public static class UsedUpQuota
+internal static class UsedUpQuota
 {
     private const int RoomBytes = 16 << 20;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);

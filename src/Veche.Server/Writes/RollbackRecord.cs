@@ -10,7 +10,7 @@ namespace Veche.Server.Semantics;
 /// One write that was rolled back: a line of a rollback file. Keys and values stand as text where they are text, so that a person can read them,
 /// and in base64 where they are not.
 /// </summary>
-public sealed record RollbackRecord
+internal sealed record RollbackRecord
 {
     /// <summary>The <see cref="Kind"/> of a line that is no write. Its value says which revisions a compaction had removed before the rollback.</summary>
     internal const string CompactedKind = "compacted";

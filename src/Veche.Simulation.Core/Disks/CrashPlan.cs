@@ -1,7 +1,7 @@
 namespace Veche.Simulation.Disks;
 
 /// <summary>What a crash does to each sector that was written and not synced. The four add up to any sum; they are weights.</summary>
-public sealed record CrashPlan
+internal sealed record CrashPlan
 {
     /// <summary>The new bytes are there.</summary>
     public int Keep { get; init; } = 1;

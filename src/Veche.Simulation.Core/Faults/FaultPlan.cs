@@ -1,7 +1,7 @@
 namespace Veche.Simulation.Faults;
 
 /// <summary>What can go wrong.</summary>
-public enum FaultKind
+internal enum FaultKind
 {
     /// <summary>Some members cannot reach some others.</summary>
     Partition,
@@ -107,7 +107,7 @@ public enum FaultKind
 }
 
 /// <summary>Which faults there are in a world, and how often.</summary>
-public sealed record FaultPlan
+internal sealed record FaultPlan
 {
     private static readonly FaultKind[] All = Enum.GetValues<FaultKind>();
 

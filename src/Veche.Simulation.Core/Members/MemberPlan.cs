@@ -3,7 +3,7 @@ using Veche.Simulation.Disks;
 namespace Veche.Simulation.Members;
 
 /// <summary>How members are set up, and how fast their parts are. One plan for all members of a world.</summary>
-public sealed record MemberPlan
+internal sealed record MemberPlan
 {
     /// <summary>Election timeout, in milliseconds.</summary>
     public int ElectionTimeoutMs { get; init; } = 1000;

@@ -1,7 +1,7 @@
 namespace Veche.Simulation.Members;
 
 /// <summary>What a member is doing.</summary>
-public enum MemberState : byte
+internal enum MemberState : byte
 {
     /// <summary>It does not run, and can be started.</summary>
     Down,

@@ -1,7 +1,7 @@
 namespace Veche.Simulation.Network;
 
 /// <summary>How the network behaves when nobody breaks it further.</summary>
-public sealed record NetworkPlan
+internal sealed record NetworkPlan
 {
     /// <summary>Shortest way of a message, in microseconds.</summary>
     public long MinDelayUs { get; init; } = 200;

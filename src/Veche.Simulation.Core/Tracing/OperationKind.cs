@@ -1,7 +1,7 @@
 namespace Veche.Simulation.Clients;
 
 /// <summary>What a client asks for.</summary>
-public enum OperationKind : byte
+internal enum OperationKind : byte
 {
     /// <summary>Put a key.</summary>
     Put,
@@ -59,7 +59,7 @@ public enum OperationKind : byte
 }
 
 /// <summary>What a client knows of an operation's end.</summary>
-public enum Outcome : byte
+internal enum Outcome : byte
 {
     /// <summary>No answer: it may take effect at any time, or never.</summary>
     Unknown,

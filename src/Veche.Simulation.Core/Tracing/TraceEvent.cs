@@ -4,7 +4,7 @@ using Veche.Simulation.Faults;
 namespace Veche.Simulation.Tracing;
 
 /// <summary>One thing that happened. Which fields mean something depends on <see cref="Kind"/>.</summary>
-public sealed record TraceEvent
+internal sealed record TraceEvent
 {
     /// <summary>When, in nanoseconds since the world began.</summary>
     public required long TimeNs { get; init; }

@@ -1,7 +1,7 @@
 namespace Veche.Simulation.Tracing;
 
 /// <summary>What a trace event is about.</summary>
-public enum TraceKind : byte
+internal enum TraceKind : byte
 {
     /// <summary>Something else happened to a member, or to the world; the text says what.</summary>
     Note,
@@ -44,7 +44,7 @@ public enum TraceKind : byte
 }
 
 /// <summary>What a member is at some moment.</summary>
-public enum TraceRole : byte
+internal enum TraceRole : byte
 {
     /// <summary>Not a member's event, or not known.</summary>
     None,
@@ -78,7 +78,7 @@ public enum TraceRole : byte
 }
 
 /// <summary>What a message is.</summary>
-public enum TraceMessage : byte
+internal enum TraceMessage : byte
 {
     /// <summary>Not a message.</summary>
     None,

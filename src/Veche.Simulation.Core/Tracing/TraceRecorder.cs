@@ -9,7 +9,7 @@ namespace Veche.Simulation.Tracing;
 /// At most so many of the last messages, operations and moved indexes; 0 for all. What members are and what breaks is always kept: it is little,
 /// and without it the rest could not be understood.
 /// </param>
-public sealed class TraceRecorder(int maxDetails = 0)
+internal sealed class TraceRecorder(int maxDetails = 0)
 {
     private readonly List<(long Order, long TimeNs, Func<TraceEvent> Describe)> _kept = [];
     private readonly Queue<(long Order, long TimeNs, Func<TraceEvent> Describe)> _details = new();

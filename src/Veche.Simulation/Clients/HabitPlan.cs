@@ -1,7 +1,7 @@
 namespace Veche.Simulation.Clients;
 
 /// <summary>What clients and operators do in some worlds only. Default: nothing of it.</summary>
-public sealed record HabitPlan
+internal sealed record HabitPlan
 {
     /// <summary>Clients with many writes under way in one session, 0 to 4. Default 0.</summary>
     public int Pipelines { get; init; }

@@ -1,7 +1,7 @@
 namespace Veche.Simulation.Clients;
 
 /// <summary>One operation of a client, from its call to its answer. The history of a world is a list of these.</summary>
-public sealed class Operation
+internal sealed class Operation
 {
     /// <summary>Position in the history, from 0.</summary>
     public required int Id { get; init; }

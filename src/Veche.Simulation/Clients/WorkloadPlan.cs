@@ -1,7 +1,7 @@
 namespace Veche.Simulation.Clients;
 
 /// <summary>What clients do.</summary>
-public sealed record WorkloadPlan
+internal sealed record WorkloadPlan
 {
     /// <summary>Number of keys, 1 to 200.</summary>
     public int Keys { get; init; } = 10;

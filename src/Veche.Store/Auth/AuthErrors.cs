@@ -1,7 +1,7 @@
 namespace Veche.Store.Auth;
 
 /// <summary>Refusals that are about users, roles and permissions. Codes and texts are etcd's.</summary>
-public static class AuthErrors
+internal static class AuthErrors
 {
     /// <summary>Enabling without a user named root.</summary>
     public static readonly StoreError RootUserNotFound = new(StoreErrorCode.FailedPrecondition, "etcdserver: root user does not exist");

@@ -8,7 +8,7 @@ using Veche.Store.Mvcc;
 namespace Veche.Store.Auth;
 
 /// <summary>Users, roles and permissions at one moment. Never changes; what it hands out is shared and must not be changed either.</summary>
-public sealed class AuthView
+internal sealed class AuthView
 {
     /// <summary>The user, and the role, that may do everything.</summary>
     public const string Root = "root";

@@ -3,7 +3,7 @@ using Veche.Raft;
 namespace Veche.Store.Auth;
 
 /// <summary>Follows what becomes of simple tokens: who may use one, and how long, is not part of the state. Called on the thread that applies.</summary>
-public interface IAuthObserver
+internal interface IAuthObserver
 {
     /// <summary>A user has got a token.</summary>
     /// <param name="user">The user who has logged in.</param>

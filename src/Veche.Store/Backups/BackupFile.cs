@@ -9,7 +9,7 @@ using Veche.Store.Bolt;
 namespace Veche.Store.Backups;
 
 /// <summary>A backup file, Veche's or etcd's: a bbolt database, and behind it, when it came as a snapshot, the SHA-256 of it.</summary>
-public sealed class BackupFile
+internal sealed class BackupFile
 {
     private const int HashBytes = 32;
 
@@ -221,4 +221,4 @@ public sealed class BackupFile
 /// <param name="Revision">Of the last change in it.</param>
 /// <param name="TotalKeys">Pairs in it, history and housekeeping too.</param>
 /// <param name="TotalBytes">Length of the database.</param>
-public sealed record BackupSummary(uint Hash, long Revision, long TotalKeys, long TotalBytes);
+internal sealed record BackupSummary(uint Hash, long Revision, long TotalKeys, long TotalBytes);

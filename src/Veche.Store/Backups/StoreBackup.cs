@@ -17,7 +17,7 @@ namespace Veche.Store.Backups;
 /// <summary>
 /// One state of the store, to be written as the bbolt file that etcd would have written of it. Nothing that is applied meanwhile shows in it, or waits for it.
 /// </summary>
-public sealed class StoreBackup : IDisposable
+internal sealed class StoreBackup : IDisposable
 {
     private readonly EtcdBuckets _buckets;
     private readonly IEngineView _view;

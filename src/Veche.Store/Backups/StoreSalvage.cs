@@ -8,7 +8,7 @@ using Veche.Store.Mvcc;
 namespace Veche.Store.Backups;
 
 /// <summary>What a salvage has saved, and what not.</summary>
-public sealed class SalvageReport
+internal sealed class SalvageReport
 {
     /// <summary>The revision of the snapshot.</summary>
     public long Revision { get; internal set; }
@@ -30,7 +30,7 @@ public sealed class SalvageReport
 }
 
 /// <summary>Makes one snapshot of the current keys, leases and users out of stores of one cluster that are damaged in different places.</summary>
-public static class StoreSalvage
+internal static class StoreSalvage
 {
     /// <summary>Changes none of the stores. The snapshot has no history: it is compacted at its revision.</summary>
     /// <param name="stores">Directories of RocksDB.</param>

@@ -12,7 +12,7 @@ namespace Veche.Store.Integrity;
 /// A store as it is at the place of a check in the log, to be hashed: by any thread, beside whatever is applied meanwhile. What is compared is what every member
 /// has there, however far it has come with clearing away compacted history.
 /// </summary>
-public sealed class StateCheck : IDisposable
+internal sealed class StateCheck : IDisposable
 {
     /// <summary>What is hashed, and how. Counts up whenever the same commands come to be stored in another way.</summary>
     public const uint Format = 1;

@@ -5,7 +5,7 @@ using Veche.Replica.Integrity;
 namespace Veche.Store.Integrity;
 
 /// <summary>How far a member is with a state that is not to be trusted.</summary>
-public enum QuarantinePhase
+internal enum QuarantinePhase
 {
     /// <summary>The state is trusted: it is served.</summary>
     None = 0,
@@ -23,7 +23,7 @@ public enum QuarantinePhase
 /// <summary>Something that a quarantine wants in the log.</summary>
 /// <param name="Command">What.</param>
 /// <param name="Episode">In which quarantine: the outcome of a proposal of an earlier one means nothing any more.</param>
-public sealed record QuarantineProposal(StateHash Command, long Episode);
+internal sealed record QuarantineProposal(StateHash Command, long Episode);
 
 /// <summary>
 /// The engine's comparison and repair, for a program that hosts the store itself: says what is to be proposed, and when. Time, and what becomes of its
@@ -33,7 +33,7 @@ public sealed record QuarantineProposal(StateHash Command, long Episode);
 /// <param name="state">See <see cref="StateVote.Renew"/>.</param>
 /// <param name="checkIntervalNs">How often a leader has the states compared, in nanoseconds; null for never.</param>
 /// <param name="maxCheckBytes">How much each comparison looks at.</param>
-public sealed class StateQuarantine(ulong self, ulong state, long? checkIntervalNs, long maxCheckBytes)
+internal sealed class StateQuarantine(ulong self, ulong state, long? checkIntervalNs, long maxCheckBytes)
 {
     /// <summary>A command that was not applied is proposed again after this.</summary>
     public const long RetryAfterNs = QuarantineAlarm.RetryAfterNs;

@@ -5,7 +5,7 @@ using Veche.Replica.Integrity;
 namespace Veche.Store.Integrity;
 
 /// <summary>What a member learns from the hashes of a round.</summary>
-public enum StateVerdict
+internal enum StateVerdict
 {
     /// <summary>A majority of the voters has the same state at this place, and this member too.</summary>
     Agrees,
@@ -22,12 +22,12 @@ public enum StateVerdict
 /// <param name="From">The first key that was looked at, as the check had it.</param>
 /// <param name="Verdict">What came of it.</param>
 /// <param name="Reason">In words.</param>
-public sealed record StateFinding(long Index, ByteString From, StateVerdict Verdict, string Reason);
+internal sealed record StateFinding(long Index, ByteString From, StateVerdict Verdict, string Reason);
 
 /// <summary>The engine's count of the hashes of members' states, for the checks and reports that the store has in its log. Thread-safe.</summary>
 /// <param name="self">Who counts.</param>
 /// <param name="state">Which of this member's states its reports are of (see <see cref="Renew"/>).</param>
-public sealed class StateVote(ulong self, ulong state)
+internal sealed class StateVote(ulong self, ulong state)
 {
     /// <summary>Checks that are counted at once. A report of an older one comes too late to say anything; the next check will.</summary>
     public const int RoundsKept = HashVote<ByteString>.RoundsKept;

@@ -4,10 +4,10 @@ namespace Veche.Store.Leases;
 /// <param name="Id">Its id.</param>
 /// <param name="TtlSeconds">Time to live as granted, in seconds.</param>
 /// <param name="RemainingSeconds">What of it was left at the last checkpoint.</param>
-public readonly record struct LeaseRecord(long Id, long TtlSeconds, long RemainingSeconds);
+internal readonly record struct LeaseRecord(long Id, long TtlSeconds, long RemainingSeconds);
 
 /// <summary>Follows the leases. Called on the thread that applies.</summary>
-public interface ILeaseObserver
+internal interface ILeaseObserver
 {
     /// <summary>A lease was granted.</summary>
     void Granted(LeaseRecord lease);

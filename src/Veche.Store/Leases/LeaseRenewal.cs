@@ -11,7 +11,7 @@ namespace Veche.Store.Leases;
 /// <param name="lease">The lease.</param>
 /// <param name="judge">Says by the state as it is here why the caller may not keep the lease alive, or null. Null when the cluster itself asks:
 /// then nothing is judged.</param>
-public sealed class LeaseRenewal(Lessor lessor, KeyValueStore store, long lease, Func<StoreError?>? judge)
+internal sealed class LeaseRenewal(Lessor lessor, KeyValueStore store, long lease, Func<StoreError?>? judge)
 {
     private const long NanosecondsPerSecond = 1_000_000_000;
 

@@ -3,7 +3,7 @@ using Veche.Api.Commands;
 namespace Veche.Store.Leases;
 
 /// <summary>What a <see cref="LeaseRenewal"/> needs next, or how it ended.</summary>
-public abstract record LeaseRenewalStep
+internal abstract record LeaseRenewalStep
 {
     private LeaseRenewalStep()
     {

@@ -7,7 +7,7 @@ namespace Veche.Store.Leases;
 /// for half their time are recorded, for most are renewed well before; of those, every eighth of their time. A lease that was recorded, or is being
 /// recorded, has its whole time recorded again before its holder is told that it was renewed: any later leader begins with what is recorded.
 /// </summary>
-public sealed partial class Lessor
+internal sealed partial class Lessor
 {
     /// <summary>The most leases in one checkpoint, as in etcd.</summary>
     private const int MaxLeasesPerCheckpoint = 1000;

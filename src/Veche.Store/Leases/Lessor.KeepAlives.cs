@@ -6,7 +6,7 @@ using Veche.Replica;
 namespace Veche.Store.Leases;
 
 /// <summary>Keep-alives that wait: they hold off the expiry, and wait only for the entries that could change their answer.</summary>
-public sealed partial class Lessor
+internal sealed partial class Lessor
 {
     /// <summary>For a keep-alive that its caller drops without saying so.</summary>
     private const long MaxPendingNs = 60 * NanosecondsPerSecond;

@@ -4,7 +4,7 @@ namespace Veche.Store.Leases;
 /// Leaders that change often would each give a lease its time again. But a lease with a checkpoint is not renewed without another, so every member can count
 /// from there. After a short term, the leader records each lease at once, and its successors go on with their own counts.
 /// </summary>
-public sealed partial class Lessor
+internal sealed partial class Lessor
 {
     /// <summary>A term is short for a lease when it is shorter than this or than its time to live.</summary>
     private const long ShortTermNs = 30 * NanosecondsPerSecond;

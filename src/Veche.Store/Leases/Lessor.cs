@@ -5,7 +5,7 @@ namespace Veche.Store.Leases;
 /// was left at its last checkpoint, and some more, because keep-alives were lost while there was no leader. It does not count before it has
 /// applied everything of earlier terms: what their leaders had recorded last may be more than what it has seen. Safe from several threads.
 /// </summary>
-public sealed partial class Lessor : ILeaseObserver
+internal sealed partial class Lessor : ILeaseObserver
 {
     private const long NanosecondsPerSecond = 1_000_000_000;
 

@@ -12,7 +12,7 @@ namespace Veche.Store.Members;
 /// is back at its last flush. So the store alone is not enough to elect that leader. Thread-safe.
 /// </summary>
 /// <param name="store">The member's store.</param>
-public sealed class MemberRoster(KeyValueStore store)
+internal sealed class MemberRoster(KeyValueStore store)
 {
     private const long ReadBytes = 1 << 20;
 

@@ -1,7 +1,7 @@
 namespace Veche.Server.Semantics;
 
 /// <summary>What a read may show, from the strictest down.</summary>
-public enum ReadLevel
+internal enum ReadLevel
 {
     /// <summary>Whatever was acknowledged before it began: a quorum confirms the leader (ReadIndex, thesis §6.4).</summary>
     Linearizable,
@@ -27,7 +27,7 @@ public enum ReadLevel
 /// <param name="MaxRevisions">For bounded: most revisions that may be missing; null without this bound.</param>
 /// <param name="MaxAgeMs">For bounded: oldest state in milliseconds; null without this bound.</param>
 /// <param name="Degrades">For bounded: served with a warning and its age where the bound cannot be kept, instead of refused. Default false.</param>
-public readonly record struct ReadConcern(ReadLevel Level, long? MaxRevisions = null, long? MaxAgeMs = null, bool Degrades = false)
+internal readonly record struct ReadConcern(ReadLevel Level, long? MaxRevisions = null, long? MaxAgeMs = null, bool Degrades = false)
 {
     /// <summary>What a read is when nobody says otherwise.</summary>
     public static readonly ReadConcern Linearizable = new(ReadLevel.Linearizable);

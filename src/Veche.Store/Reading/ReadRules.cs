@@ -4,7 +4,7 @@ using Veche.Api;
 namespace Veche.Server.Semantics;
 
 /// <summary>The default read concern: by key prefix, else the server's.</summary>
-public sealed class ReadRules
+internal sealed class ReadRules
 {
     private readonly List<(byte[] Prefix, ReadConcern Concern)> _rules = [];
 

@@ -5,7 +5,7 @@ namespace Veche.Store.Reading;
 /// applied index are both there. Knows no clock: whoever runs it drops those whose time is up.
 /// </summary>
 /// <typeparam name="TWaiter">Who waits.</typeparam>
-public sealed class RevisionBarrier<TWaiter>
+internal sealed class RevisionBarrier<TWaiter>
 {
     private readonly List<(long Revision, long Index, TWaiter Waiter)> _waiting = [];
 

@@ -1,7 +1,7 @@
 namespace Veche.Store.Sessions;
 
 /// <summary>Refusals of requests in a session.</summary>
-public static class SessionErrors
+internal static class SessionErrors
 {
     /// <summary>There is no such session, or not any more.</summary>
     public static readonly StoreError Unknown = new(

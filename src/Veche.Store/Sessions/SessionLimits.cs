@@ -4,7 +4,7 @@ namespace Veche.Store.Sessions;
 /// Bounds on client sessions. What goes through the log must have the same outcome everywhere, so these are no settings: a change of
 /// one is a change of the format.
 /// </summary>
-public static class SessionLimits
+internal static class SessionLimits
 {
     /// <summary>Most sessions at once. One more, and the one that was used least recently (by place in the log) is evicted.</summary>
     public const int MaxSessions = 10_000;

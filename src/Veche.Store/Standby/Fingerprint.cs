@@ -6,7 +6,7 @@ using Veche.Store.Mvcc;
 namespace Veche.Store.Standby;
 
 /// <summary>A hash of one revision's events. It shows a source that was restored, and has used the standby's revision again for another write.</summary>
-public static class Fingerprint
+internal static class Fingerprint
 {
     /// <summary>Hashes the events of a revision, in their order; 0 when there are none.</summary>
     public static ulong Of(IEnumerable<Event> events) =>

@@ -4,7 +4,7 @@ namespace Veche.Store.Standby;
 /// Delays the removal of compacted history at the member that standbys fetch from. Without it, a compaction at the current revision would stop every standby
 /// that is a moment behind. The delay is bounded, so that a stuck standby cannot fill the disk. For one thread at a time.
 /// </summary>
-public sealed class HistoryReaders(KeyValueStore store)
+internal sealed class HistoryReaders(KeyValueStore store)
 {
     private const int MaxReaders = 64;
     private const long MaxSilenceMs = 3000;

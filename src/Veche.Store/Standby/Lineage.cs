@@ -3,7 +3,7 @@ using Veche.Api.Replication;
 namespace Veche.Store.Standby;
 
 /// <summary>How the epochs of another cluster relate to this cluster's.</summary>
-public enum Relation
+internal enum Relation
 {
     /// <summary>They have no epoch in common.</summary>
     Unrelated,
@@ -25,7 +25,7 @@ public enum Relation
 /// <param name="Relation">Which is ahead.</param>
 /// <param name="ForkRevision">The last revision that both can share; 0 when they are the same or unrelated.</param>
 /// <param name="IsForced">One of the other's own epochs began with a forced promotion, so its revisions have a gap.</param>
-public readonly record struct Lineage(Relation Relation, long ForkRevision, bool IsForced)
+internal readonly record struct Lineage(Relation Relation, long ForkRevision, bool IsForced)
 {
     /// <summary>The epochs of a cluster, also of one that has stored none.</summary>
     public static IReadOnlyList<Epoch> HistoryOf(StandbyState? state, ulong clusterId) =>

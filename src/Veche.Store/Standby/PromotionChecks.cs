@@ -5,7 +5,7 @@ using Veche.Api.Replication;
 namespace Veche.Store.Standby;
 
 /// <summary>What must hold before a planned promotion pauses any write. A dry run makes the same checks. Each message says what the operator can do.</summary>
-public static class PromotionChecks
+internal static class PromotionChecks
 {
     /// <summary>No cluster's users have this revision, so a source that is asked with it sends its own.</summary>
     public const ulong NoAuthRevision = ulong.MaxValue;

@@ -3,7 +3,7 @@ using Veche.Api.Replication;
 namespace Veche.Store.Standby;
 
 /// <summary>Keeps at most one cluster of a chain or fan writable. Each learns of all others, and a primary compares its epochs with theirs.</summary>
-public static class RelatedClusters
+internal static class RelatedClusters
 {
     /// <summary>A restored cluster does not know that it was. So it takes another's revisions for its own only after that one has compared them.</summary>
     internal const string NotCompared = "the two have not been compared yet";

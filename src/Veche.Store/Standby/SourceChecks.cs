@@ -4,7 +4,7 @@ using static Veche.Api.Replication.StandbyCommand.Types;
 namespace Veche.Store.Standby;
 
 /// <summary>Decides from a source's report whether a cluster may follow it. Each message says what the operator can do.</summary>
-public static class SourceChecks
+internal static class SourceChecks
 {
     /// <summary>What to do when the two clusters differ. The standby may have the only good copy.</summary>
     public const string ChooseASide = "If the source has lost data, 'veche standby promote --force' keeps this cluster's. "

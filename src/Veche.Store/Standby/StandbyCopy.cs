@@ -13,7 +13,7 @@ namespace Veche.Store.Standby;
 /// <summary>Turns a snapshot, etcd's or Veche's, into the commands that load it into a standby. It holds one command in memory at a time.</summary>
 /// <param name="backup">The source's snapshot.</param>
 /// <param name="maxBytes">A command ends with the record that exceeds this.</param>
-public sealed class StandbyCopy(BackupFile backup, int maxBytes)
+internal sealed class StandbyCopy(BackupFile backup, int maxBytes)
 {
     private long _records;
     private long _revision = KeyValueStore.FirstRevision;

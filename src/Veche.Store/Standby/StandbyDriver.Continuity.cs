@@ -6,7 +6,7 @@ using LogLineage = Veche.Replica.Forks.Lineage;
 namespace Veche.Store.Standby;
 
 /// <summary>While a standby did not hear from its source, that may have been restored, and have used the same revisions for other writes.</summary>
-public sealed partial class StandbyDriver
+internal sealed partial class StandbyDriver
 {
     /// <summary>Following waits for the hashes. So for a larger store, equal fingerprints are enough after an interruption.</summary>
     private const long MaxBytesAlwaysHashed = 256 << 20;

@@ -5,7 +5,7 @@ using static Veche.Api.Replication.StandbyCommand.Types;
 namespace Veche.Store.Standby;
 
 /// <summary>The first copy, and a new one. The old data is dropped only when the whole snapshot is here. A new leader starts the copy again.</summary>
-public sealed partial class StandbyDriver
+internal sealed partial class StandbyDriver
 {
     private const int MaxTriesOfLoad = 5;
 

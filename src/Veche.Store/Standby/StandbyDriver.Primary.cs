@@ -3,7 +3,7 @@ using Veche.Api.Replication;
 namespace Veche.Store.Standby;
 
 /// <summary>A cluster without a source asks all related ones whether one has been promoted, or has stopped following.</summary>
-public sealed partial class StandbyDriver
+internal sealed partial class StandbyDriver
 {
     private IEnumerable<StandbyStep> AskStandbys(StandbyState state)
     {

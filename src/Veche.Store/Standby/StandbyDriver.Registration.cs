@@ -3,7 +3,7 @@ using Veche.Api.Replication;
 namespace Veche.Store.Standby;
 
 /// <summary>A standby tells its source where it is. The source gives way to whatever is promoted there, so a clone must not take that place.</summary>
-public sealed partial class StandbyDriver
+internal sealed partial class StandbyDriver
 {
     /// <summary>The members of a clone publish their URLs one by one once they have a leader, which would pass for one move after another.</summary>
     private const long PublicationMs = 5000;

@@ -5,7 +5,7 @@ using static Veche.Api.Replication.StandbyCommand.Types;
 namespace Veche.Store.Standby;
 
 /// <summary>A planned promotion: fence the source, drain it, compare, promote. Any failure until the deadline is retried; then the attempt is aborted.</summary>
-public sealed partial class StandbyDriver
+internal sealed partial class StandbyDriver
 {
     private const long TakeoverRetryMs = 50;
 

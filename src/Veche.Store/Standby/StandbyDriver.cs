@@ -10,7 +10,7 @@ namespace Veche.Store.Standby;
 /// </summary>
 /// <param name="store">Has applied everything of earlier terms.</param>
 /// <param name="options">The leader's term, and the host's clock.</param>
-public sealed partial class StandbyDriver(KeyValueStore store, StandbyDriverOptions options)
+internal sealed partial class StandbyDriver(KeyValueStore store, StandbyDriverOptions options)
 {
     /// <summary>A standby asks its source several times a second. After so long without progress it has stopped.</summary>
     public const long MaxSilenceMs = 15_000;

@@ -3,7 +3,7 @@ using Veche.Api.Replication;
 namespace Veche.Store.Standby;
 
 /// <summary>What a <see cref="StandbyDriver"/> gets from its host.</summary>
-public sealed record StandbyDriverOptions
+internal sealed record StandbyDriverOptions
 {
     /// <summary>The term in which this member leads.</summary>
     public required long Term { get; init; }
@@ -40,4 +40,4 @@ public sealed record StandbyDriverOptions
 /// <param name="Revision">The source's revision.</param>
 /// <param name="AtMs">When the report was asked for, by <see cref="StandbyDriverOptions.NowMs"/>.</param>
 /// <param name="AsOfMs">A state at that revision has everything that the primary had committed by then; null when that is not known.</param>
-public readonly record struct SourceContact(long Revision, long AtMs, long? AsOfMs);
+internal readonly record struct SourceContact(long Revision, long AtMs, long? AsOfMs);

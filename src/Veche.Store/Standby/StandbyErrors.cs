@@ -3,7 +3,7 @@ using Veche.Api.Replication;
 namespace Veche.Store.Standby;
 
 /// <summary>What the store refuses because of the cluster's role.</summary>
-public static class StandbyErrors
+internal static class StandbyErrors
 {
     /// <summary>A write, a keep-alive or a linearizable read at a cluster that is not the primary.</summary>
     public static readonly StoreError NotPrimary = Refusal(

@@ -4,7 +4,7 @@ using Veche.Store.Backups;
 namespace Veche.Store.Standby;
 
 /// <summary>What a <see cref="StandbyDriver"/> needs done. The host does it, sets its result or <see cref="Error"/>, and asks for the next step.</summary>
-public abstract record StandbyStep
+internal abstract record StandbyStep
 {
     private StandbyStep()
     {

@@ -6,7 +6,7 @@ using Veche.Store.Mvcc;
 namespace Veche.Store.Watching;
 
 /// <summary>Reads the past. Safe beside applies.</summary>
-public interface IEventHistory
+internal interface IEventHistory
 {
     /// <summary>The last revision whose events were published.</summary>
     long CurrentRevision { get; }
@@ -62,7 +62,7 @@ public interface IEventHistory
 }
 
 /// <summary>Is told what happens. Called on the thread that applies, so it must be quick.</summary>
-public interface IEventSink
+internal interface IEventSink
 {
     /// <summary>The changes of one revision, which is now visible. Called for every revision, in order. The events may be kept, the list only looked at during the call.</summary>
     void Publish(long revision, IReadOnlyList<StoredEvent> events);

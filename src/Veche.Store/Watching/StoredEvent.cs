@@ -10,7 +10,7 @@ namespace Veche.Store.Watching;
 /// <param name="type">Put or delete.</param>
 /// <param name="kv">What it led to.</param>
 /// <param name="previous">What was there before, or null.</param>
-public sealed class StoredEvent(Event.Types.EventType type, KeyValue kv, KeyValue? previous)
+internal sealed class StoredEvent(Event.Types.EventType type, KeyValue kv, KeyValue? previous)
 {
     /// <summary>Room for what a key-value has beside key and value.</summary>
     private const int OverheadBytes = 32;

@@ -9,7 +9,7 @@ namespace Veche.Store.Watching;
 /// them; everything else is done by whoever pumps a stream. A stream that does not keep up loses its queue and reads the history instead, so
 /// memory is bounded and a slow stream delays no other.
 /// </summary>
-public sealed class WatchHub(IEventHistory history) : IEventSink
+internal sealed class WatchHub(IEventHistory history) : IEventSink
 {
     /// <summary>The previous values that are read for one revision. A stream that wants more reads them from the history.</summary>
     private const long MaxPreviousBytes = 8 << 20;

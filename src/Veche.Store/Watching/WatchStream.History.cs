@@ -4,7 +4,7 @@ using Veche.Store.Mvcc;
 namespace Veche.Store.Watching;
 
 /// <summary>Watchers that are behind read the history, a page with each pump.</summary>
-public sealed partial class WatchStream
+internal sealed partial class WatchStream
 {
     /// <summary>A revision whose events take more memory is sent as it is read, where the watcher or the caller allows it.</summary>
     internal const long MaxPartBytes = 2 << 20;

@@ -3,7 +3,7 @@ using Veche.Api;
 namespace Veche.Store.Watching;
 
 /// <summary>How far a stream is, for clients that want to know when nothing happens.</summary>
-public sealed partial class WatchStream
+internal sealed partial class WatchStream
 {
     /// <summary>Of the watches that have asked for a start revision.</summary>
     private readonly SortedSet<(long Revision, long Id)> _starts = [];

@@ -10,7 +10,7 @@ namespace Veche.Store.Watching;
 /// The watches of one client connection and what is to be sent to it. <see cref="Create"/>, <see cref="Cancel"/> and <see cref="RequestProgress"/> may be
 /// called beside <see cref="Pump(List{WatchResponse})"/>; each of them from one thread at a time.
 /// </summary>
-public sealed partial class WatchStream : IDisposable
+internal sealed partial class WatchStream : IDisposable
 {
     /// <summary>Watches one stream may have.</summary>
     public const int MaxWatchers = 100_000;

@@ -111,7 +111,7 @@ public sealed class JepsenFormatTests
     [InlineData(Verdict.Invalid, HistoryModel.Mutex, ":acquire [1 nil]|:acquire [1 nil]")]
     [InlineData(Verdict.Valid, HistoryModel.ListAppend, ":txn [1 [[:append :x 1]]]|:txn [2 [[:r :x nil]]]")]
     [InlineData(Verdict.Invalid, HistoryModel.ListAppend, ":txn [1 [[:append :x 1]]]|:txn [1 [[:r :x nil]]]")]
-    public void Pairs_are_independent_keys(Verdict verdict, HistoryModel model, string operations)
+    internal void Pairs_are_independent_keys(Verdict verdict, HistoryModel model, string operations)
     {
         IEnumerable<string> lines = operations.Split('|').Select(static text => $"0 :invoke {text.Split('>')[0]}\n0 :ok {text.Split('>')[^1]}\n");
         Assert.Equal(verdict, Notation.Judge(Notation.Parse(string.Concat(lines)), model));
@@ -120,7 +120,7 @@ public sealed class JepsenFormatTests
     [Theory]
     [InlineData(Verdict.Valid, "[1]")]
     [InlineData(Verdict.Invalid, "[]")]
-    public void Transactions_need_neither_f_nor_process(Verdict verdict, string read) => Assert.Equal(verdict, Notation.Judge(Notation.Parse($$"""
+    internal void Transactions_need_neither_f_nor_process(Verdict verdict, string read) => Assert.Equal(verdict, Notation.Judge(Notation.Parse($$"""
         {:type :invoke :value [[:append :x 1]]} {:type :ok :value [[:append :x 1]]}
         {:type :invoke :f nil :value [[:r :x nil]]} {:type :ok :value [[:r :x {{read}}]]}
         """), HistoryModel.ListAppend));

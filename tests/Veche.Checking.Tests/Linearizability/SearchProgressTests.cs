@@ -54,7 +54,7 @@ public sealed class SearchProgressTests
     [Theory]
     [InlineData(2, Verdict.Unknown, "0 1", "the step limit was reached")]
     [InlineData(3, Verdict.Valid, "0 1 2", null)]
-    public void The_step_limit_is_exact_and_the_order_so_far_is_returned(long steps, Verdict verdict, string order, string? reason)
+    internal void The_step_limit_is_exact_and_the_order_so_far_is_returned(long steps, Verdict verdict, string order, string? reason)
     {
         LinearizabilityResult result = Search(Repeat("0+w1 0= ", 3), Untimed with { Steps = steps });
         Assert.Equal((verdict, order, steps, reason), (result.Verdict, string.Join(' ', result.Order), result.Steps, result.Reason));

@@ -31,7 +31,7 @@ public sealed class SetAndMutexTests
     [Theory]
     [InlineData(HistoryModel.Set, OperationKind.Add, OperationKind.Read)]
     [InlineData(HistoryModel.Mutex, OperationKind.Acquire, OperationKind.Release)]
-    public void Verdicts_agree_with_trying_every_order(HistoryModel model, OperationKind one, OperationKind other)
+    internal void Verdicts_agree_with_trying_every_order(HistoryModel model, OperationKind one, OperationKind other)
     {
         var random = new Random(1);
         var symbols = new Symbols();

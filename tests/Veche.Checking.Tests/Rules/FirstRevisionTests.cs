@@ -11,7 +11,7 @@ public sealed class FirstRevisionTests
     [InlineData(RevisionOperationKind.SerializableRead, 6, "revision-origin")]
     [InlineData(RevisionOperationKind.Write, 5, "revision-unique")]
     [InlineData(RevisionOperationKind.Write, 6, "")]
-    public void A_read_sees_the_first_revision_and_a_write_makes_the_next(RevisionOperationKind kind, long revision, string broken)
+    internal void A_read_sees_the_first_revision_and_a_write_makes_the_next(RevisionOperationKind kind, long revision, string broken)
     {
         var operation = new RevisionOperation { Call = 1, Return = 2, Kind = kind, Revision = revision };
         CheckReport report = RevisionChecker.Check([operation], new OneKey([new Timed(operation, "")]), firstRevision: 5);

@@ -44,7 +44,7 @@ public sealed class ViolationListTests
     [Theory]
     [InlineData(4, Verdict.Unknown)]
     [InlineData(2, Verdict.Invalid)]
-    public void A_missing_revision_is_unknown_unless_a_rule_is_broken(long revision, Verdict verdict) =>
+    internal void A_missing_revision_is_unknown_unless_a_rule_is_broken(long revision, Verdict verdict) =>
         Assert.Equal(verdict, Revisions(Put(1, 2, 3, "a"), Put(3, 4, revision, "b"), Put(5, 6, 9, "c"), Put(1, RevisionOperation.NotReturned, 0, "d")).Verdict);
 
     [Fact]

@@ -33,9 +33,9 @@ public sealed class WatchTests
 
     [Theory]
     [MemberData(nameof(BrokenStreams))]
-    public void Each_guarantee_has_a_stream_that_breaks_it(string rule, Stream stream) => Assert.Contains(rule, Broken(stream.Watch, [.. stream.Responses]));
+    internal void Each_guarantee_has_a_stream_that_breaks_it(string rule, Stream stream) => Assert.Contains(rule, Broken(stream.Watch, [.. stream.Responses]));
 
-    public static TheoryData<string, Stream> BrokenStreams() => new()
+    public static IEnumerable<ITheoryDataRow> BrokenStreams() => new TheoryData<string, Stream>
     {
         { "Ordered", new(Both(), On(3, B3), On(3, A2)) },
         { "Unique", new(Both(), On(2, A2, A2)) },
@@ -77,5 +77,5 @@ public sealed class WatchTests
     private static IEnumerable<string> Broken(WatchRecord watch, params WatchedResponse[] responses) =>
         WatchChecker.Check(watch with { Responses = responses }, Log).Violations.Select(static violation => violation.Rule);
 
-    public sealed record Stream(WatchRecord Watch, params WatchedResponse[] Responses);
+    internal sealed record Stream(WatchRecord Watch, params WatchedResponse[] Responses);
 }

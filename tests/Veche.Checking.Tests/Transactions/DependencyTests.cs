@@ -68,7 +68,7 @@ public sealed class DependencyTests
     [Theory]
     [InlineData("=ax1 =rx", Verdict.Unknown, "the time limit was reached")]
     [InlineData("=rx1", Verdict.Invalid, "not strictly serializable: garbage-read")]
-    public void Without_time_for_cycles_a_history_is_never_valid(string words, Verdict verdict, string summary)
+    internal void Without_time_for_cycles_a_history_is_never_valid(string words, Verdict verdict, string summary)
     {
         HistoryVerdict result = Check(InTurn(words), new CheckLimits { Time = TimeSpan.MinValue });
         Assert.Equal((verdict, summary), (result.Verdict, result.Summary));

@@ -251,7 +251,7 @@ public sealed class CheckupTests
     [InlineData(ClusterRole.Standby, 100, "no answer", nameof(Verdict.Wrong), "#a-standby-does-not-follow")]
     [InlineData(ClusterRole.Copying, 100, "", nameof(Verdict.Look), "cannot take over yet")]
     [InlineData(ClusterRole.Fenced, 100, "", nameof(Verdict.Wrong), "#a-cluster-is-fenced")]
-    public void A_standby_is_judged_by_its_role_and_its_lag(ClusterRole role, long ageMs, string problem, string verdict, string? advice)
+    internal void A_standby_is_judged_by_its_role_and_its_lag(ClusterRole role, long ageMs, string problem, string verdict, string? advice)
     {
         Patient patient = Cluster(3);
         patient.Members[0].Status.More!.Standby = new StandbyStatus

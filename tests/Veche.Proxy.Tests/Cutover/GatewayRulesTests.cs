@@ -29,7 +29,7 @@ public sealed class GatewayRulesTests
     [InlineData(ClusterRole.Primary, EtcdId)]
     [InlineData(ClusterRole.Primary, null)]
     [InlineData(ClusterRole.Standby, EtcdId)]
-    public void AClusterThatWasPromotedKeepsTheClientsAlsoWhenItIsFencedOrEtcdIsGone(ClusterRole role, ulong? etcdId) =>
+    internal void AClusterThatWasPromotedKeepsTheClientsAlsoWhenItIsFencedOrEtcdIsGone(ClusterRole role, ulong? etcdId) =>
         Assert.Equal(Order.SendToVeche, Decide(Promoted(role), etcdId));
 
     [Fact]

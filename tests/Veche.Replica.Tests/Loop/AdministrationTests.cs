@@ -103,7 +103,7 @@ public sealed class AdministrationTests
     [Theory]
     [InlineData(true, Refusal.TransferInProgress)]
     [InlineData(false, Refusal.None)]
-    public void A_transfer_fails_when_another_member_than_its_target_wins(bool namesTarget, Refusal expected)
+    internal void A_transfer_fails_when_another_member_than_its_target_wins(bool namesTarget, Refusal expected)
     {
         Assert.Empty(_leader.Step(new ReplicaInput.Transfer(7, namesTarget ? Third : MemberId.None)).Administration);
         AssertEnds(expected, _leader.HearNextTerm());

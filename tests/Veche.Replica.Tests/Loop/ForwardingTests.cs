@@ -104,7 +104,7 @@ public sealed class ForwardingTests
     [Theory]
     [InlineData(true, SubmissionRefusal.TooBusy, 1)]
     [InlineData(false, SubmissionRefusal.NotLeading, 0)]
-    public void Only_a_member_that_denies_leading_pauses_forwards(bool tooBusy, SubmissionRefusal reason, int forwards)
+    internal void Only_a_member_that_denies_leading_pauses_forwards(bool tooBusy, SubmissionRefusal reason, int forwards)
     {
         ScriptedReplica follower = Following();
         Assert.Equal([new RefusedSubmission(7, reason), new RefusedSubmission(8, reason)], Refuse(follower, 1, tooBusy).Refused);

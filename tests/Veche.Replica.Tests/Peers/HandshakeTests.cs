@@ -32,7 +32,7 @@ public sealed class HandshakeTests
     [InlineData((int)ConnectionPurpose.Newcomer, HandshakeStatus.Welcome, HandshakeStatus.WrongCluster)]
     [InlineData((int)ConnectionPurpose.Membership, HandshakeStatus.Welcome, HandshakeStatus.Welcome)]
     [InlineData((int)ConnectionPurpose.Autopilot, HandshakeStatus.Welcome, HandshakeStatus.Welcome)]
-    public void The_purpose_decides_who_may_connect(int purpose, HandshakeStatus toRemoved, HandshakeStatus toOtherCluster)
+    internal void The_purpose_decides_who_may_connect(int purpose, HandshakeStatus toRemoved, HandshakeStatus toOtherCluster)
     {
         Handshake hello = Hello with { Purpose = (ConnectionPurpose)purpose };
         Assert.Equal((toRemoved, toOtherCluster), (Judge(hello), Judge(hello with { ClusterId = 8 })));

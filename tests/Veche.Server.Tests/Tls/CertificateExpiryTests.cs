@@ -27,7 +27,7 @@ public sealed class CertificateExpiryTests : IDisposable
     [InlineData(-100, 27, CertificateState.ExpiresSoon)]
     [InlineData(-100, -1, CertificateState.Expired)]
     [InlineData(1, 100, CertificateState.NotYetValid)]
-    public void Each_file_is_judged_as_it_is_now(int fromDay, int untilDay, CertificateState state)
+    internal void Each_file_is_judged_as_it_is_now(int fromDay, int untilDay, CertificateState state)
     {
         var certificates = new MemberCertificates(Options, null);
         _files.Issue(_files.Client, fromDay, untilDay);

@@ -10,7 +10,7 @@ namespace Veche.Store.Tests.Auth;
 /// <summary>Every kind of request, by alice, who reads [a,e), writes [b,d), and reads and writes k.</summary>
 public sealed class RequestPermissionsTests
 {
-    public static TheoryData<string, Command, bool> Writes => new()
+    public static IEnumerable<ITheoryDataRow> Writes => new TheoryData<string, Command, bool>
     {
         { "put", new Command { Put = new PutRequest { Key = B("b") } }, true },
         { "put what is only read", new Command { Put = new PutRequest { Key = B("a") } }, false },
@@ -63,8 +63,8 @@ public sealed class RequestPermissionsTests
         Command.BodyOneofCase.StateHash
     ];
 
-    public static TheoryData<Command.BodyOneofCase> Bodies =>
-        [.. Enum.GetValues<Command.BodyOneofCase>().Where(static body => body != Command.BodyOneofCase.None)];
+    public static IEnumerable<ITheoryDataRow> Bodies =>
+        new TheoryData<Command.BodyOneofCase>(Enum.GetValues<Command.BodyOneofCase>().Where(static body => body != Command.BodyOneofCase.None));
 
     /// <summary>
     /// A member that does not know yet that authentication is on proposes in nobody's name, and a command of a later version may
@@ -72,7 +72,7 @@ public sealed class RequestPermissionsTests
     /// </summary>
     [Theory]
     [MemberData(nameof(Bodies))]
-    public void A_command_in_nobodys_name_is_refused(Command.BodyOneofCase body)
+    internal void A_command_in_nobodys_name_is_refused(Command.BodyOneofCase body)
     {
         using StoreHarness store = WithLeases();
         var command = new Command();
@@ -85,7 +85,7 @@ public sealed class RequestPermissionsTests
 
     [Theory]
     [MemberData(nameof(Writes))]
-    public void Writes_need_every_permission(string what, Command command, bool allowed)
+    internal void Writes_need_every_permission(string what, Command command, bool allowed)
     {
         Assert.NotEmpty(what);
         using StoreHarness store = WithLeases();
@@ -99,7 +99,7 @@ public sealed class RequestPermissionsTests
 
     [Theory]
     [MemberData(nameof(Writes))]
-    public void Nobody_and_those_recognised_before_the_last_change_are_refused(string what, Command command, bool allowed)
+    internal void Nobody_and_those_recognised_before_the_last_change_are_refused(string what, Command command, bool allowed)
     {
         Assert.NotEmpty(what);
         using StoreHarness store = WithLeases();

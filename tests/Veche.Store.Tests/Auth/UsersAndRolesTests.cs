@@ -9,7 +9,7 @@ namespace Veche.Store.Tests.Auth;
 /// <summary>What may be done to users and roles, and what is answered when it may not.</summary>
 public sealed class UsersAndRolesTests
 {
-    public static TheoryData<string, AuthCommand, StoreError> Refusals => new()
+    public static IEnumerable<ITheoryDataRow> Refusals => new TheoryData<string, AuthCommand, StoreError>
     {
         { "user without a name", AddUser(string.Empty), AuthErrors.UserEmpty },
         { "user twice", AddUser("alice"), AuthErrors.UserExists },
@@ -41,7 +41,7 @@ public sealed class UsersAndRolesTests
 
     [Theory]
     [MemberData(nameof(Refusals))]
-    public void What_cannot_be_done_is_refused_and_changes_nothing(string what, AuthCommand command, StoreError expected)
+    internal void What_cannot_be_done_is_refused_and_changes_nothing(string what, AuthCommand command, StoreError expected)
     {
         Assert.NotEmpty(what);
         using StoreHarness store = Enabled();
@@ -52,7 +52,7 @@ public sealed class UsersAndRolesTests
 
     [Theory]
     [MemberData(nameof(Refusals))]
-    public void Only_administrators_may_do_any_of_it(string what, AuthCommand command, StoreError expected)
+    internal void Only_administrators_may_do_any_of_it(string what, AuthCommand command, StoreError expected)
     {
         Assert.NotEmpty(what);
         Assert.NotNull(expected);

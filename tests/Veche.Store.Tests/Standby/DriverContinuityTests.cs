@@ -26,7 +26,7 @@ public sealed class DriverContinuityTests
     [InlineData(ClusterRole.Copying, 3, "still copying")]
     [InlineData(ClusterRole.Fenced, 3, "has been replaced")]
     [InlineData(ClusterRole.Standby, 2, "found at revision 2")]
-    public void A_source_that_is_itself_a_standby_may_recover_and_is_then_hashed_whatever_its_size(ClusterRole role, long revision, string problem)
+    internal void A_source_that_is_itself_a_standby_may_recover_and_is_then_hashed_whatever_its_size(ClusterRole role, long revision, string problem)
     {
         using var site = new ScriptedStandby(usedBytes: LargeBytes);
         StandbyState state = StandbyOf(3).InRole(role).Knowing(Remote(OwnId));
@@ -106,7 +106,7 @@ public sealed class DriverContinuityTests
     [InlineData(Kind.Veche, false, "Fetch Follow Attach Wait(250)")]
     [InlineData(Kind.Veche, true, "Fetch Wait(250)")]
     [InlineData(Kind.Etcd, false, "Fetch Wait(250)")]
-    public void Only_a_Veche_source_that_lost_an_epoch_counts_as_restored(Kind kind, bool hasOwnEpoch, string steps)
+    internal void Only_a_Veche_source_that_lost_an_epoch_counts_as_restored(Kind kind, bool hasOwnEpoch, string steps)
     {
         using var site = new ScriptedStandby(new(StandbyOfKind(kind)) { History = { Planned(8, 2) } });
         site.SourceState = (hasOwnEpoch ? Primary(Forced(9, 2)) : Primary()).Knowing(Remote(OwnId));
@@ -120,7 +120,7 @@ public sealed class DriverContinuityTests
     [InlineData(Kind.Etcd, 2, 3)]
     [InlineData(Kind.Etcd, 3, 4)]
     [InlineData(Kind.Etcd, 4, 4)]
-    public void Revisions_wait_for_the_hash_unless_the_source_can_no_longer_compute_it(Kind kind, long compacted, long reached)
+    internal void Revisions_wait_for_the_hash_unless_the_source_can_no_longer_compute_it(Kind kind, long compacted, long reached)
     {
         using var site = new ScriptedStandby(StandbyOfKind(kind));
         site.Source.Put("c", "1");
@@ -135,7 +135,7 @@ public sealed class DriverContinuityTests
     [InlineData(Kind.Veche, false)]
     [InlineData(Kind.Veche, true)]
     [InlineData(Kind.Archive, true)]
-    public void A_restored_source_that_is_compacted_past_the_standby_is_found_before_its_revisions_are_applied(Kind kind, bool isOwnCompacted)
+    internal void A_restored_source_that_is_compacted_past_the_standby_is_found_before_its_revisions_are_applied(Kind kind, bool isOwnCompacted)
     {
         int stores = 0;
         using var site = new ScriptedStandby(StandbyOfKind(kind), store =>
@@ -176,7 +176,7 @@ public sealed class DriverContinuityTests
     [Theory]
     [InlineData(ClusterRole.Primary, 2)]
     [InlineData(ClusterRole.Copying, 4)]
-    public void A_source_that_cannot_hash_its_keys_is_not_taken_for_an_earlier_release(ClusterRole role, long revision)
+    internal void A_source_that_cannot_hash_its_keys_is_not_taken_for_an_earlier_release(ClusterRole role, long revision)
     {
         using var site = new ScriptedStandby();
         CompactPastTheStandby(site.Source);

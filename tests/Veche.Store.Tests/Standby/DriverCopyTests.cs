@@ -102,7 +102,7 @@ public sealed class DriverCopyTests
     [InlineData("newer", ClusterRole.Standby, false)]
     [InlineData("newer", ClusterRole.Fenced, false)]
     [InlineData("forced", ClusterRole.Standby, true)]
-    public void All_revisions_are_saved_unless_a_forced_promotion_tells_which_are_shared(string source, ClusterRole role, bool mayReplace)
+    internal void All_revisions_are_saved_unless_a_forced_promotion_tells_which_are_shared(string source, ClusterRole role, bool mayReplace)
     {
         using var site = new ScriptedStandby(new(StandbyOf(1, Planned(8, 2)))
         {
@@ -128,7 +128,7 @@ public sealed class DriverCopyTests
     [InlineData(ClusterRole.Fenced, true, 3UL, "has been replaced")]
     [InlineData(ClusterRole.Fenced, false, OwnId, "has been replaced")]
     [InlineData(ClusterRole.Standby, true, OwnId, "has been replaced")]
-    public void Two_branches_that_wait_for_each_other_are_told_from_a_source_that_is_merely_fenced(ClusterRole role, bool isSplit, ulong next, string problem)
+    internal void Two_branches_that_wait_for_each_other_are_told_from_a_source_that_is_merely_fenced(ClusterRole role, bool isSplit, ulong next, string problem)
     {
         using ScriptedStandby site = AboutToCopy(StandbyOf(1, Forced(8, 3)).InRole(role));
         site.SourceState = StandbyOf(next, Forced(isSplit ? 9UL : 8, 3)).InRole(ClusterRole.Fenced);
@@ -141,7 +141,7 @@ public sealed class DriverCopyTests
     [InlineData(ClusterRole.Fenced, false, false, false)]
     [InlineData(ClusterRole.Standby, true, false, false)]
     [InlineData(ClusterRole.Standby, false, true, true)]
-    public void Another_history_replaces_only_data_that_was_given_up(ClusterRole role, bool isSplit, bool mayReplace, bool copies)
+    internal void Another_history_replaces_only_data_that_was_given_up(ClusterRole role, bool isSplit, bool mayReplace, bool copies)
     {
         using var site = new ScriptedStandby(new(StandbyOf(1, Forced(8, 3)))
         {

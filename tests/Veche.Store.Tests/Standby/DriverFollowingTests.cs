@@ -13,7 +13,7 @@ public sealed class DriverFollowingTests
     [InlineData(Kind.Veche, PromotionChecks.NoAuthRevision, "Fetch Hash")]
     [InlineData(Kind.Etcd, 1UL, "Fetch Hash")]
     [InlineData(Kind.Archive, 1UL, "Fetch")]
-    public void A_new_leader_compares_everything_once_and_then_the_leases_at_its_interval(Kind kind, ulong authRevision, string first)
+    internal void A_new_leader_compares_everything_once_and_then_the_leases_at_its_interval(Kind kind, ulong authRevision, string first)
     {
         using var site = new ScriptedStandby(StandbyOfKind(kind));
         var usual = new FetchRequest { After = 3, MaxBytes = 768 << 10, WaitMs = 100, AuthRevision = 1, AcceptsDeletedRanges = true };
@@ -117,7 +117,7 @@ public sealed class DriverFollowingTests
     [Theory]
     [InlineData(Kind.Etcd, "has an alarm")]
     [InlineData(Kind.Veche, "'veche standby status' there")]
-    public void A_problem_of_the_source_breaks_the_standby(Kind kind, string problem)
+    internal void A_problem_of_the_source_breaks_the_standby(Kind kind, string problem)
     {
         using var site = new ScriptedStandby(StandbyOfKind(kind));
         site.Round(report => report.Problem = "has an alarm");

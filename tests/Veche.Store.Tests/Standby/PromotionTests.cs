@@ -300,7 +300,7 @@ public sealed class PromotionTests : IDisposable
     [InlineData("put", ClusterRole.Standby)]
     [InlineData("delete", ClusterRole.Standby)]
     [InlineData("expiry", ClusterRole.Primary)]
-    public void A_write_past_the_fence_of_etcd_aborts_the_cutover_but_an_expiry_does_not(string change, ClusterRole outcome)
+    internal void A_write_past_the_fence_of_etcd_aborts_the_cutover_but_an_expiry_does_not(string change, ClusterRole outcome)
     {
         _a.Harness.Put("plain", "1");
         FollowAsEtcd();

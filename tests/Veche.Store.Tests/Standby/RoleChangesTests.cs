@@ -27,7 +27,7 @@ public sealed class RoleChangesTests
     [InlineData(ClusterRole.Standby, 0, 3, ClusterRole.Standby, 0)]
     [InlineData(ClusterRole.Fenced, 2, 0, ClusterRole.Fenced, 2)]
     [InlineData(ClusterRole.Copying, 0, 2, ClusterRole.Copying, 0)]
-    public void A_cluster_is_fenced_while_it_has_revisions_to_roll_back(ClusterRole role, long marked, long fork, ClusterRole next, long nextMarked) =>
+    internal void A_cluster_is_fenced_while_it_has_revisions_to_roll_back(ClusterRole role, long marked, long fork, ClusterRole next, long nextMarked) =>
         AssertNext(
             new(StandbyOf(1)) { Role = next, RollbackAfter = nextMarked, NeedsCopy = next != ClusterRole.Standby },
             new(StandbyOf(1)) { Role = role, RollbackAfter = marked },

@@ -69,14 +69,14 @@ public sealed class SourceChecksTests
     [Theory]
     [InlineData(ClusterRole.Primary)]
     [InlineData(ClusterRole.Standby)]
-    public void A_cluster_without_a_source_follows_only_a_promoted_one(ClusterRole role) =>
+    internal void A_cluster_without_a_source_follows_only_a_promoted_one(ClusterRole role) =>
         AssertSays("has not been promoted", Admit(Primary().InRole(role), Primary()).Problem);
 
     [Theory]
     [InlineData(ClusterRole.Standby, 3, true)]
     [InlineData(ClusterRole.Standby, 4, false)]
     [InlineData(ClusterRole.Fenced, 4, true)]
-    public void A_source_must_have_the_requested_revision_unless_a_copy_follows(ClusterRole role, long after, bool isAdmitted)
+    internal void A_source_must_have_the_requested_revision_unless_a_copy_follows(ClusterRole role, long after, bool isAdmitted)
     {
         var own = new SourceReport { ClusterId = OwnId, State = StandbyOf(1).InRole(role), Revision = 9 };
         Assert.Equal(isAdmitted, SourceChecks.Admit(own, new() { After = after }, Remote(1), ReportOf(Primary()), copiesAgain: false).Problem is null);

@@ -1,7 +1,7 @@
 namespace Veche.Lab.Incidents.Lessons;
 
 /// <summary>What a setting, or a rule of a protocol, is for: each once without it and once with it, under the same script.</summary>
-public static class LessonCatalogue
+internal static class LessonCatalogue
 {
     /// <summary>All of them.</summary>
     public static IReadOnlyList<Incident> All { get; } =

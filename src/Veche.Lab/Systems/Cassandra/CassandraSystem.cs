@@ -5,7 +5,7 @@ using Veche.Lab.Worlds;
 namespace Veche.Lab.Systems.Cassandra;
 
 /// <summary>A Cassandra table with a replica of everything on each node: Dynamo's way of replicating.</summary>
-public sealed class CassandraSystem : LabSystem
+internal sealed class CassandraSystem : LabSystem
 {
     private static readonly string[] Levels = ["ANY", "ONE", "TWO", "THREE", "QUORUM", "ALL", "LOCAL_ONE", "LOCAL_QUORUM", "EACH_QUORUM"];
 

@@ -5,7 +5,7 @@ using Veche.Lab.Worlds;
 namespace Veche.Lab.Systems.ClickHouse;
 
 /// <summary>A replicated ClickHouse table, with Keeper.</summary>
-public sealed class ClickHouseSystem : LabSystem
+internal sealed class ClickHouseSystem : LabSystem
 {
     internal static readonly NumberSetting InsertQuorum = new(
         "insert_quorum", 0, 0, 9, "replicas", "An insert is answered once so many replicas have it; 0 or 1 for the one that took it, auto for a majority.")

@@ -5,7 +5,7 @@ using Veche.Lab.Worlds;
 namespace Veche.Lab.Systems.Kafka;
 
 /// <summary>A Kafka topic of one partition, with a replica on each broker and a KRaft controller.</summary>
-public sealed class KafkaSystem : LabSystem
+internal sealed class KafkaSystem : LabSystem
 {
     internal static readonly ChoiceSetting Acks = new(
         "acks", "all", ["0", "1", "all"], "Which replicas the producer waits for: none, the leader, or all replicas in sync.")

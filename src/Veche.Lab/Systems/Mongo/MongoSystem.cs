@@ -5,7 +5,7 @@ using Veche.Lab.Worlds;
 namespace Veche.Lab.Systems.Mongo;
 
 /// <summary>A MongoDB replica set, protocol version 1.</summary>
-public sealed class MongoSystem : LabSystem
+internal sealed class MongoSystem : LabSystem
 {
     internal const int MaxVoters = 7;
 

@@ -5,7 +5,7 @@ using Veche.Lab.Worlds;
 namespace Veche.Lab.Systems.Paxos;
 
 /// <summary>Multi-Paxos: one leader runs phase 1 for all slots at once, and then only phase 2 for each.</summary>
-public sealed class MultiPaxosSystem : LabSystem
+internal sealed class MultiPaxosSystem : LabSystem
 {
     internal static readonly NumberSetting HeartbeatInterval = new(
         "heartbeat-interval", 100, 1, 60_000, "ms", "How often the leader says that it lives. Paxos has no official settings; the times are Raft's.");

@@ -4,7 +4,7 @@ using Veche.Lab.Worlds;
 namespace Veche.Lab.Systems.Paxos;
 
 /// <summary>Paxos as Lamport first wrote it: each key is one decree, and any server may propose.</summary>
-public sealed class PaxosSystem : LabSystem
+internal sealed class PaxosSystem : LabSystem
 {
     internal static readonly ChoiceSetting Retry = new(
         "retry", "random", ["random", "at-once"], "How long a proposer waits after a refusal. Paxos has no official settings.");

@@ -5,7 +5,7 @@ using Veche.Lab.Worlds;
 namespace Veche.Lab.Systems.Ping;
 
 /// <summary>A database whose backup is promoted when the primary does not answer a ping: Pacemaker with MySQL, and many scripts that people wrote.</summary>
-public sealed class PingSystem : LabSystem
+internal sealed class PingSystem : LabSystem
 {
     internal static readonly NumberSetting PingInterval = new(
         "ping.interval", 1000, 10, 600_000, "ms", "How often the managers on the machines ping each other.");

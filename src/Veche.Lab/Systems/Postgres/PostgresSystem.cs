@@ -6,7 +6,7 @@ using Veche.Lab.Worlds;
 namespace Veche.Lab.Systems.Postgres;
 
 /// <summary>PostgreSQL with streaming replication, and Patroni beside each server.</summary>
-public sealed class PostgresSystem : LabSystem
+internal sealed class PostgresSystem : LabSystem
 {
     /// <summary>Patroni raises smaller values to these, in seconds.</summary>
     private const long MinTimeToLive = 20, MinRetryTimeout = 3;

@@ -5,7 +5,7 @@ using Veche.Lab.Worlds;
 namespace Veche.Lab.Systems.Raft;
 
 /// <summary>Consul's three read modes.</summary>
-public sealed class ConsulSystem : LabSystem
+internal sealed class ConsulSystem : LabSystem
 {
     internal static readonly ChoiceSetting Consistency = new(
         "consistency",

@@ -5,7 +5,7 @@ using Veche.Lab.Worlds;
 namespace Veche.Lab.Systems.Raft;
 
 /// <summary>Raft as etcd runs it, by the product's own protocol core.</summary>
-public sealed class RaftSystem : LabSystem
+internal sealed class RaftSystem : LabSystem
 {
     internal static readonly NumberSetting HeartbeatInterval = new("heartbeat-interval", 100, 1, 60_000, "ms", "How often the leader sends heartbeats.");
 

@@ -4,7 +4,7 @@ using Veche.Lab.Worlds;
 namespace Veche.Lab.Systems.Raft;
 
 /// <summary>Veche's write and read concerns, on its own protocol core.</summary>
-public sealed class VecheSystem : LabSystem
+internal sealed class VecheSystem : LabSystem
 {
     internal static readonly ChoiceSetting WriteConcern = new(
         "veche-write-concern",

@@ -5,7 +5,7 @@ using Veche.Lab.Worlds;
 namespace Veche.Lab.Systems.Redis;
 
 /// <summary>One shard of a Redis Cluster, with the masters of the other shards as voters.</summary>
-public sealed class RedisClusterSystem : LabSystem
+internal sealed class RedisClusterSystem : LabSystem
 {
     internal static readonly NumberSetting NodeTimeout = new(
         "cluster-node-timeout", 15_000, 100, 3_600_000, "ms", "A node that is silent for so long is suspected, and a master in a minority stops serving.");

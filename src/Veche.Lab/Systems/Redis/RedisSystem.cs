@@ -5,7 +5,7 @@ using Veche.Lab.Worlds;
 namespace Veche.Lab.Systems.Redis;
 
 /// <summary>A Redis master with replicas, looked after by Sentinels.</summary>
-public sealed class RedisSystem : LabSystem
+internal sealed class RedisSystem : LabSystem
 {
     internal static readonly NumberSetting DownAfter = new(
         "down-after-milliseconds", 30_000, 100, 3_600_000, "ms", "A master that has not answered a PING for so long counts as down for a Sentinel.");

@@ -5,7 +5,7 @@ using Veche.Lab.Worlds;
 namespace Veche.Lab.Systems.Riak;
 
 /// <summary>Riak KV, which follows Dynamo: sloppy quorums, hinted handoff, version vectors and siblings.</summary>
-public sealed class RiakSystem : LabSystem
+internal sealed class RiakSystem : LabSystem
 {
     internal static readonly NumberSetting Replicas = new("n_val", 3, 1, 7, "vnodes", "How many vnodes store a key.") { Aliases = ["N"] };
     internal static readonly ChoiceSetting R = Quorum("r", "quorum", "How many vnodes must answer a read, primaries or fallbacks.");

@@ -5,7 +5,7 @@ using Veche.Lab.Worlds;
 namespace Veche.Lab.Systems.Viewstamped;
 
 /// <summary>Viewstamped Replication Revisited (Liskov and Cowling, 2012).</summary>
-public sealed class ViewstampedSystem : LabSystem
+internal sealed class ViewstampedSystem : LabSystem
 {
     internal static readonly NumberSetting CommitInterval = new(
         "commit-interval", 100, 1, 60_000, "ms", "How often an idle primary sends COMMIT. The paper has no settings; the times are Raft's.");

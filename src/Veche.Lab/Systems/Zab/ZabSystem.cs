@@ -5,7 +5,7 @@ using Veche.Lab.Worlds;
 namespace Veche.Lab.Systems.Zab;
 
 /// <summary>ZooKeeper's atomic broadcast.</summary>
-public sealed class ZabSystem : LabSystem
+internal sealed class ZabSystem : LabSystem
 {
     internal static readonly NumberSetting TickTime = new(
         "tickTime", 2_000, 10, 600_000, "ms", "The unit of the limits below; the leader pings every half of it.");

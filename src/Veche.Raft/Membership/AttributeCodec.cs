@@ -8,7 +8,7 @@ namespace Veche.Raft;
 /// from its default is there. Tags are never used again for anything else. A version that does not know a tag passes over it when it is below
 /// <see cref="FirstThatMustBeKnown"/>; otherwise it does not take the configuration.
 /// </summary>
-internal static class MemberAttributes
+internal static class AttributeCodec
 {
     private const byte PriorityTag = 1;
 

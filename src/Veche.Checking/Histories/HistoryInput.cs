@@ -10,12 +10,18 @@ internal sealed class HistoryInput
 
     private const int FirstBufferBytes = 1 << 16;
     private readonly int _maxBytes;
-    private Stream? _source;
+    private readonly char[] _piece = [];
+    private StreamReader? _source;
+    private Encoder? _encoder;
+    private ReadOnlyMemory<byte> _pending;
     private byte[] _buffer;
     private int _start;
     private int _end;
 
-    public HistoryInput(Stream source, int maxBytes) => (_source, _maxBytes, _buffer) = (source, maxBytes, new byte[Math.Min(FirstBufferBytes, maxBytes)]);
+    /// <param name="source">Text in Latin-1 is taken for the bytes themselves, and any other becomes UTF-8.</param>
+    /// <param name="maxBytes">Of one event.</param>
+    public HistoryInput(StreamReader source, int maxBytes) =>
+        (_source, _maxBytes, _buffer, _piece) = (source, maxBytes, new byte[Math.Min(FirstBufferBytes, maxBytes)], new char[4096]);
 
     public HistoryInput(byte[] text, int line) => (_buffer, _end, Line) = (text, text.Length, line);
 
@@ -87,16 +93,24 @@ internal sealed class HistoryInput
             Array.Resize(ref _buffer, (int)Math.Min(_maxBytes, _buffer.Length * 2L));
         }
 
-        try
+        int before = _end;
+        while (_end < _buffer.Length && (!_pending.IsEmpty || ReadPiece(_source)))
         {
-            int read = _source.ReadAtLeast(_buffer.AsSpan(_end), _buffer.Length - _end, throwOnEndOfStream: false);
-            _end += read;
-            _source = _end < _buffer.Length ? null : _source;
-            return read > 0;
+            int count = Math.Min(_pending.Length, _buffer.Length - _end);
+            _pending[..count].CopyTo(_buffer.AsMemory(_end));
+            (_pending, _end) = (_pending[count..], _end + count);
         }
-        catch (DecoderFallbackException)
-        {
-            throw new HistoryFormatException(Line, "or one soon after it is not UTF-16, although the file begins as UTF-16; save it as UTF-8");
-        }
+
+        _source = _end < _buffer.Length ? null : _source;
+        return _end > before;
+    }
+
+    private bool ReadPiece(StreamReader source)
+    {
+        ReadOnlySpan<char> piece = _piece.AsSpan(0, source.Read(_piece));
+        _encoder ??= (source.CurrentEncoding == Encoding.Latin1 ? Encoding.Latin1 : Encoding.UTF8).GetEncoder();
+        byte[] bytes = new byte[_encoder.GetByteCount(piece, flush: false)];
+        _pending = bytes.AsMemory(0, _encoder.GetBytes(piece, bytes, flush: false));
+        return !piece.IsEmpty;
     }
 }

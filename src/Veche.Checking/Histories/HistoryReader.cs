@@ -1,19 +1,29 @@
 using System.Text.Json;
 
+using System.Text;
+
 namespace Veche.Checking.Histories;
 
 /// <summary>Reads a history from JSON, EDN or a Jepsen log, as <c>docs/checking.md</c> describes them.</summary>
 internal static class HistoryReader
 {
     /// <summary>Reads until the end of a stream.</summary>
-    /// <param name="source">UTF-8 or UTF-16, with or without a byte-order mark. Its first characters tell the format.</param>
+    /// <param name="source">UTF-8, or UTF-16 with a byte-order mark. Its first characters tell the format.</param>
     /// <param name="limits">How large it may be; null for <see cref="HistoryLimits.Default"/>.</param>
     /// <returns>The operations, paired and in order.</returns>
     /// <exception cref="HistoryFormatException">A line that cannot be read, is too long, or does not fit those before it.</exception>
     public static History Read(Stream source, HistoryLimits? limits = null)
     {
         limits ??= HistoryLimits.Default;
-        var input = new HistoryInput(WideText.ToUtf8(source), limits.MaxLineBytes);
+
+        // Latin-1 passes the bytes of a file without a mark through unchanged.
+        using var text = new StreamReader(source, Encoding.Latin1, detectEncodingFromByteOrderMarks: true, bufferSize: 1 << 16, leaveOpen: true);
+        var input = new HistoryInput(text, limits.MaxLineBytes);
+        if (input[0] == 0 || input[1] == 0)
+        {
+            throw new HistoryFormatException(1, "is not text, or is UTF-16 without a byte-order mark; save the file as UTF-8");
+        }
+
         var symbols = new Symbols();
         var builder = new HistoryBuilder(symbols, limits);
         var parser = new LineParser(symbols, builder);

@@ -124,11 +124,11 @@ public sealed class EventTests
     {
         // A terminal would wait for a second end of input.
         using var source = new MemoryStream([1]);
-        var input = new HistoryInput(source, 64);
+        var input = new HistoryInput(new StreamReader(source), 64);
         Assert.True(input.ReadMore());
         source.Position = 0;
         Assert.False(input.ReadMore());
-        Assert.False(new HistoryInput(Stream.Null, 64).ReadMore());
+        Assert.False(new HistoryInput(StreamReader.Null, 64).ReadMore());
     }
 
     private static History Parse(string text, HistoryLimits? limits = null) => Notation.Parse(text.Replace('|', '\n').Replace('\'', '"'), limits);

@@ -7,11 +7,18 @@ public sealed class HistoryReaderTests
     private const string Call = """{"process":0,"type":"invoke","f":"write","value":1}""";
 
     [Theory]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    public void UTF16_without_a_mark_is_named(string name) => Assert.Contains(
+        "without a byte-order mark",
+        Assert.Throws<HistoryFormatException>(() => HistoryReader.Read(new MemoryStream(System.Text.Encoding.GetEncoding(name).GetBytes("{}")))).Message,
+        StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("utf-8", false)]
     [InlineData("utf-8", true)]
     [InlineData("utf-16", true)]
-    [InlineData("utf-16", false)]
     [InlineData("utf-16BE", true)]
-    [InlineData("utf-16BE", false)]
     public void Files_are_read_however_they_were_saved(string name, bool isMarked)
     {
         const string Saved = """

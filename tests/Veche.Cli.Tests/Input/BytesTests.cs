@@ -79,12 +79,19 @@ public sealed class BytesTests
             BitConverter.ToString(ByteText.Encode(Words.Split("""  "\xc3\xa9\xff\U0001F600\351\u0041\0\a" """).Single()).ToByteArray()).ToLowerInvariant());
 
     [Theory]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    public void UTF16_without_a_mark_is_named(string name)
+    {
+        using var reader = new ByteReader(new MemoryStream(System.Text.Encoding.GetEncoding(name).GetBytes("put a b")));
+        Assert.Contains("without a byte-order mark", Assert.Throws<CommandFailedException>(reader.ReadLine).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("utf-8", false)]
     [InlineData("utf-8", true)]
     [InlineData("utf-16", true)]
-    [InlineData("utf-16", false)]
     [InlineData("utf-16BE", true)]
-    [InlineData("utf-16BE", false)]
     public void Transactions_are_read_however_they_were_saved(string name, bool isMarked)
     {
         var encoding = System.Text.Encoding.GetEncoding(name);

@@ -111,11 +111,10 @@ public sealed class ConfigurationFileTests
         const string Text = "name: čtyři\r\ninitial-cluster: čtyři=http://localhost:2380\r\n";
         Encoding[] encodings = [new UTF8Encoding(false), new UTF8Encoding(true), new UnicodeEncoding(false, true), new UnicodeEncoding(true, true)];
         Assert.All(encodings, encoding => Assert.Equal("čtyři", ConfigurationFile.Parse([.. encoding.GetPreamble(), .. encoding.GetBytes(Text)]).Name));
-        Assert.Equal("x", ConfigurationFile.Parse(new UnicodeEncoding(false, false).GetBytes("name: x\ninitial-cluster: x=http://localhost:2380")).Name);
-        Assert.Contains(
-            "not UTF-8 or UTF-16 text; save it as UTF-8",
-            Assert.Throws<OptionException>(() => ConfigurationFile.Parse([.. "name: "u8, 0xe9])).Message,
-            StringComparison.Ordinal);
+        Assert.All<byte[]>([[.. "name: "u8, 0xe9], Encoding.Unicode.GetBytes("name: x")], static file => Assert.Contains(
+            "not UTF-8, or UTF-16 with a byte-order mark; save it as UTF-8",
+            Assert.Throws<OptionException>(() => ConfigurationFile.Parse(file)).Message,
+            StringComparison.Ordinal));
     }
 
     [Theory]

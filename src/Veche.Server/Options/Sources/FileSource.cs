@@ -1,5 +1,6 @@
 using System.Globalization;
 using Veche.Server.Options.Settings;
+using Veche.Yaml;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -68,7 +69,7 @@ internal sealed class FileSource
         {
             string reason = exception.Message.Contains("duplicate key", StringComparison.OrdinalIgnoreCase)
                 ? $"line {exception.Start.Line} repeats a key; keep one of the two"
-                : ConfigurationText.InvisibleTrouble(text, exception.End.Line + 1) ?? $"line {exception.Start.Line}: {exception.Message}";
+                : InvisibleText.InvisibleTrouble(text, exception.End.Line + 1) ?? $"line {exception.Start.Line}: {exception.Message}";
             throw new OptionException($"the configuration file {_path} is not YAML, {reason}");
         }
 
@@ -137,9 +138,9 @@ internal sealed class FileSource
         }
 
         string text = scalar.Value!;
-        if (scalar.Style == ScalarStyle.Plain && ConfigurationText.IsWithNoBreakSpace(text))
+        if (scalar.Style == ScalarStyle.Plain && InvisibleText.IsWithNoBreakSpace(text))
         {
-            throw new OptionException($"the value of '{place}' in {_path}: {ConfigurationText.HasNoBreakSpace(scalar.Start.Line)}");
+            throw new OptionException($"the value of '{place}' in {_path}: {InvisibleText.HasNoBreakSpace(scalar.Start.Line)}");
         }
 
         if (setting.Form == SettingForm.Duration && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number))
@@ -163,7 +164,7 @@ internal sealed class FileSource
 
     private string NameOf(YamlNode key) => key is not YamlScalarNode { Value: { } name }
         ? throw new OptionException($"the configuration file {_path} has a name that is not text, line {key.Start.Line}")
-        : ConfigurationText.IsWithNoBreakSpace(name)
-            ? throw new OptionException($"the configuration file {_path}: {ConfigurationText.HasNoBreakSpace(key.Start.Line)}")
+        : InvisibleText.IsWithNoBreakSpace(name)
+            ? throw new OptionException($"the configuration file {_path}: {InvisibleText.HasNoBreakSpace(key.Start.Line)}")
             : name;
 }

@@ -1,4 +1,3 @@
-using System.Text;
 using Veche.Lab;
 
 namespace Veche.Cli.Lab.Configuration.Syntax;
@@ -31,7 +30,7 @@ internal sealed class SourceFiles
         byte[] bytes = new byte[MaxBytes + 1];
         int length = stream.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
         string text = length <= MaxBytes ? Decode(bytes[..length]) : throw new LabException($"{path} is too long: a configuration file has at most 1 MiB");
-        return text.Contains('\0', StringComparison.Ordinal) ? throw new LabException($"{path} is not text; save it as UTF-8") : text;
+        return text.Contains('\0', StringComparison.Ordinal) ? throw new LabException($"{path} is not text, or is UTF-16 without a byte-order mark; save it as UTF-8") : text;
     }
 
     /// <summary>The files that a path or a pattern names, beside the including file, in order. Null if they cannot be read.</summary>
@@ -59,8 +58,7 @@ internal sealed class SourceFiles
     /// <summary>Settings are ASCII, so comments in a legacy encoding may decode to anything.</summary>
     private static string Decode(byte[] bytes)
     {
-        Encoding unmarked = bytes is [not 0, 0, ..] ? Encoding.Unicode : bytes is [0, not 0, ..] ? Encoding.BigEndianUnicode : Encoding.UTF8;
-        using var reader = new StreamReader(new MemoryStream(bytes), unmarked, detectEncodingFromByteOrderMarks: true);
+        using var reader = new StreamReader(new MemoryStream(bytes));
         return reader.ReadToEnd().TrimEnd('\u001a').Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
     }
 }

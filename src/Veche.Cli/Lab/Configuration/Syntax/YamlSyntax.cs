@@ -1,5 +1,5 @@
 using Veche.Lab;
-using Veche.Server.Options.Sources;
+using Veche.Yaml;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
@@ -34,7 +34,7 @@ internal sealed class YamlSyntax(string file, string text)
             // The parser's message may quote a password.
             long line = (exception as YamlException)?.Start.Line ?? _parser.Current?.End.Line ?? 1;
             throw new LabException(
-                $"{file}:{line}: not valid YAML or JSON; {ConfigurationText.InvisibleTrouble(text, line + 2) ?? "check the indentation, quotes and brackets"}");
+                $"{file}:{line}: not valid YAML or JSON; {InvisibleText.InvisibleTrouble(text, line + 2) ?? "check the indentation, quotes and brackets"}");
         }
 
         return documents;
@@ -66,9 +66,9 @@ internal sealed class YamlSyntax(string file, string text)
 
     private void Add(Node mapping, Node key, Node value)
     {
-        if (ConfigurationText.IsWithNoBreakSpace(key.Value))
+        if (InvisibleText.IsWithNoBreakSpace(key.Value))
         {
-            throw new LabException($"{file}: {ConfigurationText.HasNoBreakSpace(key.Line)}");
+            throw new LabException($"{file}: {InvisibleText.HasNoBreakSpace(key.Line)}");
         }
 
         if (key.Value != "<<")

@@ -32,8 +32,8 @@ stage_build() {
 stage core-tests any "build" "a part of 'tests': the deterministic core, and the docs"
 stage_core_tests() {
     local project
-    for project in Raft Log Replica Store Archive; do
-        check_dotnet "Veche.$project.Tests" dotnet test -c Release --no-build --project "tests/Veche.$project.Tests"
+    for project in engine/Veche.{Raft,Log,Replica}.Tests server/Veche.{Store,Archive}.Tests; do
+        check_dotnet "${project#*/}" dotnet test -c Release --no-build --project "tests/$project"
     done
     check_dotnet "DocsTests" dotnet test -c Release --no-build --project tests/Veche.Cli.Tests --filter-class '*.DocsTests'
 }
@@ -165,7 +165,7 @@ stage_fresh_seeds() {
     local count=${VECHE_FRESH_SEEDS:-10000} project
     for project in Raft Log Replica; do
         check_dotnet "the properties of Veche.$project hold for seed $first_fresh_seed" env VECHE_FIRST_SEED="$first_fresh_seed" \
-            dotnet test -c Release --no-build --project "tests/Veche.$project.Tests" --filter-trait Category=Property
+            dotnet test -c Release --no-build --project "tests/engine/Veche.$project.Tests" --filter-trait Category=Property
     done
     check "$count seeds from $first_fresh_seed show no violation" simulate "$first_fresh_seed" "$count"
     check "healthy members serve beside unhealthy ones in 5000 seeds from $first_fresh_seed" simulate "$first_fresh_seed" 5000 --scenario gray
@@ -201,20 +201,20 @@ stage_etcd_tools() { check "etcd and etcdctl are installed" eng/setup-conformanc
 
 stage conformance root "build etcd-tools" "etcdctl and dotnet-etcd against real processes"
 stage_conformance() {
-    check "the conformance tests build" dotnet build -c Release tests/Veche.Conformance -v quiet -nologo
+    check "the conformance tests build" dotnet build -c Release tests/server/Veche.Conformance -v quiet -nologo
     check_dotnet "conformance tests" \
-        "${short_lived[@]}" VECHE_CONFORMANCE_BINARY="$(fastest_program)" dotnet test -c Release --no-build --project tests/Veche.Conformance
+        "${short_lived[@]}" VECHE_CONFORMANCE_BINARY="$(fastest_program)" dotnet test -c Release --no-build --project tests/server/Veche.Conformance
 }
 
 stage kestrel root "conformance" "the same tests without the HTTP/2 front"
 stage_kestrel() {
     check_dotnet "conformance tests through Kestrel alone" \
-        "${short_lived[@]}" VECHE_VECHE_KESTREL_ONLY=true dotnet test -c Release --no-build --project tests/Veche.Conformance
+        "${short_lived[@]}" VECHE_VECHE_KESTREL_ONLY=true dotnet test -c Release --no-build --project tests/server/Veche.Conformance
 }
 
 stage conformance-etcd root "conformance" "the same tests against etcd, to test the tests"
 stage_conformance_etcd() {
-    check_dotnet "conformance tests against etcd" env VECHE_CONFORMANCE_TARGET=etcd dotnet test -c Release --no-build --project tests/Veche.Conformance
+    check_dotnet "conformance tests against etcd" env VECHE_CONFORMANCE_TARGET=etcd dotnet test -c Release --no-build --project tests/server/Veche.Conformance
 }
 
 stage native root "native-build etcd-tools" "the native program, used as an operator does"
@@ -356,8 +356,8 @@ stage_tutorial_sqlite() { check_sum "tutorial of SQLite" eng/check-tutorials --n
 stage database root "build" "a replicated SQLite database under generated SQL, faults, full disks and crowds"
 stage_database() {
     local tests=Veche.Embedding.EntityFrameworkCore.Tests
-    check "generated SQL" env VECHE_SQL_SEEDS=100 "tests/$tests/bin/Release/net10.0/$tests" --filter-class '*GeneratedSqlTests'
-    check "generated programs" env VECHE_PROGRAM_SEEDS=50 "tests/$tests/bin/Release/net10.0/$tests" --filter-class '*ProgramTests'
+    check "generated SQL" env VECHE_SQL_SEEDS=100 "tests/sqlite/$tests/bin/Release/net10.0/$tests" --filter-class '*GeneratedSqlTests'
+    check "generated programs" env VECHE_PROGRAM_SEEDS=50 "tests/sqlite/$tests/bin/Release/net10.0/$tests" --filter-class '*ProgramTests'
     check_sum "real processes" eng/check-database --no-build faults full pauses overflow large
 }
 

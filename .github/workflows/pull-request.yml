@@ -42,6 +42,6 @@ jobs:
       - name: The embedded engine replicates
         run: dotnet run -c Release --project samples/Veche.Samples.Counter | grep -w 55
       - name: The log works on this file system
-        run: dotnet test -c Release --project tests/Veche.Log.Tests
+        run: dotnet test -c Release --project tests/engine/Veche.Log.Tests
       - name: Clusters start, serve and fail over
-        run: dotnet test -c Release --project tests/Veche.Testing.Tests
+        run: dotnet test -c Release --project tests/clients/Veche.Testing.Tests

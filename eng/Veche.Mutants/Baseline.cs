@@ -24,7 +24,7 @@ internal static class Baseline
         var oneByOne = Partitioner.Create(processes.Keys.ToArray(), loadBalance: true);
         Parallel.ForEach(oneByOne, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, project =>
         {
-            string[] sources = Directory.GetFiles(Path.Combine(workspace.Root, "tests", project), "*.cs", SearchOption.AllDirectories);
+            string[] sources = Directory.GetFiles(Path.Combine(workspace.Root, Workspace.FolderOf(project)), "*.cs", SearchOption.AllDirectories);
             string[] tests = processes[project].Tests();
             foreach ((int i, string test) in tests.Index())
             {

@@ -6,37 +6,39 @@ internal static class Scope
     /// <summary>Tests here were written for the survivors among all mutants but the wrong names. Each is the start of a path.</summary>
     private static readonly string[] Searched =
     [
-        "src/Veche.Raft/",
-        "src/Veche.Log/",
-        "src/Veche.Replica/",
-        "src/Veche.Store/",
-        "src/Veche.Archive/",
+        "src/engine/Veche.Raft/",
+        "src/engine/Veche.Log/",
+        "src/engine/Veche.Replica/",
+        "src/server/Veche.Store/",
+        "src/server/Veche.Archive/",
 
         // Authorization.
-        "src/Veche.Server/Auth/",
-        "src/Veche.Server/Services/AuthService",
+        "src/server/Veche.Server/Pipeline/Auth/",
+        "src/server/Veche.Server/Services/AuthService",
 
         // Verdicts.
-        "src/Veche.Checking/",
-        "src/Veche.Cli/Drills/Judging/",
-        "src/Veche.Cli/Drills/ClosingTest",
-        "src/Veche.Cli/Drills/DrillResult",
-        "src/Veche.Cli/Drills/FaultEvidence",
+        "src/tools/Veche.Checking/",
+        "src/tools/Veche.Drills/Judging/",
+        "src/tools/Veche.Drills/ClosingTest",
+        "src/tools/Veche.Drills/DrillResult",
+        "src/tools/Veche.Drills/FaultEvidence",
 
         // The proof of an embedded engine's new code. Its rules are in Veche.Replica.
-        "src/Veche.Hosting/State/RecordExchange",
+        "src/engine/Veche.Hosting/State/RecordExchange",
     ];
 
     /// <summary>The code that stores, deletes, admits or judges.</summary>
     private static readonly string[] Paths =
     [
         .. Searched,
-        "src/Veche.Hosting/", "src/Veche.Embedding/", "src/Veche.Embedding.Sqlite/", "src/Veche.Pages/",
-        "src/Shared/Network/", "src/Veche.Server.Transport/Tls/", "src/Veche.Server/Tls/",
-        "src/Veche.Server/Start/", "src/Veche.Server/Recovery/", "src/Veche.Server/Snapshots/", "src/Veche.Server/Archiving/", "src/Veche.Server/Standby/",
-        "src/Veche.Server/Integrity/", "src/Veche.Server/Audit/", "src/Veche.Server/Upkeep/", "src/Veche.Server/Leases/", "src/Veche.Server/Writes/",
-        "src/Veche.Server/ExactlyOnce/", "src/Veche.Server/Admission/", "src/Veche.Server/Membership/",
-        "src/Veche.Server/Limits/", "src/Veche.Cli/Undo/", "src/Veche.Client/",
+        "src/engine/Veche.Hosting/", "src/engine/Veche.Embedding/", "src/sqlite/Veche.Embedding.Sqlite/", "src/sqlite/Veche.Pages/",
+        "src/Shared/Network/", "src/server/Veche.Server.Transport/Tls/", "src/server/Veche.Server/Transports/Tls/",
+        "src/server/Veche.Server/Start/", "src/server/Veche.Server/Operations/Recovery/", "src/server/Veche.Server/Operations/Snapshots/",
+        "src/server/Veche.Server/Operations/Archiving/", "src/server/Veche.Server/Operations/Standby/",
+        "src/server/Veche.Server/Operations/Integrity/", "src/server/Veche.Server/Operations/Audit/", "src/server/Veche.Server/Operations/Upkeep/",
+        "src/server/Veche.Server/Services/Leases/", "src/server/Veche.Server/Pipeline/Writes/",
+        "src/server/Veche.Server/Pipeline/ExactlyOnce/", "src/server/Veche.Server/Pipeline/Admission/", "src/server/Veche.Server/Operations/Membership/",
+        "src/server/Veche.Server/Pipeline/Limits/", "src/Veche.Cli/Undo/", "src/clients/Veche.Client/",
     ];
 
     /// <summary>Those of the README's test projects that are about this code, the longest first.</summary>
@@ -44,7 +46,7 @@ internal static class Scope
     [
         "Veche.Server.Tests", "Veche.Cli.Tests", "Veche.Simulation.Tests", "Veche.Store.Tests", "Veche.Embedding.Tests", "Veche.Hosting.Tests",
         "Veche.Embedding.Testing.Tests", "Veche.Exploration.Tests", "Veche.Replica.Tests", "Veche.Raft.Tests", "Veche.Log.Tests", "Veche.Archive.Tests",
-        "Veche.Checking.Tests", "Veche.Client.Tests", "Veche.Proxy.Tests", "Veche.Embedding.EntityFrameworkCore.Tests",
+        "Veche.Checking.Tests", "Veche.Client.Tests", "Veche.Proxy.Tests", "Veche.Embedding.EntityFrameworkCore.Tests", "Veche.Pages.Tests",
     ];
 
     public static bool Contains(string path) => path.EndsWith(".cs", StringComparison.Ordinal) && IsIn(Paths, path);

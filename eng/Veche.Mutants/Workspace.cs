@@ -23,7 +23,10 @@ internal sealed partial class Workspace(string directory, string[] testProjects)
     public static string[] CheckoutFiles() =>
         [.. Git("ls-files", "-z", "--cached", "--others", "--exclude-standard").Where(File.Exists).Distinct().Order(StringComparer.Ordinal)];
 
-    public string OutputOf(string testProject) => Path.Combine(Root, "tests", testProject, "bin", "Release", "net10.0");
+    /// <summary>Relative to the checkout, and to its copy.</summary>
+    public static string FolderOf(string testProject) => Directory.GetDirectories("tests").Append("tests").Select(group => $"{group}/{testProject}").First(Directory.Exists);
+
+    public string OutputOf(string testProject) => Path.Combine(Root, FolderOf(testProject), "bin", "Release", "net10.0");
 
     /// <summary>Returns the mutants that are in the build. The compiler names only a line, so all mutants of a member with an error are left out.</summary>
     public List<Mutant> Build(IEnumerable<Mutant> sample)
@@ -106,10 +109,10 @@ internal sealed partial class Workspace(string directory, string[] testProjects)
         }
 
         Fingerprint = Digest.Of(string.Concat(digests));
-        IEnumerable<string> projects = testProjects.Select(static project => $"""<Project Path="tests/{project}/{project}.csproj" />""");
+        IEnumerable<string> projects = testProjects.Select(static project => $"""<Project Path="{FolderOf(project)}/{project}.csproj" />""");
         File.WriteAllText(Path.Combine(Root, "Mutants.slnx"), $"<Solution>{string.Concat(projects)}</Solution>");
     }
 
-    [GeneratedRegex(@"(?<file>src/(Veche|Shared)[^(\n]*\.cs)\((?<line>\d+),\d+\): error [^[\n]*")]
+    [GeneratedRegex(@"(?<file>src/(\w+/)?(Veche|Shared)[^(\n]*\.cs)\((?<line>\d+),\d+\): error [^[\n]*")]
     private static partial Regex CompilerError();
 }

@@ -60,7 +60,7 @@ def dotnet(work: str, verb: str, projects: list[str], *options: str) -> None:
 
 def pack(work: str, feed: str, no_build: bool) -> None:
     """Only the packages that the sample needs, with the analyzer that Veche.Replica carries."""
-    projects = [f"{SAMPLES.parent}/src/Veche.{name}/Veche.{name}.csproj" for name in ("Analyzers", *PACKAGES)]
+    projects = [str(next(SAMPLES.parent.glob(f"src/*/Veche.{name}/Veche.{name}.csproj"))) for name in ("Analyzers", *PACKAGES)]
     dotnet(work, "pack", projects, f"-p:PackageOutputPath={feed}", *(["--no-build"] if no_build else []))
 
 

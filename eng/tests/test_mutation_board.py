@@ -11,14 +11,14 @@ DOTNET = """#!/bin/sh
 mkdir -p src/Veche.Cli/bin/Release/net10.0 && cp veche src/Veche.Cli/bin/Release/net10.0/
 """
 VECHE = """#!/bin/sh
-grep -q bug "$(dirname "$0")/../../../../Veche.Raft/rules" || exit 0
+grep -q bug "$(dirname "$0")/../../../../engine/Veche.Raft/rules" || exit 0
 [ "$1" = sim ] && echo "VIOLATED: a rule, by 1 seeds: 7" || echo "VIOLATED in scenario election: a rule: broken"
 exit 1
 """
 PATCH = """A rule is changed
 
---- a/src/Veche.Raft/rules
-+++ b/src/Veche.Raft/rules
+--- a/src/engine/Veche.Raft/rules
++++ b/src/engine/Veche.Raft/rules
 @@ -1 +1 @@
 -first rule
 +{}
@@ -28,7 +28,7 @@ PATCH = """A rule is changed
 class BoardTests(unittest.TestCase):
     def board(self, second_rule, mutation, *options, recorded=""):
         root = self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        files = {"bin/dotnet": DOTNET, "veche": VECHE, "src/Veche.Raft/rules": f"first rule\n{second_rule}\n",
+        files = {"bin/dotnet": DOTNET, "veche": VECHE, "src/engine/Veche.Raft/rules": f"first rule\n{second_rule}\n",
                  "tests/Mutations/changed.patch": PATCH.format(mutation), "tests/Mutations/results.tsv": recorded}
         for name, text in files.items():
             (root / name).parent.mkdir(parents=True, exist_ok=True)

@@ -4,8 +4,8 @@ using System.Text;
 using Veche.Checking;
 using Veche.Checking.Histories;
 using Veche.Checking.Models;
-using Veche.Cli.Client;
 using Veche.Cli.Performance;
+using Veche.Remote;
 
 namespace Veche.Cli;
 

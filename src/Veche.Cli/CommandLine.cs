@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.CommandLine.Invocation;
 using Veche.Cli.Audit;
 using Veche.Cli.Backups;
-using Veche.Cli.Client;
 using Veche.Cli.Completion;
 using Veche.Cli.Dev;
 using Veche.Cli.Doctor;
@@ -32,6 +31,7 @@ using Veche.Cli.Users;
 using Veche.Cli.Watches;
 using Veche.Proxy;
 using Veche.Proxy.Gateway;
+using Veche.Remote;
 using Veche.Server.Options;
 
 namespace Veche.Cli;
@@ -141,6 +141,6 @@ internal static class CommandLine
         }
 
         int code = await parsed.InvokeAsync(configuration, cancellationToken).ConfigureAwait(false);
-        return parsed.Action is ParseErrorAction ? ExitCode.OfWrongCommandLine(parsed.CommandResult.Command) : code;
+        return parsed.Action is ParseErrorAction ? WrongCommandLine.CodeOf(parsed.CommandResult.Command) : code;
     }
 }

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
-using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Exploration;
+using Veche.Remote;
 
 namespace Veche.Cli;
 

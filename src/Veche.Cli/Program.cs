@@ -1,9 +1,9 @@
 using System.Runtime;
 using Veche.Cli;
-using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Memory;
 using Veche.Cli.Proxies;
+using Veche.Remote;
 
 // Background collections do not compact the heap.
 GCSettings.LatencyMode = GCLatencyMode.Batch;

@@ -1,11 +1,11 @@
 using System.Collections;
 using System.CommandLine;
 using System.Runtime.InteropServices;
-using Veche.Cli.Client;
 using Veche.Cli.Logging;
 using Veche.Cli.Memory;
 using Veche.Cli.Serve;
 using Veche.Hosting.Threads;
+using Veche.Remote;
 using Veche.Server;
 using Veche.Server.Options;
 

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using Veche.Cli.Dev;
-using Veche.Cli.Status;
 using Veche.Cli.Tests.Client;
+using Veche.Remote;
 using Veche.Server;
 
 namespace Veche.Cli.Tests;

@@ -4,6 +4,7 @@ using Spectre.Console;
 using Veche.Api;
 using Veche.Cli.Dev;
 using Veche.Cli.Status;
+using Veche.Remote;
 
 namespace Veche.Cli.Tests;
 

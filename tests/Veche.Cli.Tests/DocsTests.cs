@@ -18,7 +18,7 @@ public sealed partial class DocsTests
         string folder = Path.Combine(Repository.Root, "src");
         string map = File.ReadAllText(Path.Combine(folder, "README.md"));
         None(
-            from project in Directory.EnumerateDirectories(folder).SelectMany(static one => Directory.EnumerateFiles(one, "*.csproj"))
+            from project in Directory.EnumerateFiles(folder, "*.csproj", SearchOption.AllDirectories)
             where !map.Contains($"`{Path.GetFileNameWithoutExtension(project)}`", StringComparison.Ordinal)
             select NameOf(project),
             "Add these projects to src/README.md");

@@ -1,4 +1,4 @@
-"""A client that behaves as the model's (LabClient in src/Veche.Lab), so that a difference in the results is one of the servers.
+"""A client that behaves as the model's (LabClient in src/tools/Veche.Lab), so that a difference in the results is one of the servers.
 
 It asks the server beside it first, goes on to the next when one refuses or is silent, and never repeats a write whose outcome is unknown.
 """

@@ -1,4 +1,4 @@
-"""What clients were told in a real run, judged by the rules of the laboratory's own judge (Ledger, Findings and Service in src/Veche.Lab)."""
+"""What clients were told in a real run, judged by the rules of the laboratory's own judge (Ledger, Findings and Service in src/tools/Veche.Lab)."""
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass, field

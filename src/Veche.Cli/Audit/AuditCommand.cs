@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
+using Veche.Remote;
 using Veche.Server;
 using Veche.Server.Audit;
 

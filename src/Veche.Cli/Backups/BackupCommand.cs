@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
+using Veche.Remote;
 using Veche.Server.Archiving;
 using Veche.Server.Options;
 

@@ -1,5 +1,5 @@
-using Veche.Cli.Client;
 using Veche.Raft;
+using Veche.Remote;
 using Veche.Server.Options;
 using Veche.Store;
 using Veche.Store.Backups;

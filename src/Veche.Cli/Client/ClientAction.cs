@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Spectre.Console;
+using Veche.Cli.Input;
 using Veche.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Client;
 
@@ -36,7 +38,7 @@ internal static class ClientAction
     {
         TextWriter error = parsed.InvocationConfiguration.Error;
         ConnectionSettings? settings = null;
-        int? noVerdict = JudgeExitCode.IsOf(parsed.CommandResult.Command) ? JudgeExitCode.BadInput : null;
+        int? noVerdict = WrongCommandLine.Judges(parsed.CommandResult.Command) ? JudgeExitCode.BadInput : null;
         try
         {
             settings = ConnectionOptions.Read(parsed, Environment.GetEnvironmentVariable, AskPassword);

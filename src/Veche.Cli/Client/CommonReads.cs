@@ -3,6 +3,7 @@ using Veche.Api;
 using Veche.Api.Accounts;
 using Veche.Api.Members;
 using Veche.Cli.Keys;
+using Veche.Remote;
 
 namespace Veche.Cli.Client;
 

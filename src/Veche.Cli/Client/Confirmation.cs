@@ -1,3 +1,5 @@
+using Veche.Remote;
+
 namespace Veche.Cli.Client;
 
 /// <summary>Asks the operator before a change.</summary>

@@ -18,6 +18,7 @@ using Veche.Cli.Standby;
 using Veche.Cli.Status;
 using Veche.Cli.Upkeep;
 using Veche.Cli.Users;
+using Veche.Drills;
 
 namespace Veche.Cli.Client;
 
@@ -69,7 +70,7 @@ namespace Veche.Cli.Client;
 [JsonSerializable(typeof(Past.ChangeShape))]
 [JsonSerializable(typeof(Undo.UndoShape))]
 [JsonSerializable(typeof(Undo.UndoStepShape))]
-[JsonSerializable(typeof(Drills.DrillResult))]
+[JsonSerializable(typeof(DrillResult))]
 [JsonSerializable(typeof(Checking.Watching.WatchRecord))]
 [JsonSerializable(typeof(string[]))]
 internal sealed partial class OutputJson : JsonSerializerContext

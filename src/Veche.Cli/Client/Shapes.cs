@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Veche.Api;
+using Veche.Remote;
 
 namespace Veche.Cli.Client;
 

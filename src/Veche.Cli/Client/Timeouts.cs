@@ -1,4 +1,5 @@
 using System.Globalization;
+using Veche.Remote;
 using Veche.Server.Options;
 
 namespace Veche.Cli.Client;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
-using Veche.Cli.Status;
+using Veche.Drills;
+using Veche.Remote;
 
 namespace Veche.Cli.Dev;
 
@@ -100,7 +101,8 @@ internal sealed class DevCluster : IDisposable
 
     /// <summary>Kills and starts members for <c>veche drill</c> until the stop. Returns why that was not possible, or null.</summary>
     public async Task<string?> ServeDrillsAsync(CancellationToken stop) =>
-        (await Task.WhenAll(_members.Select(member => DevHook.ServeAsync(member.Member, verb => Obey(member, verb), stop))).ConfigureAwait(false))
+        (await Task.WhenAll(_members.Select(member =>
+            DevHook.ServeAsync(member.Member.Name, member.Member.PeerPort, verb => Obey(member, verb), stop))).ConfigureAwait(false))
         .OfType<string>().FirstOrDefault();
 
     public Task StopAsync() => Task.WhenAll(_members.Select(static member => member.StopAsync()));

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
 using Spectre.Console;
-using Veche.Cli.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Dev;
 

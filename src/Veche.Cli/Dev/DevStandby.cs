@@ -1,8 +1,7 @@
 using Grpc.Core;
 using Veche.Api.Replication;
-using Veche.Cli.Client;
 using Veche.Cli.Standby;
-using Veche.Cli.Status;
+using Veche.Remote;
 using Veche.Server.Standby;
 
 namespace Veche.Cli.Dev;

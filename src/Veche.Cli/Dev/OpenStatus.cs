@@ -2,8 +2,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using Grpc.Core;
 using Veche.Api;
-using Veche.Cli.Client;
-using Veche.Cli.Status;
+using Veche.Remote;
 
 namespace Veche.Cli.Dev;
 

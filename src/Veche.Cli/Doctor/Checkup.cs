@@ -1,6 +1,7 @@
 using System.Globalization;
 using Veche.Api.Members;
 using Veche.Cli.Status;
+using Veche.Remote;
 using Veche.Server.Standby.Etcd;
 
 namespace Veche.Cli.Doctor;

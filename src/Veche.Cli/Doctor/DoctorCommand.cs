@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Spectre.Console;
 using Veche.Cli.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Doctor;
 

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using Veche.Api;
-using Veche.Cli.Client;
 using Veche.Cli.Status;
+using Veche.Remote;
 
 namespace Veche.Cli.Doctor;
 

@@ -1,5 +1,5 @@
 using Veche.Api.Members;
-using Veche.Cli.Status;
+using Veche.Remote;
 
 namespace Veche.Cli.Doctor;
 

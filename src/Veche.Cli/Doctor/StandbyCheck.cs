@@ -1,6 +1,6 @@
 using Veche.Api.Replication;
 using Veche.Cli.Standby;
-using Veche.Cli.Status;
+using Veche.Remote;
 using Veche.Server.Standby;
 
 namespace Veche.Cli.Doctor;

@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.Runtime.InteropServices;
 using Veche.Cli.Client;
-using Veche.Cli.Dev;
-using Veche.Cli.Status;
+using Veche.Drills;
+using Veche.Remote;
+using static Veche.Drills.Refusals;
 
 namespace Veche.Cli.Drills;
 
@@ -18,8 +19,6 @@ internal static class DrillCommand
         var options = new DrillOptions(command);
         return command.Does((context, cancellationToken) => RunAsync(context, options, cancellationToken));
     }
-
-    public static CommandFailedException Refusal(string why) => new(JudgeExitCode.BadInput, why);
 
     private static async Task<int> RunAsync(ClientContext context, DrillOptions options, CancellationToken cancellationToken)
     {

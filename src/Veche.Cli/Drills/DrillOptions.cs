@@ -1,9 +1,11 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using Veche.Cli.Client;
+using Veche.Drills;
+using Veche.Remote;
 using Veche.Server.Semantics;
 using Veche.Store.Writing;
-using static Veche.Cli.Drills.DrillCommand;
+using static Veche.Drills.Refusals;
 
 namespace Veche.Cli.Drills;
 

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Veche.Checking.Histories;
 using Veche.Cli.Client;
 using Veche.Cli.Simulate.Report;
+using Veche.Drills;
 using Veche.Simulation.Faults;
 using Veche.Simulation.Tracing;
 using static System.FormattableString;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Veche.Cli.Client;
 using Veche.Cli.Status;
+using Veche.Remote;
 
 namespace Veche.Cli.Endpoints;
 

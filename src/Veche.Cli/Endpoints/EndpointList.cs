@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Veche.Api;
 using Veche.Cli.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Endpoints;
 

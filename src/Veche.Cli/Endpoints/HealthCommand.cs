@@ -6,6 +6,7 @@ using Grpc.Core;
 using Veche.Api;
 using Veche.Cli.Client;
 using Veche.Cli.Status;
+using Veche.Remote;
 using Veche.Server.Standby;
 
 namespace Veche.Cli.Endpoints;

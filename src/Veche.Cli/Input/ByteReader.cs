@@ -1,5 +1,5 @@
 using System.Text;
-using Veche.Cli.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Input;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 using Google.Protobuf;
-using Veche.Cli.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Input;
 

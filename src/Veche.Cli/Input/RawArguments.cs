@@ -1,4 +1,4 @@
-using Veche.Cli.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Input;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
-using Veche.Cli.Client;
+using Veche.Remote;
 using Veche.Server.Options;
 using Veche.Server.Options.Settings;
 
@@ -10,6 +10,12 @@ namespace Veche.Cli.Input;
 /// <summary>What is wrong with a command line, in a line each that names the value, and what was probably meant.</summary>
 internal static class WrongCommandLine
 {
+    /// <summary>Two, but for the commands whose two is a verdict.</summary>
+    public static int CodeOf(Command command) => Judges(command) ? JudgeExitCode.BadInput : ExitCode.Usage;
+
+    public static bool Judges(Command command) =>
+        command.Name is "check" or "drill" or "explore" or "sim" && !command.Parents.Any(static parent => parent.Name == "lab");
+
     private static readonly Type[] Whole = [typeof(int), typeof(long), typeof(ulong), typeof(int?), typeof(long?), typeof(ulong?)];
     private static readonly Type[] Broken = [typeof(double), typeof(double?)];
 
@@ -33,7 +39,7 @@ internal static class WrongCommandLine
         }
 
         configuration.Error.WriteLine($"`{PathOf(parsed.CommandResult)} --help` shows the usage");
-        return ExitCode.OfWrongCommandLine(parsed.CommandResult.Command);
+        return CodeOf(parsed.CommandResult.Command);
     }
 
     /// <summary>A double dash says that what follows is meant as it stands.</summary>

@@ -4,6 +4,7 @@ using Veche.Api;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Sessions;
+using Veche.Remote;
 
 namespace Veche.Cli.Keys;
 

@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Globalization;
 using Google.Protobuf;
 using Veche.Api;
-using Veche.Cli.Client;
 using Veche.Cli.Input;
+using Veche.Remote;
 
 namespace Veche.Cli.Keys;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
-using Veche.Cli.Client;
 using Veche.Lab.Comparing;
+using Veche.Remote;
 namespace Veche.Cli.Lab;
 
 /// <summary><c>veche lab</c> without more: the comparison.</summary>

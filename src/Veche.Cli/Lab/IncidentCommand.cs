@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
-using Veche.Cli.Client;
 using Veche.Lab;
 using Veche.Lab.Incidents;
 using Veche.Lab.Incidents.Lessons;
+using Veche.Remote;
 
 namespace Veche.Cli.Lab;
 

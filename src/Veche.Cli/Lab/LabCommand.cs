@@ -1,8 +1,8 @@
 using System.CommandLine;
-using Veche.Cli.Client;
 using Veche.Cli.Lab.Check;
 using Veche.Cli.Lab.Play;
 using Veche.Lab;
+using Veche.Remote;
 
 namespace Veche.Cli.Lab;
 

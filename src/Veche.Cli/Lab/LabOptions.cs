@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Veche.Cli.Lab.Configuration;
+using Veche.Lab.Configuration;
 using Veche.Cli.Simulate;
 using Veche.Lab;
 using Veche.Lab.Comparing;
@@ -10,7 +10,7 @@ namespace Veche.Cli.Lab;
 /// <summary>Options that the laboratory's commands share, and the limits on them.</summary>
 internal sealed class LabOptions
 {
-    public const int MaxServers = 7;
+    public const int MaxServers = Setup.MaxServers;
 
     private const ulong MaxSeeds = 100_000;
     private const int MaxRoundTripMs = 1000;

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
-using Veche.Cli.Client;
-using Veche.Cli.Lab.Configuration;
+using Veche.Lab.Configuration;
 using Veche.Lab;
 using Veche.Lab.Clients;
 using Veche.Lab.Comparing;
@@ -10,6 +9,7 @@ using Veche.Lab.Scripts;
 using Veche.Lab.Settings;
 using Veche.Lab.Systems;
 using Veche.Lab.Verdicts;
+using Veche.Remote;
 
 namespace Veche.Cli.Lab;
 

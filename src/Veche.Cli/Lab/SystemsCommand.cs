@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
-using Veche.Cli.Client;
 using Veche.Lab.Settings;
 using Veche.Lab.Systems;
+using Veche.Remote;
 
 namespace Veche.Cli.Lab;
 

@@ -4,6 +4,7 @@ using Veche.Api.Accounts;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Status;
+using Veche.Remote;
 using Veche.Server;
 using Veche.Server.Accounts;
 

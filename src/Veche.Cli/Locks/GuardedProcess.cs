@@ -2,8 +2,8 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
-using Veche.Cli.Client;
 using Veche.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Locks;
 

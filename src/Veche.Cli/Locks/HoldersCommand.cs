@@ -5,6 +5,7 @@ using Veche.Api.Accounts;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Load;
+using Veche.Remote;
 using Veche.Server;
 using Veche.Server.Services;
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Locks;
 

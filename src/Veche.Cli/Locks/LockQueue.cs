@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Veche.Api;
 using Veche.Cli.Client;
 using Veche.Cli.Keys;
+using Veche.Remote;
 using Contenders = Veche.Client.Contenders;
 
 namespace Veche.Cli.Locks;

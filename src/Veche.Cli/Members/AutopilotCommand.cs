@@ -4,6 +4,7 @@ using System.Text.Json;
 using Grpc.Core;
 using Veche.Api.Members;
 using Veche.Cli.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Members;
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Grpc.Core;
 using Veche.Api.Members;
 using Veche.Cli.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Members;
 

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Members;
 using Veche.Cli.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Members;
 

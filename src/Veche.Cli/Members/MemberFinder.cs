@@ -1,6 +1,6 @@
 using System.Globalization;
 using Veche.Api;
-using Veche.Cli.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Members;
 

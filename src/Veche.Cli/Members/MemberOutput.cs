@@ -2,6 +2,7 @@ using System.Globalization;
 using Veche.Api;
 using Veche.Api.Members;
 using Veche.Cli.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Members;
 

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Members;
 using Veche.Cli.Client;
+using Veche.Remote;
 using Veche.Server;
 using Veche.Server.Membership;
 using static Veche.Server.Membership.ReplaceStep;

@@ -1,5 +1,5 @@
-using Veche.Cli.Client;
 using Veche.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Mirrors;
 

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Mirrors;
 

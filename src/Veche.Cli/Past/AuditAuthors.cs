@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Veche.Cli.Client;
+using Veche.Remote;
 using Veche.Server.Audit;
 
 namespace Veche.Cli.Past;

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using Grpc.Core;
 using Veche.Api;
-using Veche.Cli.Client;
 using Veche.Cli.Keys;
+using Veche.Remote;
 
 namespace Veche.Cli.Past;
 

@@ -4,6 +4,7 @@ using Veche.Cli.Backups;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Keys;
+using Veche.Remote;
 using Veche.Server.Archiving;
 
 namespace Veche.Cli.Past;

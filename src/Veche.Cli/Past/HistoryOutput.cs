@@ -2,6 +2,7 @@ using System.Globalization;
 using Google.Protobuf;
 using Veche.Api;
 using Veche.Cli.Client;
+using Veche.Remote;
 using Veche.Server;
 using Veche.Server.Archiving;
 

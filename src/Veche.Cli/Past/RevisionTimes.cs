@@ -1,5 +1,6 @@
 using Veche.Api.Accounts;
 using Veche.Cli.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Past;
 

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Veche.Cli.Client;
 using Veche.Cli.Doctor;
+using Veche.Remote;
 
 namespace Veche.Cli.Performance;
 

@@ -5,6 +5,7 @@ using Veche.Api;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Performance;
 

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Threading.Channels;
-using Veche.Cli.Client;
 using Veche.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Performance;
 

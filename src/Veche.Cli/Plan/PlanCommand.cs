@@ -4,6 +4,7 @@ using Veche.Api.Members;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Raft;
+using Veche.Remote;
 
 namespace Veche.Cli.Plan;
 

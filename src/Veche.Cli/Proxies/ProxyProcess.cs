@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
-using Veche.Cli.Client;
 using Veche.Cli.Serve;
+using Veche.Remote;
 using Veche.Server;
 using Veche.Server.Options;
 

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Veche.Api;
 using Veche.Api.Members;
 using Veche.Cli.Client;
+using Veche.Remote;
 using Veche.Server.Membership;
 using Veche.Server.Semantics;
 using Veche.Server.Snapshots;

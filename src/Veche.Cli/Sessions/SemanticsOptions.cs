@@ -2,6 +2,7 @@ using System.CommandLine;
 using Veche.Api;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
+using Veche.Remote;
 using Veche.Server.Semantics;
 
 namespace Veche.Cli.Sessions;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
-using Veche.Cli.Client;
 using Veche.Cli.Simulate.Report;
+using Veche.Remote;
 using Veche.Simulation;
 using Veche.Simulation.Faults;
 using Veche.Simulation.Tracing;

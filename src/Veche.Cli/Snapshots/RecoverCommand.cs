@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Net.Sockets;
 using Veche.Archive;
-using Veche.Cli.Client;
+using Veche.Remote;
 using Veche.Server.Options;
 using Veche.Server.Recovery;
 using Veche.Server.Start;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Google.Protobuf;
-using Veche.Cli.Client;
+using Veche.Remote;
 using Veche.Server.Snapshots;
 using Veche.Store.Backups;
 

@@ -5,6 +5,7 @@ using Veche.Api.Replication;
 using Veche.Cli.Client;
 using Veche.Client;
 using Veche.Log;
+using Veche.Remote;
 using Veche.Store.Backups;
 using Veche.Store.Standby;
 using StandbyClient = Veche.Api.Replication.Standby.StandbyClient;

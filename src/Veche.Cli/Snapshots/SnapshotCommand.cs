@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using Spectre.Console;
 using Veche.Cli.Client;
+using Veche.Remote;
 using Veche.Server.Archiving;
 using Veche.Server.Options;
 using Veche.Server.Snapshots;

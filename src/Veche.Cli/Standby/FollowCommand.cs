@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using Veche.Api.Replication;
 using Veche.Cli.Client;
+using Veche.Remote;
 using Veche.Server.Standby;
 
 namespace Veche.Cli.Standby;

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Veche.Api.Replication;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
+using Veche.Remote;
 using Veche.Server.Standby;
 
 namespace Veche.Cli.Standby;

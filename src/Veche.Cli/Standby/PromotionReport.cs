@@ -1,5 +1,5 @@
 using Veche.Api.Replication;
-using Veche.Cli.Client;
+using Veche.Remote;
 using Veche.Server.Standby;
 
 namespace Veche.Cli.Standby;

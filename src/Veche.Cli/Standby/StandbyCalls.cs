@@ -1,6 +1,6 @@
 using Grpc.Core;
 using Veche.Api.Replication;
-using Veche.Cli.Client;
+using Veche.Remote;
 using StandbyClient = Veche.Api.Replication.Standby.StandbyClient;
 
 namespace Veche.Cli.Standby;

@@ -1,6 +1,7 @@
 using Veche.Api.Replication;
 using Veche.Cli.Client;
 using Veche.Cli.Status;
+using Veche.Remote;
 using Veche.Server.Standby;
 using Veche.Store.Standby;
 
@@ -9,6 +10,17 @@ namespace Veche.Cli.Standby;
 /// <summary>A cluster's role and lag in words.</summary>
 internal static class StandbyLines
 {
+    /// <summary>The cluster's role, with its source and lag or with its standbys. Nothing for a cluster that neither follows nor is followed.</summary>
+    public static IEnumerable<string> RoleOf(IReadOnlyList<EndpointStatus> statuses) => EndpointStatus.StandbyOf(statuses) switch
+    {
+        _ when EndpointStatus.AreOfSeveralClusters(statuses) => [],
+        null or { State: { Role: ClusterRole.Primary, Standbys.Count: 0 } } => [],
+        { Problem.Length: > 0 } status when status.IsPrimary() => [Standbys(status), status.Problem],
+        { } status when status.IsPrimary() => [Standbys(status)],
+        { State.Source: { } source } status => [$"source: {source.Describe()}", Summary(status)],
+        { } status => [Summary(status)],
+    };
+
     public static void Show(Output output, StandbyStatus status, Comparison? comparison = null)
     {
         if (output.Format == OutputFormat.Json)

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Veche.Cli.Client;
+using Veche.Remote;
 using Veche.Server.Standby;
 
 namespace Veche.Cli.Status;
@@ -53,7 +54,7 @@ internal static class StatusCommand
                 }
 
                 context.Output.WriteLine(summary.Text);
-                ClusterSummary.RoleOf(found).ToList().ForEach(context.Output.WriteLine);
+                Standby.StandbyLines.RoleOf(found).ToList().ForEach(context.Output.WriteLine);
                 if (EndpointStatus.AutopilotOf(found) is { } autopilot)
                 {
                     context.Output.WriteLine(Members.AutopilotCommand.LineOf(autopilot));

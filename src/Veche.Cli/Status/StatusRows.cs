@@ -2,6 +2,7 @@ using System.Globalization;
 using Spectre.Console;
 using Veche.Cli.Client;
 using Veche.Cli.Standby;
+using Veche.Remote;
 
 namespace Veche.Cli.Status;
 

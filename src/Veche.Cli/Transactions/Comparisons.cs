@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
 using Veche.Api;
-using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Keys;
+using Veche.Remote;
 using Veche.Server.Options;
 
 namespace Veche.Cli.Transactions;

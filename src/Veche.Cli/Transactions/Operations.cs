@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Veche.Api;
-using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Keys;
+using Veche.Remote;
 
 namespace Veche.Cli.Transactions;
 

@@ -5,6 +5,7 @@ using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Keys;
 using Veche.Cli.Sessions;
+using Veche.Remote;
 
 namespace Veche.Cli.Transactions;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using Veche.Cli.Client;
 using Veche.Cli.Input;
+using Veche.Remote;
 using Veche.Server.Options;
 
 namespace Veche.Cli.Transactions;

@@ -2,6 +2,7 @@ using Veche.Api;
 using Veche.Cli.Client;
 using Veche.Cli.Keys;
 using Veche.Cli.Watches;
+using Veche.Remote;
 using Veche.Server.Archiving;
 using Veche.Server.Membership;
 using Veche.Store;

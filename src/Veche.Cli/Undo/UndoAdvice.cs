@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Veche.Cli.Client;
 using Veche.Cli.Keys;
+using Veche.Remote;
 
 namespace Veche.Cli.Undo;
 

@@ -5,6 +5,7 @@ using Veche.Cli.Backups;
 using Veche.Cli.Client;
 using Veche.Cli.Keys;
 using Veche.Cli.Past;
+using Veche.Remote;
 using Veche.Server.Membership;
 
 namespace Veche.Cli.Undo;

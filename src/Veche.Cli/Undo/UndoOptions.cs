@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Veche.Cli.Backups;
-using Veche.Cli.Client;
 using Veche.Cli.Input;
+using Veche.Remote;
 
 namespace Veche.Cli.Undo;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Veche.Cli.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Undo;
 

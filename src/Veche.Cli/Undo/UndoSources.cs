@@ -5,6 +5,7 @@ using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Keys;
 using Veche.Cli.Past;
+using Veche.Remote;
 using Veche.Server.Archiving;
 using Veche.Store;
 

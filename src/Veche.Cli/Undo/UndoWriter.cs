@@ -1,5 +1,5 @@
 using Veche.Api;
-using Veche.Cli.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Undo;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Veche.Api;
 using Veche.Cli.Client;
+using Veche.Remote;
 using Veche.Server.Standby.Etcd;
 
 namespace Veche.Cli.Upkeep;

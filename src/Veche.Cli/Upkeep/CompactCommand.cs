@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Veche.Api;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
+using Veche.Remote;
 
 namespace Veche.Cli.Upkeep;
 

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Veche.Api;
 using Veche.Cli.Client;
 using Veche.Cli.Endpoints;
+using Veche.Remote;
 
 namespace Veche.Cli.Upkeep;
 

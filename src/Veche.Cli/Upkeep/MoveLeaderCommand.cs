@@ -3,7 +3,7 @@ using Grpc.Core;
 using Veche.Api;
 using Veche.Cli.Client;
 using Veche.Cli.Members;
-using Veche.Cli.Status;
+using Veche.Remote;
 
 namespace Veche.Cli.Upkeep;
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Veche.Api;
 using Veche.Cli.Client;
 using Veche.Cli.Keys;
+using Veche.Remote;
 
 namespace Veche.Cli.Users;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Veche.Api;
-using Veche.Cli.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Watches;
 

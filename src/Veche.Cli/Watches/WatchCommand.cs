@@ -4,6 +4,7 @@ using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Keys;
 using Veche.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Watches;
 

@@ -1,6 +1,6 @@
 using Grpc.Core;
-using Veche.Cli.Client;
 using Veche.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Watches;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Veche.Cli.Client;
+using Veche.Remote;
 
 namespace Veche.Cli.Tests.Client;
 

@@ -1,6 +1,6 @@
 using Veche.Api;
-using Veche.Cli.Client;
 using Veche.Cli.Transactions;
+using Veche.Remote;
 
 namespace Veche.Cli.Tests.Client;
 

@@ -2,7 +2,7 @@ using Veche.Api;
 using Veche.Api.Members;
 using Veche.Api.Replication;
 using Veche.Cli.Doctor;
-using Veche.Cli.Status;
+using Veche.Remote;
 
 namespace Veche.Cli.Tests.Doctor;
 

@@ -1,4 +1,4 @@
-using Veche.Cli.Drills;
+using Veche.Drills;
 
 namespace Veche.Cli.Tests.Drills;
 

@@ -1,8 +1,7 @@
 using Veche.Api;
-using Veche.Cli.Client;
-using Veche.Cli.Drills;
-using Veche.Cli.Status;
 using Veche.Cli.Tests.Client;
+using Veche.Drills;
+using Veche.Remote;
 
 namespace Veche.Cli.Tests.Drills;
 

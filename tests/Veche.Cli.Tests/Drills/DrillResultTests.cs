@@ -1,5 +1,5 @@
 using Veche.Checking.Histories;
-using Veche.Cli.Drills;
+using Veche.Drills;
 
 namespace Veche.Cli.Tests.Drills;
 

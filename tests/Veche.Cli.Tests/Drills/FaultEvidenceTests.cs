@@ -1,4 +1,4 @@
-using Veche.Cli.Drills;
+using Veche.Drills;
 using static Veche.Cli.Tests.Drills.Scene;
 
 namespace Veche.Cli.Tests.Drills;

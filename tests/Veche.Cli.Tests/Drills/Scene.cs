@@ -1,6 +1,6 @@
 using Veche.Checking.Histories;
-using Veche.Cli.Drills;
-using Veche.Cli.Drills.Judging;
+using Veche.Drills;
+using Veche.Drills.Judging;
 
 namespace Veche.Cli.Tests.Drills;
 

@@ -1,5 +1,5 @@
-using Veche.Cli.Drills;
-using Veche.Cli.Drills.Judging;
+using Veche.Drills;
+using Veche.Drills.Judging;
 using static Veche.Cli.Tests.Drills.Scene;
 
 namespace Veche.Cli.Tests.Drills;

@@ -1,8 +1,8 @@
 using Google.Protobuf;
 using Veche.Api;
-using Veche.Cli.Client;
-using Veche.Cli.Drills;
-using Veche.Cli.Drills.Judging;
+using Veche.Drills;
+using Veche.Drills.Judging;
+using Veche.Remote;
 using static Veche.Api.Compare.Types;
 using static Veche.Api.RangeRequest.Types;
 

@@ -1,10 +1,10 @@
 using Google.Protobuf;
 using Grpc.Net.Client;
 using Veche.Api;
-using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Tests.Client;
 using Veche.Cli.Transactions;
+using Veche.Remote;
 using Veche.Server;
 
 namespace Veche.Cli.Tests.Input;

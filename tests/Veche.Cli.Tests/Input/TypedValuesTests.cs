@@ -3,6 +3,7 @@ using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Tests.Client;
 using Veche.Proxy;
+using Veche.Remote;
 using Veche.Server;
 using Veche.Server.Options;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Veche.Cli.Lab.Configuration;
+using Veche.Lab.Configuration;
 using Veche.Lab;
 
 namespace Veche.Cli.Tests.Lab;

@@ -1,6 +1,6 @@
 using Veche.Api;
-using Veche.Cli.Client;
 using Veche.Cli.Members;
+using Veche.Remote;
 
 namespace Veche.Cli.Tests.Members;
 

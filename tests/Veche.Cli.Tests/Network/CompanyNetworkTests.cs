@@ -2,7 +2,6 @@ using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
-using Veche.Cli.Client;
 using Veche.Cli.Tests.Client;
 using Veche.Client;
 using Veche.Hosting;
@@ -10,6 +9,7 @@ using Veche.Proxy;
 using Veche.Proxy.Cutover;
 using Veche.Proxy.Gateway;
 using Veche.Raft;
+using Veche.Remote;
 using Veche.Server;
 using Veche.Server.Discovery;
 using Veche.Server.Options;
@@ -173,7 +173,7 @@ public sealed class CompanyNetworkTests : IAsyncDisposable
         RpcException failure = await Assert.ThrowsAsync<RpcException>(async () => await new Api.KV.KVClient(channel).PutAsync(new()));
         Assert.Equal(StatusCode.Unavailable, failure.StatusCode);
         Assert.True(Veche.Client.Transport.CallFailure.WasNeverSent(failure));
-        Assert.Equal("no connection in time", Cli.Client.CallFailure.Describe(failure));
+        Assert.Equal("no connection in time", Remote.CallFailure.Describe(failure));
     }
 
     [Theory]

@@ -1,7 +1,7 @@
-using Veche.Cli.Client;
 using Veche.Cli.Plan;
 using Veche.Cli.Tests.Client;
 using Veche.Raft;
+using Veche.Remote;
 using Veche.Server;
 
 namespace Veche.Cli.Tests.Plan;

@@ -1,8 +1,8 @@
 using Grpc.Core;
 using Veche.Api;
-using Veche.Cli.Client;
 using Veche.Cli.Tests.Client;
 using Veche.Client;
+using Veche.Remote;
 using Veche.Server.Semantics;
 
 namespace Veche.Cli.Tests.Promises;

@@ -5,10 +5,10 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Api;
-using Veche.Cli.Client;
 using Veche.Cli.Tests.Client;
 using Veche.Client;
 using Veche.Proxy;
+using Veche.Remote;
 
 namespace Veche.Cli.Tests.Promises;
 

@@ -3,6 +3,7 @@ using Veche.Api;
 using Veche.Api.Members;
 using Veche.Cli.Client;
 using Veche.Cli.Status;
+using Veche.Remote;
 
 namespace Veche.Cli.Tests.Status;
 

@@ -1,7 +1,6 @@
 using Veche.Api;
-using Veche.Cli.Client;
-using Veche.Cli.Status;
 using Veche.Cli.Tests.Client;
+using Veche.Remote;
 using Veche.Server;
 using Veche.Server.Options;
 

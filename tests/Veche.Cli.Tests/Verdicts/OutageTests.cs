@@ -54,7 +54,7 @@ public sealed class OutageTests
     {
         await using BrokenCluster cluster = await BrokenCluster.StartAsync(tls: false, users: true);
         await cluster.BreakAsync(BrokenState.NoMajority);
-        using var connection = new Cli.Client.Connection(new Cli.Client.ConnectionSettings { Endpoints = [cluster.Endpoint] });
+        using var connection = new Remote.Connection(new Remote.ConnectionSettings { Endpoints = [cluster.Endpoint] });
         bool? hasLeader = null;
         await UntilAsync(async () => (hasLeader = await connection.HasLeaderAsync(cluster.Endpoint, default)) is not null);
         Assert.False(hasLeader);

@@ -1,7 +1,7 @@
 using Veche.Api;
 using Veche.Api.Members;
 using Veche.Cli.Doctor;
-using Veche.Cli.Status;
+using Veche.Remote;
 
 namespace Veche.Cli.Tests.Verdicts;
 

@@ -1,5 +1,5 @@
-using Veche.Cli.Lab.Configuration;
-using Veche.Cli.Lab.Configuration.Syntax;
+using Veche.Lab.Configuration;
+using Veche.Lab.Configuration.Syntax;
 using Veche.Lab.Assessing;
 using Veche.Lab.Comparing;
 

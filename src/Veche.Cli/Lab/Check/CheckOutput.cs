@@ -1,6 +1,6 @@
 using System.Globalization;
-using Veche.Cli.Lab.Configuration;
-using Veche.Cli.Lab.Configuration.Syntax;
+using Veche.Lab.Configuration;
+using Veche.Lab.Configuration.Syntax;
 using Veche.Lab.Comparing;
 using Veche.Lab.Systems;
 

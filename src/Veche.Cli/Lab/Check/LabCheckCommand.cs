@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Text.Json;
-using Veche.Cli.Client;
-using Veche.Cli.Lab.Configuration;
+using Veche.Lab.Configuration;
 using Veche.Lab;
 using Veche.Lab.Assessing;
 using Veche.Lab.Comparing;
+using Veche.Remote;
 
 namespace Veche.Cli.Lab.Check;
 

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
-using Veche.Cli.Client;
-using Veche.Cli.Lab.Configuration;
+using Veche.Lab.Configuration;
 using Veche.Lab;
 using Veche.Lab.Systems;
+using Veche.Remote;
 
 namespace Veche.Cli.Lab.Play;
 

@@ -33,7 +33,9 @@ def page(version: str, results: dict[str, list[Result]]) -> str:
         f"Made by `eng/conformance/etcd-integration --out docs/results/etcd-integration.md` on {datetime.date.today()}, from Debian's etcd {version}, "
         f"on {os.cpu_count()} cores with a load average of {os.getloadavg()[2]:.0f}.", "",
         "The tests were written for members inside the test program. Here each member is a process, with its data in memory and an election timeout of "
-        "500 ms. The suite's helpers call v3 where they called v2. The packages for etcd's embedding and its v2 API, and the examples, are left out.", "",
+        "500 ms. The suite's helpers call v3 where they called v2. `TestForceNewCluster` runs with "
+        "`--veche-no-bump-revision`, because it watches from before its forced start. "
+        "The packages for etcd's embedding and its v2 API, and the examples, are left out.", "",
         *report.table(results, KNOWN),
         "No test is retried. `eng/suites/etcd_integration/reasons.py` names each test below, and a run fails when one ends in another way.", ""]
     for heading, known in (("Listed for Veche", ONLY_VECHE), ("Listed for both", BOTH), ("Listed for etcd", ONLY_ETCD)):

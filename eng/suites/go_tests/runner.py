@@ -73,6 +73,9 @@ def run(test: Test, store: str, logs: Path | None) -> Result:
         os.mkdir(f"{home}/tmp")
         environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
         environment |= {"STORE_PROGRAM": f"{home}/etcd", "TMPDIR": f"{home}/tmp", "ETCD_TEST_NO_LEAK_DETECTION": "1"}
+        if test.name == "integration.TestForceNewCluster":
+            # It watches from a revision before its forced start, which Veche keeps only on request.
+            environment["VECHE_VECHE_NO_BUMP_REVISION"] = "true"
         command = [*ISOLATED, *INIT, *IN_MEMORY, str(test.sources), test.package, str(test.program),
                    "-test.v=test2json", f"-test.timeout={TEST_SECONDS}s", f"-test.run=^{test.name.partition('.')[2]}$"]
         done = subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace")

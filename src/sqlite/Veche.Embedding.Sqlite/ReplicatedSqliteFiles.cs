@@ -28,7 +28,7 @@ public static class ReplicatedSqliteFiles
         ArgumentException.ThrowIfNullOrEmpty(path);
         DatabaseRegistration database = DatabaseRegistration.Of(replica);
         bool isImported = false;
-        string scratch = Path.Combine(((ReplicaService<ReplicatedSqlite>)replica).StateMachine.DirectoryPath, "import");
+        string scratch = Path.Combine(((ReplicaService<ReplicatedSqlite>)replica).StateMachine.DirectoryPath, "import" + DataFiles.ScratchSuffix);
         await LongWork.RunAsync(() => isImported = HandlerData.IsAt(path)
             ? ImportHandlerData(database, path, scratch, cancellationToken)
             : Import(database, path, cancellationToken)).ConfigureAwait(false);

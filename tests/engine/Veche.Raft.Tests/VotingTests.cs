@@ -120,7 +120,7 @@ public sealed class VotingTests
         var node = new CoreHarness(options: Checking);
         node.HearLeader();
         node.Step(new RaftInput.Campaign());
-        Assert.Equal(Role.Candidate, node.Core.Role);
+        Assert.Equal(Role.PreCandidate, node.Core.Role);
     }
 
     [Theory]

@@ -25,7 +25,6 @@ from .plan import Plan, draw, parse
 from .result import Script, Settings
 
 
-
 def _seeds(text: str) -> list[int]:
     seeds: list[int] = []
     for part in text.split(","):

@@ -1,4 +1,7 @@
-"""One run of a script on a real system, as ScriptRun and Experiment in src/tools/Veche.Lab do it to a model. The script's time begins when the cluster is ready."""
+"""One run of a script on a real system, as ScriptRun and Experiment in src/tools/Veche.Lab do it to a model.
+
+The script's time begins when the cluster is ready.
+"""
 import asyncio
 import math
 import os

@@ -47,7 +47,7 @@ internal static class TopCommand
     {
         if (reply.Missing.Count > 0)
         {
-            error.WriteLine($"warning: the clients of {SafeText.Name(string.Join(", ", reply.Missing))} are left out: no answer, or an earlier version");
+            error.WriteLine($"warning: the clients of {SafeText.Name(string.Join(", ", reply.Missing))} are left out: no answer");
         }
     }
 

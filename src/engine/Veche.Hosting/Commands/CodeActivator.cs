@@ -112,7 +112,7 @@ internal sealed class CodeActivator(ReplicaHost host, TypedStateMachine stateMac
             null when step.IsHeld && stateMachine.HasFailedActivation => $"{MigrationFailed}. Fix the code, or the data and call {nameof(host.ActivateAsync)}",
             null when step.IsHeld => $"{nameof(options.HoldsActivation)} is set. Call {nameof(host.ActivateAsync)}",
             null => null,
-            (var member, null) => $"member {member.Value} does not answer, or runs an earlier version of Veche. Upgrade, start or remove it",
+            (var member, null) => $"member {member.Value} does not answer. Start or remove it",
             var (member, theirs) => $"member {member.Value} lacks {theirs.Lacks(stateMachine.Offer)}",
         };
     }

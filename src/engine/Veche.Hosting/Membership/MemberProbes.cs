@@ -100,23 +100,14 @@ internal sealed class MemberProbes(IReplicaHost host, ReplicaHostOptions options
         return new MembershipChecks(reachable, loading);
     }
 
-    /// <summary>Null from an earlier release, which only shows that it is there.</summary>
     private async Task<Newcomer?> AskNewcomerAsync(MemberId member, DnsEndPoint address, CancellationToken cancellationToken)
     {
-        try
-        {
-            using PeerConnection connection = await dialer.DialAsync(member, address, ConnectionPurpose.Newcomer, cancellationToken).ConfigureAwait(false);
-            return Newcomer.Read(await ClusterQuery.ReadAsync(connection.Stream, address, cancellationToken).ConfigureAwait(false));
-        }
-        catch (PeerRefusedException refused) when (refused.Status == HandshakeStatus.Malformed)
-        {
-            using PeerConnection connection = await dialer.DialAsync(member, address, ConnectionPurpose.Presence, cancellationToken).ConfigureAwait(false);
-            return null;
-        }
+        using PeerConnection connection = await dialer.DialAsync(member, address, ConnectionPurpose.Newcomer, cancellationToken).ConfigureAwait(false);
+        return Newcomer.Read(await ClusterQuery.ReadAsync(connection.Stream, address, cancellationToken).ConfigureAwait(false));
     }
 
     /// <summary>
-    /// True when a learner says for an election timeout that it has not applied what is committed now. One that does not answer, such as an older version, is
+    /// True when a learner says for an election timeout that it has not applied what is committed now. One that does not answer is
     /// judged by its log alone.
     /// </summary>
     private async Task<bool> IsLoadingAsync(MemberId learner, CancellationToken cancellationToken)

@@ -63,7 +63,7 @@ internal sealed class MembershipCoordinator(IReplicaHost host, ReplicaHostOption
         }
         catch (RefusedException refused) when (refused.Reason == RefusalReason.Unreachable)
         {
-            return new StepResult(StepStatus.Blocked, $"the leader, member {leader.Value}, is unreachable or runs an older version: {refused.Message}");
+            return new StepResult(StepStatus.Blocked, $"the leader, member {leader.Value}, is unreachable: {refused.Message}");
         }
         catch (Exception exception) when (exception is RefusedException
             || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))

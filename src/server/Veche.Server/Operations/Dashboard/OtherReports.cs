@@ -51,7 +51,7 @@ internal sealed class OtherReports(MemberContext member, MemberSamples samples)
         }
         catch (RefusedException) when (member.Host.IsConnected(id))
         {
-            return new MemberReport { Id = id.Value, Silence = "no measurements: it starts just now, or runs an older version" };
+            return new MemberReport { Id = id.Value, Silence = "no measurements: it is starting" };
         }
         catch (Exception exception) when (exception is RefusedException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {

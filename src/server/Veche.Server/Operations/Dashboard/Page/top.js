@@ -30,7 +30,7 @@ export async function loadTop(signal, [wanted] = []) {
   return [
     make("div", { class: "bar" }, make("span", { class: "muted" }, `All members, last ${windowSeconds} seconds. Sort by`),
       ...orders.map(order => order === sort ? make("b", {}, order) : make("a", { href: `#load/${order}` }, order))),
-    ...missing.length > 0 ? [make("p", { class: "notice bad" }, `Not counted: ${missing.join(", ")} (no answer, or an earlier version).`)] : [],
+    ...missing.length > 0 ? [make("p", { class: "notice bad" }, `Not counted: ${missing.join(", ")} (no answer).`)] : [],
     await panel("Busiest clients", "Client", clients, clientOf),
     await panel("Busiest prefixes", "Prefix", prefixes, prefixOf),
   ];

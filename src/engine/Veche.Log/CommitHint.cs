@@ -29,23 +29,26 @@ internal static class CommitHint
     }
 
     /// <summary>An index of this log that is known to be committed; 0 for none. A log that has the position has the same entries before it (Raft §5.3).</summary>
-    public static long Read(IDisk disk, ulong incarnation, WriteAheadLog log)
+    public static long Read(IDisk disk, ulong incarnation, WriteAheadLog log) =>
+        Read(disk) is { } hint && hint.Incarnation == incarnation && log.PositionAt(hint.Committed.Index) == hint.Committed ? hint.Committed.Index : 0;
+
+    /// <summary>Null for a file that is missing or torn.</summary>
+    public static (ulong Incarnation, LogPosition Committed)? Read(IDisk disk)
     {
         if (!disk.Exists(FileName))
         {
-            return 0;
+            return null;
         }
 
         Span<byte> bytes = stackalloc byte[Length];
         using IDiskFile file = disk.Open(FileName);
         if (file.Read(0, bytes) != Length
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[ContentLength..]) != Checksum.Crc32C(bytes[..ContentLength])
-            || BinaryPrimitives.ReadUInt64LittleEndian(bytes) != incarnation)
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[ContentLength..]) != Checksum.Crc32C(bytes[..ContentLength]))
         {
-            return 0;
+            return null;
         }
 
         var committed = new LogPosition(BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]), BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]));
-        return log.PositionAt(committed.Index) == committed ? committed.Index : 0;
+        return (BinaryPrimitives.ReadUInt64LittleEndian(bytes), committed);
     }
 }

@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
 using Microsoft.Data.Sqlite;
 using Veche.Hosting;
 using Veche.Log;
@@ -19,7 +21,7 @@ internal static class HandlerData
     /// <summary>Each row begins with the index that was applied at a commit.</summary>
     public const string Checkpoints = "veche_checkpoint";
 
-    /// <summary>The table that keeps the last index which the imported state has applied.</summary>
+    /// <summary>The table that says where the imported state came from: its last index, the hash of its schema, and its lineage.</summary>
     public const string Receipt = "__VecheImportedEntry";
 
     /// <summary>An image may have this much padding after each length of 0, before its real length.</summary>
@@ -27,9 +29,8 @@ internal static class HandlerData
 
     public static bool IsAt(string path) => Directory.Exists(path) || (File.Exists(path) && ReplicaBackup.IsAt(path));
 
-    /// <returns>An index after which the source has no command.</returns>
     /// <exception cref="IOException">The source is in use, is damaged, or has commands that only its handlers can apply.</exception>
-    public static long Extract(string source, string file, CancellationToken cancellationToken)
+    public static Origin Extract(string source, string file, CancellationToken cancellationToken)
     {
         try
         {
@@ -41,14 +42,13 @@ internal static class HandlerData
         }
     }
 
-    private static long ExtractBackup(string source, string file, CancellationToken cancellationToken)
+    private static Origin ExtractBackup(string source, string file, CancellationToken cancellationToken)
     {
         using FileStream backup = File.OpenRead(source);
         long applied = ReplicaBackup.ReadAsync(backup, image => WriteDatabase(TypedStateMachine.SkipTables(image), file), cancellationToken)
             .GetAwaiter().GetResult();
         using SqliteConnection database = Open(file);
-        MakeOrdinary(database, applied);
-        return applied;
+        return new Origin(MakeOrdinary(database, applied, Lineage.Empty), new History(Lineage.Empty, applied));
     }
 
     private static void WriteDatabase(Stream image, string path)
@@ -68,7 +68,7 @@ internal static class HandlerData
         image.CopyTo(file);
     }
 
-    private static long ExtractDirectory(string source, string file)
+    private static Origin ExtractDirectory(string source, string file)
     {
         string state = Path.Combine(source, "state", DatabaseName);
         if (!File.Exists(state))
@@ -98,8 +98,8 @@ internal static class HandlerData
                 + "all members once, wait until they are healthy, and stop them cleanly. Then import again.");
         }
 
-        MakeOrdinary(database, applied);
-        return lastCommand;
+        Lineage lineage = LineageFile.Read(disk);
+        return new Origin(MakeOrdinary(database, applied, lineage), new History(lineage, lastCommand));
     }
 
     /// <summary>Uncommitted ones count too: a member may stop before it learns that its last entries were acknowledged.</summary>
@@ -107,6 +107,11 @@ internal static class HandlerData
     {
         using WriteAheadLog log = StoppedLog.Open(disk, out _)?.Log
             ?? throw new IOException("Its log is missing or under repair. Import the directory of another member.");
+        if (CommitHint.Read(disk)?.Committed.Index > log.Last.Index)
+        {
+            throw new IOException("Its log ends before an entry that was committed, as after an interrupted copy. Import the directory of another member.");
+        }
+
         List<Entry> entries = [];
         for (long index = log.Last.Index; log.Read(index, index, long.MaxValue, entries) > 0; index--, entries.Clear())
         {
@@ -126,14 +131,36 @@ internal static class HandlerData
         return database;
     }
 
-    private static void MakeOrdinary(SqliteConnection database, long applied)
+    /// <returns>The hash of its schema.</returns>
+    private static string MakeOrdinary(SqliteConnection database, long applied, Lineage lineage)
     {
+        using var tables = new SqliteCommand("SELECT group_concat(sql, ';' ORDER BY name) FROM sqlite_schema WHERE name NOT GLOB 'sqlite_*'", database);
+        string schema = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes((string)tables.ExecuteScalar()!)));
         using var command = new SqliteCommand(
             $"""
-            PRAGMA journal_mode = DELETE; PRAGMA secure_delete = ON;
-            DROP TABLE {Checkpoints}; DROP TABLE veche_counter; CREATE TABLE {Receipt} AS SELECT {applied} Applied
+            PRAGMA journal_mode = DELETE; PRAGMA secure_delete = ON; DROP TABLE {Checkpoints}; DROP TABLE veche_counter;
+            CREATE TABLE {Receipt} AS SELECT {applied} Applied, '{schema}' Schema, x'{Convert.ToHexString(lineage.Write())}' Lineage
             """,
             database);
         command.ExecuteNonQuery();
+        return schema;
+    }
+
+    /// <param name="Schema">Its hash.</param>
+    /// <param name="Commands">The log through the last command. A backup has no lineage.</param>
+    internal sealed record Origin(string Schema, History Commands)
+    {
+        /// <summary>Null when the state that the database has imported contains this one.</summary>
+        public string? WhyNotIn(SqliteConnection target)
+        {
+            using var query = new SqliteCommand($"SELECT Applied, Schema, Lineage FROM {Receipt}", target);
+            using SqliteDataReader receipt = query.ExecuteReader();
+            receipt.Read();
+            var imported = new History(Lineage.TryRead(receipt.GetFieldValue<byte[]>(2)) ?? Lineage.Empty, receipt.GetInt64(0));
+            return imported.IsForkOf(Commands) ? "was imported from another cluster"
+                : receipt.GetString(1) != Schema ? "was imported from another cluster, or from another version of the schema"
+                : imported.Index < Commands.Index ? "lacks commands of the source"
+                : null;
+        }
     }
 }

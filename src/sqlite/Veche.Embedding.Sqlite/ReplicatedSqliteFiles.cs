@@ -21,7 +21,7 @@ public static class ReplicatedSqliteFiles
     /// <param name="path">The file. Or what a <c>SqliteStateMachine</c> has left: a backup, or a stopped member's data directory.</param>
     /// <param name="cancellationToken">Gives up, until the copy has begun.</param>
     /// <returns>False when the replicated database has tables already. Nothing has changed then.</returns>
-    /// <exception cref="IOException">The file is missing or damaged, or it may lack writes, or the database would hide its data.</exception>
+    /// <exception cref="IOException">The file is missing, empty or damaged, or it may lack writes, or the database would hide its data.</exception>
     /// <exception cref="SqliteException">The transaction failed, or its outcome is unknown.</exception>
     public static async Task<bool> ImportDatabaseAsync(this IReplica<ReplicatedSqlite> replica, string path, CancellationToken cancellationToken = default)
     {
@@ -59,7 +59,7 @@ public static class ReplicatedSqliteFiles
         DataFiles.WithScratch(RealFileSystem.Instance, scratch, () =>
         {
             string file = Path.Combine(scratch, HandlerData.DatabaseName);
-            long lastCommand = HandlerData.Extract(path, file, cancellationToken);
+            HandlerData.Origin origin = HandlerData.Extract(path, file, cancellationToken);
             if (Import(database, file, cancellationToken))
             {
                 return true;
@@ -67,10 +67,10 @@ public static class ReplicatedSqliteFiles
 
             // Each member has its own directory, and the first to import may have been behind.
             using SqliteConnection target = OpenTarget(database);
-            if (!HasTable(target, HandlerData.Receipt) || !HasRows(target, $"{HandlerData.Receipt} WHERE Applied >= {lastCommand}"))
+            if ((HasTable(target, HandlerData.Receipt) ? origin.WhyNotIn(target) : "has tables already, and lacks commands of the source") is { } cause)
             {
-                throw new IOException($"The replicated database has tables already, and lacks commands that {path} has. Stop all members, empty their new "
-                    + "directories, and import this source first, before any member migrates.");
+                throw new IOException($"{path} cannot be imported: the replicated database {cause}. If this is the source to keep, stop all members, empty "
+                    + "their new directories, and import it first, before any member migrates. Otherwise start this member without the import.");
             }
 
             return false;
@@ -96,6 +96,11 @@ public static class ReplicatedSqliteFiles
         }
 
         string? hash = Vfs.Resolve(path) == database.Path ? LocalPath.HashOf(path) : null;
+        if (hash is null && !HasRows(source, "sqlite_schema"))
+        {
+            throw new IOException($"{path} cannot be imported: it has no tables, as after a failed copy. Check the path, and copy the file again.");
+        }
+
         using SqliteConnection target = OpenTarget(database);
         DatabaseHandle handle = VfsFiles.DatabaseOf(target)!;
         handle.BeginBatchAsync(cancellationToken).GetAwaiter().GetResult();

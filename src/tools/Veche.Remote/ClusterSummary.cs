@@ -77,9 +77,12 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
                 .GroupBy(static status => ReleaseOf(status.More!))];
         }
 
+        bool hasRefusals = members.Any(static status => status.More?.FeatureLevel < Replica.Replica.OldestFeatureLevel);
         return versions.Length < 2 ? null
             : string.Join(", ", versions.Select(static version => $"{string.Join(" and ", version.Select(static status => status.Name))} on {version.Key}"))
-                + ": the cluster speaks the lowest version until the last member is updated";
+                + (hasRefusals
+                    ? $": members refuse a build below feature level {Replica.Replica.OldestFeatureLevel}. Stop all members, upgrade them, and start them"
+                    : ": the cluster speaks the lowest version until the last member is updated");
     }
 
     /// <summary>A leader without a quorum steps down within two election timeouts, and reads are then refused.</summary>
@@ -95,7 +98,7 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
 
     private static Version NumberOf(string version) => Version.TryParse(version.Split('-')[0], out Version? number) ? number : new Version();
 
-    private static string ReleaseOf(DescribeReply member) => $"Veche {member.VecheVersion} (feature level {member.FeatureLevel})";
+    private static string ReleaseOf(DescribeReply member) => $"{$"Veche {member.VecheVersion}".TrimEnd()} (feature level {member.FeatureLevel})";
 
     private static string? TwoHistories(IReadOnlyList<EndpointStatus> statuses)
     {

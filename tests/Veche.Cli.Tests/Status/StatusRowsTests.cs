@@ -93,9 +93,13 @@ public sealed class StatusRowsTests
         };
 
         Assert.Equal(
-            "m3 on Veche 1.0.0 (feature level 1), m2 on Veche 0.9.0 (feature level 2), m1 on Veche 0.10.0 (feature level 2): "
+            "m3 on Veche 1.0.0 (feature level 7), m2 on Veche 0.9.0 (feature level 8), m1 on Veche 0.10.0 (feature level 8): "
                 + "the cluster speaks the lowest version until the last member is updated",
-            ClusterSummary.VersionsOf([Member(1, "0.10.0", 2), Member(2, "0.9.0", 2), Member(3, "1.0.0", 1)]));
+            ClusterSummary.VersionsOf([Member(1, "0.10.0", 8), Member(2, "0.9.0", 8), Member(3, "1.0.0", 7)]));
+        Assert.Equal(
+            "m2 on Veche (feature level 0), m1 on Veche 0.1.0 (feature level 7): "
+                + "members refuse a build below feature level 7. Stop all members, upgrade them, and start them",
+            ClusterSummary.VersionsOf([Member(1, "0.1.0", 7), Member(2, "", 0)]));
         Assert.Null(ClusterSummary.VersionsOf([Member(1, "0.9.0", 2), Member(2, "0.9.0", 2), Member(3, null, 0)]));
     }
 

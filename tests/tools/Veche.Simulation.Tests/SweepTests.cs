@@ -65,7 +65,7 @@ public sealed class SweepTests
     [InlineData(
         "sessions", 1, 12,
         "operations repeated", "stale reads", "stale reads with a token", "reads that waited for a token", "snapshots installed", "terms led")]
-    [InlineData("restarts", 1, 25, "snapshots declined", "starts with a log that could be shorter")]
+    [InlineData("restarts", 1, 50, "snapshots declined", "starts with a log that could be shorter")]
     [InlineData("pipelines", 1, 25, "writes answered again", "writes whose session has forgotten them", "numbers settled", "outcomes asked for")]
     [InlineData("watches", 1, 25, "responses to watches that share a stream", "watches begun again under their number", "watches of what is compacted")]
     [InlineData("witnesses", 1, 25, "witnesses asked to join", "left alone with witnesses", "power losses")]

@@ -67,6 +67,7 @@ public sealed class HandlerImportTests : IAsyncDisposable
     [InlineData("book/1/state/state.db", "Pass the member's DataDirectory")]
     [InlineData("book", "Pass the DataDirectory")]
     [InlineData("cut", "damaged or incomplete")]
+    [InlineData("empty", "has no tables")]
     [InlineData("pages", "RestoreAsync")]
     [InlineData("book/3", "another process")]
     [InlineData("shop/3", "differs")]
@@ -75,6 +76,7 @@ public sealed class HandlerImportTests : IAsyncDisposable
         await _cluster.StartAsync(1);
         await File.WriteAllBytesAsync(At("cut"), (await File.ReadAllBytesAsync(At("book/backup")))[..^1]);
         await File.WriteAllBytesAsync(At("shop/3/state-differs"), []);
+        await File.WriteAllBytesAsync(At("empty"), []);
         await using (FileStream backup = File.Create(At("pages")))
         {
             await _cluster[1].ExportAsync(backup);
@@ -95,6 +97,26 @@ public sealed class HandlerImportTests : IAsyncDisposable
         await _cluster.StartAsync(1);
         await _cluster[1].ImportDatabaseAsync(At("book/backup"));
         Assert.Contains("lacks commands", (await Assert.ThrowsAsync<IOException>(() => _cluster[1].ImportDatabaseAsync(At("book/3")))).Message);
+    }
+
+    [Fact]
+    public async Task A_directory_whose_log_was_copied_in_part_is_refused()
+    {
+        await _cluster.StartAsync(1);
+        string log = At("shop/1/wal-0000000000000001.log");
+        await File.WriteAllBytesAsync(log, (await File.ReadAllBytesAsync(log))[..383]);
+        Assert.Contains("interrupted copy", (await Assert.ThrowsAsync<IOException>(() => _cluster[1].ImportDatabaseAsync(At("shop/1")))).Message);
+    }
+
+    [Theory]
+    [InlineData("shop/3", "from another cluster. If")]
+    [InlineData("shop/backup", "another version of the schema")]
+    public async Task Another_clusters_source_does_not_pass_for_imported(string other, string cause)
+    {
+        await _cluster.StartAsync(1);
+        await _cluster[1].ImportDatabaseAsync(At("book/3"));
+        Assert.False(await _cluster[1].ImportDatabaseAsync(At("book/backup")));
+        Assert.Contains(cause, (await Assert.ThrowsAsync<IOException>(() => _cluster[1].ImportDatabaseAsync(At(other)))).Message);
     }
 
     [Fact]

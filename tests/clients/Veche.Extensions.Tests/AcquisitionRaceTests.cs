@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Microsoft.Extensions.Logging.Abstractions;
 using Veche.Client;
@@ -56,12 +57,16 @@ public sealed class AcquisitionRaceTests
     [Fact]
     public async Task A_leader_that_stops_keeps_its_lease_until_its_task_has_returned()
     {
-        using LeaderElection election = await StartAsync();
+        // The election runs within each call below, so it has done all that it can when that call returns.
+        _locks.GrantsInline = true;
+        using var election = new LeaderElection("a", new LeaderElectionOptions(), _locks.Client, _work, NullLogger.Instance);
+        using var stop = new CancellationTokenSource();
+        Task stopping = ExecuteAsync(election, stop.Token);
         ScriptedLocks.Request campaign = await _locks.NextAsync();
-        campaign.Grant.SetResult(CancellationToken.None);
-        CancellationToken running = await _work.Runs.Reader.ReadAsync();
+        await Task.Run(() => campaign.Grant.SetResult(CancellationToken.None));
+        Assert.True(_work.Runs.Reader.TryRead(out CancellationToken running));
 
-        Task stopping = await Task.Factory.StartNew(() => election.StopAsync(default), default, TaskCreationOptions.None, TaskScheduler.Default);
+        await Task.Run(stop.Cancel);
         Assert.True(running.IsCancellationRequested);
         Assert.False(campaign.Lease.IsLost);
         _work.Return.SetResult();
@@ -81,6 +86,9 @@ public sealed class AcquisitionRaceTests
         next.Grant.SetResult(CancellationToken.None);
         await StopAsync(election);
     }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    private static extern Task ExecuteAsync(LeaderElection election, CancellationToken stoppingToken);
 
     private async Task<LeaderElection> StartAsync(TimeSpan? pause = null)
     {

@@ -9,6 +9,9 @@ public class ScriptedLocks : DispatchProxy
 {
     private readonly Channel<Request> _requests = Channel.CreateUnbounded<Request>();
 
+    /// <summary>The caller continues within the call that grants its request.</summary>
+    internal bool GrantsInline { get; set; }
+
     internal IVecheClient Client => (IVecheClient)this;
 
     internal static ScriptedLocks Create() => (ScriptedLocks)Create<IVecheClient, ScriptedLocks>();
@@ -25,7 +28,8 @@ public class ScriptedLocks : DispatchProxy
 
     private async Task<T> AcquireAsync<T>(object?[] arguments, Func<CancellationToken, T> create)
     {
-        var request = new Request(arguments.OfType<VecheLease>().Single(), new(TaskCreationOptions.RunContinuationsAsynchronously));
+        var request = new Request(
+            arguments.OfType<VecheLease>().Single(), new(GrantsInline ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously));
         _requests.Writer.TryWrite(request);
         return create(await request.Grant.Task);
     }

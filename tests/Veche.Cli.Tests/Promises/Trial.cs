@@ -139,7 +139,12 @@ internal sealed class Trial(Promise promise, Choice choice, Incident incident, b
         judgeWhileBehind();
         await (incident == Incident.Kill && !isControl ? obstacle.KillAndRestartAsync(cluster.Members[0]) : Task.CompletedTask);
         obstacle.Dispose();
-        await (incident == Incident.HandOver && !isControl && !hasQuorum ? cluster.ElectAsync(cluster.Members[2]) : Task.CompletedTask);
+        if (incident == Incident.HandOver && !isControl && !hasQuorum)
+        {
+            // The two that were cut off may hold their own election, which would make a hand-over fail.
+            await cluster.SettleAsync();
+            await cluster.ElectAsync(cluster.Members[2]);
+        }
 
         // A write that was sent into the cut may be lost, and then ends at its deadline.
         Task answered = Task.WhenAll(_answers.Values);

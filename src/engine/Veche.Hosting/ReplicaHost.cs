@@ -467,6 +467,8 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
 
     private void Begin()
     {
+        // Read before the first dial. A refusal sets the mark too, and then stops this member with advice of its own.
+        bool wasSuperseded = Superseded.IsMarked(_storage.Disk);
         _agreement?.Begin();
         _state.SaveAfterActivation();
         FollowIdentities();
@@ -487,7 +489,7 @@ public sealed partial class ReplicaHost : IReplicaHost, IAsyncDisposable
         TimeSpan heartbeat = TimeSpan.FromMilliseconds(_options.HeartbeatIntervalMs);
         _resends = Clock.IsSystem ? null : TimeProvider.System.CreateTimer(_ => Resend(), null, heartbeat, heartbeat);
         _loop.Post(ReplicaInput.Tick.Instance);
-        if (Superseded.IsMarked(_storage.Disk))
+        if (wasSuperseded)
         {
             _log.Autopilot(LogLevel.Warning, new AutopilotStatus(AutopilotActivity.Waiting, StartRefusal.Superseded.Describe()));
             Expel(PeerVerdict.Removed);

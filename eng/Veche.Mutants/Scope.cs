@@ -10,7 +10,7 @@ internal static class Scope
         "src/engine/Veche.Log/",
         "src/engine/Veche.Replica/",
         "src/server/Veche.Store/",
-        "src/server/Veche.Archive/",
+        "src/engine/Veche.Archive/",
 
         // Authorization.
         "src/server/Veche.Server/Pipeline/Auth/",
@@ -32,6 +32,7 @@ internal static class Scope
     [
         .. Searched,
         "src/engine/Veche.Hosting/", "src/engine/Veche.Embedding/", "src/sqlite/Veche.Embedding.Sqlite/", "src/sqlite/Veche.Pages/",
+        "src/engine/Veche.Archive.S3/",
         "src/Shared/Network/", "src/server/Veche.Server.Transport/Tls/", "src/server/Veche.Server/Transports/Tls/",
         "src/server/Veche.Server/Start/", "src/server/Veche.Server/Operations/Recovery/", "src/server/Veche.Server/Operations/Snapshots/",
         "src/server/Veche.Server/Operations/Archiving/", "src/server/Veche.Server/Operations/Standby/",

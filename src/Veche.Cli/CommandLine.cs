@@ -6,6 +6,7 @@ using Veche.Cli.Completion;
 using Veche.Cli.Dev;
 using Veche.Cli.Doctor;
 using Veche.Cli.Drills;
+using Veche.Cli.Embedded;
 using Veche.Cli.Endpoints;
 using Veche.Cli.Input;
 using Veche.Cli.Keys;
@@ -64,6 +65,7 @@ internal static class CommandLine
             SessionCommands.CreateSession(),
             SessionCommands.CreateOutcome(),
         ]),
+        new("Query a replicated database", [SqlCommand.Create()]),
         new("Coordinate processes", [LeaseCommand.Create(), LockCommand.Create(), ElectCommand.Create(), HoldersCommand.Create()]),
         new("Find a problem", [DoctorCommand.Create(), TopCommand.Create(), EndpointCommand.Create(), AlarmCommand.Create()]),
         new("Free disk space", [UsageCommand.Create(), CompactCommand.Create(), DefragCommand.Create()]),
@@ -121,7 +123,7 @@ internal static class CommandLine
             return exception.Code;
         }
 
-        if (parsed.CommandResult.Command.Name == DevCommand.Name)
+        if (parsed.CommandResult.Command.Name == DevCommand.Name || SqlCommand.IsShell(parsed))
         {
             // Null turns the library's handlers of signals off. This command has its own.
             configuration.ProcessTerminationTimeout = null;

@@ -55,7 +55,7 @@ spec:
           env:
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: OperatorKey, valueFrom: { secretKeyRef: { name: shop-operator, key: key } } }
-            - { name: Backup__Directory, value: /backups }
+            - { name: Replica__Archive, value: /backups }
             - { name: Replica__DataDirectory, value: /data/member }
             # Set it to true once the cluster has formed. Members that lose their volumes then found no second, empty one.
             - { name: Replica__Join, value: "false" }

@@ -22,6 +22,14 @@ internal static class CertificateTrust
     private const int MaxAlternatives = 4;
     private const int MaxSignatures = 16;
 
+    /// <summary>The certificates in a PEM file, of which there must be one at least.</summary>
+    public static X509Certificate2Collection ReadPem(string path)
+    {
+        X509Certificate2Collection certificates = [];
+        certificates.ImportFromPemFile(path);
+        return certificates.Count > 0 ? certificates : throw new CryptographicException($"{path} contains no certificate");
+    }
+
     /// <summary>A policy that fetches nothing.</summary>
     /// <param name="authorities">The only CAs to trust; null for the system's.</param>
     public static X509ChainPolicy PolicyFor(X509Certificate2Collection? authorities)

@@ -5,7 +5,6 @@ using System.Text.Json;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Remote;
-using Veche.Server;
 using Veche.Server.Audit;
 
 namespace Veche.Cli.Audit;

@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Globalization;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
+using Veche.Hosting.Archiving;
 using Veche.Remote;
-using Veche.Server.Archiving;
 using Veche.Server.Options;
 
 namespace Veche.Cli.Backups;
@@ -14,11 +14,11 @@ internal static class BackupCommand
     private const string AcceptGaps = "--accept-gaps-before";
 
     public static Command Create() =>
-        new("backup", "Verify archives (veche serve --veche-archive); `veche restore --from` restores them.") { CreateVerify(), CreateSetOwner() };
+        new("backup", "Verify the archives of servers and of embedded clusters; `veche restore --from` restores them.") { CreateVerify(), CreateSetOwner() };
 
     private static Command CreateSetOwner()
     {
-        var location = new Argument<string>("archive") { Description = "The archive's location, as given to --veche-archive." };
+        var location = new Argument<string>("archive") { Description = "The archive's location, as in --veche-archive or Replica:Archive." };
         var writer = new Argument<string>("writer") { Description = "The id that the cluster's log or `veche backup verify` names." };
         Option<string?> cluster = ArchiveOptions.ClusterId();
         var command = new Command("set-owner", "Assign an archive to a refused or moved cluster. Standbys and default restores then use its data.")
@@ -45,7 +45,7 @@ internal static class BackupCommand
 
     private static Command CreateVerify()
     {
-        var location = new Argument<string>("archive") { Description = "The archive's location, as given to --veche-archive." };
+        var location = new Argument<string>("archive") { Description = "The archive's location, as in --veche-archive or Replica:Archive." };
         Option<string?> cluster = ArchiveOptions.ClusterId();
         Option<string[]> key = ArchiveOptions.KeyFile();
         var accepts = new Option<string?>(AcceptGaps) { Description = "Do not fail for gaps that had ended by this time, such as 2026-05-04T13:59:59Z." };
@@ -63,9 +63,11 @@ internal static class BackupCommand
 
                 using ArchiveReader archive = ArchiveReader.Open(parsed.GetRequiredValue(location), parsed.GetValue(cluster), parsed.GetValue(key) ?? []);
                 using WorkDirectory? work = WorkDirectory.TryCreate(parsed.InvocationConfiguration.Error);
-                ArchiveVerification verified = ArchiveVerification.Of(archive, work?.Path);
+                ArchiveOptions.ShowProgress(archive, parsed.InvocationConfiguration.Error);
+                ArchiveContent content = EmbeddedArchives.ContentOf(archive);
+                ArchiveVerification verified = ArchiveVerification.Of(archive, () => EmbeddedArchives.CreateState(content, work?.Path));
                 var output = new Output(parsed.InvocationConfiguration.Output, OutputOption.Of(parsed));
-                return Judge(output, archive, verified, acceptedMs) ? ExitCode.Done : ExitCode.Refused;
+                return Judge(output, archive, content, verified, acceptedMs) ? ExitCode.Done : ExitCode.Refused;
             }
             catch (Exception exception) when (exception is IOException or InvalidDataException or OptionException)
             {
@@ -77,7 +79,7 @@ internal static class BackupCommand
     }
 
     /// <summary>Prints the verdict, and returns whether the archive passes.</summary>
-    private static bool Judge(Output output, ArchiveReader archive, ArchiveVerification verified, long acceptedMs)
+    private static bool Judge(Output output, ArchiveReader archive, ArchiveContent content, ArchiveVerification verified, long acceptedMs)
     {
         bool hasNewGap = verified.GapsEndMs > acceptedMs;
         bool isWhole = verified.Findings.Count == 0 && verified.Stretches.Count > 0 && !hasNewGap;
@@ -86,7 +88,8 @@ internal static class BackupCommand
         {
             output.WriteJson(
                 new VerifiedArchiveShape(
-                    isWhole, archive.ClusterId.ToString("x16", CultureInfo.InvariantCulture), verified.Stretches, verified.Gaps, verified.Findings, rivals),
+                    isWhole, archive.ClusterId.ToString("x16", CultureInfo.InvariantCulture), verified.Stretches, verified.Gaps, verified.Findings, rivals,
+                    IsReplayed: content != ArchiveContent.StateMachine),
                 OutputJson.Lines.VerifiedArchiveShape);
             return isWhole;
         }
@@ -145,7 +148,11 @@ internal static class BackupCommand
 
         if (isWhole)
         {
-            output.WriteLine($"intact: every state in it, through {Time(verified.Stretches[^1].To)}, was restored{Compared(verified.Stretches)}"
+            string through = Time(verified.Stretches[^1].To);
+            output.WriteLine((content == ArchiveContent.StateMachine
+                    ? $"intact: every file was read, and no entry through {through} is missing. Whether the commands replay is unknown: "
+                        + "only the application has their code. It can call ReplicaArchive.VerifyAsync"
+                    : $"intact: every state in it, through {through}, was restored{Compared(verified.Stretches, content)}")
                 + (verified.Gaps.Count > 0 ? ". It has the gaps that you accepted" : null)
                 + (rivals.Count > 0 ? ". It may lack the live cluster's writes: see the note on a second cluster" : null));
         }
@@ -153,13 +160,15 @@ internal static class BackupCommand
         return isWhole;
     }
 
-    private static string Compared(IReadOnlyList<VerifiedStretch> timelines)
+    private static string Compared(IReadOnlyList<VerifiedStretch> timelines, ArchiveContent content)
     {
         int hashes = timelines.Sum(static timeline => timeline.Hashes);
         int without = timelines.Count(static timeline => timeline.Hashes == 0);
-        return without == 0 ? $", and matches {Number(hashes)} hashes that the members logged"
-            : $". Whether it is what the members had is unknown{(hashes > 0 ? " in the rows with 0 same hashes" : string.Empty)}: "
-                + "they logged no hash to compare with (--state-hash-interval)";
+        (string evidence, string lack) = content == ArchiveContent.Store
+            ? ("hashes that the members logged", "they logged no hash to compare with (--state-hash-interval)")
+            : ("later bases that the members wrote", "they have written no later base to compare with yet");
+        return without == 0 ? $", and matches {Number(hashes)} {evidence}"
+            : $". Whether it is what the members had is unknown{(hashes > 0 ? " in the rows with 0 same hashes" : string.Empty)}: {lack}";
     }
 
     private static string Number(long number) => number.ToString(CultureInfo.InvariantCulture);
@@ -169,5 +178,5 @@ internal static class BackupCommand
     /// <summary>A verdict, as JSON.</summary>
     internal sealed record VerifiedArchiveShape(
         bool IsWhole, string Cluster, IReadOnlyList<VerifiedStretch> Stretches, IReadOnlyList<string> Gaps, IReadOnlyList<string> Findings,
-        IReadOnlyList<string> Rivals);
+        IReadOnlyList<string> Rivals, bool IsReplayed);
 }

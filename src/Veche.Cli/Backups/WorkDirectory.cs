@@ -31,6 +31,9 @@ internal sealed class WorkDirectory : IDisposable
         }
     }
 
+    /// <summary>On the volume of a file that is to be written.</summary>
+    public static WorkDirectory Beside(string file, TextWriter warnings) => new($"{file}.{Guid.NewGuid():N}.work", warnings);
+
     public void Dispose()
     {
         Remove();

@@ -9,6 +9,8 @@ internal static class ConnectionOptions
 {
     public const string DefaultEndpoint = "127.0.0.1:2379";
 
+    private const string DefaultTimeout = "5s";
+
     public static readonly Option<string?> Endpoints = new("--endpoints")
     {
         Description = $"Members to ask, separated by commas. Default: VECHE_ENDPOINTS, ETCDCTL_ENDPOINTS, {DefaultEndpoint}."
@@ -28,7 +30,7 @@ internal static class ConnectionOptions
     public static readonly Option<string> Timeout = new("--timeout", "--command-timeout")
     {
         Description = "Timeout for one call, including its retries: 500ms, 5s, 1m.",
-        DefaultValueFactory = static _ => "5s"
+        DefaultValueFactory = static _ => DefaultTimeout
     };
 
     /// <summary>Replaces <see cref="Timeout"/> in a command whose <c>--timeout</c> limits something else.</summary>
@@ -63,7 +65,7 @@ internal static class ConnectionOptions
         }
 
         Option<string> timeoutOption = parsed.CommandResult.Command.Options.Contains(CommandTimeout) ? CommandTimeout : Timeout;
-        TimeSpan timeout = Timeouts.Parse(parsed.GetValue(timeoutOption)!, timeoutOption.Name);
+        TimeSpan timeout = Timeouts.Parse(parsed.GetValue(timeoutOption) ?? DefaultTimeout, timeoutOption.Name);
         string endpoints = parsed.GetValue(Endpoints)
             ?? NullIfEmpty(environment("VECHE_ENDPOINTS"))
             ?? NullIfEmpty(environment("ETCDCTL_ENDPOINTS"))

@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Google.Protobuf;
 using Spectre.Console;
-using Veche.Server;
 
 namespace Veche.Cli.Client;
 

@@ -16,7 +16,7 @@ internal static partial class Times
     public static long Read(string text, string shown, TextWriter notes)
     {
         long timeMs = Parse(text, shown, LocalZone.Of(Environment.GetEnvironmentVariable("TZ"), TimeZoneInfo.Local), DateTimeOffset.UtcNow);
-        notes.WriteLine($"{shown} '{Server.SafeText.Escape(text.Trim())}' is read as {Server.Archiving.ArchiveReader.Text(timeMs)}.");
+        notes.WriteLine($"{shown} '{SafeText.Escape(text.Trim())}' is read as {Hosting.Archiving.ArchiveReader.Text(timeMs)}.");
         return timeMs;
     }
 

@@ -5,7 +5,6 @@ using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Status;
 using Veche.Remote;
-using Veche.Server;
 using Veche.Server.Accounts;
 
 namespace Veche.Cli.Load;

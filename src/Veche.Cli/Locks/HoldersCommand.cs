@@ -6,7 +6,6 @@ using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Load;
 using Veche.Remote;
-using Veche.Server;
 using Veche.Server.Services;
 
 namespace Veche.Cli.Locks;

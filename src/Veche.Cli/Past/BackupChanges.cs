@@ -1,8 +1,8 @@
 using Veche.Api;
 using Veche.Archive;
 using Veche.Cli.Keys;
+using Veche.Hosting.Archiving;
 using Veche.Raft;
-using Veche.Server.Archiving;
 using Veche.Store;
 
 namespace Veche.Cli.Past;

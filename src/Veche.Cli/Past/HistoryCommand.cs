@@ -4,8 +4,8 @@ using Veche.Cli.Backups;
 using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Keys;
+using Veche.Hosting.Archiving;
 using Veche.Remote;
-using Veche.Server.Archiving;
 
 namespace Veche.Cli.Past;
 

@@ -2,9 +2,8 @@ using System.Globalization;
 using Google.Protobuf;
 using Veche.Api;
 using Veche.Cli.Client;
+using Veche.Hosting.Archiving;
 using Veche.Remote;
-using Veche.Server;
-using Veche.Server.Archiving;
 
 namespace Veche.Cli.Past;
 

@@ -3,7 +3,6 @@ using Google.Protobuf;
 using Veche.Api;
 using Veche.Cli.Client;
 using Veche.Remote;
-using Veche.Server;
 using Veche.Server.Semantics;
 using Veche.Server.Start;
 

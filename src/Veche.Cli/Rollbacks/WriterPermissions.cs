@@ -1,6 +1,5 @@
 using Veche.Api;
 using Veche.Remote;
-using Veche.Server;
 using Veche.Server.Semantics;
 using Veche.Store.Auth;
 

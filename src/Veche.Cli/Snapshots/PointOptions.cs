@@ -2,6 +2,7 @@ using System.CommandLine;
 using Veche.Archive;
 using Veche.Cli.Backups;
 using Veche.Cli.Input;
+using Veche.Hosting.Archiving;
 using Veche.Server.Archiving;
 using Veche.Server.Options;
 
@@ -10,7 +11,10 @@ namespace Veche.Cli.Snapshots;
 /// <summary>What <c>veche restore</c> has for archives.</summary>
 internal sealed class PointOptions
 {
-    public Option<string?> From { get; } = new("--from") { Description = "Restore from this archive (veche serve --veche-archive) instead of a snapshot." };
+    public Option<string?> From { get; } = new("--from")
+    {
+        Description = "Restore from this archive (--veche-archive, or Replica:Archive) instead of a snapshot."
+    };
 
     public Option<long?> ToRevision { get; } = new("--to-revision")
     {
@@ -52,6 +56,7 @@ internal sealed class PointOptions
 
         ArchiveTarget target = TargetOf(parsed);
         using ArchiveReader archive = ArchiveReader.Open(from, parsed.GetValue(ClusterId), parsed.GetValue(KeyFile) ?? []);
+        ArchiveOptions.ShowProgress(archive, parsed.InvocationConfiguration.Error);
         return ArchiveRestore.Restore(archive, target, options, bumpRevision);
     }
 

@@ -3,8 +3,8 @@ using System.Globalization;
 using System.Text.Json;
 using Spectre.Console;
 using Veche.Cli.Client;
+using Veche.Hosting.Archiving;
 using Veche.Remote;
-using Veche.Server.Archiving;
 using Veche.Server.Options;
 using Veche.Server.Snapshots;
 using Veche.Store.Backups;
@@ -27,6 +27,7 @@ internal static class SnapshotCommand
     {
         var file = new Argument<string?>("file") { Description = "The snapshot.", Arity = ArgumentArity.ZeroOrOne };
         var point = new PointOptions();
+        var database = new DatabaseOptions(point);
         var name = new Option<string>("--name") { Description = "Name of the member.", DefaultValueFactory = static _ => "default" };
         var directory = new Option<string?>("--data-dir") { Description = "The data directory to create. Default: NAME.veche." };
         var cluster = new Option<string?>("--initial-cluster") { Description = "The new cluster's members, as name=url,name=url. Default: this one alone." };
@@ -44,13 +45,19 @@ internal static class SnapshotCommand
         var bump = new BumpOptions();
         var log = new Option<string?>("--wal-dir") { Description = "Where the log goes, as for `veche serve`. Default: in the data directory." };
         var map = new Option<long>("--initial-memory-map-size") { Description = "For compatibility with etcdutl. No effect.", Hidden = true };
-        var command = new Command("restore", "Create a new member's data directory from a snapshot, or from any point in time of an archive. Restore every member from the same source.")
+        var command = new Command("restore", "Create a new member's data directory from a snapshot, or from any point in time of an archive.\n"
+            + "Restore every member from the same source. With --sqlite or --backup, restore a replicated database.")
         {
             file, point.From, point.ToRevision, point.ToTime, point.Timeline, point.ClusterId, point.KeyFile, name, directory, cluster, token, urls, skip,
-            bump.Bump, bump.MarkCompacted, bump.NoBump, log, map
+            bump.Bump, bump.MarkCompacted, bump.NoBump, log, map, database.Sqlite, database.Backup
         };
         command.SetAction(parsed => Try(parsed, () =>
         {
+            if (database.TryRestore(parsed))
+            {
+                return;
+            }
+
             List<string> flags =
             [
                 "--name=" + parsed.GetValue(name),

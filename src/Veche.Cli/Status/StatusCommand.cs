@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Veche.Cli.Client;
+using Veche.Cli.Embedded;
 using Veche.Remote;
 using Veche.Server.Standby;
 
@@ -12,14 +13,26 @@ internal static class StatusCommand
     /// <summary>For each call to a member, unless --timeout is given: a hanging member should not hold up the table for long.</summary>
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(3);
 
+    private static readonly Argument<string?> Url = new("url")
+    {
+        Description = $"For an embedded cluster. {RouteOptions.UrlDescription}",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
     public static Command Create() => new Command(
         "status",
         "Show the health of all members, found through any endpoint.\n"
             + "Prints a table unless -o says otherwise.\n"
-            + "Exits with status 1 unless it sees a healthy quorum of a primary, or of a standby that follows.").Does(RunAsync, OutputFormat.Table);
+            + "Exits with status 1 unless it sees a healthy quorum of a primary, or of a standby that follows.")
+        { Url, RouteOptions.Header, RouteOptions.AllowHttp }.Does(RunAsync, OutputFormat.Table);
 
     private static async Task<int> RunAsync(ClientContext context, CancellationToken cancellationToken)
     {
+        if (context.Parsed.GetValue(Url) is { } url)
+        {
+            return await EmbeddedStatus.ShowAsync(context, url, cancellationToken).ConfigureAwait(false);
+        }
+
         TimeSpan timeout = context.Parsed.GetResult(ConnectionOptions.Timeout) is { Implicit: false } ? context.Connection.Settings.Timeout : DefaultTimeout;
         using var probe = new StatusProbe(context.Connection.Settings);
         IReadOnlyList<EndpointStatus> found = await probe.AskClusterAsync(timeout, cancellationToken).ConfigureAwait(false);

@@ -2,8 +2,8 @@ using Veche.Api;
 using Veche.Cli.Client;
 using Veche.Cli.Keys;
 using Veche.Cli.Watches;
+using Veche.Hosting.Archiving;
 using Veche.Remote;
-using Veche.Server.Archiving;
 using Veche.Server.Membership;
 using Veche.Store;
 using Veche.Store.Backups;
@@ -20,8 +20,11 @@ internal sealed class BackupOrigin(Connection connection, KeyRange keys, Cancell
     private const string Unknown = "may be of another history than this cluster: no key shows that, but the proof needs the role root, "
         + "and a backup that this cluster has made with this version of Veche or a later one";
 
-    public async Task<string?> DoubtAsync(ArchiveReader archive, RestoredPoint point, KeyValueStore restored) =>
-        await DoubtAsync(archive.IsPastOf(await connection.HistoryAsync(cancellationToken).ConfigureAwait(false), point), restored).ConfigureAwait(false);
+    public async Task<string?> DoubtAsync(ArchiveReader archive, RestoredPoint point, KeyValueStore restored)
+    {
+        Api.Members.DescribeReply member = await connection.HistoryAsync(cancellationToken).ConfigureAwait(false);
+        return await DoubtAsync(MemberHistory.IsPastOf(member, archive.HistoryOf(point)), restored).ConfigureAwait(false);
+    }
 
     public async Task<string?> DoubtAsync(string snapshot, KeyValueStore restored)
     {

@@ -5,8 +5,8 @@ using Veche.Cli.Client;
 using Veche.Cli.Input;
 using Veche.Cli.Keys;
 using Veche.Cli.Past;
+using Veche.Hosting.Archiving;
 using Veche.Remote;
-using Veche.Server.Archiving;
 using Veche.Store;
 
 namespace Veche.Cli.Undo;

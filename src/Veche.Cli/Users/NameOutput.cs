@@ -1,5 +1,4 @@
 using Veche.Cli.Client;
-using Veche.Server;
 
 namespace Veche.Cli.Users;
 

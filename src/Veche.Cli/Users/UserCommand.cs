@@ -2,7 +2,6 @@ using System.CommandLine;
 using Veche.Api;
 using Veche.Cli.Client;
 using Veche.Remote;
-using Veche.Server;
 
 namespace Veche.Cli.Users;
 

@@ -12,7 +12,9 @@ namespace Microsoft.AspNetCore.Builder;
 /// <summary>The routes that operate an embedded cluster.</summary>
 public static class ReplicaRoutes
 {
-    /// <summary>Maps <c>status</c>, <c>members</c>, <c>backup</c>, <c>snapshot</c>, <c>activation</c> and <c>stuck</c> below a prefix.</summary>
+    /// <summary>
+    /// Maps <c>status</c>, <c>members</c>, <c>backup</c>, <c>snapshot</c>, <c>activation</c> and <c>stuck</c> below a prefix, and for a database <c>sql</c>.
+    /// </summary>
     /// <param name="routes">The application.</param>
     /// <param name="prefix">The route prefix, such as <c>/replica</c>.</param>
     /// <param name="policy">The name of the authorization policy that every request must pass. <c>AllowAnonymous</c> does not lift it.</param>
@@ -30,7 +32,7 @@ public static class ReplicaRoutes
 
         // No POST: a page of another site could send one with an operator's cookie.
         RouteGroupBuilder group = routes.MapGroup(prefix);
-        group.MapGet("/status", guard.Around(http => WriteAsync(http, Views.Status(replica.Host, replica))));
+        group.MapGet("/status", guard.Around(http => WriteStatusAsync(http, replica)));
         group.MapGet("/members", guard.Around(http => WriteAsync(http, Views.Members(replica.Host, replica.KnownAddressOf))));
         group.MapPut("/members/{id}", guard.Around(http => AddMemberAsync(http, replica)));
         group.MapDelete("/members/{id}", guard.Around(http => replica.RemoveMemberAsync(Number<ulong>(http, "id"), http.RequestAborted)));
@@ -44,7 +46,23 @@ public static class ReplicaRoutes
         group.MapPut("/activation", guard.Around(http => replica.ActivateAsync(http.RequestAborted)));
         group.MapGet("/stuck", guard.Around(http => replica.Stuck is { } stuck ? WriteAsync(http, Views.Stuck(stuck)) : Task.CompletedTask));
         group.MapDelete("/stuck/{index}", guard.Around(http => replica.SkipAsync(Number<long>(http, "index"), http.RequestAborted)));
+        if (replica.StateMachine is ISqlDatabase database)
+        {
+            // A proxy may repeat a PUT, but not a PATCH.
+            group.MapPut("/sql", guard.Around(http => SqlRoutes.RunAsync(http, database, writes: false)));
+            group.MapPatch("/sql", guard.Around(http => SqlRoutes.RunAsync(http, database, writes: true)));
+        }
+
         return group;
+    }
+
+    private static async Task WriteStatusAsync<TStateMachine>(HttpContext http, ReplicaService<TStateMachine> replica)
+        where TStateMachine : class, IStateMachine
+    {
+        bool? hasQuorum = http.Request.Query.ContainsKey("confirm")
+            ? await replica.TryCatchUpAsync().WaitAsync(http.RequestAborted).ConfigureAwait(false)
+            : null;
+        await WriteAsync(http, Views.Status(replica.Host, replica, replica.StateMachine as ISqlDatabase, hasQuorum)).ConfigureAwait(false);
     }
 
     private static Task AddMemberAsync<TStateMachine>(HttpContext http, ReplicaService<TStateMachine> replica)

@@ -10,7 +10,7 @@ namespace Veche.Embedding.AspNetCore;
 /// <summary>The JSON of the routes. All of it is one member's view, so it needs no leader.</summary>
 internal static class Views
 {
-    public static JsonObject Status(IReplicaHost host, IReplicaHealth replica)
+    public static JsonObject Status(IReplicaHost host, IReplicaHealth replica, ISqlDatabase? database, bool? hasQuorum)
     {
         MemberStatus status = host.Status;
         string? problem = ReplicaHealthCheck.AilmentOf(replica) ?? ReplicaHealthCheck.DegradationOf(replica);
@@ -20,6 +20,7 @@ internal static class Views
             ["leader"] = IdOf(status.Leader),
             ["healthy"] = problem is null,
             ["problem"] = problem,
+            ["quorum"] = hasQuorum,
             ["term"] = status.Term,
             ["committed"] = status.CommitIndex,
             ["applied"] = status.AppliedIndex,
@@ -30,6 +31,8 @@ internal static class Views
             ["awaitsActivation"] = replica.Versions?.AwaitsActivation,
             ["failedMigration"] = replica.MigrationFailure?.Message,
             ["autopilot"] = replica.Autopilot?.ToString(),
+            ["archive"] = replica.Archive is { } archive ? new JsonObject { ["through"] = archive.Through, ["lagSeconds"] = archive.Lag.TotalSeconds } : null,
+            ["database"] = database is null ? null : new JsonObject { ["bytes"] = database.Bytes, ["writer"] = IdOf(database.Writer) },
         };
     }
 

@@ -29,6 +29,9 @@ internal interface IReplicaHealth
     /// <summary>Why the state machine refuses all calls while the member works; null when it does not.</summary>
     string? Refusal => null;
 
+    /// <summary>Null without one.</summary>
+    EmbeddedArchive? Archive => null;
+
     /// <summary>Null when it is off.</summary>
     AutopilotStatus? Autopilot { get; }
 

@@ -7,7 +7,8 @@ namespace Veche.Embedding;
 
 /// <summary>
 /// A hosted service that runs only while this member leads. Register it with <c>AddHostedService</c>. A deposed leader learns of that late, so two members can
-/// overlap briefly: propose the job's commands with <see cref="CurrentLeadership"/>, and fence other effects with its term.
+/// overlap briefly: propose the job's commands with <see cref="CurrentLeadership"/>, and fence other effects with its term. Its writes to a
+/// replicated SQLite database are fenced without that.
 /// </summary>
 /// <param name="replica">The replica whose leadership starts and stops the job.</param>
 /// <param name="logger">Logs the job's exceptions.</param>
@@ -51,6 +52,7 @@ public abstract class LeaderService<TStateMachine>(IReplica<TStateMachine> repli
             TimeSpan pause = Timeout.InfiniteTimeSpan;
             try
             {
+                JobScope.Enter(replica, leadership);
                 await LeadAsync(leadership.Term, leading.Token).ConfigureAwait(false);
             }
             catch (Exception exception) when (exception is OperationCanceledException or RefusedException { Reason: RefusalReason.NotLeader }

@@ -19,7 +19,8 @@ internal sealed class ReplicaMeter : IDisposable
     /// <param name="name">Of the replica, as the attribute <c>veche.replica</c>.</param>
     /// <param name="member">The running member; null before and after.</param>
     /// <param name="typed">Its state machine, if that has versions.</param>
-    public ReplicaMeter(string name, Func<ReplicaHost?> member, TypedStateMachine? typed)
+    /// <param name="archive">Null while it has none.</param>
+    public ReplicaMeter(string name, Func<ReplicaHost?> member, TypedStateMachine? typed, Func<EmbeddedArchive?>? archive = null)
     {
         _replica = new KeyValuePair<string, object?>("veche.replica", name);
         _proposals = _meter.CreateHistogram(
@@ -51,6 +52,11 @@ internal sealed class ReplicaMeter : IDisposable
         Lag("veche.replica.follower.lag", "{entry}", "At the leader, the entries that each other member lacks.", static (peer, last) => last - peer.Match);
         Lag("veche.replica.follower.lag.size", "By", "The size of those entries, as far as the log has them.", static (peer, _) => peer.LagBytes);
         Lag("veche.replica.follower.lag.time", "s", "The age of the oldest of those entries.", static (peer, _) => peer.LagTime.TotalSeconds);
+        _meter.CreateObservableGauge<double>(
+            "veche.replica.archive.lag",
+            () => archive?.Invoke() is { } kept ? [new(kept.Lag.TotalSeconds, _replica)] : [],
+            "s",
+            "For how long the archive has lacked an entry.");
 
         void Gauge(string instrument, string unit, string description, Func<ReplicaHost, long> value) =>
             _meter.CreateObservableGauge(instrument, () => Measure(value), unit, description);

@@ -27,6 +27,7 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
     private Task? _started;
     private ReplicaHostOptions _options;
     private volatile ReplicaHost? _host;
+    private volatile EmbeddedArchive? _archive;
     private CommandProposer? _proposer;
 
     /// <summary>The state machine until it is disposed of. The container does not know it, and disposes of this service once for each registration.</summary>
@@ -41,7 +42,7 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
         _owned = stateMachine as IDisposable;
         _typed = stateMachine as TypedStateMachine;
         _watcher = new MemberWatcher(_log);
-        _meter = new ReplicaMeter(name, () => _host, _typed);
+        _meter = new ReplicaMeter(name, () => _host, _typed, () => _archive);
     }
 
     public bool IsLeader => _host is { Failure: null, Status.Role: Role.Leader };
@@ -67,7 +68,14 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
 
     public Exception? MigrationFailure => _typed?.MigrationFailure;
 
-    public string? Degradation => _host is { HasRoom: false } ? "its disk is nearly full, so it refuses writes" : (StateMachine as IDegradable)?.Degradation;
+    public string? Degradation => _host is { HasRoom: false }
+        ? "its disk is nearly full, so it refuses writes"
+        : (StateMachine as IDegradable)?.Degradation ?? _archive?.Problem;
+
+    public EmbeddedArchive? Archive => _archive;
+
+    /// <summary>Null without an archive.</summary>
+    public Func<ReplicaHostOptions, ILogger, EmbeddedArchive>? OpenArchive { get; init; }
 
     public string? Refusal => (StateMachine as IDegradable)?.Refusal;
 
@@ -133,7 +141,7 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
         Func<TStateMachine, TResult> read, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(read);
-        await WhileRunningAsync(_caughtUp.Task, cancellationToken).ConfigureAwait(false);
+        await CaughtUpAsync(cancellationToken).ConfigureAwait(false);
         TResult last = default!;
         for (bool isFirst = true; ; isFirst = false)
         {
@@ -147,6 +155,9 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
             await WhileRunningAsync(changed, cancellationToken).ConfigureAwait(false);
         }
     }
+
+    /// <exception cref="RefusedException">The member has stopped.</exception>
+    public Task CaughtUpAsync(CancellationToken cancellationToken) => WhileRunningAsync(_caughtUp.Task, cancellationToken);
 
     public async Task<Leadership> WaitForLeadershipAsync(CancellationToken cancellationToken = default)
     {
@@ -216,8 +227,22 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
         }
 
         FirstStart.Check(_typed, _options);
-        _host = await Task.Run(() => ReplicaHost.Start(_options, _state, observer: _watcher, logger: _log), cancellationToken).ConfigureAwait(false);
+        EmbeddedArchive? archive = _options.IsWitness ? null : OpenArchive?.Invoke(_options, _log);
+        ReplicaHostOptions options = archive is null ? _options : _options with { LogIsRead = true, Calls = [.. _options.Calls, archive.ToPeerCall()] };
+        try
+        {
+            _host = await Task.Run(() => ReplicaHost.Start(options, _state, observer: _watcher, logger: _log), cancellationToken).ConfigureAwait(false);
+        }
+        catch when (archive is not null)
+        {
+            await archive.StopAsync().ConfigureAwait(false);
+            throw;
+        }
+
+        archive?.Start(_host);
+        _archive = archive;
         _ = CatchUpAsync();
+        _ = archive is null ? null : StopArchiveAtEndAsync();
         _ = Pilot is null ? null : StopWhenRemovedAsync(Pilot);
     }
 
@@ -229,16 +254,18 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppedAsync(CancellationToken cancellationToken)
+    public async Task StoppedAsync(CancellationToken cancellationToken)
     {
         _watcher.End();
-        return _host?.StopAsync(cancellationToken) ?? Task.CompletedTask;
+        await StopArchiveAtEndAsync().ConfigureAwait(false);
+        await (_host?.StopAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
     }
 
     /// <summary>For an application that was not shut down cleanly.</summary>
     public async ValueTask DisposeAsync()
     {
         _watcher.End();
+        await StopArchiveAtEndAsync().ConfigureAwait(false);
         if (_host is { } host)
         {
             await host.DisposeAsync().ConfigureAwait(false);
@@ -251,6 +278,12 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     private AutopilotRunner RequireAutopilot() => Member.Options.Autopilot ?? throw new InvalidOperationException("Autopilot is not on at this member.");
+
+    private async Task StopArchiveAtEndAsync()
+    {
+        await _watcher.Ended.ConfigureAwait(false);
+        await (_archive?.StopAsync() ?? Task.CompletedTask).ConfigureAwait(false);
+    }
 
     private async Task StopWhenRemovedAsync(EmbeddedAutopilot pilot)
     {
@@ -325,7 +358,7 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
     }
 
     /// <summary>False when no leader confirmed the commit index in time, or the member has stopped.</summary>
-    private async Task<bool> TryCatchUpAsync()
+    public async Task<bool> TryCatchUpAsync()
     {
         try
         {
@@ -349,7 +382,8 @@ internal sealed class ReplicaService<TStateMachine> : IReplica<TStateMachine>, I
         }
     }
 
-    private async Task WhileRunningAsync(Task awaited, CancellationToken cancellationToken)
+    /// <exception cref="RefusedException">The member has stopped.</exception>
+    public async Task WhileRunningAsync(Task awaited, CancellationToken cancellationToken)
     {
         await Task.WhenAny(awaited.WaitAsync(cancellationToken), _watcher.Ended).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();

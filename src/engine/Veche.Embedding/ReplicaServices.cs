@@ -50,6 +50,17 @@ public static class ReplicaServices
         return services;
     }
 
+    private static void Bind(IConfiguration? section, ReplicaSettings settings)
+    {
+        if (section is not null)
+        {
+            ReplicaSettings.Check(
+                !section.GetSection(nameof(settings.Archive)).GetChildren().Any(),
+                "The replica's Archive is a location, not a section. The other settings are ArchiveInterval, ArchiveRetention and ArchiveKeyFile.");
+            section.Bind(settings);
+        }
+    }
+
     private static void Add<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TStateMachine>(
         IServiceCollection services, string name, Action<ReplicaSettings>? configure)
         where TStateMachine : class, IStateMachine
@@ -63,8 +74,8 @@ public static class ReplicaServices
         }
 
         OptionsBuilder<ReplicaSettings> settings = services.AddOptions<ReplicaSettings>(name)
-            .Configure<IServiceProvider>((settings, provider) =>
-                provider.GetService<IConfiguration>()?.GetSection(ReplicaSettingsCheck.SectionOf(name)).Bind(settings))
+            .Configure<IServiceProvider>(
+                (settings, provider) => Bind(provider.GetService<IConfiguration>()?.GetSection(ReplicaSettingsCheck.SectionOf(name)), settings))
             .ValidateOnStart();
         if (configure is not null)
         {
@@ -83,6 +94,7 @@ public static class ReplicaServices
             return new ReplicaService<TStateMachine>(name, stateMachine, bound.ToOptions(), provider.GetService<ILoggerFactory>())
             {
                 Services = provider,
+                OpenArchive = bound.Archive is null ? null : (options, log) => new EmbeddedArchive(name, bound, options, log),
                 Pilot = bound.Autopilot.IsOn ? new EmbeddedAutopilot(name, bound, provider) : null,
             };
         });

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Veche.Archive;
 using Veche.Hosting;
+using Veche.Hosting.Archiving;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Autopilot;
@@ -72,6 +74,24 @@ public sealed class ReplicaSettings
 
     /// <inheritdoc cref="ReplicaHostOptions.IsolatesFailures"/>
     public bool IsolatesFailures { get; set; }
+
+    /// <summary>
+    /// Where the cluster archives its state and log, so that any point in time can be restored. It is the same for all members: a shared directory, or
+    /// <c>s3://BUCKET/FOLDER</c> with the package <c>Veche.Archive.S3</c>. Default null: there is no archive.
+    /// </summary>
+    public string? Archive { get; set; }
+
+    /// <summary>How often new entries go into the archive. Default 5 seconds; from 100 milliseconds to less than a day.</summary>
+    public TimeSpan ArchiveInterval { get; set; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>How far back the archive keeps every point in time. Default 0: for ever.</summary>
+    public TimeSpan ArchiveRetention { get; set; }
+
+    /// <summary>A file with 32 bytes in Base64, with which the archive is encrypted. Default null: it is not encrypted.</summary>
+    public string? ArchiveKeyFile { get; set; }
+
+    /// <summary>Tests write bases more often.</summary>
+    internal ArchivePolicy ArchivePolicy { get; set; } = new();
 
     /// <summary>Sets options that configuration cannot express, such as the snapshot interval. Changes are applied in order.</summary>
     public ReplicaSettings Change(Func<ReplicaHostOptions, ReplicaHostOptions> change)
@@ -145,7 +165,23 @@ public sealed class ReplicaSettings
             open is null || options.Tls is not null || AllowsUnauthenticatedPeers || Autopilot.AllowsUnauthenticatedPeers,
             $"The member would listen at {open} without TLS, where any process that reaches it could read and change the data. "
                 + $"Set {nameof(Tls)}, or on a trusted network {nameof(AllowsUnauthenticatedPeers)}.");
+        CheckArchive(options);
         return options;
+    }
+
+    private void CheckArchive(ReplicaHostOptions options)
+    {
+        Check(Archive?.Trim() is not "", $"{nameof(Archive)} is empty. Name a directory or s3://BUCKET/FOLDER, or remove the setting.");
+        string? problem = Archive is null ? null : ArchiveLocation.ProblemOf(Archive);
+        Check(problem is null, $"{nameof(Archive)} {problem}.");
+        Check(
+            Archive is not null || (ArchiveKeyFile is null && ArchiveRetention == TimeSpan.Zero),
+            $"{nameof(ArchiveKeyFile)} and {nameof(ArchiveRetention)} need {nameof(Archive)}, or nothing is archived.");
+        Check(
+            ArchiveInterval is { TotalMilliseconds: >= 100, TotalDays: < 1 },
+            $"{nameof(ArchiveInterval)} is {ArchiveInterval}; it goes from 00:00:00.1 to less than a day. A bare number means days.");
+        Check(ArchiveRetention >= TimeSpan.Zero, $"{nameof(ArchiveRetention)} is {ArchiveRetention}. Write a week as 7.00:00:00, and for ever as 0.");
+        Check(Archive is null || !options.LogIsRead, $"{nameof(Archive)} and {nameof(options.LogIsRead)} both hold the log back. Keep one of them.");
     }
 
     private static IPEndPoint ListenAt(DnsEndPoint address) => new(

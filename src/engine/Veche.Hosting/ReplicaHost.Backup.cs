@@ -17,13 +17,23 @@ public sealed partial class ReplicaHost
     {
         ArgumentNullException.ThrowIfNull(destination);
         await ReadBarrierAsync(cancellationToken).ConfigureAwait(false);
-        using CapturedState captured = await _state.CaptureAsync(forWitness: false, cancellationToken).ConfigureAwait(false);
-        if (_options.IsWitness || Status.Trust != StateTrust.Trusted)
+        using CapturedState captured = await CaptureTrustedAsync(cancellationToken).ConfigureAwait(false)
+            ?? throw new RefusedException(RefusalReason.StateDiffers, "this member is a witness, or its state is being replaced; ask another member");
+        await ReplicaBackup.WriteAsync(destination, _options.ClusterId, captured, _storage.Replay?.ActiveTypes() ?? [], cancellationToken)
+            .ConfigureAwait(false);
+        return captured.Point.Position.Index;
+    }
+
+    /// <summary>Null when this member has no state that is worth keeping.</summary>
+    internal async Task<CapturedState?> CaptureTrustedAsync(CancellationToken cancellationToken)
+    {
+        CapturedState captured = await _state.CaptureAsync(forWitness: false, cancellationToken).ConfigureAwait(false);
+        if (!_options.IsWitness && Status.Trust == StateTrust.Trusted && Agreement.Differs is null)
         {
-            throw new RefusedException(RefusalReason.StateDiffers, "this member is a witness, or its state is being replaced; ask another member");
+            return captured;
         }
 
-        await ReplicaBackup.WriteAsync(destination, _options.ClusterId, captured, _storage.Replay?.ActiveTypes() ?? [], cancellationToken).ConfigureAwait(false);
-        return captured.Point.Position.Index;
+        captured.Dispose();
+        return null;
     }
 }

@@ -25,6 +25,14 @@ public sealed partial class ReplicaHost
         }
     }
 
+    /// <summary>As <see cref="ReadLog"/>, with the commands marked that the cluster has skipped.</summary>
+    internal int ReadForArchive(long first, long maxBytes, List<Entry> into)
+    {
+        ReadLog(first, maxBytes, into);
+        _failures?.MarkSkipped(into);
+        return into.Count;
+    }
+
     /// <summary>Reports that the reader has stored all entries through an index, so they may be trimmed (<see cref="ReplicaHostOptions.LogIsRead"/>).</summary>
     public void LogTaken(long throughIndex) => _loop.Post(new ReplicaInput.LogTaken(throughIndex));
 

@@ -43,6 +43,9 @@ public interface IStateMachine
     /// <summary>The application's state machine, when this one only wraps it.</summary>
     internal IStateMachine Unwrapped => this;
 
+    /// <summary>What each of its images begins with; empty when that is not known.</summary>
+    internal ReadOnlySpan<byte> ImageMagic => default;
+
     /// <summary>Checks and reports are commands of its own, so the host neither hashes it nor carries reports.</summary>
     internal bool HashesItself => false;
 

@@ -96,34 +96,6 @@ internal sealed partial class ServerLog(ILogger logger)
     [LoggerMessage(EventId = 323, Level = LogLevel.Error, Message = "nothing more is written to the audit trail: {Reason} The log keeps the entries and grows")]
     private static partial void AuditTrailStops(ILogger logger, string reason);
 
-    [LoggerMessage(
-        EventId = 340,
-        Level = LogLevel.Error,
-        Message = "the archive cannot be written: {Reason}. It is tried again; the log keeps what is missing there, within a bound")]
-    private static partial void ArchiveWaits(ILogger logger, string reason);
-
-    public void ArchiveWaits(string reason) => ArchiveWaits(logger, reason);
-
-    [LoggerMessage(EventId = 341, Level = LogLevel.Information, Message = "the archive is written again")]
-    private static partial void ArchiveGoesOn(ILogger logger);
-
-    public void ArchiveGoesOn() => ArchiveGoesOn(logger);
-
-    [LoggerMessage(EventId = 342, Level = LogLevel.Warning, Message = "the archive has a gap: the log no longer holds what was missing there. No state between index {First} and {Last} can be restored; everything after it can")]
-    private static partial void ArchiveGap(ILogger logger, long first, long last);
-
-    public void ArchiveGap(long first, long last) => ArchiveGap(logger, first, last);
-
-    [LoggerMessage(EventId = 343, Level = LogLevel.Information, Message = "wrote the whole state at revision {Revision} (index {Index}) into the archive")]
-    private static partial void ArchiveBase(ILogger logger, long revision, long index);
-
-    public void ArchiveBase(long revision, long index) => ArchiveBase(logger, revision, index);
-
-    [LoggerMessage(EventId = 344, Level = LogLevel.Information, Message = "removed {Count} objects from the archive that its retention no longer needs")]
-    private static partial void ArchiveCleared(ILogger logger, int count);
-
-    public void ArchiveCleared(int count) => ArchiveCleared(logger, count);
-
     [LoggerMessage(EventId = 330, Level = LogLevel.Warning, Message = "the canary of this member is not confirmed: {Reason}")]
     private static partial void CanaryNotConfirmed(ILogger logger, string reason);
 

@@ -1,8 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Veche.Hosting;
+using Veche.Hosting.Archiving;
 using Veche.Raft;
-using Veche.Server.Archiving;
 using Veche.Server.Canaries;
 using Veche.Server.Http;
 using Veche.Server.Options;

@@ -12,9 +12,6 @@ namespace Veche.Embedding.EntityFrameworkCore;
 /// </summary>
 internal sealed class SchemaChange
 {
-    /// <summary>A seeder may prepare another context.</summary>
-    private static readonly AsyncLocal<bool> IsNested = new();
-
     private static readonly TimeSpan BeginPause = TimeSpan.FromMilliseconds(5);
 
     private readonly DbContext _context;
@@ -63,14 +60,14 @@ internal sealed class SchemaChange
         }
 
         DatabaseHandle? database = Connection.IsInTransaction() ? null : Connection.Replicated();
-        DatabaseMember? locked = null;
+        KeptTurn? kept = null;
         try
         {
-            if (database is not null && !IsNested.Value && (_seeders.Seeder is not null || _seeders.AsyncSeeder is not null))
+            // A seeder may prepare another context.
+            if (database is not null && KeptTurn.Of(database.Member) is null && (_seeders.Seeder is not null || _seeders.AsyncSeeder is not null))
             {
                 await Waited(database.Member.Setup.WaitAsync(cancellationToken)).ConfigureAwait(false);
-                (locked, IsNested.Value) = (database.Member, true);
-                locked.Writes.KeepTurn(true);
+                kept = new KeptTurn(database.Member);
             }
 
             await Waited(database?.BeginBatchAsync(cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
@@ -80,8 +77,7 @@ internal sealed class SchemaChange
         }
         finally
         {
-            locked?.Writes.KeepTurn(false);
-            locked?.Setup.Release();
+            kept?.Dispose();
             Connection.Replicated()?.EndBatch(Connection, commits: false);
             await (isAsync ? _context.Database.CloseConnectionAsync() : Completed(_context.Database.CloseConnection)).ConfigureAwait(false);
         }

@@ -10,7 +10,7 @@ internal sealed partial class DatabaseHandle
 
     public bool IsInBatch => _batch is not null;
 
-    /// <summary>Waits for as long as the member runs: the others may not have started yet, or be in a long batch.</summary>
+    /// <inheritdoc cref="AwaitTurnAsync"/>
     public async Task BeginBatchAsync(CancellationToken cancellationToken)
     {
         if (_view is not null || _ticket is not null)
@@ -18,15 +18,17 @@ internal sealed partial class DatabaseHandle
             throw new InvalidOperationException("End this connection's transaction and close its readers before a migration.");
         }
 
-        Ticket Next() => Enter(member.Options.MigrationTimeout, Timeout.InfiniteTimeSpan, isInteractive: true);
-        Ticket ticket;
-        while ((ticket = await AnswerOfAsync(Next(), cancellationToken).ConfigureAwait(false)).View is null && member.End is null)
-        {
-            member.Log.KeepsWaiting(ticket.Ended.Result!.Reason);
-        }
-
-        Adopt(ticket);
+        Adopt(await AwaitTurnAsync(cancellationToken).ConfigureAwait(false));
         _batch = new Batch();
+    }
+
+    /// <summary>Waits until this member has the turn, and returns its number. No transaction begins.</summary>
+    public async Task<long> FindTurnAsync(CancellationToken cancellationToken)
+    {
+        Adopt(await AwaitTurnAsync(cancellationToken).ConfigureAwait(false));
+        long turn = _ticket!.Turn;
+        Release();
+        return turn;
     }
 
     /// <summary>Commits or discards the batch, if there is one.</summary>
@@ -64,6 +66,20 @@ internal sealed partial class DatabaseHandle
             // The connection has loaded a schema that may never be committed.
             raw.sqlite3_exec(connection.Handle, "PRAGMA writable_schema = RESET");
         }
+    }
+
+    /// <summary>Waits for as long as the member runs: the others may not have started yet, or be in a long batch.</summary>
+    private async Task<Ticket> AwaitTurnAsync(CancellationToken cancellationToken)
+    {
+        Ticket Next() => Enter(member.Options.MigrationTimeout, Timeout.InfiniteTimeSpan, isInteractive: true);
+        Ticket ticket;
+        while ((ticket = await AnswerOfAsync(Next(), cancellationToken).ConfigureAwait(false)).View is null
+            && member.End is null && ticket.Ended.Result!.Kind != Pages.FailureKind.Fenced)
+        {
+            member.Log.KeepsWaiting(ticket.Ended.Result.Reason);
+        }
+
+        return ticket;
     }
 
     private sealed class Batch

@@ -111,6 +111,10 @@ internal sealed partial class DatabaseHandle
         MaxLockWaitNs = Ticket.NanosecondsOf(lockWait),
         IsInteractive = isInteractive,
         RankNs = member.Host.Clock.NowNs - _locked.AtNs < LockWait.TotalNanoseconds ? _locked.RankNs : null,
+        OnlyInTerm = JobScope.Of(member.Replica) is not { } leadership ? null
+            : leadership.Token.IsCancellationRequested ? throw TransactionFailedException.Because(Pages.WriteDriver.LeadershipEnded)
+            : leadership.Term,
+        OnlyInTurn = KeptTurn.Of(member)?.Turn,
     });
 
     private async ValueTask<Ticket> AnswerOfAsync(Ticket ticket, CancellationToken cancellationToken)

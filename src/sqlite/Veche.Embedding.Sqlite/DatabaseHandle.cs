@@ -160,7 +160,7 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
         }
 
         // SQLite knows a schema only by its cookie. A connection that had loaded an unconfirmed schema would keep it when another takes its place.
-        Publish(isExclusive: WritableView.HasSpilled || _changesSchema);
+        Publish(isExclusive: WritableView.HasSpilled || _changesSchema || _ticket!.OnlyInTerm is not null);
     }
 
     public void End(bool keepsReading)

@@ -1,5 +1,7 @@
 using System.Diagnostics.Metrics;
+using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging;
+using Veche.Embedding.Sqlite.Changes;
 using Veche.Hosting;
 using Veche.Pages;
 
@@ -14,6 +16,7 @@ internal sealed class DatabaseMember : IDisposable
     public DatabaseMember(ReplicaService<ReplicatedSqlite> replica, ReplicatedSqliteOptions options, ILogger log)
     {
         (Host, Store, Options, Log) = ((ReplicaHost)replica.Host, replica.StateMachine.Store, options, log);
+        (Replica, Changes) = (replica, new ChangeTracker(this));
         Writes = new WriteRunner(this, () => replica.HasCaughtUp);
         _ = new Reclaimer(this).RunAsync(_stopped.Token);
         Gauge("veche.replica.database.size", "By", "The size of the database.", static state => state.Length);
@@ -23,7 +26,17 @@ internal sealed class DatabaseMember : IDisposable
             name, () => new Measurement<long>(value(Store.State), new KeyValuePair<string, object?>("veche.replica", string.Empty)), unit, description);
     }
 
+    public ReplicaService<ReplicatedSqlite> Replica { get; }
+
     public ReplicaHost Host { get; }
+
+    /// <summary>The registered one.</summary>
+    public required string Path { get; init; }
+
+    /// <inheritdoc cref="TestApplication.IsUnderTest"/>
+    public required bool IsUnderTest { get; init; }
+
+    public ChangeTracker Changes { get; }
 
     public PageStore Store { get; }
 
@@ -33,8 +46,11 @@ internal sealed class DatabaseMember : IDisposable
 
     public WriteRunner Writes { get; }
 
-    /// <summary>Held by a migration and its seeder, so that those of one process take turns too.</summary>
+    /// <summary>Held for a <see cref="KeptTurn"/>, so that those of one process take turns too.</summary>
     public SemaphoreSlim Setup { get; } = new(1);
+
+    /// <summary>A place for each operator's script that may run.</summary>
+    public SemaphoreSlim Scripts { get; } = new(Sqlite.Scripts.ScriptRunner.MaxAtOnce);
 
     /// <summary>Why the member will never serve again; null while it runs.</summary>
     public string? End => Host.Failure is { } failure ? $"the member has stopped itself: {failure.Message}" : Host.IsStopped ? "the member has stopped" : null;
@@ -44,6 +60,14 @@ internal sealed class DatabaseMember : IDisposable
 
     /// <summary>The committed file as this member has it.</summary>
     public FileView OpenView() => Obstacle is { } obstacle ? throw TransactionFailedException.Because(obstacle) : new FileView(Store, Store.Pin());
+
+    /// <summary>Opens a connection of Veche's own, which no application's code has changed.</summary>
+    public SqliteConnection Connect(string vfs, SqliteOpenMode mode)
+    {
+        var connection = new SqliteConnection($"{new SqliteConnectionStringBuilder { DataSource = Path, Vfs = vfs, Mode = mode, Pooling = false }}");
+        connection.Open();
+        return connection;
+    }
 
     public async ValueTask ReadBarrierAsync(CancellationToken cancellationToken)
     {
@@ -74,6 +98,7 @@ internal sealed class DatabaseMember : IDisposable
     {
         _stopped.Cancel();
         _stopped.Dispose();
+        Changes.Dispose();
         Writes.Dispose();
         _meter.Dispose();
     }

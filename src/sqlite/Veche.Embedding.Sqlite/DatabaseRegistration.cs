@@ -147,7 +147,8 @@ internal sealed class DatabaseRegistration : IDisposable
                 LocalPath.Block(Path, log);
             }
 
-            return replica.StateMachine.Attach(new DatabaseMember(replica, options, log), () => Refusal);
+            return replica.StateMachine.Attach(
+                new DatabaseMember(replica, options, log) { Path = Path, IsUnderTest = ByPath[Path].IsUnderTest }, () => Refusal);
         }
         catch (Exception exception)
         {

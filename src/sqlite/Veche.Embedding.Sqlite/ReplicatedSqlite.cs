@@ -1,3 +1,4 @@
+using Veche.Embedding.Sqlite.Scripts;
 using Veche.Log;
 using Veche.Pages;
 using Veche.Raft;
@@ -9,7 +10,7 @@ namespace Veche.Embedding.Sqlite;
 /// The state machine that <c>AddReplicatedSqlite</c> registers: the pages of a SQLite database. Use the database through connections, and
 /// <c>IReplica&lt;ReplicatedSqlite&gt;</c> for backups, members and leadership.
 /// </summary>
-public sealed class ReplicatedSqlite : IStateMachine, IDegradable, IDisposable
+public sealed class ReplicatedSqlite : IStateMachine, IDegradable, ISqlDatabase, IDisposable
 {
     private readonly RealDisk _disk;
     private volatile DatabaseMember? _member;
@@ -53,6 +54,10 @@ public sealed class ReplicatedSqlite : IStateMachine, IDegradable, IDisposable
 
     string? IDegradable.Refusal => _refusal?.Invoke();
 
+    MemberId ISqlDatabase.Writer => Store.State.Holder?.Member ?? MemberId.None;
+
+    long ISqlDatabase.Bytes => Store.State.Length;
+
     internal PageStore Store { get; }
 
     internal string DirectoryPath { get; }
@@ -68,6 +73,7 @@ public sealed class ReplicatedSqlite : IStateMachine, IDegradable, IDisposable
     {
         Store.Apply(batch);
         _member?.Writes.Advance();
+        _member?.Changes.Applied();
     }
 
     void IStateMachine.Tidy() => Store.Tidy();
@@ -78,7 +84,15 @@ public sealed class ReplicatedSqlite : IStateMachine, IDegradable, IDisposable
 
     bool IStateMachine.MayUseReserve(ReadOnlyMemory<byte> command) => Store.MayUseReserve(command);
 
-    void IStateMachine.Restore(Stream image, LogPosition applied) => Store.Restore(image, applied);
+    void IStateMachine.Restore(Stream image, LogPosition applied)
+    {
+        Store.Restore(image, applied);
+        _member?.Changes.Replaced();
+    }
+
+    Task ISqlDatabase.RunAsync(ReadOnlyMemory<byte> script, bool writes, Stream results, CancellationToken cancellationToken) => _member is { } member
+        ? ScriptRunner.RunAsync(member, script, writes, results, cancellationToken)
+        : throw new Hosting.RefusedException(Hosting.RefusalReason.NoLeader, "the database has not started yet");
 
     void IDisposable.Dispose()
     {

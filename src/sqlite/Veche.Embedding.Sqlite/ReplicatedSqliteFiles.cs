@@ -8,8 +8,6 @@ namespace Veche.Embedding.Sqlite;
 /// <summary>Copies between a replicated database and ordinary SQLite files.</summary>
 public static class ReplicatedSqliteFiles
 {
-    private const int CopyBytes = 64 << 10;
-
     /// <summary>Holds the hash of a file that was imported from the registered path.</summary>
     private const string Receipt = "__VecheImport";
 
@@ -46,12 +44,10 @@ public static class ReplicatedSqliteFiles
         DatabaseMember member = DatabaseRegistration.Of(replica).Member;
         await member.ReadBarrierAsync(cancellationToken).ConfigureAwait(false);
         using FileView view = member.OpenView();
-        byte[] buffer = new byte[CopyBytes];
-        for (long offset = 0; offset < view.Length; offset += buffer.Length)
-        {
-            await destination.WriteAsync(buffer.AsMemory(0, view.Read(offset, buffer)), cancellationToken).ConfigureAwait(false);
-        }
 
+        // The body of an HTTP response refuses synchronous writes.
+        await LongWork.RunAsync(() => view.CopyTo(part => destination.WriteAsync(part.ToArray(), cancellationToken).AsTask().GetAwaiter().GetResult()))
+            .ConfigureAwait(false);
         await destination.FlushAsync(cancellationToken).ConfigureAwait(false);
     }
 

@@ -21,6 +21,7 @@ internal sealed class TestApplication(IServiceCollection services, IOptions<Repl
         {
             (settings.Id, settings.ClusterId, settings.Members) = (1, 1, new Dictionary<string, string> { ["1"] = "127.0.0.1:1" });
             (settings.InMemory, settings.DataDirectory, settings.Join, settings.Autopilot, settings.Tls) = (true, null, false, new(), new());
+            (settings.Archive, settings.ArchiveKeyFile, settings.ArchiveRetention) = (null, null, TimeSpan.Zero);
             settings.Change(static host => host with { Listen = [new IPEndPoint(IPAddress.Loopback, 0)] });
         }
     }

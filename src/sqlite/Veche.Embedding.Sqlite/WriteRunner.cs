@@ -22,7 +22,7 @@ internal sealed class WriteRunner : IWriteHost, IDisposable
     private readonly WriteDriver _driver;
     private readonly SemaphoreSlim _wake = new(0);
     private readonly Thread _ticker;
-    private ReadOnlyMemory<byte> _outgoing;
+    private (ReadOnlyMemory<byte> Command, long? OnlyInTerm) _outgoing;
     private string? _warning;
     private bool _isResting;
     private int _blockedThreads;
@@ -88,7 +88,7 @@ internal sealed class WriteRunner : IWriteHost, IDisposable
         _ticker.Join();
     }
 
-    void IWriteHost.Send(ReadOnlyMemory<byte> command) => _outgoing = command;
+    void IWriteHost.Send(ReadOnlyMemory<byte> command, long? onlyInTerm) => _outgoing = (command, onlyInTerm);
 
     bool IWriteHost.IsConnected(MemberId member) => Host.IsConnected(member);
 
@@ -113,7 +113,7 @@ internal sealed class WriteRunner : IWriteHost, IDisposable
 
     private void Run(Action? call)
     {
-        ReadOnlyMemory<byte> outgoing;
+        (ReadOnlyMemory<byte> Command, long? OnlyInTerm) outgoing;
         string? warning;
         Ticket? admitted;
         lock (_lock)
@@ -151,7 +151,8 @@ internal sealed class WriteRunner : IWriteHost, IDisposable
         }
 
         // Other refusals pass, and the driver sends the command again.
-        if (!outgoing.IsEmpty && Host.ProposeAsync(outgoing, Unawaited) is { IsFaulted: true } refused
+        ProposalTerms terms = outgoing.OnlyInTerm is null ? Unawaited : Unawaited with { OnlyInTerm = outgoing.OnlyInTerm };
+        if (!outgoing.Command.IsEmpty && Host.ProposeAsync(outgoing.Command, terms) is { IsFaulted: true } refused
             && refused.AsTask().Exception!.InnerException is RefusedException { Reason: RefusalReason.NoSpace or RefusalReason.TooLarge } lasting)
         {
             FailAll(lasting.Message);

@@ -68,6 +68,16 @@ internal sealed class FileView : IDisposable
         return count;
     }
 
+    /// <summary>Passes the whole file on, in order. A part is valid only during its call.</summary>
+    public void CopyTo(Action<ReadOnlySpan<byte>> write)
+    {
+        byte[] buffer = new byte[16 * Page.Bytes];
+        for (long offset = 0; offset < Length; offset += buffer.Length)
+        {
+            write(buffer.AsSpan(0, Read(offset, buffer)));
+        }
+    }
+
     public void Write(long offset, ReadOnlySpan<byte> source)
     {
         if (offset + source.Length > Page.MaxFileBytes)

@@ -52,6 +52,8 @@ internal sealed partial class PageStore : IStateMachine, IRepairableState, IDisp
 
     public bool IsDurable => true;
 
+    ReadOnlySpan<byte> IStateMachine.ImageMagic => StateCodec.Magic;
+
     public long DurableIndex => Volatile.Read(ref _durableIndex);
 
     public string? Damage

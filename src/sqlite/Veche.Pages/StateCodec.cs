@@ -12,7 +12,7 @@ internal static class StateCodec
 {
     private const int Format = 1;
 
-    private static ReadOnlySpan<byte> Magic => "vechepgs"u8;
+    public static ReadOnlySpan<byte> Magic => "vechepgs"u8;
 
     public static void Write(Stream destination, PageState state, Action<BinaryWriter, int, PageRef> writePage)
     {

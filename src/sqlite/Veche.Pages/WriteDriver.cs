@@ -9,6 +9,8 @@ namespace Veche.Pages;
 /// <remarks>The host calls <see cref="Advance"/> after each other call, after each change of the state, and regularly unless <see cref="IsIdle"/>.</remarks>
 internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions options, IWriteHost host)
 {
+    public const string LeadershipEnded = "it belongs to a leader's job, and that leadership has ended";
+
     private readonly TurnWaiter _waiter = new(self, options, host);
     private readonly WaitingWrites _waiting = new(options);
     private readonly BlockWatch _blocking = new(options, host);
@@ -34,7 +36,7 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
     /// <summary>When that step was made, or the turn began.</summary>
     private long _heldAtNs;
 
-    public bool IsIdle => _waiting.Count == 0 && _running is null && _groups.Count == 0 && _sent is null;
+    public bool IsIdle => _waiting.Count == 0 && _running is null && _groups.Count == 0 && _sent is null && !KeepsTurn;
 
     public int Waiting => _waiting.Count;
 
@@ -68,7 +70,7 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
         _running = null;
         _progressNs = _groups.Count == 0 && _sent is null ? nowNs : _progressNs;
         view.Version = view.IsChanged ? new FileVersion(_turn, view.Version.Number + 1) : view.Version;
-        isExclusive |= view.HasSpilled;
+        isExclusive |= view.HasSpilled || (ticket.OnlyInTerm is not null && view.IsChanged);
         if (isExclusive || _groups is not [.., { IsOpen: true }])
         {
             _groups.Add(new CommitGroup(isExclusive ? view : null));
@@ -159,6 +161,12 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
             GiveUp(lost, isStepInDoubt: state.StepsOf(_turn) is null);
         }
 
+        // Entries of a term come before all of later terms, so that step can no longer be applied.
+        if (_sent?.OnlyInTerm < state.Applied.Term)
+        {
+            GiveUp(new WriteFailure(LeadershipEnded, FailureKind.Fenced), isStepInDoubt: false);
+        }
+
         if (state.Holder == self && state.Turn > _turn)
         {
             _releasesEarly = state.Turn > _turn + 1;
@@ -186,7 +194,15 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
         // A large commit keeps the lock while its fragments are sent.
         bool isLocked = _hasTurn ? _running is not null || state.Staged != state.Pages : state.Holder?.Member != self.Member;
         _waiting.Expire(isLocked && context.CanServe ? state.Holder : null, context.NowNs);
+        while (_waiting.First is { } first && FenceOf(first, context.Term) is { } fence)
+        {
+            _waiting.Dequeue().End(new WriteFailure(fence, FailureKind.Fenced));
+        }
     }
+
+    private string? FenceOf(WriteTicket ticket, long term) => ticket.OnlyInTerm < term ? LeadershipEnded
+        : ticket.OnlyInTurn is { } turn && !(_hasTurn && turn == _turn) ? "this member has lost the write turn that it kept for exclusive work"
+        : null;
 
     private void UseTurn(PinnedState pinned, in WriteContext context)
     {
@@ -199,6 +215,7 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
         if (_running is null && _waiting.Count > 0 && hasRoom && !mustYield && !needsProof && _sent?.Effects.HasFlag(StepEffects.Release) != true)
         {
             _running = new Running(_waiting.Dequeue(), new FileView(store, store.Pin(pinned.State), _groups) { MaxPagesInMemory = options.MaxPagesInMemory });
+            _running.Ticket.Turn = _turn;
             _running.Ticket.Admit(_running.View);
         }
 
@@ -251,13 +268,14 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
         long step = pinned.State.Steps;
         ReadOnlyMemory<byte> command = PageCommand.Step(_turn, step, effects, group?.Version.Number ?? 0, group?.Length ?? 0, _patches.WrittenSpan);
         _stepsMade++;
-        Send(new SentStep(step, effects, command, context.NowNs, context.Term, context.PaceNs));
+        Send(new SentStep(
+            step, effects, command, context.NowNs, context.Term, context.PaceNs, group is { IsExclusive: true } ? group.Tickets[0].OnlyInTerm : null));
     }
 
     private void Send(SentStep step)
     {
         _sent = step;
-        host.Send(step.Command);
+        host.Send(step.Command, step.OnlyInTerm);
     }
 
     /// <summary>Only a group whose last fragment was sent can still commit.</summary>
@@ -276,5 +294,5 @@ internal sealed class WriteDriver(PageStore store, WriterId self, WriteOptions o
 
     private sealed record Running(WriteTicket Ticket, FileView View);
 
-    private sealed record SentStep(long Number, StepEffects Effects, ReadOnlyMemory<byte> Command, long MadeNs, long Term, long AtNs);
+    private sealed record SentStep(long Number, StepEffects Effects, ReadOnlyMemory<byte> Command, long MadeNs, long Term, long AtNs, long? OnlyInTerm);
 }

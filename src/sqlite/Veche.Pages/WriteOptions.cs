@@ -44,8 +44,8 @@ internal readonly record struct WriteContext(long NowNs, long PaceNs, long Term,
 /// <summary>What a <see cref="WriteDriver"/> needs of its host. No method may call the driver.</summary>
 internal interface IWriteHost
 {
-    /// <summary>Proposes a command. It may be lost, delayed or repeated.</summary>
-    void Send(ReadOnlyMemory<byte> command);
+    /// <summary>Proposes a command. It may be lost, delayed or repeated. With a term, only this member may append it, as the leader of that term.</summary>
+    void Send(ReadOnlyMemory<byte> command, long? onlyInTerm = null);
 
     bool IsConnected(MemberId member);
 

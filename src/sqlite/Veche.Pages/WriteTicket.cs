@@ -11,6 +11,9 @@ internal enum FailureKind
     /// <summary>It never began: other transactions ran for as long as it would wait.</summary>
     Locked,
 
+    /// <summary>It had no effect, because the leadership or the turn that it was meant for has ended. Another attempt would fail too.</summary>
+    Fenced,
+
     /// <summary>It may be committed, now or later.</summary>
     Unknown,
 }
@@ -34,6 +37,15 @@ internal abstract class WriteTicket
 
     /// <summary>Its caller sees what it reads before it ends. So it does not begin on a turn that may have been revoked unnoticed.</summary>
     public bool IsInteractive { get; init; }
+
+    /// <summary>Its writes commit only in an entry that this member appends as the leader of that term. Its commit is then exclusive.</summary>
+    public long? OnlyInTerm { get; init; }
+
+    /// <summary>It runs only in that turn, and so only if no other member has written since that began.</summary>
+    public long? OnlyInTurn { get; init; }
+
+    /// <summary>The turn in which it was admitted.</summary>
+    public long Turn { get; set; }
 
     /// <summary>Its place in the queue. A caller that tries again after <see cref="FailureKind.Locked"/> passes that ticket's.</summary>
     public long? RankNs { get; set; }

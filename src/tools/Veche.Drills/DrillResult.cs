@@ -160,7 +160,7 @@ internal sealed class DrillResult
         foreach (IGrouping<string, Violation> kind in _findings.Violations.GroupBy(static violation => violation.Kind))
         {
             Violation first = kind.MinBy(static violation => violation.TimeNs);
-            yield return new Anomaly(first.Kind, Veche.Server.SafeText.Escape(first.Example), _recording.Seconds(first.TimeNs));
+            yield return new Anomaly(first.Kind, SafeText.Escape(first.Example), _recording.Seconds(first.TimeNs));
         }
 
         if (_findings.History is { Verdict: Checking.Verdict.Invalid } history)

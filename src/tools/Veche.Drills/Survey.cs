@@ -220,7 +220,7 @@ internal sealed class Survey
             return call!;
         }
 
-        string request = call!.Probe is { } probe ? $"`{Veche.Server.SafeText.Escape(Requests.Describe(probe))}`" : $"a {call.Name}";
+        string request = call!.Probe is { } probe ? $"`{SafeText.Escape(Requests.Describe(probe))}`" : $"a {call.Name}";
         throw new CommandFailedException(JudgeExitCode.Unknown, $"{_client.Member.Name} did not serve {request}: {_client.FailureText}");
     }
 }

@@ -109,7 +109,7 @@ internal sealed record ClusterSummary(bool HasQuorum, string Text)
         }
 
         IEnumerable<string> sides = statuses.Where(static status => status.More is { History.Length: > 0 })
-            .Select(static status => $"  {status.Endpoint} has {Server.SafeText.Escape(status.More!.History)}");
+            .Select(static status => $"  {status.Endpoint} has {SafeText.Escape(status.More!.History)}");
         DescribeReply[] members = [.. statuses.Select(static status => status.More).OfType<DescribeReply>()];
         long? fork = members.SelectMany(_ => members, Server.Membership.MemberHistory.ForkRevision).Min();
         sides = fork is null ? sides : sides.Append($"  They fork after revision {fork}.");

@@ -46,7 +46,7 @@ internal static class Texts
     }
 
     /// <summary>As <see cref="Printable"/>, and without what changes the direction of writing.</summary>
-    public static string Safe(ByteString bytes) => Server.SafeText.Escape(Printable(bytes));
+    public static string Safe(ByteString bytes) => SafeText.Escape(Printable(bytes));
 
     /// <summary>For a shell: as it is where that is safe, else in single quotes.</summary>
     public static string Quote(ByteString bytes)

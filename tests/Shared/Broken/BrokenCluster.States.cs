@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using Veche.Api;
 using Veche.Api.Commands;
+using Veche.Hosting.Archiving;
 using Veche.Log;
-using Veche.Server.Archiving;
 using Veche.Server.Membership;
 using Veche.Server.Writes;
 

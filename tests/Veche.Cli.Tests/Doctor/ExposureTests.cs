@@ -1,5 +1,5 @@
 using Veche.Cli.Doctor;
-using Veche.Server.Archiving;
+using Veche.Hosting.Archiving;
 using Veche.Server.Options;
 using Veche.Server.Services;
 

@@ -241,7 +241,7 @@ public sealed class CompanyNetworkTests : IAsyncDisposable
     private async Task GetAsS3ClientAsync(string address, string? bundle)
     {
         Dictionary<string, string?> variables = new() { ["AWS_CA_BUNDLE"] = bundle, ["AWS_ENDPOINT_URL"] = Named(address) };
-        var environment = new Server.Archiving.AwsEnvironment(variables.GetValueOrDefault, static () => new Amazon.Runtime.AnonymousAWSCredentials());
+        var environment = new Hosting.Archiving.AwsEnvironment(variables.GetValueOrDefault, static () => new Amazon.Runtime.AnonymousAWSCredentials());
         Amazon.S3.AmazonS3Config config = environment.Configure(new Amazon.S3.AmazonS3Config(), "S3");
         using HttpClient http = config.HttpClientFactory.CreateHttpClient(config);
         await http.GetStringAsync(new Uri(config.ServiceURL + "version"));

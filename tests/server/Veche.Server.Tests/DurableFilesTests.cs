@@ -1,9 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
 using Veche.Hosting;
+using Veche.Hosting.Archiving;
 using Veche.Hosting.Tests;
 using Veche.Log;
 using Veche.Raft;
-using Veche.Server.Archiving;
 using Veche.Server.Membership;
 using Veche.Server.Options;
 using Veche.Server.Start;

@@ -1,9 +1,11 @@
-// A web application on common libraries. It knows one path of a SQLite file, and Veche only in the line that registers it.
+// A web application on common libraries. It knows one path of a SQLite file, and Veche only where it is registered and in OnlyOnce.
 using Hangfire;
 using Hangfire.Storage.SQLite;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.Identity;
 using Microsoft.EntityFrameworkCore;
+using Veche.Embedding;
+using Veche.Embedding.Sqlite;
 using Veche.Libraries.App;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
@@ -24,10 +26,23 @@ if (builder.Configuration.GetValue<bool>("RunsJobs"))
     builder.Services.AddHangfireServer(static server => server.WorkerCount = 2);
 }
 
+int release = builder.Configuration.GetValue<int>("Release");
+if (release > 0)
+{
+    OnlyOnce.AddScheduler(builder.Services, $"Data Source={path}");
+}
+
 await using WebApplication app = builder.Build();
 using (IServiceScope scope = app.Services.CreateScope())
 {
     scope.ServiceProvider.GetRequiredService<Accounts>().Database.EnsureCreated();
+}
+
+if (release > 0)
+{
+    IReplica<ReplicatedSqlite> replica = app.Services.GetRequiredService<IReplica<ReplicatedSqlite>>();
+    await OnlyOnce.MigrateAsync(replica, $"Data Source={path}", release);
+    OnlyOnce.Map(app, replica, $"Data Source={path}");
 }
 
 app.MapHealthChecks("/health");

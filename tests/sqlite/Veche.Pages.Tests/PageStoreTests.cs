@@ -191,7 +191,7 @@ public sealed class PageStoreTests : IWriteHost
         Assert.All(versions, static it => Assert.Equal(it.Model.Select(static entry => (entry.Key, entry.Value)), it.Map.Except(PageMap.Empty)));
     }
 
-    void IWriteHost.Send(ReadOnlyMemory<byte> command) => _sent.Enqueue(command);
+    void IWriteHost.Send(ReadOnlyMemory<byte> command, long? onlyInTerm) => _sent.Enqueue(command);
 
     bool IWriteHost.IsConnected(MemberId member) => true;
 

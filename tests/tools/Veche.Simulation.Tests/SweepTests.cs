@@ -26,7 +26,9 @@ public sealed class SweepTests
         "slow disks", "slow handlers", "slow links", "lossy links", "cut links", "partial links", "pauses", "restart loops", "long catch-ups",
         "all disks slow", "all handlers slow", "all links slow", "leases that ended under changing leaders", "calls held to a bound",
         "leaders lost under load", "lost commands proposed again", "false hints of a member's end")]
-    [InlineData("exceptions", 1, 60, "bad inputs that failed their callers", "stuck members restarted", "changed rules refused", "snapshots installed")]
+    [InlineData(
+        "exceptions", 1, 60, "bad inputs that failed their callers", "stuck members restarted", "changed rules refused", "snapshots installed",
+        "archived revisions restored")]
     [InlineData(
         "archives", 100, 60,
         "archived revisions restored", "archive gaps", "archive storages away", "archive objects removed", "archive states written")]
@@ -78,7 +80,8 @@ public sealed class SweepTests
     [Fact]
     public void A_replicated_file_keeps_its_commits() => Seeds_show_no_violation_and_reach_what_they_are_for(
         "pages", 1, 40, "checkpoints interrupted", "page writes interrupted", "commits with an unknown outcome", "turns taken away",
-        "transactions that spilled", "snapshots installed", "waits that ended at a lock", "pages moved");
+        "transactions that spilled", "snapshots installed", "waits that ended at a lock", "pages moved", "archived revisions restored",
+        "transactions of a former leader that failed");
 
     /// <summary>A judge that accepts an excuse checks less. A fault that makes an excuse usual must not pass for that reason.</summary>
     [Theory]

@@ -18,8 +18,8 @@ builder.Services.AddDbContext<ShopContext>(options => options.UseSqlite("Data So
 builder.Services.Configure<ReplicaSettings>(settings => settings.DataDirectory ??= $"data/{settings.Id}");
 builder.Services.AddOptions<ReplicaSettings>().Validate(
     settings => settings.Tls.CaFile is not null || builder.Environment.IsDevelopment(), "Set Replica:Tls, or any process could change the data.");
-builder.Services.AddOptions<BackupSettings>().BindConfiguration("Backup").ValidateDataAnnotations().ValidateOnStart();
-builder.Services.AddHostedService<Backups>();
+builder.Services.AddOptions<ReplicaSettings>().Validate(
+    settings => settings.Archive is not null || settings.InMemory, "Set Replica:Archive, or nothing could be restored after a mistake.");
 builder.Services.AddHealthChecks().AddReplica();
 builder.Services.AddProblemDetails().AddExceptionHandler(errors =>
 {

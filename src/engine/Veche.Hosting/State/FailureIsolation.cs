@@ -89,6 +89,13 @@ internal sealed class FailureIsolation(ReplicaHost host, FailureDriver driver, H
         }
     }
 
+    /// <inheritdoc cref="Archive.SkippedEntries.Mark"/>
+    public void MarkSkipped(List<Entry> entries)
+    {
+        using Lock.Scope locked = _lock.EnterScope();
+        Archive.SkippedEntries.Mark(entries, driver.Skips);
+    }
+
     public void Installed(long index)
     {
         using Lock.Scope locked = _lock.EnterScope();

@@ -13,6 +13,7 @@ internal sealed class SkipLog
     /// <summary>By the index of a command, the index of its first skip.</summary>
     private readonly Dictionary<long, long> _skips = [];
     private long _committedIndex;
+    private long _compactedThrough;
 
     /// <summary>A snapshot has replaced the log through here, with its skips. A batch from before may still be on its way to the state machine.</summary>
     public long UnknownThrough { get; private set; }
@@ -51,6 +52,11 @@ internal sealed class SkipLog
 
     public bool IsCommitted(long index) => _skips.TryGetValue(index, out long at) && at <= _committedIndex;
 
+    /// <summary>
+    /// Whether a command that this member has applied was skipped; null when its skip may have left the log, or is not known to be committed.
+    /// </summary>
+    public bool? IsSkipped(long index) => index <= Math.Max(UnknownThrough, _compactedThrough) || Has(index) != IsCommitted(index) ? null : Has(index);
+
     /// <summary>The log is committed, and durable here, through this index.</summary>
     public void Commit(long index) => _committedIndex = Math.Max(_committedIndex, index);
 
@@ -76,7 +82,11 @@ internal sealed class SkipLog
         }
     }
 
-    public void Compact(long throughIndex) => Remove(at => at <= throughIndex);
+    public void Compact(long throughIndex)
+    {
+        _compactedThrough = Math.Max(_compactedThrough, throughIndex);
+        Remove(at => at <= throughIndex);
+    }
 
     private void Note(Entry entry)
     {

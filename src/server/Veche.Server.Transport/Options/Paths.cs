@@ -26,9 +26,6 @@ internal static partial class Paths
         return problem is not null ? throw new OptionException($"{shown} is '{path}': {problem}") : isInHome ? home + path[1..] : path;
     }
 
-    /// <summary>Whether it begins like a URL, even a mistyped one, or like a place on another host for NFS, scp or SMB. A single letter is a drive.</summary>
-    public static bool IsUrl(string path) => Scheme().IsMatch(path) || (!OperatingSystem.IsWindows() && path.StartsWith(@"\\", StringComparison.Ordinal));
-
     /// <summary>The full path, with every symbolic link in it followed. It need not exist.</summary>
     public static string Resolve(string path)
     {
@@ -41,9 +38,6 @@ internal static partial class Paths
         folder = new DirectoryInfo(Path.Combine(Resolve(parent.FullName), folder.Name));
         return folder is { Exists: true, LinkTarget: not null } ? Resolve(folder.ResolveLinkTarget(returnFinalTarget: true)!.FullName) : folder.FullName;
     }
-
-    [GeneratedRegex(@"^\s*([A-Za-z0-9][A-Za-z0-9+.-]+:[/\\]|[\w.-]+@[\w.-]+:|[sS]3(:|//)|arn:)")]
-    private static partial Regex Scheme();
 
     [GeneratedRegex(@"^~[A-Za-z_][\w.-]*/")]
     private static partial Regex OtherHome();

@@ -22,12 +22,12 @@ internal static class ClientTls
         {
             if (certificateFile is not null)
             {
-                X509Certificate2Collection chain = Read(reading = certificateFile);
+                X509Certificate2Collection chain = CertificateTrust.ReadPem(reading = certificateFile);
                 options.ClientCertificateContext =
                     SslStreamCertificateContext.Create(PemCertificate.Load(certificateFile, keyFile), chain, offline: true);
             }
 
-            options.CertificateChainPolicy = CertificateTrust.PolicyFor(caFile is null ? null : Read(reading = caFile));
+            options.CertificateChainPolicy = CertificateTrust.PolicyFor(caFile is null ? null : CertificateTrust.ReadPem(reading = caFile));
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
@@ -38,12 +38,5 @@ internal static class ClientTls
         options.RemoteCertificateValidationCallback = skipsVerification ? static (_, _, _, _) => true : null;
 #pragma warning restore CA5359
         return OfflineTls.From(options);
-    }
-
-    private static X509Certificate2Collection Read(string path)
-    {
-        X509Certificate2Collection certificates = [];
-        certificates.ImportFromPemFile(path);
-        return certificates.Count > 0 ? certificates : throw new CryptographicException($"{path} contains no certificate");
     }
 }

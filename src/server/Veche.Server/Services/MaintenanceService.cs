@@ -3,6 +3,7 @@ using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Hosting;
 using Veche.Raft;
+using Veche.Replica;
 using Veche.Server.Auth;
 using Veche.Server.Membership;
 using Veche.Server.Reads;

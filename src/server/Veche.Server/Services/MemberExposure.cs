@@ -1,5 +1,5 @@
 using Veche.Api.Members;
-using Veche.Server.Archiving;
+using Veche.Hosting.Archiving;
 using Veche.Server.Options;
 
 namespace Veche.Server.Services;

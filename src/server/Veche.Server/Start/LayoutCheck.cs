@@ -42,7 +42,7 @@ internal static class LayoutCheck
         if (data.HasLostMarker)
         {
             return $"{data.MemberFolder} was deleted, which resets a member of etcd. This directory has layout 1, so its data is beside that folder, and "
-                + $"is still there. If that was a mistake: rm {MoveAdvice.Quote(data.MarkerRecord)}. "
+                + $"is still there. If that was a mistake: rm {SafeText.Quote(data.MarkerRecord)}. "
                 + $"To finish the reset: {MoveAdvice.Aside(data, "before-reset", [.. data.StateOutside, .. MoveAdvice.LogFilesApart(data)])}";
         }
 
@@ -57,7 +57,7 @@ internal static class LayoutCheck
         string path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(data.Root));
         var above = DataFiles.OfServer(Path.GetDirectoryName(path) ?? path);
         return above.MemberFolder == path && File.Exists(above.Guard)
-            ? $"{data.Root} is the folder member/ of a data directory. Use --data-dir {MoveAdvice.Quote(above.Root)}"
+            ? $"{data.Root} is the folder member/ of a data directory. Use --data-dir {SafeText.Quote(above.Root)}"
             : null;
     }
 

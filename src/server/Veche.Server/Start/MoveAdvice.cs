@@ -11,13 +11,11 @@ internal static class MoveAdvice
         // The advice may have been followed before.
         string first = Path.Combine(data.Root, folder);
         string aside = Enumerable.InfiniteSequence(2, 1).Select(number => $"{first}-{number}").Prepend(first).First(static one => !Path.Exists(one));
-        return $"mkdir -m 700 {Quote(aside)} && mv {string.Join(' ', paths.Where(Path.Exists).Select(Quote))} {Quote(aside)}";
+        return $"mkdir -m 700 {SafeText.Quote(aside)} && mv {string.Join(' ', paths.Where(Path.Exists).Select(SafeText.Quote))} {SafeText.Quote(aside)}";
     }
 
     /// <summary>The files of a log in <c>--wal-dir</c>.</summary>
     public static IEnumerable<string> LogFilesApart(DataFiles data) => data.Log != data.UsualLog && Directory.Exists(data.Log)
         ? Directory.EnumerateFiles(data.Log).Where(static path => DataFiles.IsLogFile(Path.GetFileName(path)))
         : [];
-
-    public static string Quote(string word) => $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 }

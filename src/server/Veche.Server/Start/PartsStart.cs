@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Veche.Hosting;
+using Veche.Hosting.Archiving;
 using Veche.Hosting.Peers;
 using Veche.Replica;
 using Veche.Server.Accounts;
@@ -99,7 +100,7 @@ internal sealed class PartsStart
             ListenToStore();
             StartDefragmentation.Run(_options, _store, _log);
             AuditWriter? audit = readers.AddIfAny(AuditWriter.Of(_member, _log));
-            ArchiveWriter? archive = readers.AddIfAny(ArchiveWriter.Of(_member, _log, _loggers));
+            ArchiveWriter? archive = readers.AddIfAny(ArchivedServer.CreateWriter(_member, _loggers));
             var auth = new AuthSetup(_member);
             var admission = new WriteAdmission(_options.WriteDelayBoundMs);
             var samples = new MemberSamples(_member, archive, admission, _writes);
@@ -131,7 +132,7 @@ internal sealed class PartsStart
             _parts.Add(_changes).Start();
             _parts.Add(_leases).Start();
             _parts.Add(_guard).Start();
-            archive?.Start(host, reports);
+            archive?.Start(new ArchivedServer(_member, host, reports, archive));
             _parts.Add(new AutoCompactor(_member, _log, proposals)).Start();
             _parts.Add(new StoreFlusher(_store, _log, host, _options.DataDirectory, DataDirectory.MinFreeBytesApart(_options))).Start();
             _parts.Add(_collector).Start(host.ReleaseBallast);

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Veche.Hosting;
-using Veche.Server.Archiving;
+using Veche.Hosting.Archiving;
 using Veche.Server.Canaries;
 using Veche.Store;
 

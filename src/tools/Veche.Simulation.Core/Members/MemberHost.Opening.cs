@@ -22,6 +22,8 @@ internal sealed partial class MemberHost
     /// <summary>A member has run on this directory here, so <see cref="Durable"/> says what its log must hold.</summary>
     private bool _hasOpenedDisk;
 
+    public IStateMachine StateMachine => _state!;
+
     /// <summary>The member that it runs, or opens next. A supervisor may change it in between, like the cluster id and the base.</summary>
     public MemberId Id { get; set; }
 

@@ -27,11 +27,16 @@ internal sealed partial class MemberHost
     /// <param name="operation">Which client's; null for the member's own.</param>
     /// <param name="rule">Of its write concern; null for none.</param>
     /// <param name="answerTime">When that concern is met.</param>
+    /// <param name="onlyInTerm">See <see cref="Submission.OnlyInTerm"/>.</param>
     public long Propose(
-        ReadOnlyMemory<byte> command, Action<object?>? done, object? operation = null, AckRule? rule = null, AnswerTime answerTime = AnswerTime.Applied)
+        ReadOnlyMemory<byte> command, Action<object?>? done, object? operation = null, AckRule? rule = null, AnswerTime answerTime = AnswerTime.Applied,
+        long? onlyInTerm = null)
     {
         long sequence = ++LastSequence;
-        var submission = new Submission(sequence, LocalNow + RequestTimeoutNs, CommandHeader.Wrap(Id, sequence, command.Span), rule);
+        var submission = new Submission(sequence, LocalNow + RequestTimeoutNs, CommandHeader.Wrap(Id, sequence, command.Span), rule)
+        {
+            OnlyInTerm = onlyInTerm,
+        };
         var caller = new SimulatedCaller(submission, answerTime, done) { Host = this, Operation = operation };
         if (caller.IsAnsweredEarly)
         {

@@ -6,19 +6,19 @@ using Veche.Simulation.Members;
 
 namespace Veche.Simulation.Archives;
 
-/// <summary>What a server does for its archive, with the same rules.</summary>
-internal class SimulatedArchiver(ServerApplication server, ArchiveStorage archive)
+/// <summary>What a member does for its archive, with the same rules.</summary>
+internal class SimulatedArchiver(Application member, ArchiveStorage archive)
 {
     private const long ArchivingNs = 100_000_000;
     private const int PartBytes = 1000;
 
-    private readonly SimulatedWorld _world = server.Host.Cluster.World;
+    private readonly SimulatedWorld _world = member.Host.Cluster.World;
     private ArchivePlan _plan = null!;
     private bool _hasListed;
 
     protected ulong Writer { get; } = archive.Random.Next();
 
-    protected MemberHost Host => server.Host;
+    protected MemberHost Host => member.Host;
 
     private RaftCore Core => Host.Core;
 
@@ -36,6 +36,12 @@ internal class SimulatedArchiver(ServerApplication server, ArchiveStorage archiv
 
     /// <summary>It is about to write or delete an object.</summary>
     protected virtual void Changes() { }
+
+    private IStateImage Capture(out long revision)
+    {
+        revision = Host.StateMachine.Applied.Index;
+        return member is ServerApplication server ? server.Store.Capture(out revision) : Host.StateMachine.Capture();
+    }
 
     private void ArchiveSome()
     {
@@ -120,7 +126,13 @@ internal class SimulatedArchiver(ServerApplication server, ArchiveStorage archiv
 
             case ArchiveStep.Append append:
                 List<Entry> entries = [];
-                if (Host.Log.Read(append.First, AppliedIndex, archive.Random.Between(1, 20_000), entries) == 0)
+                Host.Log.Read(append.First, AppliedIndex, archive.Random.Between(1, 20_000), entries);
+                if (Host.Opened.Failures is { } failures)
+                {
+                    SkippedEntries.Mark(entries, failures.Skips);
+                }
+
+                if (entries.Count == 0)
                 {
                     return false;
                 }
@@ -155,12 +167,12 @@ internal class SimulatedArchiver(ServerApplication server, ArchiveStorage archiv
 
     private bool ArchiveState(string stretch)
     {
-        if (!server.HasTrustedState || AppliedIndex == 0)
+        if (!member.HasTrustedState || AppliedIndex == 0)
         {
             return false;
         }
 
-        using IStateImage image = server.Store.Capture(out long revision);
+        using IStateImage image = Capture(out long revision);
         var content = new MemoryStream();
         image.WriteTo(content);
         byte[] bytes = content.ToArray();

@@ -3,6 +3,7 @@ using Veche.Replica;
 using Veche.Replica.Failures;
 using Veche.Replica.Integrity;
 using Veche.Replica.Start;
+using Veche.Simulation.Archives;
 using Veche.Simulation.Members;
 
 namespace Veche.Simulation.Embedded;
@@ -25,7 +26,7 @@ internal sealed class ExceptionMember(ExceptionScenario world, MemberHost host) 
 
     public override IStateMachine OpenState() => Till = new Till(version: 1);
 
-    public override MemberSettings Adjust(MemberSettings settings) => settings with { IsolatesFailures = true };
+    public override MemberSettings Adjust(MemberSettings settings) => settings with { IsolatesFailures = true, LogIsRead = world.Archive is not null };
 
     /// <summary>The handler throws nothing during the replay, as after a fix, so only the log keeps a bad input failed.</summary>
     public override void Prepare(OpenedMember opened)
@@ -36,6 +37,14 @@ internal sealed class ExceptionMember(ExceptionScenario world, MemberHost host) 
         Require(world.LosesPower || Till.Applied.Index >= _lastResultIndex, "a result that was given is not verified");
         RequireTotal();
         Till.Paid = Throw;
+    }
+
+    public override void Started()
+    {
+        if (world.Archive is { } archive && IsRunning)
+        {
+            new SimulatedArchiver(this, archive).Begin();
+        }
     }
 
     public override void Stepped(ReplicaInput input, ReplicaOutput output)
@@ -77,6 +86,7 @@ internal sealed class ExceptionMember(ExceptionScenario world, MemberHost host) 
 
         Require(_driver.Applied(entries[..batch.Count]) is null, "a state that is right was found wrong");
         Host.Opened.Replay!.Applied(batch);
+        world.Archive?.Applied(batch.Last.Index);
         return true;
     }
 

@@ -1,6 +1,7 @@
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Failures;
+using Veche.Simulation.Archives;
 using Veche.Simulation.Faults;
 using Veche.Simulation.Members;
 using Veche.Simulation.Network;
@@ -36,6 +37,7 @@ internal sealed class ExceptionScenario : Scenario
     private ExceptionScenario(SimulationPlan plan, TraceRecorder? trace)
         : base(plan, 0xE8CE_9710, plan.Nodes, trace)
     {
+        Archive = MachineArchive.Of(this, plan.Seed, () => !IsHealed);
         LosesPower = Random.Chance(0.5);
         FaultPlan faults = plan.Faults.Only(Partition, OneWay, Clog, LosesPower ? PowerLoss : Kill);
         _cluster = new SimulatedCluster(this, plan.Member, faults) { HasConnections = true };
@@ -45,6 +47,8 @@ internal sealed class ExceptionScenario : Scenario
 
     /// <summary>Then a member's record may lack its newest results.</summary>
     public bool LosesPower { get; }
+
+    public MachineArchive? Archive { get; }
 
     public bool IsHealed => _cluster.Faults.IsOver;
 
@@ -103,6 +107,14 @@ internal sealed class ExceptionScenario : Scenario
         {
             throw new ViolationException("a member stays stuck", string.Join("; ", _members.Select(static member => $"{member.Id} at {member.AppliedIndex}")));
         }
+
+        Archive?.Check(static () => new Till(version: 1), till =>
+        {
+            if (till.Total != TotalAt(till.Applied.Index))
+            {
+                throw new ViolationException("an archive restores what was not so", $"a total of {till.Total} at {till.Applied}");
+            }
+        });
     }
 
     private void Pay()

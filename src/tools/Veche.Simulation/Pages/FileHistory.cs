@@ -15,6 +15,12 @@ internal sealed class FileHistory
     /// <summary>The transactions that any member has applied, by depth.</summary>
     private readonly List<int> _committed = [0];
 
+    /// <summary>The depth after each entry at which a member has ended a batch.</summary>
+    private readonly SortedDictionary<long, int> _depths = new() { [0] = 0 };
+
+    /// <summary>The transactions of leaders' jobs, with their terms.</summary>
+    private readonly Dictionary<int, long> _terms = [];
+
     public int Depth => _committed.Count - 1;
 
     /// <summary>Returns the transaction whose result this is.</summary>
@@ -47,17 +53,23 @@ internal sealed class FileHistory
         return _transactions.Count - 1;
     }
 
-    public void Applied(int transaction)
-    {
-        if (_transactions[transaction].Depth > Depth)
-        {
-            Applied(_transactions[transaction].Parent);
-            _committed.Add(transaction);
-        }
+    public void OnlyInTerm(int transaction, long term) => _terms[transaction] = term;
 
-        Require(IsCommitted(transaction), "two transactions on one parent are committed", transaction);
-        Require(!_failed.Contains(transaction), "a transaction that failed is committed", transaction);
+    /// <param name="transaction">The last in a member's state.</param>
+    /// <param name="index">Of that state.</param>
+    /// <param name="minTerm">What is new in that state came in entries of at least this term.</param>
+    public void Applied(int transaction, long index, long minTerm)
+    {
+        Commit(transaction, minTerm);
+        _depths[index] = _transactions[transaction].Depth;
     }
+
+    /// <summary>An archive has given this transaction's result for an entry.</summary>
+    public void Restored(int transaction, long index) => Require(
+        IsCommitted(transaction) && _transactions[transaction].Depth is var depth
+            && depth >= _depths.Last(known => known.Key <= index).Value && depth <= _depths.First(known => known.Key >= index).Value,
+        "an archive restores what was not so",
+        transaction);
 
     public void Failed(int transaction)
     {
@@ -85,6 +97,19 @@ internal sealed class FileHistory
         {
             throw new ViolationException(violation, $"transaction {transaction}");
         }
+    }
+
+    private void Commit(int transaction, long minTerm)
+    {
+        if (_transactions[transaction].Depth > Depth)
+        {
+            Commit(_transactions[transaction].Parent, minTerm);
+            _committed.Add(transaction);
+            Require(_terms.GetValueOrDefault(transaction, minTerm) >= minTerm, "a job's transaction is committed under a later leader", transaction);
+        }
+
+        Require(IsCommitted(transaction), "two transactions on one parent are committed", transaction);
+        Require(!_failed.Contains(transaction), "a transaction that failed is committed", transaction);
     }
 
     private bool IsCommitted(int transaction) => _committed.ElementAtOrDefault(_transactions[transaction].Depth) == transaction;

@@ -1,6 +1,8 @@
 using Veche.Pages;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Replica.Start;
+using Veche.Simulation.Archives;
 using Veche.Simulation.Members;
 
 namespace Veche.Simulation.Pages;
@@ -25,11 +27,17 @@ internal sealed class PageMember(PageScenario world, MemberHost host) : Applicat
         return _store = new PageStore(Host.Disk.Files.At("state"), minGarbagePages: 2);
     }
 
+    public override MemberSettings Adjust(MemberSettings settings) => settings with { LogIsRead = world.Archive is not null };
+
     public override void Started()
     {
         _driver = new WriteDriver(_store!, new WriterId(Id, Host.Incarnation), world.Options, this);
         JudgeState();
         Tick();
+        if (world.Archive is { } archive && IsRunning)
+        {
+            new SimulatedArchiver(this, archive).Begin();
+        }
     }
 
     public override bool TryApply(List<Entry> entries, ApplyBatch batch)
@@ -47,7 +55,7 @@ internal sealed class PageMember(PageScenario world, MemberHost host) : Applicat
             return false;
         }
 
-        JudgeState();
+        JudgeState(entries[0].Term);
         Host.After(0, Advance);
         return true;
     }
@@ -63,6 +71,7 @@ internal sealed class PageMember(PageScenario world, MemberHost host) : Applicat
             MaxHoldNs = Host.Random.Chance(0.5) ? 500 * Millisecond : null,
             MaxLockWaitNs = Host.Random.Chance(0.5) ? 200 * Millisecond : null,
             IsInteractive = Host.Random.Chance(0.5),
+            OnlyInTerm = Core.Role == Role.Leader && Host.Random.Chance(0.3) ? Core.Term : null,
         };
         _driver.Enter(transaction, Host.LocalNow);
         Advance();
@@ -119,16 +128,16 @@ internal sealed class PageMember(PageScenario world, MemberHost host) : Applicat
         }
     }
 
-    public void Send(ReadOnlyMemory<byte> command)
+    public void Send(ReadOnlyMemory<byte> command, long? onlyInTerm)
     {
         if (world.HasFaults && Host.Random.Chance(0.05))
         {
-            Host.After(Host.Random.Exponential(500 * Millisecond), () => Host.Propose(command, done: null));
+            Host.After(Host.Random.Exponential(500 * Millisecond), () => Host.Propose(command, done: null, onlyInTerm: onlyInTerm));
         }
 
         if (!world.HasFaults || Host.Random.Chance(0.97))
         {
-            Host.Propose(command, done: null);
+            Host.Propose(command, done: null, onlyInTerm: onlyInTerm);
         }
     }
 
@@ -140,10 +149,11 @@ internal sealed class PageMember(PageScenario world, MemberHost host) : Applicat
         world.Note(Number, message);
     }
 
-    private void JudgeState()
+    private void JudgeState(long minTerm = 0)
     {
         using var view = new FileView(_store!, _store!.Pin());
-        History.Applied(_store.Damage is { } damage ? throw new StateDamagedException(damage) : History.Identify(view));
+        History.Applied(_store.Damage is { } damage ? throw new StateDamagedException(damage) : History.Identify(view), _store.Applied.Index, minTerm);
+        world.Archive?.Applied(_store.Applied.Index);
     }
 
     private void Tick()
@@ -176,6 +186,7 @@ internal sealed class PageMember(PageScenario world, MemberHost host) : Applicat
             _hasEnded = _hasEnded ? throw new ViolationException("a transaction ends twice", $"at {member.Id}") : true;
             world.Count(failure is null ? "operations done" : failure.IsUnknown ? "commits with an unknown outcome" : "transactions that failed");
             world.Count("waits that ended at a lock", failure?.Kind == FailureKind.Locked ? 1 : 0);
+            world.Count("transactions of a former leader that failed", failure?.Kind == FailureKind.Fenced ? 1 : 0);
             if (failure is null)
             {
                 world.History.Confirmed(_commits ? _written ?? _seen!.Value : _seen!.Value, _minDepth);
@@ -195,6 +206,11 @@ internal sealed class PageMember(PageScenario world, MemberHost host) : Applicat
         {
             _seen = world.History.Identify(_view!);
             _written = Random.Chance(0.85) ? world.History.Change(_view!, Random) : null;
+            if (_written is { } written && OnlyInTerm is { } term)
+            {
+                world.History.OnlyInTerm(written, term);
+            }
+
             _commits = Random.Chance(0.9);
             world.Count("transactions that spilled", _view!.HasSpilled ? 1 : 0);
             if (_hasEnded && _written is { } late)

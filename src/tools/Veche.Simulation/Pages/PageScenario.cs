@@ -1,6 +1,8 @@
+using Veche.Log;
 using Veche.Pages;
 using Veche.Raft;
 using Veche.Replica;
+using Veche.Simulation.Archives;
 using Veche.Simulation.Faults;
 using Veche.Simulation.Members;
 using Veche.Simulation.Network;
@@ -22,6 +24,7 @@ internal sealed class PageScenario : Scenario
     private PageScenario(SimulationPlan plan, TraceRecorder? trace)
         : base(plan, 0x9A6E_F11E, plan.Nodes, trace)
     {
+        Archive = MachineArchive.Of(this, plan.Seed, () => HasFaults);
         FaultPlan faults = plan.Faults.Only(Partition, OneWay, Clog, Kill, PowerLoss, Pause, SyncFailure, ClockJump);
         _cluster = new SimulatedCluster(this, plan.Member, faults) { HasConnections = true };
         Configuration founders = Configuration.Of(Enumerable.Range(0, plan.Nodes).Select(SimulatedCluster.IdOf));
@@ -34,6 +37,8 @@ internal sealed class PageScenario : Scenario
     }
 
     public FileHistory History { get; } = new();
+
+    public MachineArchive? Archive { get; }
 
     public WriteOptions Options { get; }
 
@@ -94,6 +99,12 @@ internal sealed class PageScenario : Scenario
             throw new ViolationException(
                 "a member cannot commit", string.Join("; ", _members.Select(static member => $"{member.Id} at {member.AppliedIndex}")));
         }
+
+        Archive?.Check(static () => new PageStore(new MemoryDisk()), store =>
+        {
+            using var view = new FileView(store, store.Pin());
+            History.Restored(History.Identify(view), store.Applied.Index);
+        });
     }
 
     private void Repeat(long meanNs, Action<PageMember> act) => Later(Random.Exponential(meanNs), () =>

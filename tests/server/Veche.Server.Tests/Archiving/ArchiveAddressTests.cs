@@ -18,7 +18,7 @@ public sealed class ArchiveAddressTests
     public void A_new_container_keeps_its_address_and_a_copy_elsewhere_does_not(string first, string then, bool isSame) =>
         Assert.Equal(isSame, AddressOf(first.Split(' ')) == AddressOf(then.Split(' ')));
 
-    private static string AddressOf(string[] process) => ArchiveAdmission.AddressOf(
+    private static string AddressOf(string[] process) => ArchivedServer.AddressOf(
         new ServerOptions { DataDirectory = process[1], AdvertisePeerUrls = [new($"http://{process[2]}")], AdvertiseClientUrls = [new($"http://{process[3]}")] },
         process[0]);
 }

@@ -1,5 +1,5 @@
 using Veche.Archive;
-using Veche.Server.Archiving;
+using Veche.Hosting.Archiving;
 
 namespace Veche.Server.Tests.Archiving;
 

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Veche.Api;
 using Veche.Archive;
+using Veche.Hosting.Archiving;
 using Veche.Raft;
 using Veche.Server.Archiving;
 using Veche.Server.Options;
@@ -132,7 +133,7 @@ public sealed class ArchiveContentTests : SocketClusterTests
     private ArchiveVerification Verify(params string[] keyFiles)
     {
         using ArchiveReader archive = ArchiveReader.Open(Archive, null, keyFiles);
-        return ArchiveVerification.Of(archive);
+        return ArchiveVerification.Of(archive, static () => new VerifiedStore());
     }
 
     private async Task<long> PutAsync(string key) =>

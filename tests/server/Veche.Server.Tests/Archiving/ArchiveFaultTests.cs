@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Veche.Api;
 using Veche.Api.Members;
 using Veche.Archive;
+using Veche.Hosting.Archiving;
 using Veche.Server.Archiving;
 using Veche.Server.Options;
 using Veche.Store;
@@ -55,7 +56,7 @@ public sealed class ArchiveFaultTests : SocketClusterTests
         await StopAsync("m0");
 
         using ArchiveReader archive = ArchiveReader.Open(Archive, null);
-        ArchiveVerification verified = ArchiveVerification.Of(archive);
+        ArchiveVerification verified = ArchiveVerification.Of(archive, static () => new VerifiedStore());
         Assert.Empty(verified.Findings);
         Assert.Equal(isFull ? 1 : 0, verified.Gaps.Count);
         Assert.Equal(isFull ? 2 : 1, verified.Stretches.Count);
@@ -79,7 +80,7 @@ public sealed class ArchiveFaultTests : SocketClusterTests
         await stop;
 
         using ArchiveReader archive = ArchiveReader.Open(Archive, null);
-        Assert.Equal(revision, ArchiveVerification.Of(archive).Stretches[^1].ToRevision);
+        Assert.Equal(revision, ArchiveVerification.Of(archive, static () => new VerifiedStore()).Stretches[^1].ToRevision);
         Assert.False(storage.WasAbandoned);
     }
 
@@ -155,7 +156,7 @@ public sealed class ArchiveFaultTests : SocketClusterTests
     private ArchiveVerification Verify()
     {
         using ArchiveReader archive = ArchiveReader.Open(Archive, null, KeyFile);
-        return ArchiveVerification.Of(archive);
+        return ArchiveVerification.Of(archive, static () => new VerifiedStore());
     }
 
     private async Task ArchivedAsync(VecheServer server)

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Veche.Api;
 using Veche.Archive;
-using Veche.Server.Archiving;
+using Veche.Hosting.Archiving;
 using Veche.Server.Options;
 using Veche.Store;
 

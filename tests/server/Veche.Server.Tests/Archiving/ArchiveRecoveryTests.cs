@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Veche.Api;
 using Veche.Api.Members;
 using Veche.Archive;
+using Veche.Hosting.Archiving;
 using Veche.Server.Archiving;
 using Veche.Server.Options;
 using Veche.Server.Tests.Integrity;
@@ -261,9 +262,8 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
             Writer = 1,
         };
         await storage.WriteAsync(name.ToString(), default, default);
-        var sharing = new ArchiveSharing(storage, Archive, ArchiveName.ClusterPrefix(7), new ArchiveLog(LogOf("m0")));
-        var other = new MemberReport { Now = new MemberNow { Archive = new ArchiveView { Timeline = name.Stretch } } };
-        await sharing.CheckAsync([other], new ArchiveCatalog(), 0, default);
+        var sharing = new ArchiveSharing(storage, Archive, "--veche-archive", ArchiveName.ClusterPrefix(7), new ArchiveLog(LogOf("m0")));
+        await sharing.CheckAsync([(new Raft.MemberId(2), name.Stretch)], new ArchiveCatalog(), 0, default);
         Assert.Equal(0, sharing.MissingTimelines);
     }
 
@@ -287,7 +287,7 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
     private static ArchiveVerification Verify(string location)
     {
         using ArchiveReader archive = ArchiveReader.Open(location, null);
-        return ArchiveVerification.Of(archive);
+        return ArchiveVerification.Of(archive, static () => new VerifiedStore());
     }
 
     private EventLog LogOf(string name) => _logs.GetOrAdd(name, static _ => new EventLog());

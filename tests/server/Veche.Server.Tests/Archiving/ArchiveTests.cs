@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Veche.Api;
 using Veche.Archive;
+using Veche.Hosting.Archiving;
 using Veche.Server.Archiving;
 using Veche.Server.Options;
 using Veche.Store;

@@ -1,4 +1,4 @@
-using Veche.Server.Archiving;
+using Veche.Hosting.Archiving;
 
 namespace Veche.Server.Tests.Archiving;
 

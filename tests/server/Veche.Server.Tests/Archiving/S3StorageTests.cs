@@ -1,6 +1,6 @@
 using Amazon.Runtime;
 using Amazon.Runtime.CredentialManagement;
-using Veche.Server.Archiving;
+using Veche.Hosting.Archiving;
 
 namespace Veche.Server.Tests.Archiving;
 

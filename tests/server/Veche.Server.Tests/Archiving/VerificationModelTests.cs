@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Archive;
+using Veche.Hosting.Archiving;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Server.Archiving;
@@ -44,7 +45,7 @@ public sealed class VerificationModelTests : IDisposable
             (long From, long To)[] spans = [.. restorable.Where(index => !Continues(index)).Zip(restorable.Where(index => !Continues(index + 1)))];
 
             using var archive = ArchiveReader.Open(location, null);
-            var verified = ArchiveVerification.Of(archive);
+            var verified = ArchiveVerification.Of(archive, static () => new VerifiedStore());
 
             int Bases(long from, long to) => (fault == "lost" ? intact : all).Count(name => name.Revision > from && name.Revision <= to + 1);
             Assert.Equal(

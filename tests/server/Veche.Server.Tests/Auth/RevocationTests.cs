@@ -105,7 +105,7 @@ public sealed class RevocationTests : IDisposable
         string logged = log.Substring(log.IndexOf("sha256.", StringComparison.Ordinal), 7 + 64);
         Assert.Equal(StatusCode.Unauthenticated, (await RefusedAsync(server.Auth.UserListAsync(new(), With($"{logged}.{token.Split('.')[1]}")))).Code);
 
-        await new Veche.Server.Archiving.DirectoryStorage(Folder("archive")).WriteAsync("object", start, CancellationToken.None);
+        await new Veche.Hosting.Archiving.DirectoryStorage(Folder("archive")).WriteAsync("object", start, CancellationToken.None);
         await File.WriteAllTextAsync(Path.Combine(Folder("earlier"), "file"), "of an earlier version");
         using var disk = new Veche.Log.RealDisk(Folder("earlier"));
         disk.Open("file").Dispose();

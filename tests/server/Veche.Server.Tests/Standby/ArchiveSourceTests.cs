@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Veche.Api;
 using Veche.Api.Replication;
 using Veche.Archive;
+using Veche.Hosting.Archiving;
 using Veche.Server.Archiving;
 using Veche.Server.Options;
 using Veche.Server.Semantics;
@@ -108,7 +109,7 @@ public sealed class ArchiveSourceTests : IDisposable
 
         await ArchivedAsync(a);
         using ArchiveReader archive = ArchiveReader.Open(Location, null);
-        ArchiveVerification verified = ArchiveVerification.Of(archive);
+        ArchiveVerification verified = ArchiveVerification.Of(archive, static () => new VerifiedStore());
         Assert.Equal((0, 0, 1), (verified.Findings.Count, verified.Gaps.Count, verified.Copies.Count));
         Assert.Equal((2, shared + 2, shared + 1001), (verified.Stretches.Count, verified.Stretches[0].ToRevision, verified.Stretches[1].FromRevision));
         Assert.Equal((2, ClusterRole.Primary), Restore(archive, shared + 1));

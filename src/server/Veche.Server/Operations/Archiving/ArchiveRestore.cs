@@ -1,4 +1,5 @@
 using Veche.Archive;
+using Veche.Hosting.Archiving;
 using Veche.Replica.Storage;
 using Veche.Server.Options;
 using Veche.Server.Snapshots;

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using Veche.Api.Members;
 using Veche.Hosting;
+using Veche.Hosting.Archiving;
 using Veche.Server.Admission;
-using Veche.Server.Archiving;
 using Veche.Server.Http;
 using Veche.Server.Membership;
 using Veche.Server.Writes;

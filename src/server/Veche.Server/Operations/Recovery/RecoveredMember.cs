@@ -1,8 +1,8 @@
 using Veche.Archive;
+using Veche.Hosting.Archiving;
 using Veche.Log;
 using Veche.Replica.Autopilot;
 using Veche.Replica.Storage;
-using Veche.Server.Archiving;
 using Veche.Server.Options;
 using Veche.Server.Snapshots;
 using Veche.Server.Start;

@@ -1,7 +1,7 @@
 using Veche.Hosting;
+using Veche.Replica;
 using Veche.Server.Options;
 using Veche.Server.Start;
-using Veche.Store;
 
 namespace Veche.Server;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Threading.Channels;
 using Veche.Hosting.Threads;
+using Veche.Replica;
 using Veche.Store;
 
 namespace Veche.Server.Upkeep;

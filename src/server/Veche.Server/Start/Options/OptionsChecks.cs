@@ -1,3 +1,4 @@
+using Veche.Hosting.Archiving;
 using Veche.Server.Semantics;
 using Veche.Store.Writing;
 
@@ -129,7 +130,7 @@ internal static class OptionsChecks
             throw new OptionException("--veche-archive should name a directory, or s3://BUCKET/FOLDER");
         }
 
-        if (options.Archive is { } archive && Archiving.ArchiveLocation.ProblemOf(archive) is { } problem)
+        if (options.Archive is { } archive && ArchiveLocation.ProblemOf(archive) is { } problem)
         {
             throw new OptionException($"--veche-archive {problem}");
         }
@@ -157,7 +158,7 @@ internal static class OptionsChecks
     /// <summary>A folder that exists under such a name may hold the member's data, and stays in use.</summary>
     private static void CheckLocal(string flag, string? directory)
     {
-        if (directory is not null && Paths.IsUrl(directory) && !Directory.Exists(directory))
+        if (directory is not null && ArchiveLocation.IsUrl(directory) && !Directory.Exists(directory))
         {
             throw new OptionException($"{flag} must be the path of a directory, not a URL");
         }

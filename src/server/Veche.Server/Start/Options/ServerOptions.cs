@@ -1,6 +1,6 @@
 using Veche.Archive;
+using Veche.Hosting.Archiving;
 using Veche.Log;
-using Veche.Server.Archiving;
 using Veche.Server.Semantics;
 
 namespace Veche.Server.Options;

@@ -1,9 +1,9 @@
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Veche.Hosting;
+using Veche.Hosting.Archiving;
 using Veche.Raft;
 using Veche.Server.Admission;
-using Veche.Server.Archiving;
 using Veche.Server.Audit;
 using Veche.Server.Canaries;
 using Veche.Server.Dashboard;

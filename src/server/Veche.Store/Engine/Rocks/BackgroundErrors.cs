@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Veche.Replica;
 
 namespace Veche.Store.Engine.Rocks;
 

@@ -380,6 +380,9 @@ stage_bench() {
     check "a failover fails no call" eng/bench-failover --binary "$veche" --systems veche --rounds 1 --only kill freeze
 }
 
+stage bench-postgres root "build" "the comparison with PostgreSQL runs, and neither loses an update"
+stage_bench_postgres() { check_sum "the comparison with PostgreSQL" eng/bench-vs-postgres --no-build --rounds 1 --seconds 1; }
+
 stage bench-embedding any "build" "the embedded engine's benchmark runs, and every member counts every proposal"
 stage_bench_embedding() { check "the comparison with dotNext" eng/bench-embedding --seconds 1 --megabytes 20; }
 

@@ -1,4 +1,5 @@
-// One member for eng/check-database. Store is pages, handlers or plain. It runs any SQL for any caller, so keep it in that script's private network.
+// One member for eng/check-database and eng/bench-vs-postgres. Store is pages, handlers, plain or postgres.
+// It runs any SQL for any caller, so keep it in those scripts' private networks.
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Microsoft.Data.Sqlite;
@@ -10,7 +11,8 @@ using Veche.Embedding.Sqlite;
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 string store = builder.Configuration["Store"] ?? throw new ArgumentException("Run eng/check-database.");
 string connectionString = store == "pages" ? "Data Source=shop;Vfs=veche" : $"Data Source={builder.Configuration["Replica:DataDirectory"]}.db";
-builder.Services.AddDbContextFactory<Shop>(options => options.UseSqlite(connectionString));
+builder.Services.AddDbContextFactory<Shop>(options =>
+    _ = store == "postgres" ? options.UseNpgsql(builder.Configuration["Postgres"]) : options.UseSqlite(connectionString));
 builder.Services.AddAuthorizationBuilder().AddPolicy("all", static policy => policy.RequireAssertion(static _ => true));
 if (builder.Configuration.GetValue<int?>("SnapshotEntries") is { } entries)
 {
@@ -55,6 +57,8 @@ app.MapPost("/run", work.RunAsync);
 app.MapPost("/load", work.LoadAsync);
 app.MapPost("/lists", (string steps, bool usesEfCore) => work.RunListsAsync(JsonNode.Parse(steps)!.AsArray(), usesEfCore));
 app.MapPost("/schema", () => Run($"PRAGMA journal_mode = WAL; {Shop.Schema}; CREATE TABLE IF NOT EXISTS Lists (Key INTEGER PRIMARY KEY, Value, Padding)"));
+app.MapPost("/fill", work.FillAsync);
+app.MapPost("/unsold", work.CountUnsoldAsync);
 app.MapPost("/sql", (string sql) => Run(sql));
 app.MapPost("/overflow", () => app.Services.GetRequiredService<IReplica<Handlers>>().ProposeAsync(new Descend(-1)));
 app.MapPost("/digest", async () =>

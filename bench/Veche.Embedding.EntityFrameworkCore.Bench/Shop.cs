@@ -1,5 +1,6 @@
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Storage;
 
 namespace Veche.Embedding.EntityFrameworkCore.Bench;
 
@@ -46,6 +47,31 @@ internal sealed class Shop(DbContextOptions<Shop> options) : DbContext(options)
     {
         Run(connection, "UPDATE Products SET Sold = $2 + 1 WHERE Id = $1", product, ReadWithSql(connection, product));
         Run(connection, "INSERT INTO Orders VALUES (NULL, $1)", product);
+    }
+
+    /// <summary>
+    /// As a team would write it for either database: one query, one batch and the commit. PostgreSQL needs the row's lock, or it loses updates.
+    /// </summary>
+    public async Task PlaceAsync(long product)
+    {
+        Database.AutoSavepointsEnabled = false;
+        await using IDbContextTransaction transaction = await Database.BeginTransactionAsync();
+        IQueryable<Product> found = Database.IsNpgsql()
+            ? Products.FromSql($"""SELECT * FROM "Products" WHERE "Id" = {product} FOR UPDATE""")
+            : Products.Where(each => each.Id == product);
+        (await found.SingleAsync()).Sold++;
+        Orders.Add(new Order(0, product));
+        await SaveChangesAsync();
+        await transaction.CommitAsync();
+    }
+
+    public async Task QueryFiveAsync(long first)
+    {
+        for (long product = first; product < first + 5; product++)
+        {
+            long id = 1 + (product % ProductCount);
+            await Products.AsNoTracking().SingleAsync(each => each.Id == id);
+        }
     }
 
     public void Place(long product)

@@ -12,6 +12,11 @@ internal enum Operation
     SqlOrder,
     Read,
     StaleRead,
+    Order,
+    FiveQueries,
+
+    /// <summary>On SQLite they share one read transaction. PostgreSQL gets them one by one, which is its faster way.</summary>
+    FiveQueriesTogether,
 }
 
 /// <summary>Transactions as an application writes them, each with a context or a pooled connection of its own.</summary>
@@ -33,6 +38,12 @@ internal sealed class Work(string connectionString, IDbContextFactory<Shop> cont
         {
             await handlers.ProposeAsync(new Descend(product));
         }
+        else if (operation >= Operation.Order)
+        {
+            await using Shop shop = contexts.CreateDbContext();
+            using SqliteTransaction? together = operation == Operation.FiveQueriesTogether ? await BeginReadAsync(shop) : null;
+            await (operation == Operation.Order ? shop.PlaceAsync(product) : shop.QueryFiveAsync(product));
+        }
         else if (operation == Operation.EfOrder)
         {
             await using Shop shop = contexts.CreateDbContext();
@@ -52,6 +63,21 @@ internal sealed class Work(string connectionString, IDbContextFactory<Shop> cont
             using SqliteConnection connection = Open(operation == Operation.StaleRead);
             Shop.ReadWithSql(connection, product);
         }
+    }
+
+    public async Task FillAsync()
+    {
+        await using Shop shop = contexts.CreateDbContext();
+        await shop.Database.EnsureCreatedAsync();
+        shop.AddRange(Enumerable.Range(1, Shop.ProductCount).Select(static id => new Product(id)));
+        await shop.SaveChangesAsync();
+    }
+
+    /// <summary>Orders that their product's count lacks; 0 unless an update was lost.</summary>
+    public async Task<long> CountUnsoldAsync()
+    {
+        await using Shop shop = contexts.CreateDbContext();
+        return await shop.Orders.LongCountAsync() - await shop.Products.SumAsync(static product => product.Sold);
     }
 
     /// <summary>
@@ -105,5 +131,18 @@ internal sealed class Work(string connectionString, IDbContextFactory<Shop> cont
         blocking?.Commit();
         await (awaited?.CommitAsync() ?? Task.CompletedTask);
         return steps;
+    }
+
+    private static async Task<SqliteTransaction?> BeginReadAsync(Shop shop)
+    {
+        if (shop.Database.GetDbConnection() is not SqliteConnection connection)
+        {
+            return null;
+        }
+
+        await shop.Database.OpenConnectionAsync();
+        SqliteTransaction transaction = connection.BeginTransaction(deferred: true);
+        await shop.Database.UseTransactionAsync(transaction);
+        return transaction;
     }
 }

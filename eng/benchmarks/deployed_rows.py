@@ -5,7 +5,7 @@ from dataclasses import dataclass
 @dataclass(frozen=True)
 class Links:
     """Between three sites."""
-    round_trip_ms: int
+    round_trip_ms: float
     megabits: int
     loss_percent: int = 0
 

@@ -19,7 +19,7 @@ public sealed class ManualTests
         }
 
         string[] compiled = [.. new[] { "samples", "tests/clients/Veche.Testing.Tests", "tests/clients/Veche.Orleans.Tests", "tests/engine/Veche.Embedding.Tests" }
-            .Append("tests/clients/Veche.Client.Tests")
+            .Concat(["tests/clients/Veche.Client.Tests", "tests/sqlite/Veche.Libraries.App"])
             .SelectMany(room => Directory.EnumerateFiles(Path.Combine(root!, room), "*.cs", SearchOption.AllDirectories))
 
             // They have programs that use the packages from outside, and build and run them.

@@ -21,26 +21,36 @@ internal static class OnlyOnce
 
     private static volatile string _lateWrite = "none";
 
-    public static Task MigrateAsync(IReplica<ReplicatedSqlite> replica, string connectionString, int release) => replica.RunExclusiveAsync(_ =>
+    public static async Task MigrateAsync(IReplica<ReplicatedSqlite> replica, string connectionString, int release)
     {
-        DatabaseUpgradeResult result = DeployChanges.To.SqliteDatabase(connectionString).WithScripts(Scripts[..release]).WithTransactionPerScript().Build()
-            .PerformUpgrade();
-        return result.Successful ? Task.CompletedTask : Task.FromException(result.Error);
-    });
+        UpgradeEngine upgrader = DeployChanges.To.SqliteDatabase(connectionString).WithScripts(Scripts[..release]).WithTransactionPerScript().Build();
+        await replica.RunExclusiveAsync(_ =>
+        {
+            DatabaseUpgradeResult result = upgrader.PerformUpgrade();
+            return result.Successful ? Task.CompletedTask : Task.FromException(result.Error);
+        });
+    }
 
-    public static void AddScheduler(IServiceCollection services, string connectionString) =>
-        services.AddLeaderJob<ReplicatedSqlite>(async (_, leadership, cancellationToken) =>
+    public static void AddScheduler(IServiceCollection services, string connectionString)
+    {
+        services.AddLeaderJob<ReplicatedSqlite>(async (replica, leadership, cancellationToken) =>
         {
             await using StandaloneSchedulerFactory factory = QuartzSchedulerBuilder
                 .Create(quartz => quartz.UsePersistentStore(store => store.UseSqlite(connectionString).ProvisionSchema()))
                 .Build();
             IScheduler scheduler = await factory.GetScheduler(cancellationToken);
-            scheduler.Context["run"] = new Run(connectionString, leadership);
-            await ScheduleAsync(scheduler, "tick", trigger => trigger.WithSimpleSchedule(TimeSpan.FromMilliseconds(300)));
-            await ScheduleAsync(scheduler, "long", trigger => trigger);
+            await ScheduleJobsAsync(scheduler, leadership);
             await scheduler.Start(cancellationToken);
             await Task.Delay(Timeout.Infinite, cancellationToken);
         });
+
+        async Task ScheduleJobsAsync(IScheduler scheduler, Leadership leadership)
+        {
+            scheduler.Context["run"] = new Run(connectionString, leadership);
+            await ScheduleAsync(scheduler, "tick", trigger => trigger.WithSimpleSchedule(TimeSpan.FromMilliseconds(300)));
+            await ScheduleAsync(scheduler, "long", trigger => trigger);
+        }
+    }
 
     public static void Map(WebApplication app, IReplica<ReplicatedSqlite> replica, string connectionString)
     {

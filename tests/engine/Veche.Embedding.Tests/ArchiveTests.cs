@@ -103,10 +103,9 @@ public sealed class ArchiveTests : IAsyncDisposable
         Assert.Equal(HealthStatus.Healthy, (await _cluster.HealthAsync(1)).Status);
         int leader = await _cluster.LeaderAsync();
 
-        // A file in the place of the timeline's folder.
-        string timeline = Directory.GetDirectories(Directory.GetDirectories(Location).Single()).Order().First();
-        Directory.Move(timeline, Path.Combine(_directory, "away"));
-        File.Create(timeline).Dispose();
+        // A file in the place of the cluster's folder. A member may make the folder again before the file is there.
+        string folder = Directory.GetDirectories(Location).Single();
+        await UntilAsync(() => TryReplaceByFile(folder));
         for (int i = 0; i < 10; i++)
         {
             await _cluster[leader].ProposeAsync(new Deposit(1));
@@ -151,6 +150,22 @@ public sealed class ArchiveTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task An_archive_that_was_deleted_begins_again_with_a_whole_state()
+    {
+        await StartAsync();
+        Directory.Move(Location, Path.Combine(_directory, "away"));
+        await _cluster[1].ProposeAsync(new Deposit(7));
+        await ArchivedAsync(1, 2, 3);
+        await UntilAsync(() => Directory.Exists(Location) && Directory.EnumerateFiles(Location, "base-*", SearchOption.AllDirectories).Any());
+        await _cluster[1].ProposeAsync(new Deposit(1));
+        await ArchivedAsync(1, 2, 3);
+
+        var restored = new Till();
+        await new ReplicaArchive(Location) { KeyFiles = [KeyFile] }.ExportAsync(restored, Stream.Null);
+        Assert.Equal(8, restored.State);
+    }
+
+    [Fact]
     public async Task A_copy_of_the_cluster_is_refused_by_the_owner_and_stops_no_member()
     {
         await using var owner = new Cluster<Till>(1) { Services = _cluster.Services };
@@ -180,6 +195,20 @@ public sealed class ArchiveTests : IAsyncDisposable
         using IHost host = _cluster.Applications.Build(settings, static services => services.AddReplica<Till>());
         Assert.Contains(expected, (await Assert.ThrowsAnyAsync<Exception>(() => host.StartAsync())).Message, StringComparison.Ordinal);
         Assert.False(File.Exists(Path.Combine(AppContext.BaseDirectory, "AWSSDK.Core.dll")));
+    }
+
+    private bool TryReplaceByFile(string folder)
+    {
+        Directory.Move(folder, Path.Combine(_directory, Path.GetRandomFileName()));
+        try
+        {
+            File.Create(folder).Dispose();
+            return true;
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return false;
+        }
     }
 
     private EmbeddedArchive ArchiveOf(int id) => ((IReplicaHealth)_cluster[id]).Archive!;

@@ -12,6 +12,13 @@ internal sealed partial class ArchiveLog(ILogger logger)
         Message = "the archive cannot be written: {Reason}. It is tried again; the log keeps what is missing there, within a bound")]
     public partial void Waits(string reason);
 
+    [LoggerMessage(
+        EventId = 647,
+        EventName = "ArchiveEndIsGone",
+        Level = LogLevel.Error,
+        Message = "the archive no longer has {Name}, so files were deleted or moved. Earlier points may be lost; `veche backup verify` shows which")]
+    public partial void EndIsGone(string name);
+
     [LoggerMessage(EventId = 341, EventName = "ArchiveGoesOn", Level = LogLevel.Information, Message = "the archive is written again")]
     public partial void GoesOn();
 

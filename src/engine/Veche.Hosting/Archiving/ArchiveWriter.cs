@@ -259,7 +259,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     }
 
     /// <summary>
-    /// Learns what others have written. All names are read at first, when this member begins to lead, and now and then; else only those behind the last one.
+    /// Learns what others have written. All names are read at first, when this member begins to lead, and now and then; else only those from the last one on.
     /// </summary>
     private async Task ListAsync(LogView log, CancellationToken cancellationToken)
     {
@@ -272,7 +272,14 @@ internal sealed class ArchiveWriter : IAsyncDisposable
             return;
         }
 
-        IReadOnlyList<string> names = await _storage.ListAsync(_prefix, all ? null : end!.ToString(), cancellationToken).ConfigureAwait(false);
+        IReadOnlyList<string> names = await _storage.ListAsync(_prefix, all ? null : end!.ToString()[..^1], cancellationToken).ConfigureAwait(false);
+        if (!all && !names.Contains(end!.ToString()))
+        {
+            // Entries that continued a deleted archive would restore nothing.
+            _log.EndIsGone(end.ToString());
+            (names, all) = (await _storage.ListAsync(_prefix, null, cancellationToken).ConfigureAwait(false), true);
+        }
+
         List<ArchiveName> found = [.. names.Select(ArchiveName.Parse).OfType<ArchiveName>()];
         if (all)
         {

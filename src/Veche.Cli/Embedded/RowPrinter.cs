@@ -28,7 +28,10 @@ internal sealed class RowPrinter(TextWriter writer, RowFormat format)
     {
         Flush();
         _columns = [.. columns.EnumerateArray().Select(static column => column.GetString()!)];
-        _names = [.. columns.EnumerateArray().Select(static column => column.GetRawText())];
+
+        // A join repeats names, and a reader of JSON would keep only one of those columns.
+        HashSet<string> taken = [];
+        _names = [.. columns.EnumerateArray().Select((column, i) => column.GetRawText() is var name && taken.Add(name) ? name : $"{name[..^1]}:{i + 1}\"")];
         _owesHeading = format == RowFormat.Table;
         if (format == RowFormat.Csv)
         {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using Microsoft.Win32.SafeHandles;
 using Veche.Cli.Client;
 using Veche.Remote;
 
@@ -63,7 +64,7 @@ internal static class SqlCommand
 
     private static async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
-        (TextWriter output, TextWriter notes) = (parsed.InvocationConfiguration.Output, parsed.InvocationConfiguration.Error);
+        (TextWriter output, TextWriter notes) = (WithBrokenPipes(parsed.InvocationConfiguration.Output), parsed.InvocationConfiguration.Error);
         try
         {
             using ReplicaRouteClient member = RouteOptions.Connect(parsed, parsed.GetRequiredValue(Url));
@@ -92,6 +93,13 @@ internal static class SqlCommand
             return failure.Code;
         }
     }
+
+    /// <summary>The console's own stream ignores that the reader of a pipe has left, so a query would go on for nobody.</summary>
+    private static TextWriter WithBrokenPipes(TextWriter output) =>
+        ReferenceEquals(output, Console.Out) && Console.IsOutputRedirected && !OperatingSystem.IsWindows()
+            && new FileStream(new SafeFileHandle(1, ownsHandle: false), FileAccess.Write, bufferSize: 0) is { CanSeek: false } pipe
+            ? new StreamWriter(pipe, bufferSize: 1 << 16) { AutoFlush = true }
+            : output;
 
     private static CommandFailedException NoScript() => new(ExitCode.Usage, "there are no statements. Give them as an argument, or on standard input");
 }

@@ -11,7 +11,8 @@ internal sealed class SqlSession(ReplicaRouteClient member, bool writes, RowForm
         .schema [TABLE]   show how they were created
         .mode FORMAT      print rows as table, csv or json
         .quit             leave, as Ctrl-D does
-        A statement ends with a semicolon, and Ctrl-C stops it. Each input is one transaction, and so is BEGIN ... COMMIT.
+        A statement ends with a semicolon, and Ctrl-C stops it. Each input is one transaction, and so are BEGIN ... COMMIT
+        and SAVEPOINT ... RELEASE.
         """;
 
     /// <summary>Rows that have come are printed when no further one follows within this time.</summary>
@@ -22,7 +23,22 @@ internal sealed class SqlSession(ReplicaRouteClient member, bool writes, RowForm
     public bool Writes => writes;
 
     /// <exception cref="CommandFailedException">It has failed.</exception>
-    public Task RunAsync(string input, CancellationToken cancellationToken) => input.TrimStart() is not ['.', ..]
+    public async Task RunAsync(string input, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await ChooseAsync(input, cancellationToken).ConfigureAwait(false);
+        }
+        catch (IOException exception)
+        {
+            // The results of a script that writes come after its commit.
+            throw writes && input.TrimStart() is not ['.', ..]
+                ? new CommandFailedException(ExitCode.OutcomeUnknown, $"the script is committed, but its results cannot be written: {exception.Message}")
+                : new CommandFailedException(ExitCode.Refused, $"the results cannot be written: {exception.Message}");
+        }
+    }
+
+    private Task ChooseAsync(string input, CancellationToken cancellationToken) => input.TrimStart() is not ['.', ..]
         ? RunAsync(input, writes, cancellationToken)
         : input.Trim().TrimEnd(';').Split((char[]?)null, 2, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) switch
         {
@@ -61,10 +77,11 @@ internal sealed class SqlSession(ReplicaRouteClient member, bool writes, RowForm
     {
         var printer = new RowPrinter(output, _format);
         long changes = 0;
-        IAsyncEnumerator<JsonElement> lines = member.RunAsync(script, mayWrite, cancellationToken).GetAsyncEnumerator(cancellationToken);
+        using var leaves = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        IAsyncEnumerator<JsonElement> lines = member.RunAsync(script, mayWrite, leaves.Token).GetAsyncEnumerator(leaves.Token);
         try
         {
-            while (await NextAsync(lines.MoveNextAsync(), printer).ConfigureAwait(false))
+            while (await NextAsync(lines.MoveNextAsync(), printer, leaves).ConfigureAwait(false))
             {
                 if (lines.Current.ValueKind == JsonValueKind.Array)
                 {
@@ -82,8 +99,8 @@ internal sealed class SqlSession(ReplicaRouteClient member, bool writes, RowForm
         }
         finally
         {
-            printer.Flush();
             await lines.DisposeAsync().ConfigureAwait(false);
+            printer.Flush();
         }
 
         if (mayWrite)
@@ -92,7 +109,7 @@ internal sealed class SqlSession(ReplicaRouteClient member, bool writes, RowForm
         }
     }
 
-    private static async ValueTask<bool> NextAsync(ValueTask<bool> next, RowPrinter printer)
+    private static async ValueTask<bool> NextAsync(ValueTask<bool> next, RowPrinter printer, CancellationTokenSource leaves)
     {
         if (next.IsCompleted)
         {
@@ -101,9 +118,19 @@ internal sealed class SqlSession(ReplicaRouteClient member, bool writes, RowForm
 
         Task<bool> pending = next.AsTask();
         await ((Task)pending).WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!pending.IsCompleted)
+        try
         {
-            printer.Flush();
+            if (!pending.IsCompleted)
+            {
+                printer.Flush();
+            }
+        }
+        catch (IOException)
+        {
+            // An enumerator cannot be disposed while it waits.
+            await leaves.CancelAsync().ConfigureAwait(false);
+            await ((Task)pending).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
         }
 
         return await pending.ConfigureAwait(false);

@@ -15,7 +15,8 @@ internal sealed partial class SqlShell : PromptCallbacks
         await session.RunAsync(".tables", CancellationToken.None).ConfigureAwait(false);
         await notes.WriteLineAsync($"{(session.Writes ? "Each input commits" : "Only reads; --write allows changes")}. .help lists the commands.")
             .ConfigureAwait(false);
-        var prompt = new Prompt(HistoryFile(notes), new SqlShell(), configuration: new PromptConfiguration(prompt: session.Writes ? "sql (write)> " : "sql> "));
+        var prompt = new Prompt(
+            HistoryFile(notes), new SqlShell(), new KeyByKey(), new PromptConfiguration(prompt: session.Writes ? "sql (write)> " : "sql> "));
         await using (prompt.ConfigureAwait(false))
         {
             while (await prompt.ReadLineAsync().ConfigureAwait(false) is var input && input is not KeyPressCallbackResult
@@ -34,7 +35,7 @@ internal sealed partial class SqlShell : PromptCallbacks
         }
     }
 
-    /// <summary>False when Enter is to begin another line: before the semicolon, and within a trigger or a transaction.</summary>
+    /// <summary>False when Enter is to begin another line: before the semicolon, and within a trigger, a transaction or a savepoint.</summary>
     public static bool IsComplete(string input)
     {
         string code = QuotesAndComments().Replace(input, static found => found.Value[0] is '-' or '/' ? " " : "x").Trim();
@@ -74,8 +75,18 @@ internal sealed partial class SqlShell : PromptCallbacks
     [GeneratedRegex("""'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--.*|/\*[\s\S]*?\*/""")]
     private static partial Regex QuotesAndComments();
 
-    [GeneratedRegex(
-        @"(^|;)\s*(BEGIN\b(?![\s\S]*;\s*(COMMIT|END|ROLLBACK)(\s+TRANSACTION)?\s*;)|CREATE\s+(TEMP\w*\s+)?TRIGGER\b(?![\s\S]*;\s*END\s*;))",
-            RegexOptions.IgnoreCase)]
+    [GeneratedRegex("""
+        (^|;)\s*(BEGIN\b(?![\s\S]*;\s*(COMMIT|END|ROLLBACK)(\s+TRANSACTION)?\s*;)
+          | SAVEPOINT\s+(?<name>\w+)\s*;(?!([\s\S]*;)?\s*(RELEASE\s+(SAVEPOINT\s+)?\k<name>|(COMMIT|ROLLBACK)(\s+TRANSACTION)?)\s*;)
+          | CREATE\s+(TEMP\w*\s+)?TRIGGER\b(?![\s\S]*;\s*END\s*;))
+        """, RegexOptions.IgnoreCase | RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex OpenBlock();
+
+    /// <summary>
+    /// PrettyPrompt takes keys that arrive together for a paste, and drops their last line break. A comment would then swallow the next line.
+    /// </summary>
+    private sealed class KeyByKey : SystemConsole, IConsole
+    {
+        bool IConsole.KeyAvailable => false;
+    }
 }

@@ -75,6 +75,24 @@ public sealed class SqlCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Rows_that_were_rolled_back_are_not_counted_and_no_column_is_dropped()
+    {
+        const string Script = "SAVEPOINT s; INSERT INTO t VALUES (8), (9); ROLLBACK TO s; INSERT INTO t VALUES (10); SELECT 1 a, 2 a";
+        Assert.Equal(new Ended(0, "{\"a\":1,\"a:2\":2}\n", "committed: 1 row changed\n"), await _shop.SqlAsync(Script, "--write", "-o", "json"));
+    }
+
+    [Fact]
+    public async Task Output_that_fails_stops_a_query_and_does_not_deny_a_commit()
+    {
+        using var full = new StreamWriter(new FullStream()) { AutoFlush = true };
+        Task<int> SendAsync(params string[] words) => CommandLine.RunAsync(
+            ["sql", _shop.Url, .. words, "-H", "Key: secret"], new() { Output = full, Error = TextWriter.Null }, CancellationToken.None);
+        Assert.Equal(1, await SendAsync($"SELECT i FROM {Endless} WHERE i = 1"));
+        Assert.Equal(3, await SendAsync("INSERT INTO t VALUES (11) RETURNING 1", "--write"));
+        await UntilAsync(() => _shop.Running == 0);
+    }
+
+    [Fact]
     public async Task Rows_come_while_a_query_runs_and_it_stops_when_its_caller_leaves()
     {
         using var leaves = new CancellationTokenSource();
@@ -137,6 +155,10 @@ public sealed class SqlInputTests
     [InlineData("DELETE FROM t /* a;", false)]
     [InlineData("begin; DELETE FROM t;", false)]
     [InlineData("BEGIN; SAVEPOINT s; ROLLBACK TO s;", false)]
+    [InlineData("savepoint s; DELETE FROM t;", false)]
+    [InlineData("SAVEPOINT s; SAVEPOINT t; DELETE FROM t; RELEASE t;", false)]
+    [InlineData("SAVEPOINT s; DELETE FROM t; ROLLBACK TO s; RELEASE s;", true)]
+    [InlineData("BEGIN; SAVEPOINT s; ROLLBACK TO s; COMMIT;", true)]
     [InlineData("BEGIN; DELETE FROM t;\ncommit;", true)]
     [InlineData("CREATE TRIGGER x AFTER DELETE ON t BEGIN SELECT CASE WHEN 1 THEN 2 END;", false)]
     [InlineData("CREATE TRIGGER x AFTER DELETE ON t BEGIN SELECT 1; END;", true)]
@@ -157,4 +179,9 @@ public sealed class SqlInputTests
     [Fact]
     public void Another_machine_needs_TLS() => Assert.Contains("--allow-http", Assert.Throws<CommandFailedException>(() =>
         RouteOptions.Connect(CommandLine.Create().Parse(["sql", "x"]), "http://shop.invalid/replica")).Message, StringComparison.Ordinal);
+}
+
+file sealed class FullStream : MemoryStream
+{
+    public override void Write(ReadOnlySpan<byte> buffer) => throw new IOException("no space");
 }

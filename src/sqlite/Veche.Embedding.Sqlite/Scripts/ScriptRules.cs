@@ -15,8 +15,15 @@ internal sealed class ScriptRules
         "quick_check", "secure_delete", "table_info", "table_list", "table_xinfo", "user_version",
     };
 
+    private readonly sqlite3 _db;
+
+    /// <summary>The rows that had changed at each savepoint.</summary>
+    private readonly Dictionary<string, long> _savepoints = new(StringComparer.OrdinalIgnoreCase);
+    private long _undone;
+
     public ScriptRules(sqlite3 db)
     {
+        _db = db;
         sqlite3_limit(db, SQLITE_LIMIT_ATTACHED, 0);
         sqlite3_limit(db, SQLITE_LIMIT_LENGTH, MaxValueBytes);
         sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, out _);
@@ -35,6 +42,9 @@ internal sealed class ScriptRules
     /// <summary>The script has a <c>BEGIN</c> whose <c>COMMIT</c> has not come yet.</summary>
     public bool AwaitsCommit { get; private set; }
 
+    /// <summary>Rows that have changed, without those that were rolled back to a savepoint.</summary>
+    public long Changes => sqlite3_total_changes(_db) - _undone;
+
     /// <summary>Why a statement was denied.</summary>
     public string? Refusal { get; private set; }
 
@@ -43,6 +53,7 @@ internal sealed class ScriptRules
         SQLITE_ATTACH or SQLITE_DETACH => Deny("a script reaches no other file, so ATTACH is not allowed"),
         SQLITE_FUNCTION when second is "load_extension" or "fts3_tokenizer" => Deny($"{second} is not allowed"),
         SQLITE_TRANSACTION when IsPreparing => NoteTransaction(first),
+        SQLITE_SAVEPOINT when IsPreparing => NoteSavepoint(first, second!),
         SQLITE_PRAGMA when second is not null && "foreign_keys".Equals(first, StringComparison.OrdinalIgnoreCase) => NoteForeignKeys(),
         SQLITE_PRAGMA when second is not null && !Pragmas.Contains(first!) => Deny($"PRAGMA {first} can only be read here"),
         _ => SQLITE_OK,
@@ -55,13 +66,27 @@ internal sealed class ScriptRules
     {
         if (verb != (AwaitsCommit ? "COMMIT" : "BEGIN"))
         {
-            return Deny(verb == "ROLLBACK" ? "a script is one transaction. To try changes out, use SAVEPOINT and ROLLBACK TO"
+            return Deny(verb == "ROLLBACK" ? "a script is one transaction. To try changes out, send: SAVEPOINT s; ...; ROLLBACK TO s; RELEASE s;"
                 : AwaitsCommit ? "BEGIN comes twice without a COMMIT"
                 : "COMMIT comes without a BEGIN");
         }
 
         (AwaitsCommit, IsHandled) = (!AwaitsCommit, true);
         return SQLITE_IGNORE;
+    }
+
+    private int NoteSavepoint(string? verb, string name)
+    {
+        if (verb == "BEGIN")
+        {
+            _savepoints[name] = Changes;
+        }
+        else if (verb == "ROLLBACK" && _savepoints.TryGetValue(name, out long before))
+        {
+            _undone += Changes - before;
+        }
+
+        return SQLITE_OK;
     }
 
     /// <summary>Within a transaction SQLite ignores it, and a DROP TABLE after it would then delete the rows that refer to that table.</summary>

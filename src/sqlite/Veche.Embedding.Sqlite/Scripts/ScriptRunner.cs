@@ -102,7 +102,7 @@ internal sealed class ScriptRunner
             throw new ArgumentException("the script ends between a BEGIN and its COMMIT, so it may have been cut short");
         }
 
-        long changes = sqlite3_total_changes(Db);
+        long changes = _rules.Changes;
         _cancellation.ThrowIfCancellationRequested();
         if (_rules.HasBegun)
         {

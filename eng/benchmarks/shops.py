@@ -19,7 +19,7 @@ from harness.network import address_of
 from suites.database.members import PROGRAM
 
 POSTGRES_PROGRAMS = "/usr/lib/postgresql/*/bin/postgres"
-AS_POSTGRES = ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"]
+AS_POSTGRES = ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "--reset-env"]
 Site = list[str]
 
 
@@ -94,7 +94,7 @@ def on_postgres(running: contextlib.ExitStack, parent: Path, sites: list[Site]) 
         file.write(f"listen_addresses = '*'\nunix_socket_directories = '{home}'\nssl = on\nssl_cert_file = '{home}/1.crt'\nssl_key_file = '{home}/1.key'\n"
                    f"synchronous_standby_names = '*'\narchive_mode = on\narchive_command = 'cp %p {home}/archive/%f'\nlog_min_messages = error\n")
     _start(running, [*sites[0], *AS_POSTGRES, _program("postgres"), "-D", "primary"], home)
-    wait_for("PostgreSQL", lambda: subprocess.run([_program("pg_isready"), "-q", "-h", str(home)]).returncode == 0)
+    wait_for("PostgreSQL", lambda: subprocess.run([_program("pg_isready"), "-q", "-U", "postgres", "-h", str(home)]).returncode == 0)
     shell.run(*sites[1], *AS_POSTGRES, _program("pg_basebackup"), "-h", address_of(1), "-R", "-c", "fast", "-D", str(home / "standby"))
     _start(running, [*sites[1], *AS_POSTGRES, _program("postgres"), "-D", "standby", "-p", "5433"], home)
     connection = (f"Host={address_of(1)};Username=postgres;Database=shop;SSL Mode=VerifyFull;Root Certificate={home}/1-ca.crt;GSS Encryption Mode=Disable;"

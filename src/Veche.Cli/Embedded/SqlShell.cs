@@ -9,14 +9,18 @@ namespace Veche.Cli.Embedded;
 /// <summary><c>veche sql</c> at a terminal: editing, history, and a statement on several lines.</summary>
 internal sealed partial class SqlShell : PromptCallbacks
 {
+    /// <summary>PrettyPrompt turns a tab into spaces, which would change a text.</summary>
+    private bool _hasQuotedTab;
+
     public static async Task RunAsync(SqlSession session, TextWriter notes)
     {
         // A wrong URL or header shows before the first prompt.
         await session.RunAsync(".tables", CancellationToken.None).ConfigureAwait(false);
         await notes.WriteLineAsync($"{(session.Writes ? "Each input commits" : "Only reads; --write allows changes")}. .help lists the commands.")
             .ConfigureAwait(false);
+        var shell = new SqlShell();
         var prompt = new Prompt(
-            HistoryFile(notes), new SqlShell(), new KeyByKey(), new PromptConfiguration(prompt: session.Writes ? "sql (write)> " : "sql> "));
+            HistoryFile(notes), shell, new KeyByKey(), new PromptConfiguration(prompt: session.Writes ? "sql (write)> " : "sql> "));
         await using (prompt.ConfigureAwait(false))
         {
             while (await prompt.ReadLineAsync().ConfigureAwait(false) is var input && input is not KeyPressCallbackResult
@@ -24,6 +28,11 @@ internal sealed partial class SqlShell : PromptCallbacks
             {
                 try
                 {
+                    if (Interlocked.Exchange(ref shell._hasQuotedTab, false) && input.IsSuccess)
+                    {
+                        throw new CommandFailedException(ExitCode.Usage, "nothing was sent: the shell cannot keep a tab within quotes. Write char(9)");
+                    }
+
                     await (input.IsSuccess && input.Text.Trim().Length > 0 ? session.RunAsync(input.Text, input.CancellationToken) : Task.CompletedTask)
                         .ConfigureAwait(false);
                 }
@@ -43,10 +52,13 @@ internal sealed partial class SqlShell : PromptCallbacks
             || (code[^1] == ';' && !code.AsSpan().ContainsAny("'\"`[") && !code.Contains("/*", StringComparison.Ordinal) && !OpenBlock().IsMatch(code));
     }
 
-    protected override Task<KeyPress> TransformKeyPressAsync(string text, int caret, KeyPress keyPress, CancellationToken cancellationToken) =>
-        Task.FromResult(keyPress.ConsoleKeyInfo is { Key: ConsoleKey.Enter, Modifiers: 0 } && !IsComplete(text)
+    protected override Task<KeyPress> TransformKeyPressAsync(string text, int caret, KeyPress keyPress, CancellationToken cancellationToken)
+    {
+        _hasQuotedTab |= keyPress.ConsoleKeyInfo.Key == ConsoleKey.Tab && QuotesAndComments().Replace(text[..caret], " ").AsSpan().ContainsAny('\'', '"');
+        return Task.FromResult(keyPress.ConsoleKeyInfo is { Key: ConsoleKey.Enter, Modifiers: 0 } && !IsComplete(text)
             ? new KeyPress(new ConsoleKeyInfo('\n', ConsoleKey.Enter, shift: true, alt: false, control: false))
             : keyPress);
+    }
 
     protected override IEnumerable<(KeyPressPattern Pattern, KeyPressCallbackAsync Callback)> GetKeyPressCallbacks() =>
     [

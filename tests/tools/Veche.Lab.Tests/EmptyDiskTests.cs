@@ -26,7 +26,7 @@ public sealed class EmptyDiskTests
     [InlineData("vr", "", "after 10s kill 2 / after 10s read x", "1")]
     [InlineData("vr", "disk=true", "after 10ms kill 1 / start 1 / cut 2 from others / after 10s read x through 3", "refused")]
     [InlineData("vr", "disk=true", "after 10s power-off all / start 1,2 / after 10s read x", "1")]
-    [InlineData("kafka", "", "after 5s read x", "1")]
+    [InlineData("kafka", "", "after 15s read x", "1")]
     [InlineData("mongodb", "readPreference=nearest", "read x through 1 / after 30s read x through 1", "refused, 1")]
     [InlineData("postgresql", "target_session_attrs=any", "read x through 1 / after 15s read x through 1", "refused, 1")]
     [InlineData("zookeeper", "db.autocreate=false", "after 30s kill 2 / after 30s read x through 1", "1")]

@@ -20,6 +20,7 @@
 //   K7  The next leader is from the ISR, then the ELR, then the last known leader; any other only in an unclean election.
 //   K8  A follower whose log has diverged cuts it back to where its last epoch ended at the leader.
 //   K9  A broker takes no role until it has registered and has the metadata as of then. An empty disk counts as a crash (K6).
+//       After a crash it can register only when its old session has ended, so it has been fenced by then.
 using Veche.Lab.Clients;
 using Veche.Lab.Settings;
 using Veche.Simulation.Tracing;

@@ -16,6 +16,9 @@ internal sealed class Controller(IReadOnlyList<int> brokers, SettingValues setti
 
     private bool RemembersEligible => settings[KafkaSystem.EligibleReplicas] == 1;
 
+    /// <summary>The controller from before KIP-101 could miss a quick restart (KAFKA-1120).</summary>
+    private bool NoticesRestarts => settings[KafkaSystem.Truncation] == "leader-epoch";
+
     /// <inheritdoc/>
     protected internal override void Start(IReadOnlyList<object> kept)
     {
@@ -71,13 +74,7 @@ internal sealed class Controller(IReadOnlyList<int> brokers, SettingValues setti
     /// <inheritdoc/>
     protected internal override void Ring(int timer)
     {
-        foreach (int broker in brokers
-            .Where(broker => IsFenced(broker) && (_partition.Leader == broker || (_partition.Isr.Contains(broker) && _partition.Isr.Count > 1)))
-            .ToArray())
-        {
-            Leave(broker, "it has not reported");
-        }
-
+        FenceSilent();
         SetTimer(Look, LookMs);
     }
 
@@ -86,11 +83,32 @@ internal sealed class Controller(IReadOnlyList<int> brokers, SettingValues setti
 
     private bool IsFenced(int broker) => NowNs - _heardNs[broker] > settings[KafkaSystem.SessionTimeout] * Millisecond;
 
+    private void FenceSilent()
+    {
+        foreach (int broker in brokers
+            .Where(broker => IsFenced(broker) && (_partition.Leader == broker || (_partition.Isr.Contains(broker) && _partition.Isr.Count > 1)))
+            .ToArray())
+        {
+            Leave(broker, "it has not reported");
+        }
+    }
+
     /// <summary>K6 and K9. A broker repeats its registration until it is answered, which is no new start.</summary>
     private void OnRegister(int broker, long startedNs)
     {
         bool isNew = !_registrations.TryGetValue(broker, out Registration? known) || startedNs > known.StartedNs;
         bool hasCrashed = isNew && startedNs > 0;
+        if (isNew && known is not null && NoticesRestarts)
+        {
+            // The new process is refused until the session of the old one has ended.
+            if (!IsFenced(broker))
+            {
+                return;
+            }
+
+            FenceSilent();
+        }
+
         _heardNs[broker] = NowNs;
 
         // It may have lost what it had not synced.

@@ -260,7 +260,7 @@ stage_clients() { check_sum "etcd clients" eng/conformance/clients; }
 stage http2 root "native-build" "other HTTP/2 stacks and proxies; floods against a member with 512 MiB"
 stage_http2() { check_sum "HTTP/2 clients and limits" eng/conformance/http2 --binary "$native"; }
 
-stage fuzz root "" "coverage-guided fuzzing of the frame, HPACK and protobuf readers"
+stage fuzz root "" "coverage-guided fuzzing of the frame, HPACK, protobuf and configuration readers"
 stage_fuzz() { check_sum "fuzzing" eng/fuzz 300 "$results/fuzz"; }
 
 stage patroni root "build etcd-tools" "PostgreSQL under Patroni"

@@ -112,6 +112,7 @@ internal sealed record AnswerShape(string Question, string Server, double AskedS
 /// <summary>How the laboratory's answers become JSON, without reflection.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(CheckAnswer))]
+[JsonSerializable(typeof(Finding[]))]
 [JsonSerializable(typeof(RowShape[]))]
 [JsonSerializable(typeof(SystemShape[]))]
 [JsonSerializable(typeof(RunShape[]))]

@@ -79,10 +79,11 @@ internal sealed class LabOptions
     public static Argument<string[]> FilesArgument()
     {
         var files =
-            new Argument<string[]>("files") { Description = "Configuration files or connection strings of one system.", Arity = ArgumentArity.ZeroOrMore };
+            new Argument<string[]>(
+                "files") { Description = "Configuration files, - for standard input, or connection strings.", Arity = ArgumentArity.ZeroOrMore };
         files.Validators.Add(static result =>
         {
-            if (result.Tokens.FirstOrDefault(static token => token.Value.StartsWith('-')) is { } option)
+            if (result.Tokens.FirstOrDefault(static token => token.Value is ['-', _, ..]) is { } option)
             {
                 result.AddError($"Unrecognized command or argument '{option.Value.Split('=')[0]}'.");
             }

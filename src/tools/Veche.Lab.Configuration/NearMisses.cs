@@ -36,7 +36,7 @@ internal static class NearMisses
                 select name.Name;
             if (meant.FirstOrDefault() is { } nearest)
             {
-                reading.Remark(entry, $"{entry.Name} is not used; did you mean {nearest}?");
+                reading.Remark(entry, $"{string.Concat(entry.Name.Where(static letter => !char.IsControl(letter)))} is not used; did you mean {nearest}?");
             }
         }
     }

@@ -1,3 +1,4 @@
+using Veche.Lab.Configuration.Dialects;
 using Veche.Lab.Configuration.Syntax;
 using Veche.Lab.Assessing;
 using Veche.Lab.Settings;
@@ -11,7 +12,7 @@ namespace Veche.Lab.Configuration;
 internal sealed record Key(string Name, int Rank = 0, string Scope = "");
 
 /// <summary>Resolves precedence among entries, and records in a set-up what a dialect makes of them.</summary>
-internal sealed class Reading
+internal sealed partial class Reading
 {
     private readonly ILookup<string, (Document Document, Entry Entry, Key Key)> _entries;
     private readonly HashSet<Entry> _consulted = [];
@@ -21,21 +22,19 @@ internal sealed class Reading
     /// <summary>Settings that <c>--set</c> has decided.</summary>
     private readonly HashSet<string> _fixed;
 
-    public Reading(Setup setup, IReadOnlyList<Document> documents, Func<Document, Entry, Key> keyOf)
+    public Reading(Setup setup, IReadOnlyList<Document> documents, Dialect dialect)
     {
         (Setup, Documents, _fixed) = (setup, documents, [.. setup.Used.Select(static used => used.Name)]);
         _entries = documents
-            .SelectMany(document =>
-                document.Entries.Where(static entry => entry.Notation != Notation.Unread).Select(entry => (document, entry, Key: keyOf(document, entry))))
+            .SelectMany(document => document.Entries.Where(static entry => entry.Notation is not (Notation.Unread or Notation.Script))
+                .Select(entry => (document, entry, Key: dialect.KeyOf(document, entry))))
             .ToLookup(static found => found.Key.Name);
+        Containers = [.. documents.Where(dialect.IsServer)];
     }
 
     public Setup Setup { get; }
 
     public IReadOnlyList<Document> Documents { get; }
-
-    /// <summary>From <c>--servers</c>.</summary>
-    public int? GivenServers { get; init; }
 
     /// <summary>False when a few settings only change a model's defaults, and describe no installation.</summary>
     public bool IsInstallation { get; init; }
@@ -49,6 +48,8 @@ internal sealed class Reading
 
     /// <summary>The keys that bear on the answer, whether or not the files have them.</summary>
     public IReadOnlySet<string> Sought => _sought;
+
+    public bool IsConsulted(Entry entry) => _consulted.Contains(entry);
 
     public bool Has(params string[] keys) => keys.Any(_entries.Contains);
 
@@ -129,6 +130,13 @@ internal sealed class Reading
         }
     }
 
+    /// <summary>The same, and no other entry changes it.</summary>
+    public void Fix(Setting setting, string value, Entry origin)
+    {
+        Set(setting, value, origin);
+        _fixed.Add(setting.Name);
+    }
+
     /// <summary>Lists an entry as used.</summary>
     public void Note(string name, string value, Entry origin, string? writtenAs = null)
     {
@@ -176,29 +184,6 @@ internal sealed class Reading
 
     public void Gap(Entry? entry, string text, Doubt doubt = Doubt.All, During during = During.Always) =>
         Setup.Gaps.Add(new Gap(entry is null ? text : $"{entry.Place}: {text}", doubt, during));
-
-    /// <summary>Takes the number of servers from the files, unless <c>--servers</c> gives it.</summary>
-    public void Servers(int count, string reason, Entry? origin = null)
-    {
-        if (GivenServers is not null || !IsInstallation)
-        {
-            return;
-        }
-
-        Setup.Servers = Math.Clamp(count, 1, Setup.MaxServers);
-        if (count > Setup.MaxServers)
-        {
-            Gap(origin, $"there are {count} servers, and a model has at most {Setup.MaxServers}; judge fewer with --servers");
-        }
-        else if (origin is null)
-        {
-            Assume($"--servers {count}, as {reason}");
-        }
-        else
-        {
-            Note(reason, Values.Text(count), origin);
-        }
-    }
 
     public static string Parse(string key, Entry entry, Values values) =>
         values.Parse(entry.Value) ?? throw new LabException($"{entry.Place}: {key} must be {values.Expected}{HintFor(entry.Value)}");

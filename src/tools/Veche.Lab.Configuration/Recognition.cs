@@ -1,3 +1,4 @@
+using Veche.Lab.Configuration.Containers;
 using Veche.Lab.Configuration.Dialects;
 using Veche.Lab.Configuration.Syntax;
 
@@ -6,7 +7,7 @@ namespace Veche.Lab.Configuration;
 /// <summary>Tells which program some files are for: by their settings, or else by their names.</summary>
 internal static class Recognition
 {
-    private const string Choices = "kafka, postgresql, mongodb, redis, zookeeper, cassandra, etcd or veche";
+    private const string Choices = "kafka, postgresql, mongodb, redis, zookeeper, cassandra, clickhouse, etcd or veche";
 
     public static Dialect Of(IEnumerable<Source> sources, SourceFiles files, string howToName)
     {
@@ -14,48 +15,62 @@ internal static class Recognition
         return Dialect.All.Where(dialect => each.All(found => found.Contains(dialect))).ToArray() switch
         {
             [var only] => only,
-            _ when each.Length == 0 => throw new LabException($"cannot tell which system this configures; name it {howToName}: {Choices}"),
+            _ when each.Length == 0 => throw new LabException(
+                sources.FirstOrDefault(static source => source.IsHelmValues) is { } values ? $"{values.Name} has {HelmAdvice(values)}"
+                : sources.Any(static source => source.IsManifest) ? $"no resource runs a system that is modelled: {Choices}"
+                : $"cannot tell which system this configures; name it {howToName}: {Choices}"),
             _ => throw new LabException(
-                $"this configures {string.Join(" and ", each.SelectMany(static found => found).Distinct().Select(NameOf))}; "
+                $"this configures {string.Join(" and ", each.SelectMany(static found => found).Distinct().Select(static dialect => dialect.Name))}; "
                 + $"give the files of one system, and name it {howToName}"),
         };
     }
 
-    /// <summary>The documents of a source that are for this program. A file of another would otherwise be judged as all defaults.</summary>
-    public static Document[] DocumentsFor(Dialect dialect, Source source, SourceFiles files)
+    /// <summary>The documents of the sources that are for this program, with what its containers mount.</summary>
+    /// <param name="dialect">The program.</param>
+    /// <param name="sources">A file of another program is refused, since it would be judged as all defaults.</param>
+    /// <param name="files">Reads includes and mounts.</param>
+    /// <param name="takes">Chooses among several clusters of the program.</param>
+    public static Document[] DocumentsFor(Dialect dialect, Source[] sources, SourceFiles files, Func<Document, bool>? takes = null)
     {
-        if (Candidates(source, files) is [var other, ..] found && !found.Contains(dialect))
-        {
-            throw new LabException($"{source.Name} configures {NameOf(other)}, not {NameOf(dialect)}; check it separately");
-        }
-
-        Document[] all = source.Read(dialect.Lines, files);
-        Document[] documents = [.. all.Where(document => dialect.Recognizes(document) || !IsEmbedded(document))];
-        return documents.Length > 0
-            ? [.. documents, .. all.Where(dialect.IsUnreadServer).Take(1).Select(Unread)]
-            : throw new LabException(
-                $"{source.Name} has no service that can be judged: Compose is read for Kafka, etcd and Veche; give the program's own file");
+        Document[] all = [.. sources.SelectMany(source => DocumentsOf(dialect, source, files))];
+        var mounts = new MountedFiles(all.ToLookup(static document => document.ConfigMap), dialect.Lines, files);
+        Document[] own =
+        [
+            .. all.Where(document => document.ConfigMap is null && takes?.Invoke(document) != false)
+                .Where(document => document is { IsService: false, IsUri: false } || dialect.Has(document)),
+        ];
+        return own.Length > 0 || sources.Length == 0
+            ? [.. own.SelectMany(document => document.IsService ? mounts.With(document) : [document])]
+            : throw new LabException($"{sources[0].Name} has nothing that runs or uses {dialect.Name}");
     }
 
-    private static string NameOf(Dialect dialect) => dialect is EtcdDialect ? "etcd" : dialect.Systems[0];
-
-    private static Document Unread(Document service) => new(
-        service.Name,
-        [service.Entries[0] with { Notation = Notation.Unread, Name = "this server is not read from Compose; give its own file and the connection string" }]);
-
-    private static bool IsEmbedded(Document document) => document is { IsService: true } or { Entries: [{ Notation: Notation.Uri }, ..] };
-
-    private static Dialect[] Candidates(Source source, SourceFiles files)
+    /// <summary>By what it holds, and only then by its name.</summary>
+    public static Dialect[] Candidates(Source source, SourceFiles files)
     {
         Document[] documents = source.Read(Notation.Property, files);
-        Dialect[] known = [.. Dialect.All.Where(dialect => documents.Any(dialect.Recognizes))];
+        Dialect[] known = source.IsHelmValues
+            ? [.. Dialect.All.Where(dialect => IsChartOf(dialect, source, documents)).Take(1)]
+            : [.. Dialect.All.Where(dialect => documents.Any(dialect.Has))];
+        return known.Length > 0 || source.IsManifest ? known : [.. Dialect.All.Where(dialect => dialect.RecognizesName(source.Name))];
+    }
 
-        // Beside a database, etcd is likely to be only its coordination service.
-        if (known is [] or [EtcdDialect])
-        {
-            known = [.. Dialect.All.Where(dialect => documents.Any(dialect.IsUnreadServer)), .. known];
-        }
+    private static Document[] DocumentsOf(Dialect dialect, Source source, SourceFiles files) => Candidates(source, files) switch
+    {
+        _ when source.IsHelmValues => [new Document(source.Name, [new Entry(source.Name, 1, Notation.Unread, $"this has {HelmAdvice(source)}", "")])],
+        [var other, ..] found when !found.Contains(dialect) && !source.IsManifest =>
+            throw new LabException($"{source.Name} configures {other.Name}, not {dialect.Name}; check it separately"),
+        _ => source.Read(dialect.Lines, files),
+    };
 
-        return known.Length > 0 ? known : [.. Dialect.All.Where(dialect => dialect.RecognizesName(source.Name))];
+    private static bool IsChartOf(Dialect dialect, Source values, Document[] documents) => documents.SelectMany(static document => document.Entries)
+        .Select(static entry => entry.Name is "repository" or "image" ? entry.Value : entry.Name == "enabled" ? entry.Section : string.Empty)
+        .Prepend(values.Name)
+        .Any(text => text.Contains(dialect.FileNames[0], StringComparison.OrdinalIgnoreCase));
+
+    private static string HelmAdvice(Source values)
+    {
+        string directory = Path.GetDirectoryName(values.Name) is [_, ..] parent ? parent : ".";
+        string chart = File.Exists(Path.Combine(directory, "Chart.yaml")) ? directory : "CHART";
+        return $"the values of a Helm chart, which decides what they mean; run: helm template {chart} -f {values.Name} | veche lab check -";
     }
 }

@@ -25,6 +25,17 @@ internal sealed class Setup(LabSystem system)
 
     public List<Gap> Gaps { get; } = [];
 
+    public List<Guess> Guesses { get; } = [];
+
+    /// <summary>Whatever is unknown, a machine that dies takes acknowledged writes with it.</summary>
+    public bool LosesWithAMachine { get; set; }
+
+    /// <summary>Settings of the model that this installation does not have, and that no cure may use.</summary>
+    public List<string> Unavailable { get; } = [];
+
+    /// <summary>Where its servers are defined; null without a file.</summary>
+    public Entry? Origin { get; set; }
+
     public bool IsInDoubt => Gaps.Count > 0;
 
     /// <summary>How many settings have no bearing on the answer.</summary>

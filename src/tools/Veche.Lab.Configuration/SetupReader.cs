@@ -1,3 +1,4 @@
+using Veche.Lab.Assessing;
 using Veche.Lab.Configuration.Dialects;
 using Veche.Lab.Configuration.Syntax;
 using Veche.Lab.Settings;
@@ -24,18 +25,32 @@ internal sealed record SetupReader(string? System, string[] Files, string[] Sets
     /// <summary>For arguments of which the first may name a system.</summary>
     public static SetupReader Of(string[] arguments, string[] sets, int? servers) =>
         arguments is [var first, .. var rest]
+            && first != SourceFiles.StandardInput && !(rest.Length == 0 && Directory.Exists(first) && sets.Length == 0)
             && (Catalogue.Named(first) is not null || (!Path.Exists(first) && first.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter == '-')))
             ? new SetupReader(first, rest, sets, servers)
             : new SetupReader(null, arguments, sets, servers);
 
-    /// <exception cref="LabException">The input cannot be read. The message has no value of a file.</exception>
-    public Setup Read()
+    public Source[] Load()
     {
         var files = new SourceFiles();
-        Source[] sources = [.. Files.Distinct().Select(file => IsUri(file) ? new Source("connection string", file) : new Source(file, files.Read(file)))];
+        return
+        [
+            .. Files.Distinct().Select(file =>
+                IsUri(file) ? new Source("connection string", file) : new Source(file == SourceFiles.StandardInput ? "stdin" : file, files.Read(file))),
+        ];
+    }
+
+    /// <exception cref="LabException">The input cannot be read. The message has no value of a file.</exception>
+    public Setup Read() => Read(new Cluster(string.Empty, null, Load()));
+
+    /// <inheritdoc cref="Read()"/>
+    public Setup Read(Cluster cluster)
+    {
+        var files = new SourceFiles();
+        Source[] sources = cluster.Sources;
         LabSystem? asked = System is null ? null : Catalogue.Find(System);
         Dialect? dialect = asked is null
-            ? Recognition.Of(sources.Length > 0 ? sources : Sets.Select(static text => new Source(SetName, text)), files, HowToName)
+            ? cluster.Dialect ?? Recognition.Of(sources.Length > 0 ? sources : Sets.Select(static text => new Source(SetName, text)), files, HowToName)
             : Dialect.All.FirstOrDefault(known => known.Systems.Contains(asked.Name));
         if (dialect is null)
         {
@@ -44,7 +59,7 @@ internal sealed record SetupReader(string? System, string[] Files, string[] Sets
                 : throw new LabException($"the files of {asked!.Name} are not read; give its settings with --set");
         }
 
-        List<Document> documents = [.. sources.SelectMany(source => Recognition.DocumentsFor(dialect, source, files))];
+        List<Document> documents = [.. Recognition.DocumentsFor(dialect, sources, files, cluster.Takes)];
         List<KeyValuePair<string, string>> direct = [];
         List<Entry> typed = [];
         SettingValues model = dialect.SystemOf(documents, asked).With([]);
@@ -61,7 +76,7 @@ internal sealed record SetupReader(string? System, string[] Files, string[] Sets
             else if (!isOneLine || IsUri(text) || text.StartsWith('{') || (dialect.Lines == Notation.Directive && text.Contains(' ', StringComparison.Ordinal)))
             {
                 documents.AddRange(
-                    Recognition.DocumentsFor(dialect, new Source(SetName, text), files).Select(static document => document with { IsOverride = true }));
+                    Recognition.DocumentsFor(dialect, [new Source(SetName, text)], files).Select(static document => document with { IsOverride = true }));
                 isInstallation |= !isOneLine || text.StartsWith('{');
             }
             else
@@ -109,11 +124,16 @@ internal sealed record SetupReader(string? System, string[] Files, string[] Sets
     private Reading Interpret(Dialect dialect, Setup setup, List<Document> documents, bool isInstallation)
     {
         Reading reading = documents.Count <= MaxDocuments
-            ? new Reading(setup, documents, dialect.KeyOf) { GivenServers = Servers, IsInstallation = isInstallation }
+            ? new Reading(setup, documents, dialect) { GivenServers = Servers, IsInstallation = isInstallation }
             : throw new LabException($"a configuration has at most {MaxDocuments} YAML documents, services and connection strings; give those of one cluster");
         dialect.Read(reading);
         Leftovers.AddGaps(dialect, reading);
         NearMisses.AddNotes(dialect, reading);
+        Gap[] gaps = [.. setup.Gaps.Distinct().Select(gap => gap with { LeavesDeathCertain = setup.LosesWithAMachine })];
+        setup.Gaps.Clear();
+        setup.Gaps.AddRange(gaps);
+        setup.Origin = reading.Containers.Select(static container => container.Service!.Origin)
+            .Concat(documents.Where(static document => !document.IsOverride).SelectMany(static document => document.Entries)).FirstOrDefault();
         (setup.Ignored, setup.Spell) = (reading.Ignored.Count(), (name, value) => dialect.Spell(reading, name, value));
         return reading;
     }

@@ -4,14 +4,16 @@ using Veche.Lab;
 
 namespace Veche.Cli.Tests.Lab;
 
-/// <summary>Files are read as their own programs read them. A case is files with " | " between them, each as NAME&gt;TEXT.</summary>
+/// <summary>Files are read as their own programs read them.</summary>
 public sealed class ConfigurationTests : IDisposable
 {
     private const string Compose = "c.yml>x-e: &e {KAFKA_NODE_ID: 1, KAFKA_MIN_INSYNC_REPLICAS: 3}\nservices:\n  a:\n    environment:\n";
 
-    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("veche-lab-");
+    private const string Safe = "s.properties>broker.id=1\ndefault.replication.factor=3\nmin.insync.replicas=2";
 
-    public void Dispose() => _directory.Delete(recursive: true);
+    private readonly Configurations _files = new();
+
+    public void Dispose() => _files.Dispose();
 
     [Theory]
     [InlineData("s.properties>broker.id=1\noffsets.topic.replication.factor=3\nssl.key.password=${P}", "kafka 1 replication.factor=1")]
@@ -46,6 +48,12 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("a>SPRING_CLOUD_STREAM_KAFKA_BINDER_BROKERS=a", "kafka 1 acks=1 replication.factor=1")]
     [InlineData("a>spring.cloud.stream.kafka.binder.required-acks: all", "kafka 1 replication.factor=1")]
     [InlineData("a>KAFKA_BROKER_ID=1\nKAFKA_CREATE_TOPICS=a:3:1,b:1:1:compact", "kafka 1 replication.factor=1")]
+    [InlineData("appsettings.json>{\"Kafka\": {\"BootstrapServers\": \"a\", \"Acks\": \"Leader\"}}", "kafka 1 acks=1 replication.factor=1")]
+    [InlineData(Safe + " | t.sh>kafka-topics.sh --create --replication-factor 3 --config min.insync.replicas=1", "kafka 3 replication.factor=3")]
+    [InlineData(Safe + " | t.sh>k --create --replication-factor 3\nk --create --replication-factor 1", "kafka 1 min.insync.replicas=2 replication.factor=1")]
+    [InlineData("a.env>DB_URL=postgresql://a/b\nPG_OPTIONS=-c synchronous_commit=off", "postgresql 3 synchronous_commit=off")]
+    [InlineData("redis1.conf>port 1\nappendonly no | redis2.conf>replicaof a 1 | s1>sentinel monitor m a 1 2 | s2>sentinel monitor m a 1 2", "redis 2 ")]
+    [InlineData("a.sql>INSERT INTO t SETTINGS insert_quorum=3, insert_quorum_timeout=60000", "clickhouse 3 insert_quorum=3 insert_quorum_timeout=60000")]
     public void A_configuration_means_the_same_however_it_is_saved(string files, string meant)
     {
         foreach ((Encoding encoding, string end) in ((Encoding, string)[])[(Encoding.Latin1, "\n"), (Encoding.UTF8, "\r"), (Encoding.Unicode, "\r\n")])
@@ -74,11 +82,17 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("a>mongodb://a,b/?readConcern=linearizable", "no standard option")]
     [InlineData("a>mongodb://a,b/?safe=false", "safe is modelled only as true")]
     [InlineData("a>mongodb://a,b/?readConcernLevel=linearizable | b>mongodb://a,b/", "readConcern differs in")]
-    [InlineData("patroni1.yml>name: a\npostgresql.parameters: {synchronous_standby_names: '*'} | patroni2.yml>name: b", "differs in")]
+    [InlineData("patroni1.yml>name: a\npostgresql.parameters: {synchronous_standby_names: '*'} | patroni2.yml>name: b\nrestapi: {listen: b}", "differs in")]
     [InlineData("patroni.yml>watchdog: {safety_margin: -1}", "watchdog.safety_margin")]
     [InlineData("redis.conf>rename-command CONFIG x", "that Sentinel needs")]
     [InlineData("etcd.yml>name: a | b>ETCD_INITIAL_CLUSTER=a=x,b=y,c=z", "etcd ignores flags and variables")]
-    [InlineData("c.yml>services: {m: {image: mongo, command: --nojournal}, a: {environment: ['U=mongodb://m,n/']}}", "not read from Compose")]
+    [InlineData("c.yml>services: {m: {image: mongo, command: --nojournal}, a: {environment: ['U=mongodb://m,n/']}}", "nojournal is modelled only as false")]
+    [InlineData("mongod.conf>", "shows that it configures this system")]
+    [InlineData("mongodb-values.yaml>architecture: standalone", "values.yaml | veche lab check -")]
+    [InlineData(Safe + " | t.tf>acks = all\nreplication_factor = 1", "t.tf:2: replication.factor stands where it is not read")]
+    [InlineData(Safe + "\noffsets.topic.replication.factor=1", "can stop consumer groups")]
+    [InlineData(Safe + "\nzookeeper.connect=a", "fewer than three controllers")]
+    [InlineData("a.env>DB_URL=postgresql://a/b\nINIT_SQL=ALTER ROLE a SET synchronous_commit TO off", "synchronous_commit stands where")]
     [InlineData("patroni.yml>password:\n  $swordfish", "a template fills this line; check")]
     [InlineData("a>KAFKA_BROKER_ID=1\nKAFKA_CREATE_TOPICS=a:3:1,b:1:2", "its own numbers of replicas")]
     [InlineData("a>default.replication.factor={replicas}", "depends on the variable replicas")]
@@ -88,6 +102,8 @@ public sealed class ConfigurationTests : IDisposable
     [Theory]
     [InlineData("a>broker.id=1\nmin.insync.replica=2", "a:2: min.insync.replica is not used; did you mean min.insync.replicas?")]
     [InlineData("a>broker.id=1\ndefault_replication_factor=3", "did you mean default.replication.factor?")]
+    [InlineData("c.yml>services: {a: {image: bitnami/kafka, environment: {KAFKA_MIN_INSYNC_REPLICAS: 2}}}", "this image ignores KAFKA_MIN")]
+    [InlineData("c.yml>services: {a: {image: apache/kafka, environment: {KAFKA_CFG_MIN_INSYNC_REPLICAS: 2}}}", "this image ignores KAFKA_CFG")]
     [InlineData("a>spring.kafka.producer.ack=1", "did you mean acks?")]
     [InlineData("a>bootstrap: {dcs: {synchronus-mode: on}}", "did you mean synchronous_mode?")]
     [InlineData("redis.conf>append-only yes", "did you mean appendonly?")]
@@ -115,7 +131,9 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("a.js>rs.initiate({members: [{host: 'a'}]})\nrs.addArb('b')", "the output of rs.conf()")]
     [InlineData("a>abc\0\0", "is not text")]
     [InlineData("c.yml>services: {e: {command: etcd --initial-cluster a=x}, p: {environment: [PATRONI_NAME=a]}}", "postgresql and etcd")]
-    [InlineData("c.yml>services: {m: {image: 'mongo:7'}}", "give the program's own file")]
+    [InlineData("values.yaml>password: swordfish", "helm template CHART -f")]
+    [InlineData("a.yaml>{apiVersion: v1, kind: Secret, data: {a: swordfish}}", "no resource runs a system")]
+    [InlineData("clickhouse.xml><!DOCTYPE a [<!ENTITY b 'swordfish'>]><a/>", "not valid XML")]
     [InlineData("a>mongodb://u:a?swordfish=b@h,i,j/", "percent-encode")]
     public void Bad_input_is_refused_without_its_values(string files, string said)
     {
@@ -143,6 +161,7 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData(Compose + "    - KAFKA_CFG_BROKER_ID=1", "replication.factor", "3", "KAFKA_CFG_DEFAULT_REPLICATION_FACTOR=3")]
     [InlineData("a>spring.kafka.producer.acks=1", "acks", "all", "spring.kafka.producer.acks=all")]
     [InlineData("a>synchronous_commit=off", "synchronous_commit", "on", "synchronous_commit = on")]
+    [InlineData("a>wal_level=replica", "synchronous_standby_names", "ANY-1", "synchronous_standby_names = 'ANY 1 (*)'")]
     [InlineData("a>appendonly no", "appendonly", "true", "appendonly yes")]
     [InlineData("a>spring.cloud.stream.kafka.binder: {brokers: a}", "acks", "all", "spring.cloud.stream.kafka.binder.required-acks: all")]
     public void A_cure_is_spelled_as_the_file_is(string files, string name, string value, string line) =>
@@ -153,13 +172,5 @@ public sealed class ConfigurationTests : IDisposable
     [InlineData("KAFKA_DEFAULT_REPLICATION_FACTOR")]
     public void A_setting_is_cited_by_its_name_in_the_file(string name) => Assert.Equal(name, Assert.Single(Read($"a>{name}=3").Used).WrittenAs);
 
-    /// <summary>A file whose name begins with a dash is there only to be included.</summary>
-    private Setup Read(string files, Encoding? encoding = null)
-    {
-        string[][] parts = [.. files.Split(" | ").Select(static file => file.Split('>', 2))];
-        Array.ForEach(parts, file => File.WriteAllText(PathOf(file), file[1], encoding ?? Encoding.UTF8));
-        return new SetupReader(null, [.. parts.Where(static file => file[0][0] != '-').Select(PathOf)], [], null).Read();
-
-        string PathOf(string[] file) => Path.Combine(_directory.FullName, file[0]);
-    }
+    private Setup Read(string files, Encoding? encoding = null) => _files.Read(files, encoding);
 }

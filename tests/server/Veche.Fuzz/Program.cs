@@ -7,6 +7,7 @@ IFuzzTarget? target = args.ElementAtOrDefault(1) switch
     "frames" => new FramesTarget(),
     "hpack" => new HpackTarget(),
     "protobuf" => new ProtobufTarget(),
+    "configuration" => new ConfigurationTarget(),
     _ => null,
 };
 switch (args)
@@ -36,6 +37,7 @@ switch (args)
 
         return 0;
     default:
-        Console.Error.WriteLine("usage: Veche.Fuzz fuzz TARGET | seeds TARGET DIRECTORY | replay TARGET FILE...    TARGET: frames, hpack or protobuf");
+        Console.Error.WriteLine("usage: Veche.Fuzz fuzz TARGET | seeds TARGET DIRECTORY | replay TARGET FILE...");
+        Console.Error.WriteLine("TARGET: frames, hpack, protobuf or configuration");
         return 2;
 }

@@ -35,6 +35,34 @@ public sealed class AssessmentTests
     }
 
     [Theory]
+    [InlineData("", "", true)]
+    [InlineData("", "dies", null)]
+    [InlineData("dies", "", null)]
+    [InlineData("cut", "dies", false)]
+    public void A_verdict_stands_only_if_it_is_the_same_for_every_plausible_value(string losesWithThree, string losesWithTwo, bool? holds)
+    {
+        Assessment found = Judging(run => Outcome(run, run.Script.Name == (run.Servers == 3 ? losesWithThree : losesWithTwo)))
+            .Assess(Kafka(""), [new Guess("the servers", [Guess.Servers(2)])], Failure.Normal);
+        Assert.Equal((holds, holds is null), (found.Holds(Failure.Normal), found.DependsOnGuess));
+        Assert.Equal(holds == true, found.Effects.All(static effect => effect.Loses == false));
+    }
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(false, null)]
+    public void A_gap_does_not_hide_a_loss_that_is_certain(bool isCertain, bool? loses) => Assert.Equal(
+        loses, Judging(static run => Outcome(run, true), new Gap("a variable") { LeavesDeathCertain = isCertain }).Assess(Kafka("")).Loses(Failure.Normal));
+
+    [Theory]
+    [InlineData("0")]
+    [InlineData("1")]
+    public void A_Kafka_leader_that_reboots_at_once_does_not_lead_before_it_has_caught_up(string eligibleReplicas)
+    {
+        string settings = $"min.insync.replicas=2 eligible.leader.replicas.version={eligibleReplicas}";
+        Assert.False(Trial.Run(Scripted.Experiment("kafka", settings, "at 15s power-off leader / after 400ms start it")).Loses);
+    }
+
+    [Theory]
     [InlineData(false, null)]
     [InlineData(true, "too many events")]
     public void Runs_that_show_nothing_are_no_reason_to_hold(bool isEvidence, string? error)

@@ -2,6 +2,7 @@ using Veche.Lab.Configuration;
 using Veche.Lab.Configuration.Syntax;
 using Veche.Lab.Assessing;
 using Veche.Lab.Comparing;
+using Veche.Lab.Scripts;
 
 namespace Veche.Cli.Lab.Check;
 
@@ -24,7 +25,8 @@ internal sealed record CheckAnswer(
         setup.System.Name,
         setup.Servers,
         found.Runs,
-        [.. DataKind.All.Reverse().Select(data => new VerdictAnswer(data.Name, found.Holds(data), found.Loses(data), found.StaysDown(data)))],
+        [.. DataKind.All.Reverse().Where(data => found.Effects.Any(effect => effect.Failure.Data == data))
+            .Select(data => new VerdictAnswer(data.Name, found.Holds(data), found.Loses(data), found.StaysDown(data)))],
         FailureAnswer.Of(found),
         cured is null ? null : CureAnswer.Of(setup, found.Setup, cured),
         found.Worst?.Witness?.Command,
@@ -35,7 +37,12 @@ internal sealed record CheckAnswer(
             .. setup.Notes,
             .. setup.System.Interactions(setup.Settings, setup.Servers).Concat(setup.Settings.Inert).Select(static interaction => interaction.Note),
         ],
-        [.. setup.Gaps.Select(static gap => gap.Text).Concat(found.Effects.Select(static effect => effect.Trouble).OfType<string>()).Distinct()]);
+        [
+            .. setup.Guesses.Where(_ => found.DependsOnGuess).Select(static guess => guess.Text)
+                .Concat(setup.Gaps.Select(static gap => gap.Text))
+                .Concat(found.Effects.Select(static effect => effect.Trouble).OfType<string>())
+                .Distinct(),
+        ]);
 }
 
 /// <summary>The verdict for a kind of data.</summary>
@@ -46,6 +53,15 @@ internal sealed record FailureAnswer(
     string Name, string Text, string Data, int Runs,
     bool? LosesWrites, bool? StaysDown, string WritesStop, double? LongestOutageMs, string Reads, string? Replay)
 {
+    /// <summary>What happens in the run of <see cref="Replay"/>.</summary>
+    public string? Faults { get; init; }
+
+    /// <summary>In that run.</summary>
+    public int? LostWrites { get; init; }
+
+    /// <summary>In that run.</summary>
+    public int? AcknowledgedWrites { get; init; }
+
     public static FailureAnswer[] Of(Assessment found) =>
     [
         .. found.Effects.Select(effect => new FailureAnswer(
@@ -58,8 +74,16 @@ internal sealed record FailureAnswer(
             StopOf(effect),
             effect.Stop is null ? null : Math.Round(effect.OutageMs),
             effect.Reads?.ToString().ToLowerInvariant() ?? "unknown",
-            effect.Witness?.Command)),
+            effect.Witness?.Command)
+        {
+            Faults = effect.Witness is { } witness ? WordsOf(witness.Script) : null,
+            LostWrites = effect.WorstTrial?.Lost,
+            AcknowledgedWrites = effect.WorstTrial?.Acknowledged,
+        }),
     ];
+
+    private static string WordsOf(Script script) => Script.Faults.FirstOrDefault(fault => fault.Key == script.Name).Value
+        ?? string.Join(", ", script.Lines.Select(static line => line.Text).Where(static step => !step.StartsWith("clients", StringComparison.Ordinal)));
 
     private static string StopOf(Effect effect) => effect.Stop switch
     {

@@ -13,24 +13,30 @@ internal static class CheckOutput
 
     public static void Write(TextWriter output, CheckAnswer answer)
     {
-        string servers = Count(answer.Servers, answer.System == "kafka" ? "replica" : "server");
-        output.WriteLine($"{Catalogue.Find(answer.System).Title}, {servers}, in {answer.Runs} runs of a model");
+        output.WriteLine($"{Subject(answer)}, in {answer.Runs} runs of a model");
         foreach (IGrouping<string, string> same in answer.Verdicts.GroupBy(Verdict, static verdict => verdict.Data))
         {
             output.WriteWrapped($"{string.Join(", ", same)} data: {same.Key}", "  ");
         }
 
+        WriteFirst(output, answer.Unknown, "Unknown: ");
         output.WriteLine();
         WriteRow("when (the likeliest first)", "acknowledged writes", "writes stop", "reads");
         foreach (FailureAnswer failure in answer.Failures)
         {
-            WriteRow(failure.Text, failure.LosesWrites switch { true => "LOST", false => "kept", null => "unknown" }, failure.WritesStop, failure.Reads);
+            string lost = $"LOST {failure.LostWrites} of {failure.AcknowledgedWrites}";
+            WriteRow(failure.Text, failure.LosesWrites switch { true => lost, false => "kept", null => "unknown" }, failure.WritesStop, failure.Reads);
         }
 
         output.WriteLine("(disposable data must survive the first row, normal all but the last two, critical all)");
         output.WriteLine();
         if (answer.Replay is { } replay)
         {
+            foreach (FailureAnswer failure in answer.Failures.Where(one => one.Replay == replay || one is { Name: "sequence", Replay: not null }))
+            {
+                output.WriteWrapped($"when {failure.Text}: {failure.Faults}", "Faults:  ");
+            }
+
             WriteCure(output, answer);
             output.WriteCommand(replay, "Replay:  ");
             output.WriteLine();
@@ -44,7 +50,10 @@ internal static class CheckOutput
     /// <summary>What a client waits for.</summary>
     public static string Waits(double roundTrips, double disks) => $"{Count(roundTrips, "round trip")} and {Count(disks, "disk")}";
 
-    private static string Verdict(VerdictAnswer verdict) => (verdict.LosesWrites, verdict.StaysDown) switch
+    public static string Subject(CheckAnswer answer) =>
+        $"{Catalogue.Find(answer.System).Title}, {Count(answer.Servers, answer.System == "kafka" ? "replica" : "server")}";
+
+    public static string Verdict(VerdictAnswer verdict) => (verdict.LosesWrites, verdict.StaysDown) switch
     {
         (false, false) => "holds",
         (true, true) => "can lose acknowledged writes; can also stay down",
@@ -59,7 +68,8 @@ internal static class CheckOutput
     {
         if (answer.Cure is not { } cure)
         {
-            output.WriteLine("Change:  none of the usual changes cures this");
+            string data = answer.Failures.First(failure => failure.Replay == answer.Replay).Data;
+            output.WriteLine($"Change:  for {data} data, none of the usual changes helps");
             return;
         }
 
@@ -99,7 +109,6 @@ internal static class CheckOutput
 
     private static void WriteBasis(TextWriter output, CheckAnswer answer)
     {
-        WriteFirst(output, answer.Unknown, "Unknown: ");
         IEnumerable<string> files = answer.Used.GroupBy(static used => used.File).Select(static file =>
             $"{file.Key}: {string.Join(", ", file.OrderBy(static used => used.Line).Select(Cite))}");
         output.WriteWrapped($"{string.Join("; ", files.DefaultIfEmpty("only defaults"))}; {Count(answer.Ignored, "setting")} without a bearing", "Used:    ");

@@ -9,16 +9,37 @@ internal sealed class CassandraDialect : Dialect
 {
     public override string[] Systems => ["cassandra"];
 
-    protected override string[] FileNames => ["cassandra"];
+    public override string[] FileNames => ["cassandra"];
 
     protected override string[] Marks => ["commitlog_sync", "num_tokens", "endpoint_snitch", "hinted_handoff_enabled", "commitlog_directory"];
 
-    public override Key KeyOf(Document document, Entry entry) => new(entry.Path.Replace("_in_ms", string.Empty, StringComparison.Ordinal));
+    protected override string[] Images => ["cassandra"];
+
+    protected override string[] Programs => ["cassandra"];
+
+    protected override string[] Tools => ["cqlsh", "nodetool"];
+
+    public override string[] DecisiveNames(Reading reading) => ["commitlog_sync", "durable_writes", "consistency level"];
+
+    /// <summary>Bitnami's image has a variable for each setting.</summary>
+    public override Key KeyOf(Document document, Entry entry) => new(
+        (document.Service?.IsBitnami == true ? After("CASSANDRA_CFG_YAML_", entry.Name)?.ToLowerInvariant() ?? entry.Name : document.NameOf(entry))
+        .Replace("_in_ms", string.Empty, StringComparison.Ordinal));
 
     public override void Read(Reading reading)
     {
         reading.Assume("Cassandra 4.1, with a replica on each server");
-        reading.Servers(3, "the replication factor is in the keyspace");
+        int? nodes = reading.Containers.Count > 0 ? Reading.CountOf(reading.Containers) : null;
+        if (nodes == 1)
+        {
+            reading.CountContainers(reading.Containers, replicate: false);
+        }
+        else
+        {
+            reading.GuessServers("the keyspace's replication factor", atMost: nodes ?? int.MaxValue);
+        }
+
+        reading.Consult("commitlog_sync_batch_window");
         reading.Peers = reading.DocumentsWith("cluster_name");
         reading.Use(CassandraSystem.CommitLogSync);
         reading.Use(CassandraSystem.CommitLogSyncPeriod, Values.Time(1));

@@ -1,3 +1,4 @@
+using Veche.Lab.Configuration.Containers;
 using Veche.Lab.Configuration.Syntax;
 using Veche.Lab.Systems;
 
@@ -6,18 +7,21 @@ namespace Veche.Lab.Configuration.Dialects;
 /// <summary>What one program's configuration means for its model.</summary>
 internal abstract class Dialect
 {
-    protected const string NotInFiles = "the files do not say";
-
     protected static readonly string[] On = ["true", "on", "yes", "1", "t", "y"], Off = ["false", "off", "no", "0", "f", "n"];
 
     public static IReadOnlyList<Dialect> All { get; } =
-        [new KafkaDialect(), new PostgresDialect(), new MongoDialect(), new RedisDialect(), new ZooKeeperDialect(), new CassandraDialect(), new EtcdDialect()];
+    [
+        new KafkaDialect(), new PostgresDialect(), new MongoDialect(), new RedisDialect(), new ZooKeeperDialect(), new CassandraDialect(),
+        new ClickHouseDialect(), new EtcdDialect(),
+    ];
 
     /// <summary>Its models; the first is the usual one.</summary>
     public abstract string[] Systems { get; }
 
+    public virtual string Name => Systems[0];
+
     /// <summary>Parts of its files' names.</summary>
-    protected abstract string[] FileNames { get; }
+    public abstract string[] FileNames { get; }
 
     /// <summary>The syntax of its files that are not YAML.</summary>
     public virtual Notation Lines => Notation.Property;
@@ -28,14 +32,36 @@ internal abstract class Dialect
     /// <summary>Keys that no other program has.</summary>
     protected abstract string[] Marks { get; }
 
-    /// <summary>Whether a service of Compose can hold its whole configuration.</summary>
-    protected virtual bool ReadsCompose => false;
+    /// <summary>The images whose start scripts are known, without registry and tag. A name may begin or end with a star.</summary>
+    protected abstract string[] Images { get; }
 
-    public virtual bool Recognizes(Document document) =>
-        (ReadsCompose || !document.IsService) && document.Entries.Select(entry => KeyOf(document, entry).Name).Intersect(Marks).Any();
+    /// <summary>The commands that start its server.</summary>
+    protected abstract string[] Programs { get; }
 
-    /// <summary>True for a service of Compose that runs this program, whose settings are not read there.</summary>
-    public virtual bool IsUnreadServer(Document service) => false;
+    /// <summary>The other commands of its images.</summary>
+    protected abstract string[] Tools { get; }
+
+    /// <summary>Names on which the verdict depends. One that stands where it is not read leaves the verdict unknown.</summary>
+    public abstract string[] DecisiveNames(Reading reading);
+
+    public int MarksIn(Document document) => document.Entries.Where(static entry => entry.Notation is not (Notation.Script or Notation.Unread))
+        .Select(entry => KeyOf(document, entry).Name).Intersect(Marks).Count();
+
+    /// <summary>By its settings. A container's flags and variables are too short to tell a program by.</summary>
+    public virtual bool Recognizes(Document document) => document is { IsService: false, ConfigMap: null } && MarksIn(document) > 0;
+
+    /// <summary>Whether a document that it recognizes has only a client's settings.</summary>
+    public virtual bool IsClient(Document document) => document.IsUri;
+
+    public bool HasImage(Service service) => Images.Any(image => System.IO.Enumeration.FileSystemName.MatchesSimpleExpression(image, service.Program));
+
+    /// <summary>True for a container that runs its server.</summary>
+    public virtual bool IsServer(Document document) => document.Service is { IsJob: false } service && (HasImage(service)
+        ? Runs(service, Programs) || !Runs(service, Tools)
+        : Programs.Contains(Path.GetFileName(service.Command.Split(' ')[0])));
+
+    /// <summary>Whether a document bears on the answer at all.</summary>
+    public bool Has(Document document) => Recognizes(document) || IsServer(document) || (document.Service is { } service && HasImage(service));
 
     public bool RecognizesName(string file) => FileNames.Any(part => Path.GetFileName(file).Contains(part, StringComparison.OrdinalIgnoreCase));
 
@@ -59,8 +85,14 @@ internal abstract class Dialect
 
     protected static string FileWith(Reading reading, string usual, params string[] keys) => reading.DocumentsWith(keys).FirstOrDefault()?.Name ?? usual;
 
-    /// <summary>Without its registry and tag.</summary>
-    protected static string? ImageOf(Document service) => service.Image?.Split('/')[^1].Split(':', '@')[0];
+    protected static bool Runs(Service service, string[] commands) =>
+        service.Command.Split([' ', '\n', '\t', '/', '"', '\'', ';', '('])
+            .Any(word => commands.Contains(word.EndsWith(".sh", StringComparison.Ordinal) ? word[..^3] : word));
+
+    /// <summary>Whether the containers' names, commands or variables have one of these words.</summary>
+    protected static bool Mention(IEnumerable<Document> documents, params string[] words) => documents.Any(document =>
+        document.Entries.Select(static entry => $"{entry.Name} {PropertiesSyntax.RestOf(entry)}").Append($"{document.Service?.Name} {document.Service?.Image}")
+            .Any(text => Leftovers.NameIn(text, words) is not null));
 
     protected static string? After(string prefix, string text) => text.StartsWith(prefix, StringComparison.Ordinal) ? text[prefix.Length..] : null;
 }

@@ -10,7 +10,9 @@ internal sealed class EtcdDialect : Dialect
 {
     public override string[] Systems => ["raft", "veche"];
 
-    protected override string[] FileNames => ["etcd", "veche"];
+    public override string Name => "etcd";
+
+    public override string[] FileNames => ["etcd", "veche"];
 
     protected override string[] Marks =>
     [
@@ -18,10 +20,20 @@ internal sealed class EtcdDialect : Dialect
         "veche-read-concern", "veche-autopilot-size",
     ];
 
-    protected override bool ReadsCompose => true;
+    protected override string[] Images => ["etcd", "etcd-a*64", "veche"];
+
+    protected override string[] Programs => ["etcd", "veche"];
+
+    protected override string[] Tools => ["etcdctl", "etcdutl", "grpc-proxy", "gateway"];
+
+    public override string[] DecisiveNames(Reading reading) => ["unsafe-no-fsync", "force-new-cluster", "write-concern"];
+
+    public override bool IsServer(Document document) =>
+        document.Service is { IsJob: false } service && !Runs(service, ["grpc-proxy", "gateway"]) && (base.IsServer(document) || MarksIn(document) > 1);
 
     public override LabSystem SystemOf(IReadOnlyList<Document> documents, LabSystem? asked) => asked ?? Catalogue.Find(
-        documents.SelectMany(static document => document.Entries.Select(static entry => entry.Name).Append(document.Image ?? Path.GetFileName(document.Name)))
+        documents.SelectMany(
+            static document => document.Entries.Select(static entry => entry.Name).Append(document.Service?.Image ?? Path.GetFileName(document.Name)))
             .Any(static name => name.Contains("veche", StringComparison.OrdinalIgnoreCase)) ? "veche" : "raft");
 
     /// <summary>A flag wins over the environment, and that over the file. A blank is not given.</summary>
@@ -30,11 +42,12 @@ internal sealed class EtcdDialect : Dialect
         : (After("VECHE_", entry.Name) ?? After("ETCD_", entry.Name)) is { } name
             ? new Key(name.Replace('_', '-').ToLowerInvariant(), entry.Name[0] == 'V' ? 2 : 1)
         : entry.Notation == Notation.Flag ? new Key(entry.Name, 3)
-        : new Key(entry.Path.ToLowerInvariant());
+        : new Key(document.NameOf(entry).ToLowerInvariant());
 
     public override void Read(Reading reading)
     {
-        reading.Peers = reading.DocumentsWith("name");
+        reading.Consult("name");
+        reading.Peers = reading.Containers.Count > 0 ? [.. reading.WholeContainers] : reading.DocumentsWith("name");
         reading.Use(RaftSystem.HeartbeatInterval, Values.Time(1));
         reading.Use(RaftSystem.ElectionTimeout, Values.Time(1));
         ReadServers(reading);
@@ -80,6 +93,11 @@ internal sealed class EtcdDialect : Dialect
         {
             reading.Servers(voters, "veche-autopilot-size", size);
         }
+        else if (reading.Containers is [{ Service.IsPod: true }] && reading.All("initial-cluster").Any(static list => list.Value.StartsWith('$')))
+        {
+            // A script lists the pods.
+            reading.CountContainers(reading.Containers, replicate: true);
+        }
         else if (reading.All("initial-cluster").MaxBy(static list => list.Value.Length) is { } cluster)
         {
             // Variables in the members' addresses do not change their number.
@@ -95,11 +113,18 @@ internal sealed class EtcdDialect : Dialect
         {
             reading.Servers(listed.DistinctBy(static member => member.Value.Split('=')[0]).Count(), "members", first);
         }
+        else if (reading.Documents.Count == 0 || reading.Has("discovery", "discovery-srv", "discovery-token", "veche-autopilot-file")
+            || (reading.Containers.Count > 0 && Reading.CountOf(reading.Containers) != 1))
+        {
+            reading.GuessServers("how many members there are");
+        }
         else
         {
-            bool discovers = reading.Documents.Count == 0 || reading.Has("discovery", "discovery-srv", "discovery-token", "veche-autopilot-file");
-            reading.Servers(discovers ? 3 : 1, discovers ? NotInFiles : "there is no initial-cluster");
+            reading.Servers(1, "there is no initial-cluster");
         }
+
+        reading.Setup.LosesWithAMachine = reading is { Setup.Servers: 1, Containers: [{ Service: { Replicas: 1, Mounts: [] } }] }
+            && reading.All("initial-cluster").All(static list => !list.Value.StartsWith('$'));
     }
 
     private static void ReadVeche(Reading reading)

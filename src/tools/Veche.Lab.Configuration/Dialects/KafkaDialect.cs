@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Veche.Lab.Configuration.Syntax;
-using Veche.Lab.Assessing;
 using Veche.Lab.Systems.Kafka;
 
 namespace Veche.Lab.Configuration.Dialects;
@@ -8,7 +7,7 @@ namespace Veche.Lab.Configuration.Dialects;
 /// <summary>Properties of brokers, topics and producers, also as Spring and container images spell them.</summary>
 internal sealed partial class KafkaDialect : Dialect
 {
-    private const string Never = "9223372036854775807";
+    private const string ByImage = "a variable that the image ignores";
     private const string AtClient = "a topic's setting at a client";
     private const string Binder = "spring.cloud.stream.", Channel = "mp.messaging.outgoing.";
 
@@ -19,29 +18,54 @@ internal sealed partial class KafkaDialect : Dialect
 
     public override string[] OtherNames => ["default.replication.factor", "flush.messages"];
 
-    protected override string[] FileNames => ["kafka", "producer.properties"];
+    public override string[] FileNames => ["kafka", "producer.properties"];
 
     protected override string[] Marks =>
     [
         "broker.id", "process.roles", "advertised.listeners", "advertised.host.name", "log.dirs", "zookeeper.connect", "bootstrap.servers", "acks",
-        "min.insync.replicas", "replication.factor", "unclean.leader.election.enable", "num.partitions", "enable.idempotence",
+        "min.insync.replicas", "replication.factor", "unclean.leader.election.enable", "num.partitions", "enable.idempotence", KafkaTopics.Replicas,
     ];
 
-    protected override bool ReadsCompose => true;
+    protected override string[] Images => ["kafka", "kafka-native", "kafka-kraft", "cp-kafka", "cp-enterprise-kafka", "cp-server", "confluent-local"];
 
-    public override bool Recognizes(Document document) =>
-        base.Recognizes(document) || IsBrokerImage(document) || document.Entries.Any(static entry =>
-            IsUnder("spring.kafka.", entry) || IsUnder($"{Binder}kafka.", entry) || IsKafkaChannel(entry));
+    protected override string[] Programs => ["kafka-server-start", "start-kafka", "run"];
+
+    protected override string[] Tools =>
+    [
+        "kafka-topics", "kafka-configs", "kafka-console-producer", "kafka-console-consumer", "cub", "zookeeper-server-start", "connect-distributed", "tail",
+    ];
+
+    public override string[] DecisiveNames(Reading reading) =>
+        ["min.insync.replicas", "replication.factor", "unclean.leader.election", "acks", "replica.assignment"];
+
+    public override bool Recognizes(Document document) => document.ConfigMap is null && (MarksIn(document) > 0 || document.Entries.Any(static entry =>
+        IsUnder("spring.kafka.", entry) || IsUnder($"{Binder}kafka.", entry) || IsKafkaChannel(entry)));
+
+    public override bool IsClient(Document document) => !Has(document, [.. BrokerKeys, "zookeeper.connect", "num.partitions"]);
+
+    public override bool IsServer(Document document) => document.Service is { IsJob: false } service
+        && (HasImage(service) ? base.IsServer(document) : Has(document, BrokerKeys));
 
     public override Key KeyOf(Document document, Entry entry)
     {
-        string written = document.IsService ? entry.Name : entry.Path;
+        if (KafkaTopics.KeyOf(entry) is { } ofTopic)
+        {
+            return ofTopic;
+        }
+
+        if (document.Service is { } service && HasImage(service) && After("KAFKA_", entry.Name) is { } variable && IsIgnored(service.IsBitnami, variable))
+        {
+            return new Key(ByImage);
+        }
+
+        string written = document.NameOf(entry);
         string relaxed = Relaxed(written);
 
         // Kafka itself takes a name only as it is spelled in its manual.
         Match framework = FrameworkSetting().Match(relaxed);
         (string name, string scope) = framework.Success ? (framework.Groups["name"].Value, framework.Groups["scope"].Value)
             : After("KAFKA_", written) is not null ? (After("kafka.cfg.", relaxed) ?? After("kafka.", relaxed) ?? relaxed, string.Empty)
+            : relaxed.EndsWith("bootstrap.servers", StringComparison.Ordinal) ? ("bootstrap.servers", string.Empty)
             : (entry.Notation == Notation.Flag ? relaxed : written, string.Empty);
 
         // Kafka Streams is a client that does take replication.factor.
@@ -77,10 +101,19 @@ internal sealed partial class KafkaDialect : Dialect
     {
         Entry[] roles = [.. reading.Consult("process.roles")];
         Document[] controllers = [.. reading.Documents.Where(document => document.Entries.Intersect(roles).LastOrDefault()?.Value == "controller")];
-        reading.Peers =
-            [.. reading.DocumentsWith(BrokerKeys).Union(reading.Documents.Where(IsBrokerImage)).Except(controllers).Where(static broker => !broker.IsOverride)];
-        bool isCurrent = ReadVersion(reading);
+
+        // A node pool of Strimzi has the settings of its cluster.
+        IEnumerable<Document> brokers = reading.Containers.Count == 0
+            ? reading.DocumentsWith(BrokerKeys)
+            : reading.WholeContainers.Where(static container => container is { Resource: null } or { Service.Image: not null });
+        reading.Peers = [.. brokers.Except(controllers).Where(static broker => !broker.IsOverride)];
+        foreach (Entry ignored in reading.Consult(ByImage).Where(entry => Leftovers.NameIn(entry.Name, DecisiveNames(reading)) is not null))
+        {
+            reading.Remark(ignored, $"this image ignores {ignored.Name}; Bitnami's variables begin with KAFKA_CFG_, and those of other images with KAFKA_");
+        }
+
         reading.Default(KafkaSystem.ReplicationFactor, "1");
+        KafkaTopics.Read(reading);
         reading.Use(KafkaSystem.ReplicationFactor, new Values("1 or more", static text => Values.Integer.Parse(text) is [>= '1', ..] number ? number : null));
         reading.Use(KafkaSystem.MinInsync);
         ReadProducer(reading);
@@ -97,12 +130,17 @@ internal sealed partial class KafkaDialect : Dialect
 
         reading.AssumeDefaults("the brokers' default", KafkaSystem.ReplicationFactor, KafkaSystem.MinInsync);
         reading.AssumeDefaults(FrameworkIn(reading) is null ? "the producer's default since 3.0," : "the framework's default", KafkaSystem.Acks);
-        reading.Assume("no topic overrides these settings");
-        FindGaps(reading, isCurrent);
+        reading.Assume("no other topic overrides these settings");
+        KafkaBrokers.Read(reading, [.. reading.Containers.Except(controllers)]);
     }
 
     public override Edit Spell(Reading reading, string name, string value)
     {
+        if (name == KafkaSystem.EligibleReplicas.Name)
+        {
+            return new Edit("Kafka 4.1 or later, after an upgrade", $"kafka-features.sh upgrade --feature {name}={value}");
+        }
+
         Edit edit = InPlace(reading, name, value)
             ?? (name == "acks" ? AtProducer(reading, value) : AtBroker(reading, name == "replication.factor" ? $"default.{name}" : name, value));
         if (name != "acks" && reading.Peers.Count > 1)
@@ -112,6 +150,10 @@ internal sealed partial class KafkaDialect : Dialect
 
         return name == "replication.factor" ? edit with { Where = $"{edit.Where}; reassign existing topics" } : edit;
     }
+
+    /// <summary>Bitnami's start script also takes some variables without its prefix.</summary>
+    private static bool IsIgnored(bool isBitnami, string variable) =>
+        variable.StartsWith("CFG_", StringComparison.Ordinal) ? !isBitnami : isBitnami && !BitnamiAlias().IsMatch(variable);
 
     private static string Relaxed(string name) => Separator().Replace(name, ".").Trim('.').ToLowerInvariant();
 
@@ -161,78 +203,21 @@ internal sealed partial class KafkaDialect : Dialect
             : sibling.With(Separator().Replace(name, "_").ToUpperInvariant(), value);
     }
 
-    private static Edit AtBroker(Reading reading, string name, string value) => BrokerKeys.SelectMany(reading.All).FirstOrDefault() switch
+    private static Edit AtBroker(Reading reading, string name, string value)
     {
-        null => new Edit("server.properties", $"{name}={value}"),
-        var sibling when After("KAFKA_", sibling.Name) is { } rest =>
-            sibling.With($"KAFKA_{(After("CFG_", rest) is null ? null : "CFG_")}{name.Replace('.', '_').ToUpperInvariant()}", value),
-        var sibling => sibling.With(name, value),
-    };
-
-    private static bool IsBrokerImage(Document document) => BrokerImage().IsMatch(document.Image ?? string.Empty);
-
-    /// <summary>True for 4.1 or later, whose new clusters have eligible leader replicas. Confluent's 8.1 is Kafka's 4.1.</summary>
-    private static bool ReadVersion(Reading reading)
-    {
-        bool hasZooKeeper = reading.Has("zookeeper.connect");
-        bool isOlder = hasZooKeeper || reading.Documents.Select(static document => BrokerImage().Match(document.Image ?? string.Empty)).Any(static image =>
-            Version.TryParse(image.Groups["version"].Value, out Version? version) && version < new Version(image.Groups["confluent"].Success ? 8 : 4, 1));
-        reading.Assume(hasZooKeeper
-            ? "Kafka 3, with ZooKeeper as a controller that is never lost"
-            : $"Kafka {(isOlder ? "3 or 4.0" : "4.1")}, whose controllers are never lost");
-        reading.Default(KafkaSystem.EligibleReplicas, isOlder ? "0" : "1");
-        if (hasZooKeeper)
+        string variable = name.Replace('.', '_').ToUpperInvariant();
+        return (BrokerKeys.SelectMany(reading.All).FirstOrDefault(), reading.Containers.Count > 0 ? reading.Containers[0] : null) switch
         {
-            reading.Default(KafkaSystem.SessionTimeout, "18000");
-        }
-
-        return !isOlder;
+            (_, { Resource: not null } cluster) => new Edit($"{cluster.Name}, under spec.kafka.config", $"{name}: {value}"),
+            ({ } sibling, var broker) when After("KAFKA_", sibling.Name) is { } rest =>
+                sibling.With($"KAFKA_{(After("CFG_", rest) is not null || broker?.Service!.IsBitnami == true ? "CFG_" : null)}{variable}", value),
+            ({ } sibling, _) => sibling.With(name, value),
+            (_, { } broker) => new Edit($"{broker.Name}, in the environment", $"KAFKA_{(broker.Service!.IsBitnami ? "CFG_" : null)}{variable}={value}"),
+            _ => new Edit("server.properties", $"{name}={value}"),
+        };
     }
 
-    /// <summary>For a list of NAME:PARTITIONS:REPLICAS.</summary>
-    private static bool AllHave(long replicas, string topics) => topics.Split([',', '\n', ' '], StringSplitOptions.RemoveEmptyEntries)
-        .All(topic => topic.Split(':') is [_, _, var count, ..] && count == Values.Text(replicas));
-
-    private static void FindGaps(Reading reading, bool isCurrent)
-    {
-        long replicas = reading.Setup.Settings[KafkaSystem.ReplicationFactor];
-        if (reading.Setup.Settings[KafkaSystem.FlushMessages] != 1 && replicas != 1)
-        {
-            reading.Unmodelled("log.flush.interval.ms", [string.Empty, Never], Doubt.Lost, During.PowerLoss);
-        }
-
-        reading.Unmodelled("replica.selector.class", [string.Empty], Doubt.Reads, During.Always);
-        if (!reading.Setup.Used.Any(static used => used is { Name: "replication.factor", Line: null })
-            && reading.Effective("create.topics").FirstOrDefault(topics => !AllHave(replicas, topics.Value)) is { } created)
-        {
-            reading.Gap(created, $"{created.Name} has its own numbers of replicas; choose one with --set replication.factor=N");
-        }
-
-        if (!isCurrent && reading.Setup.Settings[KafkaSystem.MinInsync] > replicas && replicas > 0)
-        {
-            reading.Gap(reading.OriginOf("min.insync.replicas"), "min.insync.replicas exceeds the replicas, so older brokers refuse every write with acks=all");
-        }
-
-        foreach ((string setting, string mark) in ((string, string)[])[("replication.factor", "default"), ("log.flush.interval.messages", "interval")])
-        {
-            if (reading.OriginOf(setting) is { Notation: not Notation.Flag } entry && !entry.Name.Contains(mark, StringComparison.OrdinalIgnoreCase)
-                && reading.Peers.Any(broker => broker.Entries.Contains(entry)))
-            {
-                reading.Gap(entry, $"a broker ignores {entry.Name}; if your topics have it, give it with --set");
-            }
-        }
-
-        int brokers = reading.Peers.Count(static broker => broker.IsService);
-        if (reading.GivenServers is null && brokers > 0 && brokers < replicas)
-        {
-            throw new LabException($"{replicas} replicas need as many brokers, and Compose has {brokers}; if there are more, give --servers");
-        }
-
-        if (replicas > 1 && reading.All("controller.quorum.voters").FirstOrDefault(static voters => voters.Value.AsSpan().Count('@') is 1 or 2) is { } few)
-        {
-            reading.Gap(few, "fewer than three controllers do not survive the loss of one, which is not modelled", Doubt.Recovery, During.Faults);
-        }
-    }
+    private bool Has(Document document, string[] keys) => document.Entries.Any(entry => keys.Contains(KeyOf(document, entry).Name));
 
     [GeneratedRegex(@"[-_.\[\]]+|(?<=[a-z])(?=[A-Z])")]
     private static partial Regex Separator();
@@ -244,6 +229,6 @@ internal sealed partial class KafkaDialect : Dialect
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex FrameworkSetting();
 
-    [GeneratedRegex(@"(^|/)((?<confluent>cp-(enterprise-)?(kafka|server))|kafka(-native)?)($|:(?<version>[0-9]+\.[0-9]+)?)")]
-    private static partial Regex BrokerImage();
+    [GeneratedRegex("^((ADVERTISED_)?LISTENERS|(BROKER|NODE)_ID|CONTROLLER_QUORUM_VOTERS|PROCESS_ROLES|ZOOKEEPER_CONNECT|LOG_.*|.*_REPLICATION_FACTOR)$")]
+    private static partial Regex BitnamiAlias();
 }

@@ -21,18 +21,24 @@ internal sealed class MongoDialect : Dialect
 
     public override string[] OtherNames => ["readConcernLevel", "journal", "wtimeoutMS", "replSetName"];
 
-    protected override string[] FileNames => ["mongo"];
+    public override string[] FileNames => ["mongo"];
 
     protected override string[] Marks => [.. ServerKeys, "replSetName", "members[0].host", "w", ConnectionString.MongoHosts];
 
-    public override bool IsUnreadServer(Document service) =>
-        ImageOf(service) is "mongo" or "mongodb" or "mongodb-community-server" or "percona-server-mongodb";
+    protected override string[] Images => ["mongo", "mongodb", "mongodb-*-server", "percona-server-mongodb"];
 
-    public override Key KeyOf(Document document, Entry entry) => (After("config.", entry.Path) ?? After("setParameter.", entry.Path) ?? entry.Path) switch
+    protected override string[] Programs => ["mongod"];
+
+    protected override string[] Tools => ["mongo", "mongosh", "mongos", "mongodump", "mongorestore", "mongoimport"];
+
+    public override string[] DecisiveNames(Reading reading) =>
+        ["writeConcern", "setDefaultRWConcern", "nojournal", "addArb", .. reading.Has("members[0].host") ? (string[])[] : ["arbiterOnly"]];
+
+    public override Key KeyOf(Document document, Entry entry) => PathOf(document.NameOf(entry)) switch
     {
         _ when entry.Notation == Notation.Uri && Model.Matching(entry.Name) is [not InertSetting]
             && !UriOptions.Contains(entry.Name, StringComparer.OrdinalIgnoreCase) => new Key(NotInUri),
-        "replication.replSetName" or "replication.replSet" or "replSet" => new Key("replSetName"),
+        "replication.replSetName" or "replication.replSet" or "replSet" or "MONGODB_REPLICA_SET_NAME" => new Key("replSetName"),
         "defaultWriteConcern.w" or "defaultWriteConcern.j" or "defaultWriteConcern.wtimeout" => new Key(entry.Name, -1),
         "defaultReadConcern.level" => new Key("readConcern", -1),
 
@@ -46,26 +52,12 @@ internal sealed class MongoDialect : Dialect
 
     public override void Read(Reading reading)
     {
-        reading.Assume("MongoDB 5.0 or later");
-        int[] hosts = [.. reading.Consult(ConnectionString.MongoHosts).Select(static entry => int.Parse(entry.Value, null))];
-        bool isOneServer = reading.Has(ServerKeys) || (hosts.Length > 0 && hosts.All(static count => count == 1));
-        bool isStandalone = isOneServer && !reading.Has("replSetName", "replicaset", "members[0].host") && reading.GivenServers is null or 1;
-        if (reading.Has("members[0].host"))
-        {
-            MongoMembers.Read(reading);
-        }
-        else if (isStandalone)
-        {
-            reading.Servers(1, "no replica set is named");
-        }
-        else
-        {
-            reading.Servers(hosts.Append(3).Max(), hosts.Any(static count => count >= 3) ? "the connection string lists" : NotInFiles);
-            reading.Assume("members are alike, since rs.conf() is not given");
-        }
-
+        bool isOld = reading.Containers.Any(static container => container.Service!.Version?.Major < 5);
+        reading.Assume(isOld ? "MongoDB 5.0, with the default w=1 of earlier versions" : "MongoDB 5.0 or later");
+        reading.Consult("defaultWriteConcernSource");
+        bool isStandalone = MongoMembers.Read(reading, hasServerFile: reading.Has(ServerKeys));
         reading.Peers = [.. reading.DocumentsWith(ConnectionString.MongoHosts).Where(static client => !client.IsOverride)];
-        reading.Default(MongoSystem.WriteConcern, isStandalone ? "1" : reading.Setup.Settings[MongoSystem.Arbiters] > 0 ? "implicit" : "majority");
+        reading.Default(MongoSystem.WriteConcern, isStandalone || isOld ? "1" : reading.Setup.Settings[MongoSystem.Arbiters] > 0 ? "implicit" : "majority");
 
         // Any other word names a tag set.
         reading.Use(MongoSystem.WriteConcern,
@@ -79,15 +71,20 @@ internal sealed class MongoDialect : Dialect
         reading.Use(MongoSystem.ReadConcern, doubt: Doubt.Reads);
         reading.Use(MongoSystem.ReadPreference, doubt: Doubt.Reads);
         reading.AssumeDefaults("clients with", MongoSystem.WriteConcern, MongoSystem.ReadConcern, MongoSystem.ReadPreference);
+        MongoMembers.GuessArbiters(reading);
         FindGaps(reading);
     }
 
     public override Edit Spell(Reading reading, string name, string value) => name switch
     {
         "w" => new Edit(reading.OriginOf(name) is { Notation: Notation.Uri } uri ? uri.File : "connection string", $"w={value}"),
-        "arbiters" => new Edit("rs.reconfig(), with a new member in place of each arbiter", "arbiterOnly: false"),
+        "arbiters" => new Edit(
+            "the shell, and only then replace each arbiter by a member with data",
+            "db.adminCommand({setDefaultRWConcern: 1, defaultWriteConcern: {w: 'majority'}})"),
         _ => new Edit("rs.reconfig()", $"{name}: {value}"),
     };
+
+    private static string PathOf(string name) => After("config.", name) ?? After("setParameter.", name) ?? name;
 
     private static void FindGaps(Reading reading)
     {

@@ -5,15 +5,75 @@ using Veche.Lab.Systems.Mongo;
 
 namespace Veche.Lab.Configuration.Dialects;
 
-/// <summary>The members of <c>rs.conf()</c>. The model has its arbiters last, and whole numbers for priorities.</summary>
+/// <summary>
+/// The members of <c>rs.conf()</c>, of containers or of a connection string. The model has its arbiters last, and whole numbers for priorities.
+/// </summary>
 internal static class MongoMembers
 {
     private const int MaxMembers = 50;
+    private const string Mode = "MONGODB_REPLICA_SET_MODE";
 
     private static readonly Values Priority = new("a number from 0 to 1000", static text =>
         double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out double number) && number is >= 0 and <= 1000 ? text : null);
 
-    public static void Read(Reading reading)
+    /// <summary>True for a server that is in no replica set.</summary>
+    public static bool Read(Reading reading, bool hasServerFile)
+    {
+        int hosts = reading.Consult(ConnectionString.MongoHosts).Select(static entry => int.Parse(entry.Value, null)).Append(1).Max();
+        bool isSet = reading.Has("replSetName", "replicaset", Mode) || reading.GivenServers > 1;
+        if (reading.Has("members[0].host"))
+        {
+            ReadConfiguration(reading);
+            reading.Setup.LosesWithAMachine = reading.Setup.Servers == 1;
+            return false;
+        }
+
+        if (reading.Containers.Count > 0)
+        {
+            // A start script may name the set.
+            isSet |= reading.Documents.SelectMany(static document => document.Entries)
+                .Any(static entry => Leftovers.NameIn(PropertiesSyntax.RestOf(entry), ["replSet"]) is not null);
+            ReadContainers(reading, isSet);
+            return !isSet;
+        }
+
+        if (hasServerFile && !isSet)
+        {
+            reading.Servers(1, "no replica set is named");
+            return true;
+        }
+
+        reading.GuessServers("how many members the replica set has", atLeast: hosts);
+        reading.Assume("members are alike, since rs.conf() is not given");
+        return reading.GivenServers == 1 && !isSet;
+    }
+
+    /// <summary>A service of Compose looks the same as a member and as an arbiter.</summary>
+    public static void GuessArbiters(Reading reading)
+    {
+        if (reading is { Containers: [{ Service.IsPod: false }, _, ..], Setup.Servers: > 2 } && !reading.Has("members[0].host", Mode))
+        {
+            reading.Guess(
+                "whether a member is an arbiter; give the output of rs.conf()",
+                reading.IsSet(MongoSystem.WriteConcern) ? Guess.Settings(("arbiters", "1")) : Guess.Settings(("arbiters", "1"), ("w", "implicit")));
+        }
+    }
+
+    /// <summary>Of several replica sets, such as shards, the smallest is judged.</summary>
+    private static void ReadContainers(Reading reading, bool isSet)
+    {
+        Entry[] names = [.. reading.Consult("replSetName")];
+        Document[] members = [.. reading.Containers.GroupBy(container => container.Entries.Intersect(names).LastOrDefault()?.Value).MinBy(Reading.CountOf)!];
+        bool areApart = members.All(member => member.Service!.Mounts.Length == 0 && !member.Entries.Intersect(names).Any() && !member.Names.Contains(Mode));
+        reading.CountContainers(members, replicate: isSet && !(areApart && names.Length > 0));
+        Entry[] modes = [.. reading.Consult(Mode).Where(static mode => mode.Value == "arbiter")];
+        if (Reading.CountOf(members.Where(member => member.Entries.Intersect(modes).Any())) is > 0 and int arbiters)
+        {
+            reading.Set(MongoSystem.Arbiters, Values.Text(arbiters), modes[0]);
+        }
+    }
+
+    private static void ReadConfiguration(Reading reading)
     {
         Member[] members =
         [

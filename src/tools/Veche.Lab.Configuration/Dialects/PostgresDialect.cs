@@ -1,4 +1,5 @@
 using System.Globalization;
+using Veche.Lab.Configuration.Containers;
 using Veche.Lab.Configuration.Syntax;
 using Veche.Lab.Assessing;
 using Veche.Lab.Systems.Postgres;
@@ -9,6 +10,7 @@ namespace Veche.Lab.Configuration.Dialects;
 internal sealed class PostgresDialect : Dialect
 {
     private const string Misplaced = "outside of bootstrap.dcs";
+    private const string SynchronousReplicas = "POSTGRESQL_NUM_SYNCHRONOUS_REPLICAS";
     private const long DefaultMaxLagBytes = 1 << 20;
 
     /// <summary>Patroni takes these only from its dynamic configuration.</summary>
@@ -31,7 +33,7 @@ internal sealed class PostgresDialect : Dialect
 
     public override string[] Systems => ["postgresql"];
 
-    protected override string[] FileNames => ["postgres", "patroni"];
+    public override string[] FileNames => ["postgres", "patroni"];
 
     public override Notation Lines => Notation.Postgres;
 
@@ -41,15 +43,34 @@ internal sealed class PostgresDialect : Dialect
         "restapi.listen", "postgresql.data_dir", "tags.nosync", ConnectionString.PostgresHosts,
     ];
 
+    protected override string[] Images =>
+        ["postgres", "postgresql", "postgresql-repmgr", "postgis", "pgvector", "timescaledb*", "spilo*", Operators.CloudNativePg];
+
+    protected override string[] Programs => ["postgres", "patroni"];
+
+    protected override string[] Tools => ["psql", "pg_dump", "pg_restore", "pgbench"];
+
+    public override string[] DecisiveNames(Reading reading) => ["synchronous_commit", "synchronous_standby_names", "synchronous_mode", "fsync", "nofailover"];
+
     public override bool Recognizes(Document document) =>
         base.Recognizes(document) || document.Entries.Any(static entry => After("bootstrap.dcs.", entry.Path) is not null);
 
-    public override bool IsUnreadServer(Document service) => service.IsService && (
-        ImageOf(service)?.Split('-') is ["postgres" or "postgresql"] or ["patroni" or "spilo" or "stolon", ..] or [.., "patroni" or "repmgr"]
-        || service.Names.Any(static name => (After("PATRONI_", name) ?? After("SPILO_", name)) is not null));
+    public override bool IsServer(Document document) => base.IsServer(document) || (document.Service is { IsJob: false } && IsPatroni(document));
 
     public override Key KeyOf(Document document, Entry entry)
     {
+        if (document.IsService || entry.Notation == Notation.Flag)
+        {
+            string setting = entry.Name switch
+            {
+                "POSTGRESQL_SYNCHRONOUS_COMMIT_MODE" => "synchronous_commit",
+                "POSTGRESQL_FSYNC" => "fsync",
+                _ when entry.Notation == Notation.Flag => entry.Name.Replace('-', '_'),
+                var other => other,
+            };
+            return new Key(setting, (int)(entry.Notation == Notation.Flag ? Level.Session : Level.File));
+        }
+
         if (entry.Notation != Notation.Yaml)
         {
             Level ofFile = entry.File.EndsWith(".auto.conf", StringComparison.Ordinal) ? Level.AlterSystem : Level.File;
@@ -73,7 +94,8 @@ internal sealed class PostgresDialect : Dialect
 
     public override void Read(Reading reading)
     {
-        bool hasPatroni = reading.Documents.Any(static document => document.Sections.Count > 0);
+        bool hasPatroni = reading.Documents.Any(IsPatroni);
+        reading.Setup.Unavailable.AddRange(hasPatroni || reading.Documents.Count == 0 ? [PostgresSystem.StandbyNames.Name] : Dynamic);
         reading.Assume(hasPatroni ? "PostgreSQL 15 and Patroni 4.0, with the same settings in the running DCS" : "PostgreSQL 15, with failover by Patroni 4.0");
         reading.Use(PostgresSystem.SynchronousCommit);
         reading.Use(PostgresSystem.SynchronousMode);
@@ -114,15 +136,47 @@ internal sealed class PostgresDialect : Dialect
         }
 
         FindGaps(reading);
+        if (!hasPatroni && reading is { Containers: [var first, ..], Setup.Servers: > 1 })
+        {
+            reading.Gap(first.Service!.Origin, "the model fails over as Patroni does, and this has no Patroni", Doubt.All & ~Doubt.Lost, During.Faults);
+        }
     }
 
-    public override Edit Spell(Reading reading, string name, string value) => !Dynamic.Contains(name)
-        ? InPlace(reading, name, value) ?? new Edit("postgresql.conf", $"{name} = {value}")
+    public override Edit Spell(Reading reading, string name, string value) =>
+        name == PostgresSystem.StandbyNames.Name ? reading.Containers is [{ Service.Image: Operators.CloudNativePg } cluster]
+            ? new Edit($"{cluster.Name}, under spec.postgresql", "synchronous: {method: any, number: 1}")
+            : new Edit(FileWith(reading, "postgresql.conf", "wal_level"), "synchronous_standby_names = 'ANY 1 (*)'")
+        : !Dynamic.Contains(name) ? InPlace(reading, name, value) ?? new Edit("postgresql.conf", $"{name} = {value}")
+        : reading.Containers is [{ Resource: not null } resource] ? new Edit($"{resource.Name}, under spec.patroni", $"{name}: {value}")
         : new Edit(
             reading.Documents.FirstOrDefault(static document => document.Sections.Contains("bootstrap")) is { } file
                 ? $"{file.Name}, under bootstrap.dcs (if running: patronictl edit-config)"
                 : "patronictl edit-config",
             $"{name}: {value}");
+
+    private static bool IsPatroni(Document document) => document.Service is { } service
+        ? service.Program.Contains("patroni", StringComparison.Ordinal) || service.Program.StartsWith("spilo", StringComparison.Ordinal)
+            || document.Names.Any(static name => (After("PATRONI_", name) ?? After("SPILO_", name)) is not null)
+        : document.Sections.Count > 0;
+
+    private static void ReadServers(Reading reading, int standbys)
+    {
+        int members = reading.DocumentsWith("name").Length;
+        if (reading.Containers.Count > 0)
+        {
+            reading.CountContainers(
+                reading.Containers, standbys > 0 || reading.Containers.Any(static server => server.Resource is not null || IsPatroni(server))
+                || Mention(reading.Documents, "replica", "replication", "standby", "slave", "secondary", "basebackup", "repmgr"));
+        }
+        else if (members > Math.Max(1, standbys))
+        {
+            reading.Servers(members, "each has a file");
+        }
+        else
+        {
+            reading.GuessServers(atLeast: standbys + 1);
+        }
+    }
 
     private static void ReadStandbys(Reading reading)
     {
@@ -136,6 +190,11 @@ internal sealed class PostgresDialect : Dialect
         {
             reading.Consult(PostgresSystem.NoSync.Name);
 
+            if (reading.Effective(SynchronousReplicas).FirstOrDefault(static count => count.Value != "0") is { } replicas)
+            {
+                reading.Set(PostgresSystem.StandbyNames, $"{Reading.Parse(SynchronousReplicas, replicas, Values.Integer)} (*)", replicas);
+            }
+
             // A local parameter holds only while that server is the primary.
             if (reading.All(PostgresSystem.StandbyNames.Name).All(static entry => entry.Section == "postgresql.parameters"))
             {
@@ -147,15 +206,11 @@ internal sealed class PostgresDialect : Dialect
         }
 
         Entry? names = reading.OriginOf(PostgresSystem.StandbyNames.Name);
-        StandbyList? list = names is null ? null : StandbyList.Parse(names.Value);
+        StandbyList? list = names is null or { Name: SynchronousReplicas } ? null : StandbyList.Parse(names.Value);
         int standbys = isManaged
             ? (int)reading.Setup.Settings[PostgresSystem.NodeCount]
             : list?.Listed ?? StandbyList.RequiredBy(reading.Setup.Settings[PostgresSystem.StandbyNames]);
-        int members = reading.DocumentsWith("name").Length;
-        (int servers, string reason) = members > Math.Max(1, standbys) ? (members, "each has a file")
-            : standbys > 2 ? (standbys + 1, "the standbys need")
-            : (3, NotInFiles);
-        reading.Servers(servers, reason);
+        ReadServers(reading, standbys);
         if (list?.Listed > list?.Required && list.Listed < reading.Setup.Servers - 1)
         {
             reading.Gap(names, "synchronous_standby_names chooses among some of the standbys, and the model among all", Doubt.All, During.Faults);
@@ -193,7 +248,7 @@ internal sealed class PostgresDialect : Dialect
             Array.ForEach(["primary_start_timeout", "master_start_timeout"], key => AtLeast(key, 1, Doubt.Kept | Doubt.Duration));
         }
 
-        foreach (Entry entry in reading.All("options")
+        foreach (Entry entry in reading.Consult("options")
             .Where(static options => options.Value.Contains("synchronous_commit", StringComparison.OrdinalIgnoreCase)))
         {
             reading.Gap(entry, "options sets synchronous_commit, and is not read; move it to --set");

@@ -11,6 +11,8 @@ internal static partial class ConnectionString
 
     public const string PostgresHosts = "postgresql hosts";
 
+    public static bool IsOne(string value) => Scheme().IsMatch(value);
+
     /// <summary>The options of the URI that a value holds; null for any other value. User, password and host names are dropped here.</summary>
     public static Document? In(Entry entry)
     {

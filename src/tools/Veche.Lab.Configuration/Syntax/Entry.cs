@@ -10,6 +10,10 @@ internal enum Notation
     Environment,
     Flag,
     Uri,
+    Xml,
+
+    /// <summary>A command line or a script. It is only searched for names that matter.</summary>
+    Script,
 
     /// <summary>Stands for settings that could not be read, such as an include. The name says why.</summary>
     Unread,
@@ -21,6 +25,12 @@ internal sealed record Entry(string File, int Line, Notation Notation, string Na
     /// <summary>In YAML, the keys above it, joined with dots.</summary>
     public string Section { get; init; } = string.Empty;
 
+    /// <summary>The option whose argument it is, such as <c>--config</c>.</summary>
+    public string Carrier { get; init; } = string.Empty;
+
+    /// <summary>The flags in its value are entries of their own.</summary>
+    public bool HasFlagsApart { get; init; }
+
     public string Path => Section.Length == 0 || Name.StartsWith('[') ? Section + Name : $"{Section}.{Name}";
 
     public string Place => $"{File}:{Line}";
@@ -31,30 +41,15 @@ internal sealed record Entry(string File, int Line, Notation Notation, string Na
         Notation.Postgres => $"{name} = {value}",
         Notation.Directive => $"{name} {value}",
         Notation.Yaml => $"{name}: {(value is "on" or "off" ? $"\"{value}\"" : value)}",
-        Notation.Flag => $"--{name}={value}",
+        Notation.Flag => Carrier.Length > 0 ? $"{Carrier} {name}={value}" : $"--{name}={value}",
+        Notation.Xml => $"<{name}>{value}</{name}>",
         _ => $"{name}={value}",
     });
+
+    public Entry Unread(string why) => this with { Notation = Notation.Unread, Name = why };
 
     public override string ToString() => Place;
 }
 
 /// <summary>A line that the user is advised to write.</summary>
 internal sealed record Edit(string Where, string Text);
-
-/// <summary>The settings of one process: a file with its includes, a YAML document, a service of Compose, or a connection string.</summary>
-internal sealed record Document(string Name, IReadOnlyList<Entry> Entries)
-{
-    /// <summary>A service of Compose.</summary>
-    public bool IsService { get; init; }
-
-    /// <summary>From <c>--set</c>, which wins over files.</summary>
-    public bool IsOverride { get; init; }
-
-    /// <summary>The top-level keys of YAML.</summary>
-    public HashSet<string> Sections { get; } =
-        [.. Entries.Where(static entry => entry.Notation == Notation.Yaml).Select(static entry => entry.Path.Split('.')[0])];
-
-    public HashSet<string> Names { get; } = [.. Entries.Select(static entry => entry.Name)];
-
-    public string? Image => IsService ? Entries.FirstOrDefault(static entry => entry.Name == "image")?.Value : null;
-}

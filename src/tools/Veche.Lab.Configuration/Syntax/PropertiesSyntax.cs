@@ -24,20 +24,28 @@ internal static partial class PropertiesSyntax
 
             line = string.Concat(parts.Append(line));
             Entry entry = EntryOf(file, number, line);
-            foreach (Entry found in line.StartsWith('-') ? Flags(entry with { Value = line }) : Flags(entry).Prepend(entry))
+            foreach (Entry found in WithFlags(line.StartsWith('-') ? entry with { Notation = Notation.Script, Name = string.Empty, Value = line } : entry))
             {
                 yield return found;
             }
         }
     }
 
-    /// <summary>The <c>--name=value</c>, <c>--override name=value</c> and <c>-Dname=value</c> of a value that is a command line.</summary>
-    public static IEnumerable<Entry> Flags(Entry command) => Flag().Matches(command.Value).Select(flag => command with
-    {
-        Notation = Notation.Flag,
-        Name = flag.Groups["name"].Value,
-        Value = flag.Groups["value"].Success ? flag.Groups["value"].Value : "true",
-    });
+    /// <summary>The entry, and each <c>--name=value</c>, <c>--override name=value</c>, <c>-c name=value</c> and <c>-Dname=value</c> in its value.</summary>
+    public static IEnumerable<Entry> WithFlags(Entry command) => Flag().Matches(WithoutComments(command.Value))
+        .Select(flag => command with
+        {
+            Notation = Notation.Flag,
+            Carrier = flag.Groups["carrier"].Value,
+            Name = flag.Groups["name"].Value,
+            Value = flag.Groups["value"].Success ? flag.Groups["value"].Value : "true",
+        })
+        .Prepend(command with { HasFlagsApart = true });
+
+    /// <summary>The part of an entry's value that no other entry stands for.</summary>
+    public static string RestOf(Entry entry) => entry.HasFlagsApart ? Flag().Replace(WithoutComments(entry.Value), " ") : WithoutComments(entry.Value);
+
+    private static string WithoutComments(string script) => Comment().Replace(script, string.Empty);
 
     private static Entry EntryOf(string file, int number, string line)
     {
@@ -62,6 +70,14 @@ internal static partial class PropertiesSyntax
     [GeneratedRegex(@"\\(u[0-9a-fA-F]{4}|.)")]
     private static partial Regex Escape();
 
-    [GeneratedRegex("""(?<![^\s"'])(--override\s+|-D|--?)(?<name>[a-zA-Z][\w.-]+)((=|\s+(?!-))["']?(?<value>[^\s"']+))?""")]
+    [GeneratedRegex("""
+        (?<![^\s"'])(
+            (?<carrier>--override|--config|--add-config|-c)\s+("(?<name>[a-z][\w.-]+)='?(?<value>[^"']*)'?"|'(?<name>[a-z][\w.-]+)=(?<value>[^']*)')
+          | ((?<carrier>--override|--config|--add-config|-c)\s+(?=[\w.-]+=)|-D|--?)(?<name>[a-zA-Z][\w.-]+)
+            (="(?<value>[^"\n]*)"|='(?<value>[^'\n]*)'|(=|[ \t]+(?![-\\]))["']?(?<value>[^\s"';]+))?)
+        """, RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture)]
     private static partial Regex Flag();
+
+    [GeneratedRegex(@"^[ \t]*(#|//|-- ).*", RegexOptions.Multiline)]
+    private static partial Regex Comment();
 }

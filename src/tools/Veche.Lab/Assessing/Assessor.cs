@@ -12,7 +12,10 @@ internal sealed class Assessor(IReadOnlyList<Gap> gaps, Func<Experiment[], Trial
 
     private readonly Dictionary<(string Label, Topology Topology, Failure Failure), Effect> _known = [];
 
-    public Assessment Assess(ComparedSystem setup) => new(setup, [.. Effects(setup, Failure.Critical)]);
+    public Assessment Assess(ComparedSystem setup) => Assess(setup, [], Failure.Critical);
+
+    public Assessment Assess(ComparedSystem setup, IEnumerable<Guess> guesses, DataKind data) =>
+        Assessment.SharedBy([.. Guess.Worlds(setup, guesses).Select(world => new Assessment(world, [.. Effects(world, data)]))]);
 
     /// <summary>A failure runs only when its effect is asked for.</summary>
     public IEnumerable<Effect> Effects(ComparedSystem setup, DataKind data) =>
@@ -29,7 +32,7 @@ internal sealed class Assessor(IReadOnlyList<Gap> gaps, Func<Experiment[], Trial
         }
 
         // Where every finding is in doubt, one run shows that the failure applies.
-        bool isUnknown = gaps.Any(gap => gap.Doubt == Doubt.All && gap.Touches(failure));
+        bool isUnknown = gaps.Any(gap => gap.DoubtUnder(failure) == Doubt.All);
         Experiment[] planned = [.. failure.Experiments(setup)];
         List<Trial> trials = [];
         foreach (Trial[] batch in planned.Take(isUnknown ? 1 : int.MaxValue).Chunk(BatchSize).Select(run))

@@ -6,7 +6,7 @@ namespace Veche.Lab.Assessing;
 /// Finds the fewest remedies that cure the most. Candidates are ranked by the few runs that have broken another, and only the best meets all runs.
 /// A run that breaks it joins those few, and the ranking is repeated.
 /// </summary>
-internal sealed class CureSearch(Assessor assessor, DataKind data)
+internal sealed class CureSearch(Assessor assessor, DataKind data, params string[] unavailable)
 {
     private readonly List<(Failure Failure, Experiment Experiment)> _witnesses = [];
 
@@ -16,7 +16,7 @@ internal sealed class CureSearch(Assessor assessor, DataKind data)
         Effect[] broken = [.. before.Effects.Where(effect => effect.Failure.MattersFor(data) && effect.Witness is not null)];
         _witnesses.AddRange(broken.Select(static effect => (effect.Failure, effect.Witness!)));
         int harmBefore = broken.Sum(Harm);
-        Candidate[] candidates = [.. Remedies.Candidates(before.Setup).Select(static setup => new Candidate(setup))];
+        Candidate[] candidates = [.. Remedies.Candidates(before.Setup, unavailable).Select(static setup => new Candidate(setup))];
 
         // A candidate's known harm only grows, so the first with the least is the best once it has met every run.
         while (candidates.MinBy(static candidate => candidate.Harm) is { } best && best.Harm < harmBefore)

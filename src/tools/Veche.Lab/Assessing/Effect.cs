@@ -3,11 +3,11 @@ namespace Veche.Lab.Assessing;
 /// <summary>What a kind of failure does to a set-up. Null stands for unknown.</summary>
 internal sealed class Effect(Failure failure, IReadOnlyList<Trial> trials, IEnumerable<Gap> gaps)
 {
-    private readonly Doubt _doubt = gaps.Where(gap => gap.Touches(failure)).Aggregate(
+    private readonly Doubt _doubt = gaps.Aggregate(
         trials.Any(static trial => trial.Error is not null) ? Doubt.All & ~Doubt.Lost
         : trials.Any(static trial => trial.IsEvidence) ? Doubt.None
         : Doubt.Kept | Doubt.Reads,
-        static (doubt, gap) => doubt | gap.Doubt);
+        (doubt, gap) => doubt | gap.DoubtUnder(failure));
 
     public Failure Failure => failure;
 
@@ -41,8 +41,20 @@ internal sealed class Effect(Failure failure, IReadOnlyList<Trial> trials, IEnum
         : null);
 
     /// <summary>A run that loses writes, or else one that stays down.</summary>
-    public Experiment? Witness =>
-        (Loses == true ? trials.First(static trial => trial.Loses) : StaysDown == true ? trials.First(static trial => trial.StaysDown) : null)?.Experiment;
+    public Trial? WorstTrial =>
+        Loses == true ? trials.First(static trial => trial.Loses) : StaysDown == true ? trials.First(static trial => trial.StaysDown) : null;
+
+    public Experiment? Witness => WorstTrial?.Experiment;
+
+    /// <summary>Only the findings that it shares with the same failure in another plausible set-up.</summary>
+    public Effect SharedWith(Effect other)
+    {
+        Doubt differs = (Loses != other.Loses ? Doubt.Kept | Doubt.Lost : Doubt.None)
+            | (StaysDown != other.StaysDown ? Doubt.Recovery : Doubt.None)
+            | (Stop != other.Stop ? Doubt.Duration : Doubt.None)
+            | (Reads != other.Reads ? Doubt.Reads : Doubt.None);
+        return new Effect(failure, trials, [new Gap(string.Empty, _doubt | differs)]) { IsPartial = IsPartial };
+    }
 
     private T? Unless<T>(Doubt doubt, T value)
         where T : struct => (_doubt & doubt) == Doubt.None ? value : null;

@@ -10,6 +10,8 @@ namespace Veche.Lab.Assessing;
 /// <param name="Faults">Its faults, in the order in which they run.</param>
 internal sealed record Failure(string Name, string Text, DataKind Data, string[] Faults)
 {
+    public const string Dies = "dies";
+
     public static readonly DataKind Critical = DataKind.All[0], Normal = DataKind.All[1], Disposable = DataKind.All[2];
 
     private const string FollowerDown = "follower-down";
@@ -25,7 +27,7 @@ internal sealed record Failure(string Name, string Text, DataKind Data, string[]
         new("slow", "links or disks are slow", Disposable, ["slow", "none", Lessons]),
         new("crash", "the leader's process crashes or hangs", Normal, ["crash", "pause"]),
         new(FollowerDown, "a follower is down", Normal, [FollowerDown]),
-        new("dies", "the leader's machine dies", Normal, ["dies", "dies-after-ack", "reboot-after-ack"]) { CutsPower = true },
+        new(Dies, "the leader's machine dies", Normal, ["dies", "dies-after-ack", "reboot-after-ack"]) { CutsPower = true },
         new("cut", "the leader is cut off", Normal, ["cut"]),
         new("skew", "a clock is wrong", Normal, ["skew"]),
         new("splits", "the network splits in any way", Normal, [Sweep.Splits]),

@@ -32,7 +32,13 @@ internal enum During
 /// <summary>Something that bears on the answer, and is not in the runs.</summary>
 internal sealed record Gap(string Text, Doubt Doubt = Doubt.All, During During = During.Always)
 {
-    public bool Touches(Failure failure) => During switch
+    /// <summary>Whatever it hides, a machine that dies takes acknowledged writes with it.</summary>
+    public bool LeavesDeathCertain { get; init; }
+
+    public Doubt DoubtUnder(Failure failure) =>
+        !Touches(failure) ? Doubt.None : LeavesDeathCertain && failure.Name == Failure.Dies ? Doubt & ~Doubt.Lost : Doubt;
+
+    private bool Touches(Failure failure) => During switch
     {
         During.Faults => failure.Data != Failure.Disposable,
         During.PowerLoss => failure.CutsPower,

@@ -36,6 +36,10 @@ internal sealed record Trial(Experiment Experiment, bool Loses, Stop Stop, doubl
     /// <summary>Longer than a client waits for an answer.</summary>
     private const long ProbeNs = 6_000_000_000;
 
+    public int Lost { get; init; }
+
+    public int Acknowledged { get; init; }
+
     /// <summary>False for a run that left out a step or acknowledged no write.</summary>
     public bool IsEvidence { get; init; }
 
@@ -57,6 +61,8 @@ internal sealed record Trial(Experiment Experiment, bool Loses, Stop Stop, doubl
             double outageMs = run.Outages.Select(static outage => outage.LengthMs).DefaultIfEmpty().Max();
             return new Trial(experiment, run.Findings.Lost.Count > 0, StopOf(run, world, outageMs), outageMs, ReadsOf(run))
             {
+                Lost = run.Findings.Lost.Count,
+                Acknowledged = run.Acknowledged,
                 IsEvidence = run.Acknowledged > 0 && !run.Warnings.Any(static warning => warning.IsSkipped),
                 IsOutageOpen = run.Outages is [.., { HasEnded: false, LengthMs: >= Outage.MinMs }] && experiment.Script.HasClients,
                 IsOrderUndecided = run.Findings.Undecided.Count > 0,

@@ -11,7 +11,7 @@ internal sealed class KafkaSystem : LabSystem
         "acks", "all", ["0", "1", "all"], "Which replicas the producer waits for: none, the leader, or all replicas in sync.")
     {
         IsPerRequest = true,
-        Synonyms = [("-1", "all")],
+        Synonyms = [("-1", "all"), ("leader", "1"), ("none", "0")],
     };
 
     internal static readonly NumberSetting MinInsync = new(

@@ -16,6 +16,7 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
 {
     private const int CannotBeWritten = 340;
     private const int WrittenAgain = 341;
+    private const int EndIsGone = 647;
     private const int HasMore = 640;
     private const int NotShared = 641;
     private const int Shared = 642;
@@ -108,6 +109,9 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
             return LogOf("m0").Said(WrittenAgain).IsCompleted;
         });
         await ArchivedAsync("m0");
+
+        // A write that failed was never counted, so nothing is missed later.
+        Assert.False(LogOf("m0").Said(EndIsGone).IsCompleted);
         await StopAsync("m0");
         Assert.Contains(hangs ? "has not answered" : "no library", await LogOf("m0").Said(CannotBeWritten), StringComparison.Ordinal);
         Assert.Equal(revision, Verify(Archive).Stretches[^1].ToRevision);

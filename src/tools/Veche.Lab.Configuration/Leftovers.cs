@@ -79,7 +79,7 @@ internal static partial class Leftovers
 
         // The options of a connection string are entries of their own.
         string value = ConnectionString.IsOne(entry.Value) ? string.Empty : PropertiesSyntax.RestOf(entry);
-        return NameIn($"{document.NameOf(entry)} = {value}", dialect.DecisiveNames(reading)) is { } decisive
+        return NameIn($"{document.NameOf(entry)} = {value}", dialect.DecisiveNames.Where(name => !dialect.IsSettled(reading, name))) is { } decisive
             ? $"{decisive} stands where it is not read; give its value with --set, or leave this out"
             : null;
     }

@@ -37,7 +37,7 @@ internal static class Recognition
         Document[] own =
         [
             .. all.Where(document => document.ConfigMap is null && takes?.Invoke(document) != false)
-                .Where(document => document is { IsService: false, IsUri: false } || dialect.Has(document)),
+                .Where(document => document is { IsService: false, IsUri: false } || dialect.Has(document) || dialect.IsMentionedBy(document)),
         ];
         return own.Length > 0 || sources.Length == 0
             ? [.. own.SelectMany(document => document.IsService ? mounts.With(document) : [document])]

@@ -66,6 +66,7 @@ public sealed class ContainerTests : IDisposable
     [InlineData("c.yml>services: {a: {image: redis, volumes: ['./r.conf:/r.conf']}}", "this file cannot be read")]
     [InlineData("c.yml>services: {a: {build: ., command: redis-server}}", "built into this image")]
     [InlineData(Mongo + "  d: {image: mongo, command: sh /s.sh, volumes: ['./-s.sh:/s.sh'], scale: 0} | -s.sh>rs.addArb(c)", "addArb stands where")]
+    [InlineData(Mongo + "  shop: {build: ., environment: {DB_WRITE_CONCERN: 1}}", "writeConcern stands where")]
     public void What_a_container_hides_is_named(string files, string named) =>
         Assert.Contains(_files.Read(files).Gaps, gap => gap.Text.Contains(named, StringComparison.Ordinal));
 

@@ -19,7 +19,7 @@ internal sealed class CassandraDialect : Dialect
 
     protected override string[] Tools => ["cqlsh", "nodetool"];
 
-    public override string[] DecisiveNames(Reading reading) => ["commitlog_sync", "durable_writes", "consistency level"];
+    public override string[] DecisiveNames => ["commitlog_sync", "durable_writes", "consistency level"];
 
     /// <summary>Bitnami's image has a variable for each setting.</summary>
     public override Key KeyOf(Document document, Entry entry) => new(

@@ -26,7 +26,7 @@ internal sealed partial class ClickHouseDialect : Dialect
 
     protected override string[] Tools => ["clickhouse-client", "client", "clickhouse-keeper"];
 
-    public override string[] DecisiveNames(Reading reading) => ["insert_quorum", "fsync_after_insert", "async_insert"];
+    public override string[] DecisiveNames => ["insert_quorum", "fsync_after_insert", "async_insert"];
 
     public override bool IsClient(Document document) => document.Entries.All(static entry => entry.Notation is Notation.Property or Notation.Script);
 

@@ -42,7 +42,13 @@ internal abstract class Dialect
     protected abstract string[] Tools { get; }
 
     /// <summary>Names on which the verdict depends. One that stands where it is not read leaves the verdict unknown.</summary>
-    public abstract string[] DecisiveNames(Reading reading);
+    public abstract string[] DecisiveNames { get; }
+
+    /// <summary>True for one of those that the reading has taken from elsewhere.</summary>
+    public virtual bool IsSettled(Reading reading, string name) => false;
+
+    /// <summary>Whether a container that runs no server, such as an application's, has one of those names.</summary>
+    public bool IsMentionedBy(Document container) => container.IsService && Mention([container], DecisiveNames) && !All.Any(other => other.IsServer(container));
 
     public int MarksIn(Document document) => document.Entries.Where(static entry => entry.Notation is not (Notation.Script or Notation.Unread))
         .Select(entry => KeyOf(document, entry).Name).Intersect(Marks).Count();

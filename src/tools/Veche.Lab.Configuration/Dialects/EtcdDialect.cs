@@ -26,7 +26,7 @@ internal sealed class EtcdDialect : Dialect
 
     protected override string[] Tools => ["etcdctl", "etcdutl", "grpc-proxy", "gateway"];
 
-    public override string[] DecisiveNames(Reading reading) => ["unsafe-no-fsync", "force-new-cluster", "write-concern"];
+    public override string[] DecisiveNames => ["unsafe-no-fsync", "force-new-cluster", "write-concern"];
 
     public override bool IsServer(Document document) =>
         document.Service is { IsJob: false } service && !Runs(service, ["grpc-proxy", "gateway"]) && (base.IsServer(document) || MarksIn(document) > 1);

@@ -35,7 +35,7 @@ internal sealed partial class KafkaDialect : Dialect
         "kafka-topics", "kafka-configs", "kafka-console-producer", "kafka-console-consumer", "cub", "zookeeper-server-start", "connect-distributed", "tail",
     ];
 
-    public override string[] DecisiveNames(Reading reading) =>
+    public override string[] DecisiveNames =>
         ["min.insync.replicas", "replication.factor", "unclean.leader.election", "acks", "replica.assignment"];
 
     public override bool Recognizes(Document document) => document.ConfigMap is null && (MarksIn(document) > 0 || document.Entries.Any(static entry =>
@@ -107,7 +107,7 @@ internal sealed partial class KafkaDialect : Dialect
             ? reading.DocumentsWith(BrokerKeys)
             : reading.WholeContainers.Where(static container => container is { Resource: null } or { Service.Image: not null });
         reading.Peers = [.. brokers.Except(controllers).Where(static broker => !broker.IsOverride)];
-        foreach (Entry ignored in reading.Consult(ByImage).Where(entry => Leftovers.NameIn(entry.Name, DecisiveNames(reading)) is not null))
+        foreach (Entry ignored in reading.Consult(ByImage).Where(entry => Leftovers.NameIn(entry.Name, DecisiveNames) is not null))
         {
             reading.Remark(ignored, $"this image ignores {ignored.Name}; Bitnami's variables begin with KAFKA_CFG_, and those of other images with KAFKA_");
         }

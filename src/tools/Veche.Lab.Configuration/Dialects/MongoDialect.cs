@@ -31,8 +31,10 @@ internal sealed class MongoDialect : Dialect
 
     protected override string[] Tools => ["mongo", "mongosh", "mongos", "mongodump", "mongorestore", "mongoimport"];
 
-    public override string[] DecisiveNames(Reading reading) =>
-        ["writeConcern", "setDefaultRWConcern", "nojournal", "addArb", .. reading.Has("members[0].host") ? (string[])[] : ["arbiterOnly"]];
+    public override string[] DecisiveNames => ["writeConcern", "setDefaultRWConcern", "nojournal", "addArb", "arbiterOnly"];
+
+    /// <summary>The command that initiates the set stays a script after its members were read.</summary>
+    public override bool IsSettled(Reading reading, string name) => name == "arbiterOnly" && reading.Has("members[0].host");
 
     public override Key KeyOf(Document document, Entry entry) => PathOf(document.NameOf(entry)) switch
     {

@@ -50,7 +50,7 @@ internal sealed class PostgresDialect : Dialect
 
     protected override string[] Tools => ["psql", "pg_dump", "pg_restore", "pgbench"];
 
-    public override string[] DecisiveNames(Reading reading) => ["synchronous_commit", "synchronous_standby_names", "synchronous_mode", "fsync", "nofailover"];
+    public override string[] DecisiveNames => ["synchronous_commit", "synchronous_standby_names", "synchronous_mode", "fsync", "nofailover"];
 
     public override bool Recognizes(Document document) =>
         base.Recognizes(document) || document.Entries.Any(static entry => After("bootstrap.dcs.", entry.Path) is not null);

@@ -26,7 +26,7 @@ internal sealed class RedisDialect : Dialect
 
     protected override string[] Tools => ["redis-cli", "valkey-cli", "redis-benchmark"];
 
-    public override string[] DecisiveNames(Reading reading) => ["appendonly", "appendfsync", "min-replicas-to-write", "waitaof"];
+    public override string[] DecisiveNames => ["appendonly", "appendfsync", "min-replicas-to-write", "waitaof"];
 
     public override bool Recognizes(Document document) => document.Sections.Count == 0 && base.Recognizes(document);
 

@@ -21,7 +21,7 @@ internal sealed class ZooKeeperDialect : Dialect
 
     protected override string[] Tools => ["zkCli", "zookeeper-shell"];
 
-    public override string[] DecisiveNames(Reading reading) => ["forceSync"];
+    public override string[] DecisiveNames => ["forceSync"];
 
     /// <summary>ZooKeeper makes a system property of each name that it does not know, with "zookeeper." before it. That overwrites a flag.</summary>
     public override Key KeyOf(Document document, Entry entry) =>

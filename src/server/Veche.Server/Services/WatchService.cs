@@ -21,9 +21,6 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
     /// <summary>Room for what is around the events in a response.</summary>
     private const int ResponseOverheadBytes = 512 << 10;
 
-    /// <summary>A client resumes its watches one after the other. For so long they share one round trip to the leader.</summary>
-    private const long SharedConfirmationNs = 100_000_000;
-
     /// <summary>Cancelling a write resets the stream, and the client would get Cancelled instead of the reason. So a write under way may finish.</summary>
     private static readonly TimeSpan LastWriteLimit = TimeSpan.FromSeconds(2);
 
@@ -115,7 +112,6 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         WatchAccess access, WatchMemory memory, IAsyncStreamReader<WatchRequest> requests, ServerCallContext context, CancellationToken cancellationToken)
     {
         WatchStream stream = access.Stream;
-        long confirmedUntilNs = long.MinValue;
         while (await requests.MoveNext(cancellationToken).ConfigureAwait(false))
         {
             WatchRequest request = requests.Current;
@@ -126,12 +122,6 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
                     stream.Create(request.CreateRequest, unrecognised: NoMemory);
                     break;
                 case WatchRequest.RequestUnionOneofCase.CreateRequest:
-                    if (member.Clock.NowNs >= confirmedUntilNs || !ResumesWithoutUsers(request.CreateRequest))
-                    {
-                        await ConfirmAsync(cancellationToken).ConfigureAwait(false);
-                        confirmedUntilNs = member.Clock.NowNs + SharedConfirmationNs;
-                    }
-
                     await CreateAsync(access, request.CreateRequest, context, cancellationToken).ConfigureAwait(false);
                     break;
                 case WatchRequest.RequestUnionOneofCase.CancelRequest:
@@ -148,43 +138,42 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         await Pause.ForAsync(Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Such a watch gets the same events from any state. If authentication has just been turned on, it gets none from after that.</summary>
-    private bool ResumesWithoutUsers(WatchCreateRequest request) =>
-        !member.Store.Auth.IsEnabled && request.StartRevision > 0 && request.StartRevision <= member.Store.CurrentRevision + 1;
-
-    /// <summary>The caller is recognised for each watch: the token may have ended since the stream began.</summary>
+    /// <summary>
+    /// A watch begins from this member's state, as a serializable read does. Only a refusal waits for the leader: clients do not retry it, and the
+    /// permission may have just been granted at another member.
+    /// </summary>
     private async ValueTask CreateAsync(WatchAccess access, WatchCreateRequest request, ServerCallContext context, CancellationToken cancellationToken)
     {
-        Caller? caller;
+        (Caller? caller, StoreError? unrecognised) = await RecogniseAsync(context).ConfigureAwait(false);
+        if ((unrecognised ?? access.Stream.CheckAccess(request, caller)) is not null)
+        {
+            await ConfirmAsync(cancellationToken).ConfigureAwait(false);
+            (caller, unrecognised) = await RecogniseAsync(context).ConfigureAwait(false);
+        }
+
+        access.Create(request, caller, unrecognised);
+    }
+
+    /// <summary>The caller is recognised for each watch: the token may have ended since the stream began.</summary>
+    private async ValueTask<(Caller? Caller, StoreError? Error)> RecogniseAsync(ServerCallContext context)
+    {
         try
         {
-            caller = await authenticator.RecogniseAsync(context).ConfigureAwait(false);
+            return (await authenticator.RecogniseAsync(context).ConfigureAwait(false), null);
         }
         catch (StoreException exception)
         {
-            access.Stream.Create(request, unrecognised: exception.Error);
-            return;
+            return (null, exception.Error);
         }
-
-        access.Create(request, caller);
     }
 
-    /// <summary>
-    /// With users, a watch waits for a leader. Without, it begins from this member's state when no leader answers, as a serializable read does.
-    /// </summary>
     private async ValueTask ConfirmAsync(CancellationToken cancellationToken)
     {
-        if (!member.Store.Auth.IsEnabled && member.Host.Status.Leader.IsNone)
+        while (true)
         {
-            return;
-        }
-
-        do
-        {
-            TimeSpan limit = member.Store.Auth.IsEnabled ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(member.Options.ElectionTimeoutMs);
             try
             {
-                await member.Host.ReadBarrierAsync(cancellationToken).AsTask().WaitAsync(limit, member.Clock.Time, cancellationToken).ConfigureAwait(false);
+                await member.Host.ReadBarrierAsync(cancellationToken).ConfigureAwait(false);
                 return;
             }
             catch (Exception exception) when (exception is TimeoutException or RefusedException { Reason: not RefusalReason.Stopping })
@@ -196,7 +185,6 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
                 throw new OperationCanceledException(exception.Message, exception);
             }
         }
-        while (member.Store.Auth.IsEnabled);
     }
 
     private async Task SendAsync(

@@ -97,12 +97,12 @@ internal sealed partial class WatchStream : IDisposable
     /// <param name="unrecognised">Why it could not be found out who asks. Default null.</param>
     public void Create(WatchCreateRequest request, Caller? caller = null, StoreError? unrecognised = null)
     {
-        // etcd: no key means the smallest, and a range end of one zero byte means all from the key on.
-        ByteString key = request.Key.IsEmpty ? ByteString.CopyFrom(0) : request.Key;
+        // etcd: a range end of one zero byte means all from the key on.
+        ByteString key = KeyOf(request);
         bool emptyRange = !request.RangeEnd.IsEmpty
             && !(request.RangeEnd.Length == 1 && request.RangeEnd[0] == 0)
             && key.Span.SequenceCompareTo(request.RangeEnd.Span) >= 0;
-        StoreError? denied = unrecognised ?? _hub.History.Auth.CheckRead(caller, key, request.RangeEnd);
+        StoreError? denied = unrecognised ?? CheckAccess(request, caller);
         lock (_hub.Lock)
         {
             if (_closed)
@@ -158,6 +158,12 @@ internal sealed partial class WatchStream : IDisposable
             Wake();
         }
     }
+
+    /// <summary>Why the caller may not create this watch now; null if it may.</summary>
+    internal StoreError? CheckAccess(WatchCreateRequest request, Caller? caller) => _hub.History.Auth.CheckRead(caller, KeyOf(request), request.RangeEnd);
+
+    /// <summary>As in etcd, no key means the smallest.</summary>
+    private static ByteString KeyOf(WatchCreateRequest request) => request.Key.IsEmpty ? ByteString.CopyFrom(0) : request.Key;
 
     /// <summary>What a new watch adds to <see cref="StateBytes"/>.</summary>
     internal static long BytesOf(WatchCreateRequest request) => (2 * EntryBytes) + Math.Max(1, request.Key.Length) + request.RangeEnd.Length;

@@ -264,24 +264,6 @@ internal sealed partial class LaggingMember : IReplicaHost, IDisposable
         return responses.Current;
     }
 
-    /// <summary>The same twice on one stream, with a change that is acknowledged in between. Returns the second answer.</summary>
-    public async Task<WatchResponse> WatchAgainAsync(WatchCreateRequest request, AuthCommand between, Metadata? headers = null)
-    {
-        using var gone = new CancellationTokenSource();
-        var requests = new Messages<WatchRequest>();
-        var responses = new Messages<WatchResponse>();
-        Task serving = NewWatchService().Watch(requests, responses, new CallContext("/etcdserverpb.Watch/Watch", headers ?? [], gone.Token));
-        await requests.WriteAsync(new WatchRequest { CreateRequest = request });
-        Assert.True(await responses.MoveNext(gone.Token));
-        Assert.False(responses.Current.Canceled);
-        Acknowledge(between);
-        await requests.WriteAsync(new WatchRequest { CreateRequest = request });
-        Assert.True(await responses.MoveNext(gone.Token));
-        await gone.CancelAsync();
-        await serving;
-        return responses.Current;
-    }
-
     /// <summary>Asks for a watch whose answers cannot be sent; ends when the call does.</summary>
     public async Task WatchInVainAsync(Exception failure)
     {

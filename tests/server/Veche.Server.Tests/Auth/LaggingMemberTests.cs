@@ -44,12 +44,24 @@ public sealed class LaggingMemberTests : IDisposable
 
     public void Dispose() => _member.Dispose();
 
-    [Fact]
-    public async Task A_watch_is_not_begun_by_nobody_once_authentication_is_on()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_watch_that_began_at_a_member_that_was_behind_gets_no_event_from_after_its_permission_ended(bool hasUser)
     {
-        _member.Acknowledge(Enable);
-        WatchResponse answer = await _member.WatchAsync(new WatchCreateRequest { Key = B("a") });
-        Assert.Equal((true, -1L, "rpc error: code = InvalidArgument desc = etcdserver: user name is empty"), (answer.Canceled, answer.WatchId, answer.CancelReason));
+        Metadata headers = hasUser ? LogIn("alice") : [];
+        _member.Acknowledge(hasUser ? TakeAliceHerRole : Enable);
+        _member.AcknowledgeCommand(new Command { Put = new PutRequest { Key = B("a") }, Caller = new Caller { IsMember = true } });
+        var requests = new LaggingMember.Messages<WatchRequest>();
+        var responses = new LaggingMember.Messages<WatchResponse>();
+        await requests.WriteAsync(new WatchRequest { CreateRequest = new WatchCreateRequest { Key = B("a") } });
+        Task serving = _member.Watches.Watch(requests, responses, new LaggingMember.CallContext("/etcdserverpb.Watch/Watch", headers));
+        Assert.True(await responses.MoveNext(default));
+
+        _member.CatchUp();
+        Assert.Equal(StatusCode.Unavailable, (await LaggingMember.RefusedAsync(() => serving)).Code);
+        responses.Complete();
+        Assert.False(await responses.MoveNext(default));
     }
 
     [Fact]
@@ -83,27 +95,24 @@ public sealed class LaggingMemberTests : IDisposable
         Assert.Equal(StatusCode.Unauthenticated, refused.StatusCode);
     }
 
-    [Fact]
-    public async Task Only_a_watch_that_resumes_without_users_shares_the_confirmation_of_an_earlier_one()
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    [InlineData(true, 1)]
+    public async Task A_watch_that_is_allowed_costs_no_round_trip(bool hasUser, long startRevision)
     {
-        Assert.True((await _member.WatchAgainAsync(new WatchCreateRequest { Key = B("a") }, Enable)).Canceled);
-        Assert.True((await _member.WatchAgainAsync(new WatchCreateRequest { Key = B("a"), StartRevision = 3 }, TakeAliceHerRole, LogIn("alice"))).Canceled);
+        WatchResponse answer = await _member.WatchAsync(new() { Key = B("a"), StartRevision = startRevision }, hasUser ? LogIn("alice") : null);
+        Assert.Equal((false, 0), (answer.Canceled, _member.Barriers));
     }
 
     [Fact]
-    public async Task A_stream_that_resumes_its_first_watch_learns_that_authentication_is_on()
-    {
-        _member.Acknowledge(Enable);
-        Assert.True((await _member.WatchAsync(new WatchCreateRequest { Key = B("a"), StartRevision = 1 })).Canceled);
-    }
-
-    [Fact]
-    public async Task A_watch_is_not_begun_by_a_role_that_was_taken_away()
+    public async Task A_watch_is_refused_only_by_a_state_with_every_acknowledged_grant()
     {
         Metadata alice = LogIn("alice");
-        Assert.False((await _member.WatchAsync(new WatchCreateRequest { Key = B("a") }, alice)).Canceled);
-        _member.Acknowledge(TakeAliceHerRole);
-        Assert.True((await _member.WatchAsync(new WatchCreateRequest { Key = B("a") }, alice)).Canceled);
+        Assert.True((await _member.WatchAsync(new WatchCreateRequest { Key = B("b") }, alice)).Canceled);
+        _member.Acknowledge(new AuthCommand { RoleGrantPermission = new() { Name = "r", Perm = new Permission { Key = B("b") } } });
+        Assert.False((await _member.WatchAsync(new WatchCreateRequest { Key = B("b") }, alice)).Canceled);
     }
 
     [Fact]

@@ -21,7 +21,7 @@ internal sealed class WatchAccess(KeyValueStore store, WatchStream stream, bool 
 
     public WatchStream Stream => stream;
 
-    public void Create(WatchCreateRequest request, Caller? caller)
+    public void Create(WatchCreateRequest request, Caller? caller, StoreError? unrecognised = null)
     {
         lock (_lock)
         {
@@ -33,7 +33,7 @@ internal sealed class WatchAccess(KeyValueStore store, WatchStream stream, bool 
                 _password = store.Auth.Users.GetValueOrDefault(caller.User)?.Password;
             }
 
-            stream.Create(request, caller);
+            stream.Create(request, caller, unrecognised);
         }
     }
 

@@ -272,6 +272,11 @@ stage_migration() { check_sum "moving from etcd" eng/conformance/migration --bin
 stage lab-recorded any "build" "the laboratory's models beside the recorded runs of the real systems"
 stage_lab_recorded() { check_sum "models and recorded runs" eng/conformance/lab --recorded; }
 
+stage lab-cures root "build" "the cures of veche lab check, on the real systems"
+stage_lab_cures() {
+    check_sum "cures" eng/conformance/lab-cures
+}
+
 stage lab-real root "native-build" "the laboratory's models beside the real systems, under the same faults"
 stage_lab_real() {
     check_sum "models and real systems" eng/conformance/lab --binary "$native" --results "$results/laboratory-real.jsonl" --logs "$results/laboratory-real"

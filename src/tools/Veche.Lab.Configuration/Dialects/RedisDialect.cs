@@ -96,7 +96,9 @@ internal sealed class RedisDialect : Dialect
     public override Edit Spell(Reading reading, string name, string value) => name == "WAIT"
         ? new Edit($"the client, after each write, which counts only if the reply is at least {value}", $"WAIT {value} 1000")
         : new Edit(
-            reading.OriginOf(name)?.File ?? (reading.Peers is [var server, ..] ? server.Name : "redis.conf"), $"{name} {(value == "true" ? "yes" : value)}");
+            (reading.OriginOf(name)?.File ?? (reading.Peers is [var server, ..] ? server.Name : "redis.conf"))
+                + (name == "appendonly" ? "; first run 'CONFIG SET appendonly yes' at each running server, or its restart loses the data" : null),
+            $"{name} {(value == "true" ? "yes" : value)}");
 
     private static bool IsSentinel(Document document) => document.Service is { } service
         ? service.Program.EndsWith("-sentinel", StringComparison.Ordinal) || Runs(service, ["redis-sentinel", "valkey-sentinel", "--sentinel"])

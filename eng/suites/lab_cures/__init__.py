@@ -1,0 +1,1 @@
+"""The cures of `veche lab check`, tried on the real systems."""

@@ -7,6 +7,9 @@ namespace Veche.Store.Mvcc;
 /// <summary>A committed state. It uses what <see cref="KeyCounts"/> knows, and adds to it. Not for several threads at once.</summary>
 internal sealed class CommittedKeyValues(IEngineView view, long currentRevision, long compactRevision, KeyCounts counts) : IKeyValues
 {
+    /// <summary>What a revision of the history is expected to cost: one change of up to 2 KiB.</summary>
+    private const int StepsPerRevision = 8;
+
     private byte[] _buffer = [];
 
     public long Revision => currentRevision;
@@ -45,16 +48,7 @@ internal sealed class CommittedKeyValues(IEngineView view, long currentRevision,
             return;
         }
 
-        while (!range.IsEmpty && counts.NextToWalk(range, revision) is { } part)
-        {
-            bool wantsMore = revision == currentRevision ? WalkCurrent(part, visit) : WalkPast(part, revision, defersVersions, visit);
-            if (!wantsMore || part.End is not { } next)
-            {
-                return;
-            }
-
-            range = range.From(next);
-        }
+        Walk(range, revision, defersVersions, visit);
     }
 
     public long Count(KeyRange range, long revision)
@@ -90,11 +84,44 @@ internal sealed class CommittedKeyValues(IEngineView view, long currentRevision,
 
     public bool HasLease(long id) => throw new NotSupportedException("A transaction that only reads attaches nothing to leases.");
 
+    /// <returns>False when the visitor has ended the walk.</returns>
+    private bool Walk(KeyRange range, long revision, bool defersVersions, MvccReader.RecordVisitor visit)
+    {
+        while (!range.IsEmpty && counts.NextToWalk(range, revision) is { } part)
+        {
+            bool wantsMore = revision == currentRevision ? WalkCurrent(part, visit) : WalkPast(part, revision, defersVersions, visit);
+            if (!wantsMore || part.End is not { } next)
+            {
+                return wantsMore;
+            }
+
+            range = range.From(next);
+        }
+
+        return true;
+    }
+
+    /// <summary>
+    /// Walks the index until old versions have cost as much as the later history would. Then it takes the current records, and undoes that history.
+    /// So a short page reads no history, and a long list of a recent revision no old versions.
+    /// </summary>
     private bool WalkPast(KeyRange range, long revision, bool defersVersions, MvccReader.RecordVisitor visit)
     {
-        bool Walk(IndexWalk.Visitor versions) =>
-            State is { } state ? state.Caches.Versions.ForEachAt(state, range, revision, versions) : IndexWalk.ForEachAt(view, range, revision, versions);
-        return MvccReader.ForEachRecordAt(view, range, revision, visit, Walk, defersVersions);
+        var cost = new WalkCost { MaxSteps = StepsPerRevision * Math.Min(currentRevision - revision, int.MaxValue) };
+        return WalkIndex(range, cost) && (cost.Rest is not { } rest || WalkRest(rest));
+
+        bool WalkRest(KeyRange rest)
+        {
+            using var past = RecentPast.Open(view, rest, revision, currentRevision, cost.Steps, new PastRecords(view, visit, defersVersions));
+            return past is null ? WalkIndex(rest, new WalkCost()) : Walk(rest, currentRevision, defersVersions, past.Add) && past.End();
+        }
+
+        bool WalkIndex(KeyRange part, WalkCost spent) => MvccReader.ForEachRecordAt(
+            view, part, revision, visit,
+            versions => State is { } state
+                ? state.Caches.Versions.ForEachAt(state, part, revision, versions, spent)
+                : IndexWalk.ForEachAt(view, part, revision, versions, spent),
+            defersVersions);
     }
 
     /// <returns>False when the visitor has ended the walk.</returns>

@@ -14,12 +14,11 @@ internal static class IndexWalk
 
     /// <summary>Calls for each key of a range that was there at a revision, in order of keys, with where in the history it is, until it answers false.</summary>
     /// <returns>False when the visitor has ended the walk.</returns>
-    public static bool ForEachAt(IEngineView view, KeyRange range, long revision, Visitor visit) => ForEachAt(view, range, revision, visit, out _);
+    public static bool ForEachAt(IEngineView view, KeyRange range, long revision, Visitor visit) => ForEachAt(view, range, revision, visit, new WalkCost());
 
-    /// <summary>The same, with what the keys that have several versions have cost, in steps.</summary>
-    public static bool ForEachAt(IEngineView view, KeyRange range, long revision, Visitor visit, out long cost)
+    /// <summary>The same, until the keys that have several versions have cost too much.</summary>
+    public static bool ForEachAt(IEngineView view, KeyRange range, long revision, Visitor visit, WalkCost cost)
     {
-        cost = 0;
         using IEngineIterator iterator = Open(view, range);
         byte[] group = new byte[KeyLayout.MaxIndexLength(range.Key.Length)];
         byte[] key = new byte[group.Length];
@@ -44,7 +43,13 @@ internal static class IndexWalk
                 break;
             }
 
-            IndexedVersion? found = NewestOfGroup(iterator, group.AsSpan(0, first.Length), revision, ref jumpsAtOnce, ref cost, out bool hasLater);
+            if (cost.Steps > cost.MaxSteps)
+            {
+                cost.Rest = range.From(ByteString.CopyFrom(userKey));
+                break;
+            }
+
+            IndexedVersion? found = NewestOfGroup(iterator, group.AsSpan(0, first.Length), revision, ref jumpsAtOnce, cost, out bool hasLater);
             if (found is { } newest && !visit(userKey, newest, isCurrent: !hasLater))
             {
                 return false;
@@ -78,7 +83,7 @@ internal static class IndexWalk
 
     /// <summary>The newest version of the key that the walk has reached, unless it is none or a tombstone. Leaves the walk at the next key.</summary>
     private static IndexedVersion? NewestOfGroup(
-        IEngineIterator iterator, Span<byte> group, long revision, ref int jumpsAtOnce, ref long cost, out bool hasLater)
+        IEngineIterator iterator, Span<byte> group, long revision, ref int jumpsAtOnce, WalkCost cost, out bool hasLater)
     {
         IndexedVersion? newest = null;
         hasLater = false;
@@ -86,7 +91,7 @@ internal static class IndexWalk
         {
             if (steps == IndexCursor.StepsPerSeek)
             {
-                cost += (hasLater ? 1 : 3) * IndexCursor.StepsPerSeek;
+                cost.Steps += (hasLater ? 1 : 3) * IndexCursor.StepsPerSeek;
                 if (!hasLater)
                 {
                     iterator.SeekForPrevious(KeyLayout.WithRevision(group, new Revision(revision, long.MaxValue)));
@@ -112,12 +117,12 @@ internal static class IndexWalk
             else if (jumpsAtOnce > 0)
             {
                 jumpsAtOnce--;
-                cost += IndexCursor.StepsPerSeek;
+                cost.Steps += IndexCursor.StepsPerSeek;
                 iterator.Seek(KeyLayout.WithRevision(group, new Revision(-1, -1)));
                 break;
             }
 
-            cost += Math.Sign(steps);
+            cost.Steps += Math.Sign(steps);
             iterator.Next();
         }
 

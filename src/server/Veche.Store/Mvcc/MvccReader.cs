@@ -105,8 +105,7 @@ internal static class MvccReader
     public static bool ForEachRecordAt(
         IEngineView view, KeyRange range, long revision, RecordVisitor visit, Func<IndexWalk.Visitor, bool> walk, bool defersVersions = false)
     {
-        byte[] reference = [];
-        using var records = new PastRecords(view, visit);
+        using var records = new PastRecords(view, visit, defersVersions);
         IEngineIterator? current = null;
         bool Take(ReadOnlySpan<byte> key, IndexedVersion version, bool isCurrent)
         {
@@ -119,7 +118,7 @@ internal static class MvccReader
 
             return isCurrent && AdvanceTo(current!, key) && ValueReference.ModRevisionOf(current!.Value) <= revision
                 ? records.Add(current.Value)
-                : defersVersions && version.Length > 0 ? records.Add(ValueReference.ToIndexed(key, version, ref reference)) : records.Add(version);
+                : records.Add(key, version);
         }
 
         try

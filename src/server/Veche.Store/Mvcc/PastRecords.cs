@@ -7,7 +7,7 @@ namespace Veche.Store.Mvcc;
 /// Passes the records of a list to a visitor in order, and reads their past versions in batches. The batches grow, so a short page reads little beyond its end.
 /// Each method returns false when the visitor wants no more.
 /// </summary>
-internal sealed class PastRecords(IEngineView view, MvccReader.RecordVisitor visit) : IDisposable
+internal sealed class PastRecords(IEngineView view, MvccReader.RecordVisitor visit, bool defersVersions) : IDisposable
 {
     private const int MaxBytes = 256 << 10;
     private const int MaxRecords = 512;
@@ -16,6 +16,7 @@ internal sealed class PastRecords(IEngineView view, MvccReader.RecordVisitor vis
     private readonly List<Memory<byte>> _batch = [];
     private byte[]? _buffer;
     private byte[] _single = [];
+    private byte[] _reference = [];
     private int _used;
     private int _maxRecords = 2;
 
@@ -30,8 +31,13 @@ internal sealed class PastRecords(IEngineView view, MvccReader.RecordVisitor vis
         return _batch.Count < _maxRecords || Flush();
     }
 
-    public bool Add(IndexedVersion version)
+    public bool Add(ReadOnlySpan<byte> userKey, IndexedVersion version)
     {
+        if (defersVersions && version.Length > 0)
+        {
+            return Add(ValueReference.ToIndexed(userKey, version, ref _reference));
+        }
+
         if (version.Length == 0 || _used + version.Length > MaxBytes)
         {
             ReadOnlySpan<byte> key = KeyLayout.WriteHistory(stackalloc byte[KeyLayout.MaxHistoryLength], version.At, tombstone: false);

@@ -21,16 +21,16 @@ internal sealed class VersionTables(long maxBytes)
     /// <summary>No table is tried for fewer steps.</summary>
     public int MinCost { get; set; } = 4096;
 
-    /// <inheritdoc cref="IndexWalk.ForEachAt(Engine.IEngineView, KeyRange, long, IndexWalk.Visitor)"/>
-    public bool ForEachAt(in OpenState state, KeyRange range, long revision, IndexWalk.Visitor visit)
+    /// <inheritdoc cref="IndexWalk.ForEachAt(Engine.IEngineView, KeyRange, long, IndexWalk.Visitor, WalkCost)"/>
+    public bool ForEachAt(in OpenState state, KeyRange range, long revision, IndexWalk.Visitor visit, WalkCost cost)
     {
         if (Find(state, range, revision) is { } table)
         {
             return table.ForEachAt(range, revision, visit);
         }
 
-        bool isComplete = IndexWalk.ForEachAt(state.View, range, revision, visit, out long cost);
-        if (isComplete && cost > 0 && MaxBytes > 0 && range.Key.Length + (range.End?.Length ?? 0) <= MaxKeyBytes)
+        bool isComplete = IndexWalk.ForEachAt(state.View, range, revision, visit, cost);
+        if (isComplete && cost.Steps > 0 && MaxBytes > 0 && range.Key.Length + (range.End?.Length ?? 0) <= MaxKeyBytes)
         {
             lock (_tables)
             {
@@ -40,7 +40,7 @@ internal sealed class VersionTables(long maxBytes)
                 }
 
                 (long spent, long due) = _costs.GetValueOrDefault((range.Key, range.End));
-                _costs[(range.Key, range.End)] = (spent + cost, due);
+                _costs[(range.Key, range.End)] = (spent + cost.Steps, due);
             }
         }
 

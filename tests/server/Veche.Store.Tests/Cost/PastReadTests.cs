@@ -112,8 +112,29 @@ public sealed class PastReadTests : IEventSink, IDisposable
         });
 
         Assert.Equal(RangeModel.Answer(request, _history, _store.Store.CurrentRevision), RangeResponse.Parser.ParseFrom(sent.WrittenSpan));
-        Assert.InRange(_home.Seeks, 1, 3);
-        Assert.InRange(cost.Records, Keys, (3 * Keys) + 5);
+
+        // It looks at the later history once, and finds it too long.
+        Assert.InRange(_home.Seeks, 1, 4);
+        Assert.InRange(cost.Records, Keys, (3 * Keys) + 100);
+    }
+
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(1, 90)]
+    [InlineData(20, 20)]
+    public void A_list_at_a_recent_revision_reads_no_old_versions_while_the_history_moves(int revisionsBack, int deletedPercent)
+    {
+        const int Keys = 300;
+        Write(Keys, versions: 50, keysPerRevision: 100, valueBytes: 10, deletedPercent);
+        for (int list = 0; list < 5; list++)
+        {
+            Write(keys: 25, versions: 1, keysPerRevision: 1, valueBytes: 10, deletedPercent / 4);
+            long current = _store.Store.CurrentRevision;
+            var request = new RangeRequest { Key = B("k"), RangeEnd = B("l"), Revision = current - revisionsBack };
+            Counts cost = _home.Measure(() => Assert.Equal(RangeModel.Answer(request, _history, current), _store.Store.Range(request)));
+            Assert.InRange(_home.Seeks, 1, 8 + (3 * revisionsBack));
+            Assert.InRange(cost.Records, 1, (2 * Keys) + (50 * revisionsBack));
+        }
     }
 
     [Theory]

@@ -124,6 +124,9 @@ internal sealed class WatchFollower : IDisposable
         (Endpoint member, CallOptions call) = await _cluster.StreamAsync(cancellationToken).ConfigureAwait(false);
         using var limit = new CancellationTokenSource(_client.Options.AttemptTimeout, _client.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
+
+        // A member that is behind would deliver earlier changes to a watch "from now on", and would look restored to one that resumes.
+        call.Headers!.Add(MetadataNames.ReadConcern, ReadConcern.Linearizable.Text);
         _call = new WatchCall(member, call, _cluster.Login, _client.Options);
         WatchResponse created = await _call.CreateAsync(_request, either.Token).ConfigureAwait(false);
         if (created.Canceled)

@@ -35,7 +35,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         reads.ThrowIfKeysAreHidden();
         ThrowIfStandbyHasStopped();
         await LeaderWatch.AwaitLeaderAsync(member, context).ConfigureAwait(false);
-        await reads.AwaitTokenAsync(context).ConfigureAwait(false);
+        await reads.AdmitWatchAsync(context).ConfigureAwait(false);
         Channel<byte> signal = Channel.CreateBounded<byte>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
         using WatchStream stream = member.Watches.OpenStream(() => signal.Writer.TryWrite(0), member.Options.MaxRequestBytes + ResponseOverheadBytes);
         StreamAccount.Of(context)?.CountWatches(stream);

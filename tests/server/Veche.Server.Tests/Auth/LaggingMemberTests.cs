@@ -106,6 +106,18 @@ public sealed class LaggingMemberTests : IDisposable
         Assert.Equal((false, 0), (answer.Canceled, _member.Barriers));
     }
 
+    [Theory]
+    [InlineData("stale", 0)]
+    [InlineData("linearizable", 1)]
+    [InlineData("bounded:revisions=0", 1)]
+    public async Task A_watch_that_asks_for_a_recent_state_begins_after_a_write_that_its_member_has_yet_to_apply(string concern, long ahead)
+    {
+        long before = (await _member.WatchAsync(new WatchCreateRequest { Key = B("a") })).Header.Revision;
+        _member.AcknowledgeCommand(new Command { Put = new PutRequest { Key = B("a") } });
+        WatchResponse answer = await _member.WatchAsync(new WatchCreateRequest { Key = B("a") }, [new(MetadataNames.ReadConcern, concern)]);
+        Assert.Equal(before + ahead, answer.Header.Revision);
+    }
+
     [Fact]
     public async Task A_watch_is_refused_only_by_a_state_with_every_acknowledged_grant()
     {

@@ -75,9 +75,21 @@ internal sealed class ReadGate(MemberContext member, ReadConfirmation confirmati
         }
     }
 
+    /// <summary>Lets a watch stream through. One that asks for a recent state waits for all that this cluster has committed, also at a standby.</summary>
+    public async ValueTask AdmitWatchAsync(ServerCallContext context)
+    {
+        if (context.Asked(MetadataNames.ReadConcern) is not null
+            && ConcernOf(member, new RangeRequest(), context).Level is ReadLevel.Linearizable or ReadLevel.Lease or ReadLevel.Bounded)
+        {
+            await confirmation.ConfirmAsync(context.CancellationToken).ConfigureAwait(false);
+        }
+
+        await AwaitTokenAsync(context).ConfigureAwait(false);
+    }
+
     /// <summary>Waits until this member shows what the token of a request names, when it has one.</summary>
     /// <exception cref="RpcException">It is none of this cluster's, or this member did not come so far in time.</exception>
-    public async ValueTask AwaitTokenAsync(ServerCallContext context)
+    private async ValueTask AwaitTokenAsync(ServerCallContext context)
     {
         if (context.Asked(MetadataNames.After) is { } text)
         {

@@ -30,10 +30,8 @@ internal sealed partial class ZabNode
                 Look("a follower has a more recent history");
                 break;
             case AckEpoch ack: // Z6
-                bool isPrefix = ack.End <= End && EpochBefore(ack.End) == ack.LastEpoch;
-                int since = isPrefix ? ack.End : 0;
-                learner.IsSynchronising = true;
-                Send(from, new NewLeader(_epoch, since, [.. Log.Skip(since)], IsWhole: !isPrefix));
+                learner.History = ack;
+                Synchronise();
                 break;
             case AckNewLeader ack when ack.Epoch == _epoch: // Z8
                 (learner.HasEpoch, learner.Acked) = (true, Math.Max(learner.Acked, ack.End));
@@ -57,6 +55,26 @@ internal sealed partial class ZabNode
             case SyncRequest request: // Z12
                 Send(from, new SyncAnswer(request.Request, _committed));
                 break;
+        }
+    }
+
+    /// <summary>Z6. A follower that took over this history earlier would outvote servers on which the old leader can still commit.</summary>
+    private void Synchronise()
+    {
+        if (_phase != Phase.Broadcasting && _learners.Values.Count(static learner => learner.History is not null || learner.IsSynchronising) + 1 < Quorum)
+        {
+            return;
+        }
+
+        foreach ((int follower, Learner learner) in _learners)
+        {
+            if (learner.History is { } history)
+            {
+                bool isPrefix = history.End <= End && EpochBefore(history.End) == history.LastEpoch;
+                int since = isPrefix ? history.End : 0;
+                (learner.History, learner.IsSynchronising) = (null, true);
+                Send(follower, new NewLeader(_epoch, since, [.. Log.Skip(since)], IsWhole: !isPrefix));
+            }
         }
     }
 
@@ -113,6 +131,9 @@ internal sealed partial class ZabNode
         public long AcceptedEpoch { get; init; }
 
         public long HeardNs { get; set; }
+
+        /// <summary>Its ACKEPOCH, until that is answered.</summary>
+        public AckEpoch? History { get; set; }
 
         /// <summary>It was sent the history, and gets what is proposed from then on.</summary>
         public bool IsSynchronising { get; set; }

@@ -24,7 +24,8 @@
 //   Z5  A follower refuses an epoch below its acceptedEpoch. Otherwise it makes it durable, and answers ACKEPOCH(currentEpoch, last zxid).
 //
 // Phase 2, synchronisation
-//   Z6  A leader that hears of a more recent history than its own gives up. Otherwise it sends what the follower lacks, then NEWLEADER.
+//   Z6  A leader that hears of a more recent history than its own gives up. Once a quorum has answered (Leader.waitForEpochAck), it sends each follower
+//       what it lacks, then NEWLEADER.
 //   Z7  The follower makes the data durable, then currentEpoch, and only then acknowledges. Any other order loses committed writes: see the lessons
 //       zookeeper-epoch-before-data and zookeeper-ack-before-sync.
 //   Z8  When a quorum has acknowledged, the whole history is committed. The leader sends UPTODATE, and the servers take clients.

@@ -41,7 +41,7 @@ async def _syncs_of_writes(trial: Trial) -> int:
         for number in range(10):
             await trial.write(f"{pid}-{number}")
         strace.terminate()
-        return strace.stderr.read().count("sync(")
+        return len(re.findall(r"sync\(", strace.stderr.read()))
 
 
 async def zookeeper(trial: Trial) -> None:

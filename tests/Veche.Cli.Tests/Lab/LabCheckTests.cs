@@ -53,4 +53,17 @@ public sealed class LabCheckTests
         Assert.Equal(1, (await Run.CommandAsync([.. answer["replay"]!.ToString().Split(' ').Skip(1), "--fail-on", "lost"])).Code);
         Assert.Equal(0, (await Run.CommandAsync("lab", "check", $"mongodb://a,b,c/?{answer["cure"]!["edits"]![0]!["text"]}", "--require", "normal")).Code);
     }
+
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData("kafka --set acks=all,min.insync.replicas=2,replication.factor=3,eligible.leader.replicas.version=1", 0, "runs of a model")]
+    [InlineData("kafka --set acks=all,min.insync.replicas=2,replication.factor=3,eligible.leader.replicas.version=0", 1,
+        ": loses writes when one fault follows another")]
+    [InlineData("postgresql --servers 3 --set synchronous_commit=local", 1, ": loses writes when the leader's machine dies")]
+    public async Task A_usual_set_up_for_normal_data_passes_or_the_first_line_says_why_not(string line, int status, string end)
+    {
+        Ended ended = await Run.CommandAsync(["lab", "check", .. line.Split(' '), "--require", "normal"]);
+        Assert.EndsWith(end, new StringReader(ended.Output).ReadLine(), StringComparison.Ordinal);
+        Assert.Equal(status, ended.Code);
+    }
 }

@@ -109,11 +109,16 @@ public sealed class AdviceTests
     [Theory]
     [InlineData("redis WAIT=1 appendfsync=always appendonly=true", "critical", "redis-wait-synced", null)]
     [InlineData("cassandra", "disposable", "slow", Consistency.Session)]
-    [InlineData("zookeeper zookeeper.forceSync=false", "normal", "storm", null)]
-    [InlineData("vr", "normal", "storm", null)]
+    [InlineData("zookeeper zookeeper.forceSync=false", "critical", "storm", null)]
+    [InlineData("vr", "normal", "restarts", null)]
     [InlineData("veche veche-write-concern=majority-memory", "normal", "reboot-after-ack", null)]
     internal void What_was_once_recommended_is_refuted_by_a_fault_of_its_kind(string label, string data, string fault, Consistency? atMost) =>
         AssertRefuted(Rows.Single(row => row.Label == label), data, atMost, fault);
+
+    /// <summary>With five servers, one follower's answer is no quorum. This run loses a write if the new leader synchronises that follower at once.</summary>
+    [Fact]
+    public void ZooKeeper_gives_no_follower_a_new_epoch_before_a_quorum_has_left_the_old_one() =>
+        Assert.Empty((Rows.Single(row => row.Label == "zookeeper") with { Topology = new Topology(5) }).Under("flapping", 2).Run().Findings.Lost);
 
     /// <summary>Storms break these too, but with five servers only one in ten or fewer.</summary>
     [Theory]

@@ -78,14 +78,14 @@ public sealed class AssessmentTests
         Assessor assessor = Judging(static run => Outcome(
             run, run.Settings.Given.ContainsKey("acks")
                 ? run.Script.Name == "dies"
-                : run.Script.Name == "storm" && !run.Settings.Given.ContainsKey("min.insync.replicas")));
+                : run.Script.Name == "flapping" && !run.Settings.Given.ContainsKey("min.insync.replicas")));
         Assert.Equal("kafka min.insync.replicas=2", new CureSearch(assessor, Failure.Normal).Find(assessor.Assess(Kafka("acks=1")))?.Setup.Label);
     }
 
     [Fact]
     public void A_cure_for_Kafka_asks_for_two_replicas_even_if_the_same_rows_still_lose()
     {
-        Assessor assessor = Judging(static run => Outcome(run, run.Script.Name == "storm" || run.Settings.Given.ContainsKey("acks")));
+        Assessor assessor = Judging(static run => Outcome(run, run.Script.Name == "flapping" || run.Settings.Given.ContainsKey("acks")));
         Assert.Equal("kafka min.insync.replicas=2", new CureSearch(assessor, Failure.Normal).Find(assessor.Assess(Kafka("acks=1")))?.Setup.Label);
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Veche.Lab.Assessing;
 using Veche.Lab.Configuration;
 using Veche.Lab.Configuration.Syntax;
 using Veche.Lab.Comparing;
@@ -13,7 +14,7 @@ internal static class CheckOutput
 
     public static void Write(TextWriter output, CheckAnswer answer)
     {
-        output.WriteLine($"{Subject(answer)}, in {answer.Runs} runs of a model");
+        output.WriteLine($"{Subject(answer)}, in {answer.Runs} runs of a model{WhyNot(answer)}");
         foreach (IGrouping<string, string> same in answer.Verdicts.GroupBy(Verdict, static verdict => verdict.Data))
         {
             output.WriteWrapped($"{string.Join(", ", same)} data: {same.Key}", "  ");
@@ -63,6 +64,17 @@ internal static class CheckOutput
         (null, true) => "unknown whether it loses writes; can stay down",
         (null, _) => "unknown",
     };
+
+    /// <summary>The likeliest reason why normal data is not safe; null if none is known.</summary>
+    private static string? WhyNot(CheckAnswer answer)
+    {
+        return When("loses writes", static failure => failure.LosesWrites) ?? When("stays down", static failure => failure.StaysDown);
+
+        string? When(string what, Func<FailureAnswer, bool?> happens) => answer.Failures
+            .Where(failure => failure.Data != Failure.Critical.Name && happens(failure) == true)
+            .Select(failure => $": {what} when {failure.Text}")
+            .FirstOrDefault();
+    }
 
     private static void WriteCure(TextWriter output, CheckAnswer answer)
     {

@@ -31,10 +31,10 @@ internal sealed record Failure(string Name, string Text, DataKind Data, string[]
         new("cut", "the leader is cut off", Normal, ["cut"]),
         new("skew", "a clock is wrong", Normal, ["skew"]),
         new("splits", "the network splits in any way", Normal, [Sweep.Splits]),
-        new("sequence", "one fault follows another", Normal, ["rolling", "storm", Lessons, Sweep.OneMachine]) { CutsPower = true },
+        new("sequence", "one fault follows another", Normal, ["restarts", "crashes", "flapping", Lessons, Sweep.OneMachine]) { CutsPower = true },
         new("site", "a data centre fails", Normal, ["site", "site-cut"]) { CutsPower = true },
-        new("dark", "all machines lose power", Critical, ["dark", "dark-after-ack"]) { CutsPower = true },
-        new("combined", "several machines fail at once", Critical, ["empty-disk", "combined", Lessons]) { CutsPower = true },
+        new("dark", "all machines lose power", Critical, ["dark", "dark-after-ack", "rolling"]) { CutsPower = true },
+        new("combined", "several machines fail at once", Critical, ["storm", "empty-disk", "combined", Lessons]) { CutsPower = true },
     ];
 
     /// <summary>It matters whether a write was synced.</summary>

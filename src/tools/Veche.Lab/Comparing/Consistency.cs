@@ -29,7 +29,7 @@ internal sealed record DataKind(string Name, IReadOnlyList<string> Faults, strin
     private static readonly string[] Single =
     [
         .. Slow, "dies", "dies-after-ack", "reboot-after-ack", "cut", "crash", "pause", "skew", "site", "site-cut", .. ScriptsFor("normal"),
-        Sweep.Splits, Sweep.OneMachine, "storm", "rolling",
+        Sweep.Splits, Sweep.OneMachine, "flapping", "crashes", "restarts",
     ];
 
     /// <summary>From the most important to the least. Each has the faults of those after it.</summary>
@@ -37,7 +37,7 @@ internal sealed record DataKind(string Name, IReadOnlyList<string> Faults, strin
     [
         new(
             "critical",
-            [.. Single, "dark", "dark-after-ack", "empty-disk", .. ScriptsFor("critical"), "combined"],
+            [.. Single, "dark", "dark-after-ack", "rolling", "storm", "empty-disk", .. ScriptsFor("critical"), "combined"],
             "also when several faults overlap, and in a total power loss"),
         new("normal", Single, "also in any partition, and when one machine at a time fails, in one way or several"),
         new("disposable", Slow, "while links and disks may be slow by up to 400 ms, but nothing fails"),

@@ -83,7 +83,7 @@ internal static class Search
                     : lesson.Bad.System == row.System.Name ? [.. Enumerable.Range(1, Math.Max(lesson.Seeds, 3)).Select(static seed => (ulong)seed)]
                     : [seeds[0]];
                 Experiment[] experiments = [.. used.Select(seed => row.Under(fault, seed))];
-                if (fault is "cut" or "storm")
+                if (fault is "cut" or "crashes" or "storm")
                 {
                     experiments = [.. experiments, .. WithShortTimeouts(experiments)];
                 }

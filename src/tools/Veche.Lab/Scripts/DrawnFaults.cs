@@ -37,8 +37,11 @@ internal static class DrawnFaults
         new("pause", "the leader's process is suspended for up to a minute"),
         new("cut", "a partition: the leader is cut off for a minute, with the clients beside it"),
         new("skew", "one server's clock is off by up to 5 s"),
+        new("flapping", "for a minute, short partitions and slow links alternate with power losses of one and the same machine"),
         new("storm", "for a minute one short fault follows another: a power loss, a partition, a slow link"),
         new("rolling", "links are slow, and one server after another loses power for half a second, a second apart"),
+        new("crashes", "for a minute one short fault follows another: a crash of a process, a partition, a slow link"),
+        new("restarts", "links are slow, and one server's process after another is killed for half a second, a second apart"),
         new("dark", "a total power loss: all machines go down at once, and start again after some seconds"),
         new("combined", "several faults overlap, and in the end the leader's disk may be lost"),
         new("dies-after-ack", "links are slow, and a server is lost with its disk at the moment when it has acknowledged a write"),
@@ -71,8 +74,11 @@ internal static class DrawnFaults
             "cut" => [(at, CutOff(Target.Leader)), (end, new Step.Heal())],
             "site-cut" => [(at, CutOff(LeadersDataCentre)), (end, new Step.Heal())],
             "skew" => [(at, new Step.ShiftClock(Any(random, servers), random.Between(-5000L, 5000) * Millisecond)), (After(random, 20_000), new Step.Heal())],
+            "flapping" => Storm(random, servers, onlyPoweredOff: Any(random, servers)),
             "storm" => Storm(random, servers),
             "rolling" => Rolling(at, servers),
+            "crashes" => WithoutPowerLoss(Storm(random, servers)),
+            "restarts" => WithoutPowerLoss(Rolling(at, servers)),
             "dark" => [(at, new Step.PowerOff(Target.Everything)), (new Moment.After(darkNs), new Step.Start(Target.Everything)), (end, new Step.Heal())],
             "combined" => Combined(random, at, servers),
             "dies-after-ack" => DiesAfterAcknowledgement(at),
@@ -82,7 +88,8 @@ internal static class DrawnFaults
             _ => throw new LabException(
                 $"there is no fault '{fault}'; there are {string.Join(", ", All.Select(static known => known.Key))}, and the names of lessons and incidents"),
         };
-        return new Script { Name = fault, Steps = steps, IsBuiltIn = true, PaceNs = fault is "skew" or "rolling" or "combined" ? 150 * Millisecond : null };
+        long? paceNs = fault is "skew" or "rolling" or "restarts" or "combined" ? 150 * Millisecond : null;
+        return new Script { Name = fault, Steps = steps, IsBuiltIn = true, PaceNs = paceNs };
 
         (Moment, Step)[] Dies(Target whom) =>
         [
@@ -91,6 +98,10 @@ internal static class DrawnFaults
             (end, comesBack ? new Step.Start(Target.It) : new Step.Heal()),
         ];
     }
+
+    /// <summary>The operating system keeps what a killed process has written and not synced.</summary>
+    private static (Moment, Step)[] WithoutPowerLoss(List<(Moment When, Step What)> steps) =>
+        [.. steps.Select(static step => (step.When, step.What is Step.PowerOff off ? new Step.Kill(off.Whom) : step.What))];
 
     private static (Moment, Step) SlowOneWay(Target from, Target to, long byNs) => (Moment.Then, new Step.SlowLinks(from, to, byNs, IsOneWay: true));
 
@@ -164,7 +175,7 @@ internal static class DrawnFaults
     }
 
     /// <summary>Each fault ends before the next begins, but delayed messages arrive in the middle of it.</summary>
-    private static List<(Moment, Step)> Storm(SimulationRandom random, int servers)
+    private static List<(Moment, Step)> Storm(SimulationRandom random, int servers, Target? onlyPoweredOff = null)
     {
         List<(Moment, Step)> steps = [(new Moment.At(EarliestNs), new Step.Heal())];
         for (long timeNs = 0; timeNs < LastsNs;)
@@ -174,6 +185,7 @@ internal static class DrawnFaults
             var lasts = new Moment.After((200 + random.Exponential(1500L)) * Millisecond);
             long restNs = random.Exponential(1000L) * Millisecond;
             int kind = random.Below(4);
+            whom = kind < 2 ? whom : onlyPoweredOff ?? whom;
             steps.Add((new Moment.After(restNs), new Step.SlowLinks(whom, Target.Others, lateNs)));
             steps.Add((lasts, kind < 2 ? new Step.Cut(whom, Target.Others, IsOneWay: kind == 1) : new Step.PowerOff(whom)));
             steps.Add((lasts, kind < 2 ? new Step.Heal() : new Step.Start(Target.It)));

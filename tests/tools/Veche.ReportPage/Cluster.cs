@@ -39,11 +39,15 @@ internal sealed class Cluster : IAsyncDisposable
 
         foreach (int port in ports[..members])
         {
-            await cluster.UntilAsync(async () => (await cluster._http.GetAsync($"http://127.0.0.1:{port}/health")).IsSuccessStatusCode);
+            await cluster.UntilServesAsync(port, "health");
         }
 
         return cluster;
     }
+
+    /// <summary>Calls a member that runs in the test's process.</summary>
+    public static Cluster At(string endpoint, string directory) =>
+        new(Directory.CreateDirectory(Path.Combine(directory, Guid.NewGuid().ToString("N"))).FullName) { Address = new Uri(endpoint) };
 
     /// <summary>Starts one more, with flags that somebody was told to start it with.</summary>
     public void Start(int port, IEnumerable<string> flags)
@@ -66,6 +70,9 @@ internal sealed class Cluster : IAsyncDisposable
         _members.Add(member);
     }
 
+    public Task UntilServesAsync(int port, string path) =>
+        UntilAsync(async () => (await _http.GetAsync($"http://127.0.0.1:{port}/{path}")).IsSuccessStatusCode);
+
     /// <summary>Asks the first member something over its JSON gateway.</summary>
     public async Task<JsonElement> AskAsync(string path, object question)
     {
@@ -76,6 +83,43 @@ internal sealed class Cluster : IAsyncDisposable
     }
 
     public Task PutAsync(string key, string value) => AskAsync("kv/put", new { key = Base64(key), value = Base64(value) });
+
+    public Task DeleteAsync(string key) => AskAsync("kv/deleterange", new { key = Base64(key) });
+
+    /// <summary>Creates empty keys, up to 100 in a transaction.</summary>
+    public async Task CreateAsync(params IEnumerable<string> keys)
+    {
+        foreach (string[] some in keys.Chunk(100))
+        {
+            await AskAsync("kv/txn", new { success = some.Select(static key => new { request_put = new { key = Base64(key) } }) });
+        }
+    }
+
+    /// <summary>Turns authentication on. Besides root there is alice, who may read app/ and write inbox/. Passwords equal names.</summary>
+    public async Task AddUsersAsync()
+    {
+        await AskAsync("auth/role/add", new { name = "alice" });
+        foreach ((string permType, string name) in ((string, string)[])[("READ", "app"), ("WRITE", "inbox")])
+        {
+            await AskAsync("auth/role/grant", new { name = "alice", perm = new { permType, key = Base64($"{name}/"), range_end = Base64($"{name}0") } });
+        }
+
+        foreach (string name in (string[])["root", "alice"])
+        {
+            await AskAsync("auth/user/add", new { name, password = name });
+            await AskAsync("auth/user/grant", new { user = name, role = name });
+        }
+
+        await AskAsync("auth/enable", new { });
+        await LogInAsync("root");
+    }
+
+    public async Task LogInAsync(string password)
+    {
+        _http.DefaultRequestHeaders.Remove("Authorization");
+        string? token = (await AskAsync("auth/authenticate", new { name = "root", password })).GetProperty("token").GetString();
+        _http.DefaultRequestHeaders.TryAddWithoutValidation("Authorization", token);
+    }
 
     /// <summary>The value of a key; null when there is none.</summary>
     public async Task<string?> GetAsync(string key) =>
@@ -96,7 +140,7 @@ internal sealed class Cluster : IAsyncDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
-    private static string Base64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
+    public static string Base64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
 
     private async Task UntilAsync(Func<Task<bool>> holds)
     {

@@ -52,6 +52,12 @@ public sealed class DashboardDataTests(Browser browser) : IClassFixture<Browser>
         await page.Screenshot("dashboard-search");
         Assert.Equal(0, await page.Count("main img"));
 
+        await SearchAsync(page, "d1/0001", "9", "1 match in 5 keys.");
+        await page.UntilText("#place h2", "d1/0001");
+        Assert.Equal(["d1/00011", "d1/00013", "d1/00015", "d1/00017", "d1/00019"], (await ExportAsync(page)).Select(static kv => $"{kv.GetProperty("key")}"));
+
+        await SearchAsync(page, "", "ключ <", "1 match in 20,002 keys.");
+        await page.UntilText("#place h2", "All keys");
         JsonElement[] exported = await ExportAsync(page);
         Assert.Equal(20_002, exported.Select(static kv => kv.GetRawText()).Distinct().Count());
         Assert.Equal(($"z/Ключ {Markup}", "текст"), (exported[^2].GetProperty("key").GetString(), exported[^2].GetProperty("value").GetString()));

@@ -32,5 +32,10 @@ public sealed class DashboardStandbyTests(Browser browser) : IClassFixture<Brows
         await page.Click("nav a[href='#keys']");
         await page.UntilText("#tree .row", "copied");
         await page.UntilText("#trouble", "This cluster is a standby");
+        await page.Click("#tree .row");
+        await page.UntilText(".facts", "1 version");
+        Assert.False(await page.Shows("#new-key"));
+        Assert.False(await page.Shows("article .strong"));
+        Assert.Equal(1, await page.Count("textarea[readonly]"));
     }
 }

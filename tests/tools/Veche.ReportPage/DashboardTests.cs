@@ -29,6 +29,18 @@ public sealed class DashboardTests(Browser browser) : IClassFixture<Browser>
         await page.Click("tr:has(.role[data-role=follower]) td:last-child button");
         Assert.Equal($"Transfer leadership from {leader} to {next}", await page.Text("dialog h2"));
         Assert.Contains($"{leader} stays the leader", await page.Text("dialog ul"), StringComparison.Ordinal);
+
+        // The first request times out.
+        await page.Page.EvaluateExpressionAsync("""
+            const send = fetch;
+            window.fetch = async (url, options) => {
+              if (!url.endsWith("tune")) return send(url, options);
+              window.fetch = send;
+              return Response.json({ code: 14, message: "etcdserver: request timed out" }, { status: 503 });
+            };
+            """);
+        await page.Click("dialog button[type=submit]");
+        await page.UntilText("dialog .notice", "The transfer was not confirmed: the cluster did not finish the request in time.");
         await page.Click("dialog button[type=submit]");
         await page.Until("name => document.querySelector('tr:has(.role[data-role=leader]) .name')?.textContent === name", next);
         Assert.Equal(0, await page.Count("dialog"));

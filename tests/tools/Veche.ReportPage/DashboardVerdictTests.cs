@@ -52,11 +52,24 @@ public sealed class DashboardVerdictTests(Browser browser) : IClassFixture<Brows
                     Assert.Equal(0, await page.Count("#members .health[data-state=good]"));
                 }
 
+                if (state == BrokenState.ArchiveFailing)
+                {
+                    await page.UntilText("#archive p:not([data-state=good])", "cannot write it");
+                }
+
+                if (state == BrokenState.CertificateExpiresSoon)
+                {
+                    await page.UntilText("#members small", "certificate expiry: 20");
+                    await page.UntilText("#members .health[data-state=warn]", "warning");
+                }
+
                 if (state is BrokenState.NoMajority or BrokenState.OnlyLearnerLeft)
                 {
                     await page.UntilText("#trouble", "its keys may be out of date");
                     await page.Click("nav a[href='#keys']");
                     await page.UntilText("#tree .row", BrokenCluster.Key);
+                    Assert.False(await page.Shows("#new-key"));
+                    Assert.False(users && (await page.Shows("nav a[href='#load']") || await page.Shows("nav a[href='#space']")));
                 }
             }
 

@@ -28,7 +28,9 @@ export function actionsFor(history, refresh) {
           first && `${first.name} has a higher priority, and will take over again. Change the priorities first: veche member priority.`)],
         verb: "Transfer leadership",
         act: async () => {
-          await call("veche/members/tune", { leader: id });
+          await call("veche/members/tune", { leader: id }).catch(error => {
+            throw error.isUnavailable ? new Error(`The transfer was not confirmed: ${error.message}. Check which member leads now.`) : error;
+          });
           await refresh();
         },
       });

@@ -12,16 +12,24 @@ const bodyDeadlineMs = 60000;
 /** The calls of this page that a local login is valid for. */
 const localCalls = ["veche/members/overview", "kv/range", "maintenance/snapshot"];
 
+/** The member's texts are written for programs. */
+function plainText(message) {
+  const text = message.replace(/^rpc error: code = \w+ desc = /, "").replace(/^(etcdserver|veche): /, "");
+  if (text === "permission denied") return "you do not have permission";
+  if (text.startsWith("rpc not supported for ")) return `a ${text.split(" ").at(-1)} does not serve this: use another member's page`;
+  return text.startsWith("request timed out") ? "the cluster did not finish the request in time" : text;
+}
+
 export class CallError extends Error {
   constructor(message, code) {
-    super(message);
+    super(plainText(message));
     this.code = code;
   }
 
   /** No user is logged in, or the token has expired or is revoked. */
   get needsLogin() {
     return this.code === codes.unauthenticated
-      || ["etcdserver: user name is empty", "etcdserver: revision of auth store is old"].includes(this.message);
+      || ["user name is empty", "revision of auth store is old"].includes(this.message);
   }
 
   get isInvalid() { return this.code === codes.invalidArgument; }
@@ -52,9 +60,14 @@ async function within(deadlineMs, controller, work) {
   }
 }
 
+/** The member would answer such a call as if the session had ended. */
+export function refuseIfLocal(path) {
+  if (session.isLocal && !localCalls.includes(path)) throw new CallError("this needs a login at a voting member with a majority");
+}
+
 /** @returns the response, and a function that reads its body as JSON. */
 async function post(path, body, signal, { deadlineMs = defaultDeadlineMs, headers = {} } = {}) {
-  if (session.isLocal && !localCalls.includes(path)) throw new CallError("this needs a login while the cluster has a majority");
+  refuseIfLocal(path);
   const { token } = session;
   const controller = new AbortController();
   const response = await within(deadlineMs, controller, () => fetch(`../v3/${path}`, {
@@ -70,11 +83,14 @@ async function post(path, body, signal, { deadlineMs = defaultDeadlineMs, header
 }
 
 /** @param token the one that the call was made with: its refusal says nothing about a newer one. */
-function failure(said, token) {
+export function failure(said, token) {
   const error = new CallError(said.message ?? said.error ?? "the call failed", said.code ?? said.grpc_code);
   if (error.needsLogin && token === session.token) onLoginNeeded();
   return error;
 }
+
+/** The error of a watch that the member has cancelled. */
+export const cancellationOf = result => new CallError(result.cancel_reason || "the watch was cancelled");
 
 /** One request, one response. `options` may have `deadlineMs` and more `headers`. */
 export const call = async (path, body = {}, signal, options) => (await post(path, body, signal, options)).json();
@@ -86,7 +102,9 @@ export async function* stream(path, body, signal) {
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let parts = [];
   for (;;) {
-    const { value, done } = await reader.read();
+    const { value, done } = await reader.read().catch(error => {
+      throw signal?.aborted ? error : new CallError("the connection to this member was lost", codes.unavailable);
+    });
     if (done) return;
     const lines = value.split("\n");
     parts.push(lines[0]);

@@ -6,7 +6,7 @@ import { Charts } from "./charts.js";
 import { showArchive } from "./archive.js";
 import { electionsOf, headline, noticesOf } from "./health.js";
 import { showMembers } from "./members.js";
-import { mayAdminister } from "./ranges.js";
+import { mayTakeSnapshot } from "./ranges.js";
 import { showStandby } from "./standby.js";
 
 /** The newest sample of each member, if it is new. */
@@ -50,10 +50,14 @@ export class ClusterPage {
     const [state, words] = headline(history);
     say(find("#condition"), words);
     find("#condition").dataset.state = state;
-    find("#snapshot").hidden = !mayAdminister();
+    find("#snapshot").hidden = !mayTakeSnapshot() || Boolean(history.self?.view.is_witness);
     find("#snapshot").disabled = Boolean(history.staleReason) || !history.self?.now;
     find("#cluster").toggleAttribute("data-empty", !history.nowMs);
-    if (!history.nowMs) return;
+    if (!history.nowMs) {
+      say(find("#facts"), "");
+      showMembers(history, this.actions);
+      return;
+    }
     const members = [...history.members.values()];
     const spare = history.mayFail;
     say(find("#facts"), history.staleReason ? `Last seen at ${at(history.seenAtMs)}` : [

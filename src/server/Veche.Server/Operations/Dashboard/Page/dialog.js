@@ -13,7 +13,7 @@ export function ask({ title, content, verb, isDanger = false, canClose = true, a
   const cancel = make("button", { type: "button", onclick: () => dialog.close() }, "Cancel");
   cancel.hidden = !canClose;
   const form = make("form", {}, make("h2", {}, title), body, error, make("div", { class: "buttons" }, cancel, confirm));
-  const dialog = make("dialog", {}, form);
+  const dialog = make("dialog", { closedby: !canClose && "none" }, form);
   const stop = new AbortController();
   const show = (...shown) => {
     body.replaceChildren(...shown);

@@ -19,3 +19,14 @@ export const find = selector => document.querySelector(selector);
 export function say(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
+
+/** Gives an element these children. Those that are in place already are not moved, which would take the focus from them. */
+export function arrange(element, children) {
+  const wanted = new Set(children);
+  for (const child of [...element.children]) if (!wanted.has(child)) child.remove();
+  let next = element.firstElementChild;
+  for (const child of children) {
+    if (child === next) next = next.nextElementSibling;
+    else element.insertBefore(child, next);
+  }
+}

@@ -7,7 +7,8 @@ const three = new Intl.NumberFormat("en", { maximumSignificantDigits: 3 });
 const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit" });
 
 export const count = number => whole.format(number);
-export const rough = number => number < 10 ? two.format(number) : number < 10000 ? three.format(number) : short.format(number);
+export const rough = number =>
+  number < 10 ? two.format(number) : number < 100 ? three.format(number) : number < 10000 ? count(number) : short.format(number);
 export const many = (number, one, more = `${one}s`) => `${count(number)} ${number === 1 ? one : more}`;
 
 /** A number and its unit. */

@@ -83,6 +83,9 @@ export class ClusterHistory {
 
   get self() { return this.members.get(this.cluster.self); }
 
+  /** A learner or a witness refuses most calls. */
+  get isSelfLimited() { return Boolean(this.self?.view.is_learner || this.self?.view.is_witness); }
+
   get leader() { return this.members.get(this.cluster.leader); }
 
   /**

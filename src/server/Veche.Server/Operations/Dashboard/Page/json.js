@@ -1,13 +1,14 @@
 // Indents JSON without reading its values: JSON.parse would round large numbers, reorder keys and drop duplicates.
 
+import { decode } from "./bytes.js";
+
 const maxLength = 1 << 20;
 const maxDepth = 32;
 
 /** Strings are matched whole, so that punctuation inside them is left alone. */
 const tokens = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s"{}[\],:]+/g;
 
-function isObjectOrArray(text) {
-  if (!/^\s*[{[]/.test(text)) return false;
+function isJson(text) {
   try {
     JSON.parse(text);
     return true;
@@ -15,6 +16,11 @@ function isObjectOrArray(text) {
     return false;
   }
 }
+
+const isObjectOrArray = text => /^\s*[{[]/.test(text) && isJson(text);
+
+/** Whether a change turns a JSON object or array into bytes that are not JSON. */
+export const breaksJson = (before, after) => isObjectOrArray(decode(before) ?? "") && !isJson(decode(after) ?? "");
 
 /** @returns the indented text; null when it is no JSON object or array, or is beyond the limits. */
 export function formatJson(text) {

@@ -7,6 +7,12 @@ const levelKeys = 100;
 const maxLevelRequests = 50;
 const slash = 0x2f;
 
+/** The entry right below a prefix that a key is, or lies in. */
+export function entryOf(prefix, key) {
+  const end = key.indexOf(slash, prefix.length);
+  return { name: end < 0 ? key : key.slice(0, end + 1), isDirectory: end >= 0 };
+}
+
 /**
  * What is right below a prefix, from a key on. A directory is skipped as soon as it is known to exist, so its keys are not transferred.
  * @returns the entries, each a directory or a key, and where the next ones begin; null when these were the last.
@@ -18,11 +24,9 @@ export async function list(prefix, from = prefix) {
     if (!part) return { entries, next: null };
     const { kvs = [], more } = await readRange({ ...part, limit: String(levelKeys), keys_only: true });
     for (const kv of kvs) {
-      const key = fromBase64(kv.key);
-      const end = key.indexOf(slash, prefix.length);
-      const name = end < 0 ? key : key.slice(0, end + 1);
+      const entry = entryOf(prefix, fromBase64(kv.key));
       const last = entries.at(-1);
-      if (!last?.isDirectory || !areEqual(last.name, name)) entries.push({ name, isDirectory: end >= 0 });
+      if (!last?.isDirectory || !areEqual(last.name, entry.name)) entries.push(entry);
     }
     if (!more && !nextPart) return { entries, next: null };
     const last = entries.at(-1);

@@ -10,7 +10,10 @@ import { session } from "./session.js";
 const fullLoginMs = 4000;
 
 let isOpen = false;
-let onLoggedIn = () => {};
+let handlers;
+
+/** Who was logged in last, also after that session has ended. */
+let lastUser = session.user;
 
 /** The local login comes first, because it needs no majority and so refuses a wrong password at once. */
 async function authenticate(name, password) {
@@ -28,20 +31,26 @@ async function authenticate(name, password) {
 export function logIn() {
   if (isOpen) return;
   isOpen = true;
-  const before = session.user;
   const name = make("input", { name: "user", autocomplete: "username", autocapitalize: "off", required: true });
   const password = make("input", { name: "password", type: "password", autocomplete: "current-password", required: true });
   session.end();
   showUser();
+  for (const dialog of document.querySelectorAll("dialog")) dialog.close();
+  handlers.onEnded();
   ask({
     title: "Log in to the cluster",
     content: [make("div", { class: "fields" }, make("label", {}, "User", name), make("label", {}, "Password", password))],
     verb: "Log in",
     canClose: false,
     act: async () => {
-      await authenticate(name.value, password.value);
+      // Authentication may have been turned off since the dialog opened.
+      await authenticate(name.value, password.value).catch(error => {
+        if (error.message !== "authentication is not enabled") throw error;
+      });
       showUser();
-      await onLoggedIn(name.value === before);
+      const isSameUser = name.value === lastUser;
+      lastUser = name.value;
+      await handlers.onLoggedIn(isSameUser);
     },
   }).addEventListener("close", () => { isOpen = false; });
 }
@@ -51,12 +60,16 @@ function showUser() {
   find("#who").hidden = find("#log-out").hidden = !session.token;
 }
 
-/** @param handler called after every login, with whether the user is the same as before. */
-export function setUpLogin(handler) {
-  onLoggedIn = handler;
+/**
+ * @param onEnded called when a session ends, to take its data off the page.
+ * @param onLoggedIn called after every login, with whether the user is the same as before.
+ */
+export function setUpLogin({ onEnded, onLoggedIn }) {
+  handlers = { onEnded, onLoggedIn };
   whenLoginIsNeeded(logIn);
   find("#log-out").addEventListener("click", () => {
-    session.end();
+    // A user with a draft may refuse the reload, and is logged out all the same.
+    logIn();
     location.reload();
   });
   showUser();

@@ -11,7 +11,7 @@ import { loadLeases } from "./leases.js";
 import { memberLinks } from "./links.js";
 import { logIn, setUpLogin } from "./login.js";
 import { Poller } from "./poll.js";
-import { loadReadableRanges, mayAdminister, readLocally } from "./ranges.js";
+import { forgetPermissions, loadReadableRanges, mayAdminister, readLocally } from "./ranges.js";
 import { session } from "./session.js";
 import { clusterRoleOf } from "./standby.js";
 import { ListPage } from "./table.js";
@@ -35,6 +35,7 @@ const pages = {
 function caveat() {
   if (history.staleReason) return history.nowMs ? `This page shows the state as of ${at(history.seenAtMs)}: ${history.staleReason}.` : null;
   const { name } = history.self ?? { name: "This member" };
+  if (history.self?.view.is_witness) return `${name} is a witness: it votes, and holds no keys.`;
   if (!history.leader) return `${name} has no leader, so its keys may be out of date. If it is only cut off, the others still serve.`;
   if (clusterRoleOf(history) === "standby") return "This cluster is a standby: it is read-only, and its keys may be older than the primary's.";
   if (clusterRoleOf(history) !== "primary") return `This cluster is ${clusterRoleOf(history)}, and refuses writes.`;
@@ -47,17 +48,26 @@ function show() {
   const banner = find("#trouble");
   if (banner.dataset.shown !== String(text)) {
     banner.dataset.shown = text;
-    const again = session.isLocal ? make("button", { class: "quiet", onclick: logIn }, "Log in again") : "";
+    const again = session.isLocal && !history.isSelfLimited ? make("button", { class: "quiet", onclick: logIn }, "Log in again") : "";
     banner.replaceChildren(text ?? "", " ", memberLinks(history) ?? "", " ", again);
     banner.hidden = !text;
   }
   banner.classList.toggle("bad", Boolean(history.staleReason) || !history.leader || clusterRoleOf(history) !== "standby");
   document.body.toggleAttribute("data-stale", Boolean(history.staleReason));
-  if (!history.staleReason) readLocally(Boolean(text));
-  find('nav a[href="#load"]').hidden = !mayAdminister();
-  find('nav a[href="#space"]').hidden = !mayAdminister();
+  if (!history.staleReason && readLocally(Boolean(text))) showPermitted();
+  pages.keys.showPermitted();
+  showOffers();
   if (!find("#cluster").hidden) cluster.show(history);
   document.title = document.hidden ? "Veche" : `${headline(history)[1]} · Veche`;
+}
+
+/** Offers only what this member serves to this user. */
+function showOffers() {
+  const isServed = !history.isSelfLimited && !session.isLocal;
+  find("#keys").classList.toggle("no-watch", !isServed);
+  const forRoot = isServed && mayAdminister();
+  const offered = { keys: !history.self?.view.is_witness, leases: isServed, load: forRoot, space: forRoot, users: isServed };
+  for (const [name, isOffered] of Object.entries(offered)) find(`nav a[href="#${name}"]`).hidden = !isOffered;
 }
 
 /** When they cannot be read, the page offers what it did, and the keys page says why. */
@@ -74,17 +84,26 @@ function route() {
   pages[shown].show(rest);
 }
 
-setUpLogin(async isSameUser => {
-  // A poll that began before the login is refused.
-  await poller.running;
-  await poller.refresh();
+setUpLogin({
+  onEnded() {
+    for (const page of Object.values(pages)) page.leave();
+    pages.keys.clear();
+    forgetPermissions();
+    Object.assign(history, new ClusterHistory());
+    cluster.show(history);
+    poller.markStale("you are not logged in");
+  },
+  async onLoggedIn(isSameUser) {
+    if (!isSameUser) pages.keys.forgetUser();
+    forgetPermissions();
 
-  await showPermitted();
-
-  // A login that only renews a token must not discard an edit.
-  if (isSameUser && pages.keys.place?.field?.isChanged && !find("#keys").hidden) return;
-  pages.keys.reset();
-  route();
+    // A poll that began before the login is refused.
+    await poller.running;
+    await poller.refresh();
+    await showPermitted();
+    pages.keys.clear();
+    route();
+  },
 });
 if (!location.hash || location.hash === "#cluster") route();
 await poller.start();

@@ -47,6 +47,7 @@ function expiryOf(member) {
 
 export function showMembers(history, actions) {
   const body = find("#members tbody");
+  const mayAct = mayAdminister() && !history.staleReason && !history.isSelfLimited;
   for (const [id, row] of rows) {
     if (!history.members.has(id)) {
       row.element.remove();
@@ -82,7 +83,7 @@ export function showMembers(history, actions) {
       fill(row.memory, bytes(now.memory_bytes));
       fill(row.version, now.version, `etcd ${now.etcd_version}`);
     }
-    row.lead.hidden = !mayAdminister() || Boolean(history.staleReason) || role !== "follower" || !member.view.priority || !now || !history.leader;
-    row.replace.hidden = !mayAdminister() || Boolean(history.staleReason) || role === "learner";
+    row.lead.hidden = !mayAct || role !== "follower" || !member.view.priority || !now || !history.leader;
+    row.replace.hidden = !mayAct || role === "learner";
   }
 }

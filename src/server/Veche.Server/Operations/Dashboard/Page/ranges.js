@@ -9,8 +9,10 @@ const everything = [{ start: new Uint8Array(), end: null }];
 
 let readable = everything;
 let writable = everything;
-let isRoot = true;
 let isLocal = false;
+
+/** Null until the user's roles are read. */
+let isRoot = null;
 
 const isBefore = (key, end) => end === null || compare(key, end) < 0;
 
@@ -48,6 +50,11 @@ export async function loadReadableRanges() {
   return readable[0]?.start.length === 0 && readable[0].end === null ? null : readable;
 }
 
+/** The permissions of one user say nothing about the next. */
+export function forgetPermissions() {
+  [isRoot, readable, writable] = [null, everything, everything];
+}
+
 /** Null for a user who may do everything. */
 async function permissionsOf(name) {
   if (!(await call("auth/status")).enabled) return null;
@@ -56,11 +63,23 @@ async function permissionsOf(name) {
   return (await Promise.all(roles.map(role => call("auth/role/get", { role })))).flatMap(({ perm = [] }) => perm);
 }
 
-/** By the permissions that were last read. The member judges each request all the same. */
-export const mayAdminister = () => isRoot;
+/** By the permissions that were last read; the user root always has the role. The member judges each request all the same. */
+export const mayAdminister = () => (isRoot ?? session.user === "root") && !session.isLocal;
 
-/** Whether the user may write this key, or without one, any key. */
-export const mayWrite = key => writable.some(({ start, end }) => !key || compare(start, key) <= 0 && isBefore(key, end));
+/** A local login cannot read roles, and an operator needs a snapshot most during an outage. So it is offered unless the user is known to lack the role. */
+export const mayTakeSnapshot = () => isRoot ?? true;
+
+const covers = (ranges, key) => ranges.some(({ start, end }) => !key || compare(start, key) <= 0 && isBefore(key, end));
+
+export const mayRead = key => covers(readable, key);
+
+/** Why the user cannot write this key here, or without one, any key; null when the user can. */
+export function whyReadOnly(key) {
+  if (isLocal || session.isLocal) return "Read-only: see the notice above.";
+  return covers(writable, key) ? null : "Read-only: your roles do not let you write this key.";
+}
+
+export const mayWrite = key => whyReadOnly(key) === null;
 
 /** The readable parts of a prefix from a key on, in order, each as the fields of a request. */
 export function readableParts(prefix, from = prefix) {
@@ -71,9 +90,11 @@ export function readableParts(prefix, from = prefix) {
     .map(({ start, end }) => ({ key: toBase64(start.length > 0 ? start : [0]), range_end: toBase64(end ?? [0]) }));
 }
 
-/** A standby, a learner, and a member without a leader serve only serializable reads. */
+/** A standby, a learner, and a member without a leader serve only serializable reads. @returns whether this is a change. */
 export function readLocally(isOn) {
+  const isChange = isOn !== isLocal;
   isLocal = isOn;
+  return isChange;
 }
 
 export const readRange = (request, signal) => call("kv/range", { ...request, serializable: isLocal }, signal);

@@ -1,7 +1,7 @@
 // Search in key names. The API has none, so the page scans the names.
 
 import { fromBase64, keyText } from "./bytes.js";
-import { make } from "./dom.js";
+import { arrange, make } from "./dom.js";
 import { count, many } from "./format.js";
 import { scan } from "./listing.js";
 
@@ -9,12 +9,21 @@ const maxScanned = 200000;
 const maxShown = 200;
 const pageKeys = 2000;
 
-/** Lists in `element` the keys below a prefix whose names contain a text, in any case, and reports progress in `status`. */
-export async function search({ prefix, text, element, status, onChosen, signal }) {
-  const wanted = text.toLowerCase();
-  const decoder = new TextDecoder();
-  const results = make("ul");
-  element.replaceChildren(results);
+const decoder = new TextDecoder();
+
+/** Whether a key's name contains a text, in any case. */
+export const matches = (name, text) => [keyText(name), decoder.decode(name)].some(form => form.toLowerCase().includes(text.toLowerCase()));
+
+function rowOf(name, onChosen) {
+  const row = make("button", { class: "row found bytes", onclick: () => onChosen(row.entry) }, keyText(name));
+  row.entry = { name, isDirectory: false };
+  return make("li", {}, row);
+}
+
+/** Lists in `results` the matching keys below a prefix, and reports progress in `status`. A repeated search keeps the rows that still match. */
+export async function search({ prefix, text, results, status, onChosen, signal }) {
+  const before = new Map([...results.children].map(row => [row.textContent, row]));
+  const rows = [];
   let [scanned, found] = [0, 0];
   let isCut = false;
   status.textContent = "Searching…";
@@ -22,16 +31,13 @@ export async function search({ prefix, text, element, status, onChosen, signal }
     isCut = scanned >= maxScanned && kvs.length > 0;
     if (isCut) break;
     for (const name of kvs.map(kv => fromBase64(kv.key))) {
-      const shown = keyText(name);
-      if (!shown.toLowerCase().includes(wanted) && !decoder.decode(name).toLowerCase().includes(wanted)) continue;
-      if (++found > maxShown) continue;
-      const row = make("button", { class: "row found bytes", onclick: () => onChosen(row.entry) }, shown);
-      row.entry = { name, isDirectory: false };
-      results.append(make("li", {}, row));
+      if (matches(name, text) && ++found <= maxShown) rows.push(before.get(keyText(name)) ?? rowOf(name, onChosen));
     }
+    if (before.size === 0) arrange(results, rows);
     scanned += kvs.length;
     status.textContent = `Searching… ${many(found, "match", "matches")} in ${many(scanned, "key")} so far.`;
   }
+  arrange(results, rows);
   status.textContent = [
     `${many(found, "match", "matches")} in ${isCut ? "the first " : ""}${many(scanned, "key")}.`,
     found > maxShown && `The first ${count(maxShown)} are shown.`,

@@ -59,5 +59,8 @@ export class ListPage {
     if (!signal.aborted) this.element.replaceChildren(...sections, make("div", { class: "bar" }, reload, loadedAt));
   }
 
-  leave() { this.stop?.abort(); }
+  leave() {
+    this.stop?.abort();
+    this.element.replaceChildren();
+  }
 }

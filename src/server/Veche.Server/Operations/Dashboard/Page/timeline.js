@@ -2,6 +2,7 @@
 
 import { make } from "./dom.js";
 import { crlfText, escapedText, fromBase64, hexText, textOf, toBase64 } from "./bytes.js";
+import { deletionsOf } from "./deletions.js";
 import { diffElement } from "./diff.js";
 import { at, bytes, count } from "./format.js";
 import { readRange } from "./ranges.js";
@@ -17,6 +18,9 @@ export function beginOf(value) {
   return text === null ? hexText(value.subarray(0, 32)).replace("\n", " ") : text.slice(0, beginBytes);
 }
 
+const deletionRow = (revision, text) => make("li", { "data-revision": revision },
+  make("span", { class: "revision" }, `revision ${count(Number(revision))}`), make("span", { class: "muted" }, text));
+
 export class Timeline {
   /**
    * @param onTaken called with an earlier value that the user wants back.
@@ -28,24 +32,29 @@ export class Timeline {
     this.onTaken = onTaken;
     this.list = make("ol", { class: "timeline" });
     this.more = make("button", { class: "quiet", onclick: () => this.showEarlier() }, "Show earlier versions");
-    this.element = make("section", {}, make("h3", {}, "History"), this.list, this.more);
+    this.trouble = make("p", { class: "muted", role: "status" });
+    this.element = make("section", {}, make("h3", {}, "History"), this.list, this.more, this.trouble);
   }
 
-  /** What is there now; null when there is no such key. */
-  begin(kv) {
-    this.oldest = kv ? Number(kv.mod_revision) : null;
-    this.more.hidden = !kv;
+  /** What is there at a revision; null when there is no such key. */
+  begin(kv, revision) {
+    this.start = kv ? Number(kv.mod_revision) : revision + 1;
+    this.deletions = null;
+    this.more.hidden = false;
     this.list.replaceChildren(...kv ? [this.row(kv)] : []);
   }
 
+  /** The list has every change from this revision on. */
+  get oldest() { return Math.min(this.start, Number([...this.list.querySelectorAll("[data-revision]")].at(-1)?.dataset.revision ?? Infinity)); }
+
   /** The key was changed or deleted just now. */
   add(kv, isDeleted) {
-    this.list.prepend(isDeleted
-      ? make("li", {}, make("span", { class: "revision" }, `revision ${count(Number(kv.mod_revision))}`), make("span", { class: "muted" }, `deleted at ${at(Date.now())}`))
-      : this.row(kv, Date.now()));
-    this.oldest ??= Number(kv.mod_revision);
+    this.list.prepend(isDeleted ? deletionRow(kv.mod_revision, `deleted at ${at(Date.now())}`) : this.row(kv, Date.now()));
+    if (this.list.children.length <= mostShown) return;
+    while (this.list.children.length > mostShown) this.list.lastChild.remove();
+    this.start = Infinity;
+    this.deletions = null;
     this.more.hidden = false;
-    while (this.list.children.length > mostShown) this.list.children[mostShown - 1].remove();
   }
 
   row(kv, seenAt) {
@@ -87,23 +96,38 @@ export class Timeline {
 
   async showEarlier() {
     this.more.disabled = true;
+    this.trouble.textContent = "";
     try {
-      for (let i = 0; i < atOnce; i++) {
-        const { kvs } = await readRange({ key: toBase64(this.key), revision: String(this.oldest - 1) });
-        if (!kvs) return this.end("The key did not exist before this.");
-        this.oldest = Number(kvs[0].mod_revision);
-        this.list.append(this.row(kvs[0]));
+      for (let i = 0; i < atOnce && !this.more.hidden; i++) {
+        const { oldest } = this;
+        const row = await this.rowBefore(oldest);
+
+        // New changes may have pushed the end of the list out meanwhile.
+        if (oldest !== this.oldest) return;
+        this.list.append(row);
+        this.more.hidden = !row.dataset.revision;
       }
     } catch (error) {
-      this.end(error.message.includes("compacted") ? "Earlier versions are compacted." : error.message);
+      this.trouble.textContent = `Earlier versions cannot be read: ${error.message}`;
     } finally {
       this.more.disabled = false;
     }
-    return undefined;
   }
 
-  end(reason) {
-    this.more.hidden = true;
-    this.list.append(make("li", { class: "muted" }, reason));
+  /** The row of the last change before a revision, or one that says why there is none. */
+  async rowBefore(revision) {
+    const end = reason => make("li", { class: "muted" }, reason);
+    const compacted = "The history before this is compacted.";
+    try {
+      const { kvs } = await readRange({ key: toBase64(this.key), revision: String(revision - 1) });
+      if (kvs) return this.row(kvs[0]);
+    } catch (error) {
+      if (error.message.includes("compacted")) return end(compacted);
+      throw error;
+    }
+    const { revisions, isCompacted } = this.deletions ??= await deletionsOf(this.key);
+    const deleted = revisions.findLast(one => one < revision);
+    if (deleted) return deletionRow(deleted, "deleted");
+    return end(isCompacted ? compacted : "The key did not exist before this.");
   }
 }

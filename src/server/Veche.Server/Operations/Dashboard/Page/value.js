@@ -25,6 +25,7 @@ export const readableText = value => jsonOf(value) ?? textOf(value) ?? crlfText(
 export class ValueField {
   /** JSON is shown formatted until the user chooses another form. */
   prefersJson = true;
+  isEditable = false;
 
   constructor(onChange = () => {}) {
     this.field = make("textarea", { spellcheck: "false", autocapitalize: "off", "aria-label": "Value", rows: 10, oninput: () => {
@@ -49,11 +50,23 @@ export class ValueField {
   replace(value, form = formOf(value)) {
     this.value = value;
     this.choice.value = this.form = form ?? "hex";
-    this.field.readOnly = !form;
+    this.isCut = !form;
     this.field.value = this.shown = form ? forms[form].show(value) : hexText(value.subarray(0, maxHexBytes));
     this.field.hidden = false;
     this.formatted.hidden = true;
-    this.note.textContent = form ? "" : `the first ${sizeText(maxHexBytes)}, read-only`;
+    this.showAccess();
+  }
+
+  allowEditing(isEditable) {
+    if (isEditable === this.isEditable) return;
+    this.isEditable = isEditable;
+    this.showAccess();
+  }
+
+  showAccess() {
+    this.field.readOnly = this.isCut || !this.isEditable;
+    if (this.isCut) this.note.textContent = `the first ${sizeText(maxHexBytes)}, read-only`;
+    else this.note.textContent = this.field.hidden && this.isEditable ? "choose Text to edit" : "";
   }
 
   /** @throws when the text is not valid in its form. */
@@ -61,11 +74,14 @@ export class ValueField {
     return this.field.value === this.shown ? this.value : forms[this.form].parse(this.field.value);
   }
 
-  get isChanged() {
+  get isChanged() { return !this.holds(this.stored); }
+
+  /** Text that is not valid in its form is no value. */
+  holds(value) {
     try {
-      return !areEqual(this.get(), this.stored);
+      return areEqual(this.get(), value);
     } catch {
-      return true;
+      return false;
     }
   }
 
@@ -77,7 +93,7 @@ export class ValueField {
     this.formatted.hidden = false;
     this.field.hidden = true;
     this.choice.value = "json";
-    this.note.textContent = "choose Text to edit";
+    this.showAccess();
     return true;
   }
 

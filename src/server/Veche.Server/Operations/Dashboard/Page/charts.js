@@ -1,5 +1,7 @@
 // The last hour in pictures, all with the same axis of time and one cursor. Elections and alarms are marks in each of them.
 
+/* global uPlot */
+
 import { make, say, find } from "./dom.js";
 import { at, bytes, rough, time } from "./format.js";
 import { endedAt } from "./lag.js";

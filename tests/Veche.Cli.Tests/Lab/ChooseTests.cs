@@ -6,8 +6,8 @@ namespace Veche.Cli.Tests.Lab;
 public sealed class ChooseTests
 {
     [Theory]
-    [InlineData("--servers 3", "normal | eventual", "`raft`")]
-    [InlineData("--servers 5", "normal | eventual", "`raft`")]
+    [InlineData("--servers 3", "normal | eventual", "`kafka min.insync.replicas=2`")]
+    [InlineData("--servers 5", "normal | eventual", "`kafka min.insync.replicas=2`")]
     [InlineData("--servers 5 --only vr", "normal | strong", "`vr disk=true`")]
     [InlineData("--only kafka", "normal | strong", "none; best available (eventual): `kafka log.flush.interval.messages=1 min.insync.replicas=2`")]
     [InlineData("--servers 3", "disposable | strong", "`raft`")]

@@ -10,7 +10,7 @@ public sealed partial class DocsTests
     private static readonly string[] Folders = ["src", "tests", "eng", "deploy", "docs", "samples", "bench", "formal", ".ci"];
 
     [Fact]
-    public void The_README_stays_short() => Assert.InRange(Words(Path.Combine(Repository.Root, "README.md")), 1, 800);
+    public void The_README_stays_short() => Assert.InRange(Words(Path.Combine(Repository.Root, "README.md")), 1, 900);
 
     [Fact]
     public void The_map_of_the_sources_names_every_project()

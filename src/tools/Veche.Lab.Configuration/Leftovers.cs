@@ -91,6 +91,15 @@ internal static partial class Leftovers
             reading.Assume("each container has a machine and a disk of its own");
         }
 
+        // Their servers would be counted together.
+        Containers.Definition[] definitions = [.. reading.Containers.Select(static server => server.Service!.Definition).OfType<Containers.Definition>()];
+        string? space = definitions.Select(static definition => definition.Namespace).FirstOrDefault(static name => name is not null);
+        if (definitions.Distinct().GroupBy(static definition => (definition.Kind.Value, definition.Name)).SelectMany(static same => same.Skip(1))
+            .Concat(definitions.Where(definition => (definition.Namespace ?? space) != space)).FirstOrDefault() is { } other)
+        {
+            reading.Gap(other.Kind, "this is a second cluster, with the same name or in another namespace; check the resources of each by themselves");
+        }
+
         foreach (Containers.Service server in reading.Containers.Select(static container => container.Service!).Where(static server => server.Replicas != 0))
         {
             if (server.IsBuilt || (server.Image is not null && !dialect.HasImage(server)))
@@ -100,12 +109,12 @@ internal static partial class Leftovers
 
             if (!server.HasVolume)
             {
-                reading.Gap(
-                    server.Origin, "without a persistent volume a new pod has no data, which is not modelled", Doubt.Kept | Doubt.Recovery, During.Faults);
+                const string Why = "without a persistent volume a new container has no data, which is not modelled";
+                reading.Gap(server.Origin, Why, Doubt.Kept | Doubt.Recovery, During.Faults);
             }
         }
     }
 
     [GeneratedRegex("[^A-Za-z0-9]+|(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])")]
-    private static partial Regex Separator();
+    public static partial Regex Separator();
 }

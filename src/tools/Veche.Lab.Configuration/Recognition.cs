@@ -33,15 +33,22 @@ internal static class Recognition
     public static Document[] DocumentsFor(Dialect dialect, Source[] sources, SourceFiles files, Func<Document, bool>? takes = null)
     {
         Document[] all = [.. sources.SelectMany(source => DocumentsOf(dialect, source, files))];
-        var mounts = new MountedFiles(all.ToLookup(static document => document.ConfigMap), dialect.Lines, files);
-        Document[] own =
-        [
-            .. all.Where(document => document.ConfigMap is null && takes?.Invoke(document) != false)
-                .Where(document => document is { IsService: false, IsUri: false } || dialect.Has(document) || dialect.IsMentionedBy(document)),
-        ];
+        ILookup<string?, Document> maps = all.ToLookup(static document => document.ConfigMap);
+        HashSet<string> mounted = [.. all.SelectMany(static document => document.Service?.Mounts ?? []).Select(static mount => mount.Origin.Value)];
+        IEnumerable<Document> loose =
+            from map in all
+            where map is { ConfigMap: { } name, Entries.Count: > 0 } && !mounted.Contains(name) && MountedFiles.HasBearing(name)
+            select Document.ToSearch(map.Entries[0], map.ConfigMap!, map.Entries.Where(static key => MountedFiles.HasBearing(key.Name)));
+        Document[] own = [.. maps[null].Concat(loose).Where(document => takes?.Invoke(document) != false && Bears(document))];
+        var mounts = new MountedFiles(maps, dialect.Lines, files);
         return own.Length > 0 || sources.Length == 0
-            ? [.. own.SelectMany(document => document.IsService ? mounts.With(document) : [document])]
+            ? [.. own.SelectMany(document => document.IsService ? mounts.With(document) : [document]).Where(one => !one.IsUri || dialect.Has(one))]
             : throw new LabException($"{sources[0].Name} has nothing that runs or uses {dialect.Name}");
+
+        // An application's container counts if a name that matters is among its variables or in what it mounts.
+        bool Bears(Document document) => document is { IsService: false, IsUri: false } || dialect.Has(document)
+            || (document.IsService && !Dialect.All.Any(other => other.IsServer(document))
+                && new MountedFiles(maps, dialect.Lines, new SourceFiles()).With(document).Any(dialect.IsMentionedBy));
     }
 
     /// <summary>By what it holds, and only then by its name.</summary>

@@ -36,6 +36,9 @@ internal sealed class Setup(LabSystem system)
     /// <summary>Where its servers are defined; null without a file.</summary>
     public Entry? Origin { get; set; }
 
+    /// <summary>The services or workloads that run its servers.</summary>
+    public string[] ServerNames { get; set; } = [];
+
     public bool IsInDoubt => Gaps.Count > 0;
 
     /// <summary>How many settings have no bearing on the answer.</summary>

@@ -134,6 +134,7 @@ internal sealed record SetupReader(string? System, string[] Files, string[] Sets
         setup.Gaps.AddRange(gaps);
         setup.Origin = reading.Containers.Select(static container => container.Service!.Origin)
             .Concat(documents.Where(static document => !document.IsOverride).SelectMany(static document => document.Entries)).FirstOrDefault();
+        setup.ServerNames = [.. reading.Containers.Select(static container => container.Service!.Name).Distinct()];
         (setup.Ignored, setup.Spell) = (reading.Ignored.Count(), (name, value) => dialect.Spell(reading, name, value));
         return reading;
     }

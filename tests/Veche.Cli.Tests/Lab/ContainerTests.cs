@@ -15,6 +15,13 @@ public sealed class ContainerTests : IDisposable
     private const string Cnpg = "c.yaml>{apiVersion: postgresql.cnpg.io/v1, kind: Cluster, metadata: {name: a}, spec: {instances: ";
     private const string Mongo = "c.yml>services:\n  a: &a {image: 'mongo:7', command: [--replSet, rs]}\n  b: *a\n  c: *a\n";
 
+    private const string Community = "{apiVersion: mongodbcommunity.mongodb.com/v1, kind: MongoDBCommunity, spec: {members: 3, version: 7.0.2";
+    private const string Application =
+        "---\n{apiVersion: v1, kind: Pod, spec: {containers: [{image: shop}], volumes: [{configMap: {name: m}}]}}\n";
+
+    private const string Map = "---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: m}, data: {application.properties: spring.kafka.producer.acks=1}}";
+    private const string Secret = "m.yaml>" + Community + "}}\n---\n{apiVersion: v1, kind: Secret, ";
+
     private readonly Configurations _files = new();
 
     public void Dispose() => _files.Dispose();
@@ -22,7 +29,21 @@ public sealed class ContainerTests : IDisposable
     [Theory]
     [InlineData(Strimzi + Pool, "kafka 3 min.insync.replicas=2 replication.factor=3")]
     [InlineData(Strimzi + Pool + OfStrimzi + "KafkaTopic\nspec: {replicas: 3, config: {min.insync.replicas: 1}}", "kafka 3 replication.factor=3")]
+    [InlineData(Strimzi + Pool + Application + Map, "kafka 3 acks=1 min.insync.replicas=2 replication.factor=3")]
+    [InlineData(Secret + "stringData: {URL: 'mongodb://a/?w=1'}}", "mongodb 3 w=1")]
+    [InlineData(Secret + "data: {URL: bW9uZ29kYjovL2EvP3c9MQo=}}", "mongodb 3 w=1")]
+    [InlineData(
+        "c.yml>services: {a: {image: 'apache/kafka:4.1.0'}, shop: {image: shop, env_file: -a.env}} | -a.env>KAFKA_ACKS=1",
+        "kafka 1 acks=1 replication.factor=1")]
+    [InlineData(
+        "c.yml>services: {a: {image: 'mongo:7'}, shop: {image: shop, env_file: -a.env}} | -a.env>DB_URL=mongodb://a/?w=0\nPG_URL=postgres://b/c",
+        "mongodb 1 w=0")]
+    [InlineData("c.yml>services: {a: {image: postgres, tmpfs: [/tmp, /run], volumes: ['data:/data']}}", "postgresql 1 ")]
     [InlineData(Strimzi + Pool + OfStrimzi + "KafkaTopic\nspec: {replicas: 2}", "kafka 2 min.insync.replicas=2 replication.factor=2")]
+    [InlineData(
+        "c.yml>services: {a: {image: 'apache/kafka:4.1.0'},"
+            + " init: {image: kafka, command: 'kafka-configs.sh --add-config min.insync.replicas=1,unclean.leader.election.enable=true'}}",
+        "kafka 1 replication.factor=1 unclean.leader.election.enable=true")]
     [InlineData(Cnpg + "1}}", "postgresql 1 ")]
     [InlineData(
         "z.yaml>{apiVersion: acid.zalan.do/v1, kind: postgresql, spec: {numberOfInstances: 2, patroni: {synchronous_mode: true}}}",
@@ -67,6 +88,15 @@ public sealed class ContainerTests : IDisposable
     [InlineData("c.yml>services: {a: {build: ., command: redis-server}}", "built into this image")]
     [InlineData(Mongo + "  d: {image: mongo, command: sh /s.sh, volumes: ['./-s.sh:/s.sh'], scale: 0} | -s.sh>rs.addArb(c)", "addArb stands where")]
     [InlineData(Mongo + "  shop: {build: ., environment: {DB_WRITE_CONCERN: 1}}", "writeConcern stands where")]
+    [InlineData(Strimzi + Pool + Map, "acks stands where")]
+    [InlineData(Strimzi + Pool + OfStrimzi + "KafkaBridge\nspec: {producer: {config: {acks: 1}}}", "acks stands where")]
+    [InlineData(Cnpg + "1, bootstrap: {initdb: {postInitSQL: [ALTER SYSTEM SET fsync = off]}}}}", "fsync stands where")]
+    [InlineData("m.yaml>" + Community + ", additionalConnectionStringConfig: {w: 1}}}", "w stands where")]
+    [InlineData("m.yaml>" + Community + "}}\n---\n" + Community + "}}", "a second cluster")]
+    [InlineData(
+        "m.yaml>" + Community + "}, metadata: {name: a, namespace: a}}\n---\n" + Community + "}, metadata: {name: b, namespace: b}}", "a second cluster")]
+    [InlineData("c.yml>services: {a: {image: postgres, tmpfs: /var/lib/postgresql/data, volumes: ['logs:/logs']}}", "without a persistent volume")]
+    [InlineData("c.yml>services: {a: {image: postgres, volumes: [{type: tmpfs, target: /data}]}}", "without a persistent volume")]
     public void What_a_container_hides_is_named(string files, string named) =>
         Assert.Contains(_files.Read(files).Gaps, gap => gap.Text.Contains(named, StringComparison.Ordinal));
 

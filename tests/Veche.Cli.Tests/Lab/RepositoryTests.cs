@@ -37,10 +37,33 @@ public sealed class RepositoryTests : IDisposable
         "base/a.yaml>{apiVersion: postgresql.cnpg.io/v1, kind: Cluster, spec: {instances: 3}}"
             + " | live/kustomization.yaml>resources:\n- ../base\npatches:\n- path: fewer.yaml",
         "kubectl kustomize")]
+    [InlineData(
+        "base/a.yaml>{apiVersion: postgresql.cnpg.io/v1, kind: Cluster, spec: {instances: 3}} | eu/kustomization.yaml>resources: [../base]"
+            + " | live/kustomization.yaml>{apiVersion: v1, kind: Kustomization, resources: ['../eu/'], patches: [{path: fewer.yaml}]}",
+        "live | veche")]
     public void A_file_that_another_changes_is_not_judged(string files, string advice)
     {
         _files.Write(files);
         Assert.Contains(advice, SourceTree.Scan(_files.Root, static () => { })[0].Trouble, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("apache/kafka", "x/topics.tf>resource \"kafka_topic\" \"a\" {\n  replication_factor = 1\n}", "topics.tf:2: replication.factor stands")]
+    [InlineData("apache/kafka", "x/c.yaml>services: {shop: {image: shop, env_file: a.env}} | x/a.env>PRODUCER_ACKS_MODE=1", "a.env:1: acks stands")]
+    [InlineData("mongo", "x/init.js>db.adminCommand({setDefaultRWConcern: 1})", "init.js:1: setDefaultRWConcern stands")]
+    [InlineData("mongo", "x/shop.toml>url = 'mongodb://db/?w=1'", "shop.toml:1: w stands")]
+    [InlineData("postgis/postgis", "x/1.sql>ALTER ROLE shop SET synchronous_commit = off;", "1.sql:1: synchronous_commit stands")]
+    [InlineData("postgres", "x/appsettings.json>{\"Db\": \"Host=db;Options=-c synchronous_commit=off\"}", "json:1: synchronous_commit stands")]
+    [InlineData("redis", "x/a.json>{\"apiVersion\": \"a.io/v1\", \"kind\": \"PostgresCluster\"}", "a.json:1: this kind of resource is not read")]
+    [InlineData("redis", "x/a.yaml>{apiVersion: a.io/v2, kind: HelmRelease, spec: {chart: {spec: {chart: redis}}}}", "this kind of resource is not read")]
+    [InlineData("redis", "x/topics.tf>replication_factor = 1", null)]
+    [InlineData("apache/kafka", "x/a.tf># acks = 1 | x/app.js>this.acks = {} | x/board.json>{\"title\": \"acks\"} | x/jmx.yaml>a: acks", null)]
+    public void What_no_cluster_reads_has_a_line_of_its_own(string image, string files, string? trouble)
+    {
+        _files.Write($"compose.yaml>services: {{db: {{image: {image}}}}} | {files}");
+        Cluster[] clusters = SourceTree.Scan(_files.Root, static () => { });
+        Assert.Equal(trouble is null ? 1 : 2, clusters.Length);
+        Assert.Contains(trouble ?? "none", clusters[^1].Trouble ?? "none", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -65,6 +88,11 @@ public sealed class RepositoryTests : IDisposable
         Assert.Equal(2, await WithAsync(offered));
         Assert.Equal(0, await WithAsync($"{offered} only a cache"));
         Assert.Equal(1, await WithAsync($"{offered.Replace("lost-dies", "lost-site", StringComparison.Ordinal)} only a cache"));
+
+        _files.Write(Shop.Replace("services:", "services:\n  ledger: {image: redis}", StringComparison.Ordinal));
+        Assert.Equal(1, await WithAsync($"{offered} only a cache"));
+        string both = (await Run.CommandAsync(check)).Error;
+        Assert.Equal(0, await WithAsync($"{both[both.IndexOf("- cluster", StringComparison.Ordinal)..].TrimEnd()} both are caches"));
     }
 
     [Fact]

@@ -25,6 +25,8 @@ internal sealed record Finding(string Cluster, CheckAnswer? Answer, string? Trou
     /// <summary>Where its servers are defined.</summary>
     internal (string File, int Line) Origin { get; init; } = (Cluster.Split(':')[0], 1);
 
+    internal string[] Servers { get; init; } = [];
+
     public Risk[] RisksFor(DataKind data, bool allowsOutage, AcceptedRisks accepted)
     {
         IEnumerable<Risk> risks = Answer is null ? [new Risk("unknown", null)] :
@@ -40,7 +42,7 @@ internal sealed record Finding(string Cluster, CheckAnswer? Answer, string? Trou
             }
             where kind is not null
             select new Risk(kind, failure);
-        return [.. risks.Select(risk => risk with { Reason = accepted.ReasonFor(Cluster, risk.Name) })];
+        return [.. risks.Select(risk => risk with { Reason = accepted.ReasonFor(Cluster, Servers, risk.Name) })];
     }
 
     /// <summary>The verdict in one line, with the likeliest failure or the first thing that is unknown.</summary>

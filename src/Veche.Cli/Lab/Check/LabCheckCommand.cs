@@ -39,7 +39,10 @@ internal sealed class LabCheckCommand
     /// <summary>The line that decides, where one of the usual ones does; otherwise where the servers are defined.</summary>
     private static Finding FindingOf(Cluster cluster, Setup setup, CheckAnswer answer)
     {
-        var finding = new Finding(cluster.Name.Length > 0 ? cluster.Name : $"{setup.Origin?.File}:{setup.System.Name}", answer, null);
+        var finding = new Finding(cluster.Name.Length > 0 ? cluster.Name : $"{setup.Origin?.File}:{setup.System.Name}", answer, null)
+        {
+            Servers = setup.ServerNames,
+        };
         UsedSetting? weak = setup.Used.FirstOrDefault(used => used.Line is not null && Remedies.Changes(setup.System.Name, used.Name, used.Value));
         return weak is not null ? finding with { Origin = (weak.File, weak.Line!.Value) }
             : setup.Origin is { } origin ? finding with { Origin = (origin.File, origin.Line) }

@@ -70,13 +70,16 @@ internal sealed class Requirement
         error.WriteLine($"To accept that, add this to {parsed.GetValue(_risks) ?? AcceptedRisks.UsualFile}, with your reason:");
         foreach ((Finding finding, Risk[] risks) in all.Where(static found => found.Risks.Any(static risk => risk.Reason is null)))
         {
-            error.WriteLine($"- cluster: '{SafeText.Name(finding.Cluster).Replace("'", "''", StringComparison.Ordinal)}'");
+            error.WriteLine($"- cluster: {Quoted(finding.Cluster)}");
+            error.Write(finding.Servers.Length > 1 ? $"  servers: [{string.Join(", ", finding.Servers.Select(Quoted))}]{error.NewLine}" : null);
             error.WriteLine($"  risks: [{string.Join(", ", risks.Where(static risk => risk.Reason is null).Select(static risk => risk.Name))}]");
             error.WriteLine("  reason:");
         }
 
         return ExitCode.Refused;
     }
+
+    private static string Quoted(string name) => $"'{SafeText.Name(name).Replace("'", "''", StringComparison.Ordinal)}'";
 
     private static string WhyNot(Risk[] open) =>
         open.Any(static risk => risk.Kind == "lost") ? "acknowledged writes can be lost"

@@ -32,6 +32,8 @@ internal static partial class ComposeFile
             Replicas = Service.Count(parts["deploy.replicas"].Concat(parts["scale"]).FirstOrDefault()),
             IsJob = command.Length > 0 && OneOff().IsMatch(name),
             IsBuilt = parts["build"].Any(),
+            HasVolume = !parts["volumes"].Any(static volume => volume is { Name: "type", Value: "tmpfs" })
+                && !parts["tmpfs"].Any(path => !parts["volumes"].Any() || !ScratchPath().IsMatch(path.Value)),
             Mounts =
             [
                 .. parts["env_file"].Where(static path => path.Name is not ("required" or "format"))
@@ -67,12 +69,15 @@ internal static partial class ComposeFile
 
     [GeneratedRegex("""
         ^services\.(?<service>.+?)\.(?<part>image|build|environment|command|entrypoint|env_file|extends|volumes|configs|ports|container_name|hostname|scale
-            |deploy\.replicas|healthcheck\.test)($|[.\[])
+            |tmpfs|deploy\.replicas|healthcheck\.test)($|[.\[])
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex ServicePart();
 
     [GeneratedRegex(@"\.(conf|cfg|properties|ya?ml|xml|sh|js|sql)(:|$)|/(conf(ig)?(\.d)?|users\.d|scripts?|docker-entrypoint-initdb\.d)/?(:|$)")]
     private static partial Regex SettingsPath();
+
+    [GeneratedRegex("^(/var)?/(tmp|run)/?(:|$)")]
+    private static partial Regex ScratchPath();
 
     [GeneratedRegex("init|setup|creat|seed|client|backup|migrat")]
     private static partial Regex OneOff();

@@ -1,13 +1,15 @@
+using System.Buffers.Text;
+using System.Text;
+using System.Text.RegularExpressions;
 using Veche.Lab.Configuration.Syntax;
 
 namespace Veche.Lab.Configuration.Containers;
 
-/// <summary>Makes documents of a Kubernetes resource: one for each container of a workload, or for a ConfigMap.</summary>
-internal static class KubernetesFile
+/// <summary>Makes documents of a Kubernetes resource: one for each container of a workload, or for a ConfigMap. Any other is only searched.</summary>
+internal static partial class KubernetesFile
 {
     private const int MaxContainers = 32;
 
-    /// <summary>Empty for a resource that configures no server.</summary>
     public static IEnumerable<Document> Read(string file, Fields resource)
     {
         if (resource["kind"] is not { } kind)
@@ -16,15 +18,39 @@ internal static class KubernetesFile
         }
 
         string name = resource["metadata.name"]?.Value ?? string.Empty;
-        return kind.Value switch
+        var definition = new Definition(kind, name, resource["metadata.namespace"]?.Value);
+        IEnumerable<Document> documents = kind.Value switch
         {
             "List" => resource.Items("items").SelectMany(item => Read(file, item)),
+            "CustomResourceDefinition" or "PrometheusRule" => [],
             "ConfigMap" => [new Document(file, [.. resource.Under("data").Settings]) { ConfigMap = name }],
             "StatefulSet" or "Deployment" or "ReplicationController" or "ReplicaSet" or "DaemonSet" or "Job" =>
                 Containers(file, resource, resource.Under("spec.template.spec"), name, kind.Value),
             "Pod" => Containers(file, resource, resource.Under("spec"), name, kind.Value),
-            _ => Operators.Read(file, resource, kind, name),
+            _ => WithRest([.. Operators.Read(file, resource, kind, name)], resource, definition),
         };
+        return documents.Select(document =>
+            document.Service is { Definition: null } service ? document with { Service = service with { Definition = definition } } : document);
+    }
+
+    /// <summary>Adds a document with all that the others leave out of the resource.</summary>
+    private static Document[] WithRest(Document[] documents, Fields resource, Definition definition)
+    {
+        HashSet<string> read = [.. documents.SelectMany(static document => document.Entries).Select(static entry => entry.Path)];
+        Entry[] rest =
+        [
+            .. resource.Under("spec").Entries.Where(entry => !read.Contains(entry.Path)),
+            .. resource.Under("stringData").Entries,
+            .. resource.Under("data").Entries.Where(static secret => Base64.IsValid(secret.Value))
+                .Select(static secret => secret with { Value = Encoding.UTF8.GetString(Convert.FromBase64String(secret.Value)).Trim() }),
+        ];
+        string program = (resource["spec.chart.spec.chart"] ?? resource["spec.source.chart"] ?? definition.Kind).Value;
+        Document searched = Document.ToSearch(definition.Kind, definition.Name, rest) with
+        {
+            Resource = documents.FirstOrDefault()?.Resource,
+            IsUnreadCluster = documents.Length == 0 && ClusterKind().IsMatch(program),
+        };
+        return [.. documents, searched];
     }
 
     private static IEnumerable<Document> Containers(string file, Fields resource, Fields pod, string name, string kind)
@@ -84,4 +110,9 @@ internal static class KubernetesFile
             Value = variable["value"]?.Value ?? (variable.Entries.Count > 1 ? $"${name.Value}" : string.Empty),
         }
         : null;
+
+    [GeneratedRegex(
+        "(kafka|postgres(ql)?|pg|mongodb|redis|valkey|zookeeper|ssandra|clickhouse|etcd)-?(cluster|installation|replication|failover|datacenter|ha)?$",
+        RegexOptions.IgnoreCase)]
+    private static partial Regex ClusterKind();
 }

@@ -15,13 +15,16 @@ internal sealed partial class MountedFiles(ILookup<string?, Document> maps, Nota
     private readonly Dictionary<string, Source[]?> _mounted = [];
     private readonly HashSet<string> _read = [];
 
+    /// <summary>False for files and ConfigMaps of logging and monitoring, whose rules have the names of many settings.</summary>
+    public static bool HasBearing(string name) => !WithoutBearing().IsMatch(name);
+
     /// <summary>The container with the variables of its files, and a document for each file that no earlier container has.</summary>
     public IEnumerable<Document> With(Document container)
     {
         Service service = container.Service!;
         List<Entry> settings = [];
         List<Source> sources = [];
-        foreach ((Entry origin, bool isEnvironment) in service.Mounts.Where(static mount => !WithoutBearing().IsMatch(mount.Origin.Value)))
+        foreach ((Entry origin, bool isEnvironment) in service.Mounts.Where(static mount => HasBearing(mount.Origin.Value)))
         {
             if (SourcesOf(service, origin) is not { } found)
             {
@@ -35,11 +38,15 @@ internal sealed partial class MountedFiles(ILookup<string?, Document> maps, Nota
             }
             else
             {
-                sources.AddRange(found.Where(static source => !WithoutBearing().IsMatch(Path.GetFileName(source.Title))));
+                sources.AddRange(found.Where(static source => HasBearing(Path.GetFileName(source.Title))));
             }
         }
 
         Document[] mounted = [.. sources.Concat(Initiations(container)).Where(source => _read.Add(source.Text.Trim())).SelectMany(Read)];
+
+        // The connection strings of a ConfigMap are documents already.
+        IEnumerable<Entry> variables = settings.Where(variable => !service.IsPod && variable.Notation != Notation.Flag);
+        mounted = [.. mounted, .. variables.Select(ConnectionString.In).OfType<Document>()];
         service = service with { Mounts = sources.Exists(static source => Configuration().IsMatch(source.Title)) ? service.Mounts : [] };
         return
         [

@@ -79,7 +79,10 @@ internal static class Operators
         pods = pods with { Image = $"mongo:{spec["version"]?.Value}", Addresses = [$"{pods.Name}-svc", $"{pods.Name}-0"] };
         Entry set = Named(pods.Origin, "replSet", pods.Name);
         IEnumerable<Entry> unread = spec.Items("memberConfig").SelectMany(static member => member.Entries).Concat(spec.Under("automationConfig").Entries)
-            .Take(1).Select(static entry => entry.Unread("the settings of single members are not read; give the output of rs.conf()"));
+            .Take(1).Select(static entry => entry.Unread("the settings of single members are not read; give the output of rs.conf()"))
+            .Concat(spec.Entries.Where(static entry => entry.Path.EndsWith("additionalConnectionStringConfig.w", StringComparison.Ordinal))
+                .Where(static w => w.Value != "majority")
+                .Select(static w => w.Unread("w stands where it is not read; give the connection string that the operator makes")));
         return
         [
             (Counted(pods, spec["members"]), [set, .. spec.Under("additionalMongodConfig").Settings, .. unread]),

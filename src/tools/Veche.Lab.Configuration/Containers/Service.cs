@@ -8,6 +8,9 @@ namespace Veche.Lab.Configuration.Containers;
 /// <param name="IsEnvironment">It has variables, and no files.</param>
 internal sealed record Mount(Entry Origin, bool IsEnvironment = false);
 
+/// <summary>A Kubernetes resource.</summary>
+internal sealed record Definition(Entry Kind, string Name, string? Namespace);
+
 /// <summary>Containers that are alike: a service of Compose, a container of a Kubernetes workload, or those that an operator makes.</summary>
 internal sealed partial record Service(Entry Origin, string Name, string? Image)
 {
@@ -18,13 +21,16 @@ internal sealed partial record Service(Entry Origin, string Name, string? Image)
 
     public bool IsPod { get; init; }
 
+    /// <summary>Null in Compose.</summary>
+    public Definition? Definition { get; init; }
+
     /// <summary>It runs to its end, so it is no server.</summary>
     public bool IsJob { get; init; }
 
     /// <summary>Compose builds its image.</summary>
     public bool IsBuilt { get; init; }
 
-    /// <summary>False when its data go with the pod.</summary>
+    /// <summary>False when its data go with the container.</summary>
     public bool HasVolume { get; init; } = true;
 
     public Mount[] Mounts { get; init; } = [];

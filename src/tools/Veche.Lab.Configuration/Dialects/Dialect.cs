@@ -47,8 +47,8 @@ internal abstract class Dialect
     /// <summary>True for one of those that the reading has taken from elsewhere.</summary>
     public virtual bool IsSettled(Reading reading, string name) => false;
 
-    /// <summary>Whether a container that runs no server, such as an application's, has one of those names.</summary>
-    public bool IsMentionedBy(Document container) => container.IsService && Mention([container], DecisiveNames) && !All.Any(other => other.IsServer(container));
+    /// <summary>Whether a document has one of those names, or is a connection string for this program.</summary>
+    public bool IsMentionedBy(Document document) => document.IsUri ? Has(document) : Mention([document], DecisiveNames);
 
     public int MarksIn(Document document) => document.Entries.Where(static entry => entry.Notation is not (Notation.Script or Notation.Unread))
         .Select(entry => KeyOf(document, entry).Name).Intersect(Marks).Count();

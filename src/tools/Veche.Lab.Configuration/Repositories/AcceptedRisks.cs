@@ -4,15 +4,15 @@ using Veche.Lab.Configuration.Syntax;
 namespace Veche.Lab.Configuration.Repositories;
 
 /// <summary>The risks that a team has accepted for its clusters, each with a reason.</summary>
-internal sealed class AcceptedRisks(IReadOnlyDictionary<(string Cluster, string Risk), string> reasons)
+internal sealed class AcceptedRisks(IReadOnlyList<(string Cluster, string Risk, string[] Servers, string Reason)> risks)
 {
     public const string UsualFile = "veche-risks.yaml";
 
-    public static AcceptedRisks None { get; } = new(new Dictionary<(string, string), string>());
+    public static AcceptedRisks None { get; } = new([]);
 
     public static AcceptedRisks Read(string file)
     {
-        Dictionary<(string, string), string> reasons = [];
+        List<(string, string, string[], string)> risks = [];
         Entry[] entries = [.. new YamlSyntax(file, new SourceFiles().Read(file)).Read().SelectMany(static document => document)];
         Fields[] items = new Fields(entries).Items(string.Empty);
         if (items.Sum(static item => item.Entries.Count) < entries.Length)
@@ -27,15 +27,16 @@ internal sealed class AcceptedRisks(IReadOnlyDictionary<(string Cluster, string 
                 throw new LabException($"{item.Entries[0].Place}: an accepted risk needs a cluster, a list of risks and a reason");
             }
 
-            foreach (Entry risk in item.Words("risks"))
-            {
-                reasons[(cluster.Value, risk.Value)] = reason.Value;
-            }
+            string[] servers = [.. item.Words("servers").Select(static server => server.Value)];
+            risks.AddRange(item.Words("risks").Select(risk => (cluster.Value, risk.Value, servers, reason.Value)));
         }
 
-        return new AcceptedRisks(reasons);
+        return new AcceptedRisks(risks);
     }
 
-    /// <summary>Null if it is not accepted.</summary>
-    public string? ReasonFor(string cluster, string risk) => reasons.GetValueOrDefault((cluster, risk));
+    /// <summary>Null if it is not accepted. Several servers must be named, so that a new database does not inherit what was accepted for a cache.</summary>
+    public string? ReasonFor(string cluster, string[] servers, string risk) => risks
+        .Where(item => (item.Cluster, item.Risk) == (cluster, risk) && (item.Servers is [] ? servers.Length < 2 : servers.All(item.Servers.Contains)))
+        .Select(static item => item.Reason)
+        .LastOrDefault();
 }

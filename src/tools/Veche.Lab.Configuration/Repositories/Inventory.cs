@@ -20,34 +20,38 @@ internal static partial class Inventory
         ];
 
         // Beside one other system, these are its coordination service.
-        return clusters.Where(static cluster => cluster.Dialect is not ZooKeeperDialect).ToArray() is [{ Dialect: KafkaDialect or ClickHouseDialect } only]
+        Cluster[] known =
+            clusters.Where(static cluster => cluster.Dialect is not ZooKeeperDialect).ToArray() is [{ Dialect: KafkaDialect or ClickHouseDialect } only]
             ? [only]
             : sources.FirstOrDefault(source => programs[source] is [_, ..] own && !clusters.Any(cluster => own.Contains(cluster.Dialect))) is null ? clusters
             : [];
+        return known.Length == 0 ? [] : [.. known, .. Unread(sources)];
     }
 
     /// <summary>
     /// The clusters of a repository: one for each Compose file and system, for each resource of an operator, and for the manifests or the plain files of one
     /// system in a directory. A client's file joins those whose address it has.
     /// </summary>
-    public static Cluster[] OfRepository(Source[] sources)
+    /// <param name="sources">The files that could be parsed.</param>
+    /// <param name="mentions">Of all files. One that no cluster of its system reads gets a line of its own.</param>
+    public static Cluster[] OfRepository(Source[] sources, IEnumerable<Mention> mentions)
     {
-        string[] mounted =
-        [
-            .. from source in sources
-               where !source.IsManifest
-               from mount in DocumentsOf(source).SelectMany(static document => document.Service?.Mounts ?? [])
-               select Path.GetFullPath(Path.Combine(DirectoryOf(source), mount.Origin.Value)),
-        ];
-        sources = [.. sources.Where(source => !mounted.Contains(Path.GetFullPath(source.Name)) && !mounted.Contains(Path.GetFullPath(DirectoryOf(source))))];
+        ILookup<string, Source> mounts = (
+            from source in sources
+            where !source.IsManifest
+            from mount in DocumentsOf(source).SelectMany(static document => document.Service?.Mounts ?? [])
+            select (Path: Path.TrimEndingDirectorySeparator(Path.GetFullPath(Path.Combine(DirectoryOf(source), mount.Origin.Value))), source))
+            .ToLookup(static mount => mount.Path, static mount => mount.source);
+        IEnumerable<Source> Mounting(string file) => mounts[Path.GetFullPath(file)].Concat(mounts[Path.GetDirectoryName(Path.GetFullPath(file))!]);
         ILookup<string, Source> manifests = sources.Where(static source => source.IsManifest).ToLookup(DirectoryOf);
-        Found[] servers = [.. Servers(sources)];
+        Found[] servers = [.. Servers([.. sources.Where(source => !Mounting(source.Name).Any())])];
+        HashSet<(Dialect, string)> read = [.. servers.Select(static server => (server.Dialect, server.Source.Name))];
+        bool IsRead(Dialect dialect, string file) => read.Contains((dialect, file)) || Mounting(file).Any(compose => read.Contains((dialect, compose.Name)));
         ILookup<Dialect, Source> clients = (
             from source in sources
             where !source.IsHelmValues
             from dialect in Dialect.All
-            where DocumentsOf(source).Any(document => dialect.Recognizes(document) && dialect.IsClient(document))
-                && !servers.Any(server => server.Source == source && server.Dialect == dialect)
+            where DocumentsOf(source).Any(document => dialect.Recognizes(document) && dialect.IsClient(document)) && !IsRead(dialect, source.Name)
             select (dialect, source)).ToLookup(static client => client.dialect, static client => client.source);
         List<Cluster> clusters = [];
         foreach (Found[] group in servers.GroupBy(static server => (server.Dialect, server.Document.Resource, PlaceOf(server))).Select(Enumerable.ToArray))
@@ -57,7 +61,7 @@ internal static partial class Inventory
             IEnumerable<Source> joined = clients[first.Dialect].Where(client => DocumentsOf(client).Any(document =>
                 (document.Resource is not null && document.Resource == first.Document.Resource) || addresses.Overlaps(HostsIn(document))));
             IEnumerable<Source> own = first.Source.IsManifest ? manifests[DirectoryOf(first.Source)] : group.Select(static server => server.Source);
-            clusters.Add(ClusterOf(first, PlaceOf(first), [.. own.Union(joined)]) with { Trouble = SourceTree.ChangesTo(first.Source, sources) });
+            clusters.Add(ClusterOf(first, PlaceOf(first), [.. own.Union(joined)]) with { Trouble = Overlays.ChangesTo(first.Source, sources) });
         }
 
         Cluster[] others =
@@ -71,8 +75,23 @@ internal static partial class Inventory
                from dialect in Recognition.Candidates(values, new())
                select new Cluster($"{values.Name}:{dialect.Name}", dialect, [values]),
         ];
-        return [.. clusters, .. others];
+        read.UnionWith(from cluster in clusters.Concat(others) from source in cluster.Sources select (cluster.Dialect!, source.Name));
+        IEnumerable<Cluster> strays =
+            from mention in mentions
+            where clusters.Exists(cluster => cluster.Dialect == mention.Dialect) && !IsRead(mention.Dialect, mention.File)
+            select Troubled(mention.File, mention.Dialect.Name, mention.Dialect,
+                $"{mention.File}:{mention.Line}: {mention.Name} stands where it is not read; check its cluster with that value in --set");
+        return [.. clusters, .. others, .. strays, .. Unread(sources)];
     }
+
+    private static IEnumerable<Cluster> Unread(Source[] sources) =>
+        from source in sources
+        from resource in DocumentsOf(source).Where(static document => document.IsUnreadCluster).Select(static document => document.Service!)
+        select Troubled(source.Name, resource.Name, null,
+            $"{resource.Origin.Place}: this kind of resource is not read; check the StatefulSets and ConfigMaps that it makes");
+
+    private static Cluster Troubled(string file, string what, Dialect? dialect, string trouble) =>
+        new($"{file}:{what}", dialect, [new Source(file, string.Empty)]) { Trouble = trouble };
 
     private static Cluster ClusterOf(Found server, string place, Source[] sources) =>
         new($"{place}:{server.Dialect.Name}{(server.Document.Resource is { } name ? $"/{name}" : null)}", server.Dialect, sources)

@@ -12,7 +12,7 @@ internal static partial class SourceTree
         [
             "kafka", "acks", "bootstrapservers", "bootstrap.servers", "log.dirs", "postgres", "patroni", "synchronous_", "wal_level", "mongo", "redis",
             "valkey", "sentinel", "appendonly", "zookeeper", "ticktime", "cassandra", "clickhouse", "insert_quorum", "etcd", "veche", "configmap",
-            "kustomization",
+            "kustomization", "image:", "image\"", "apiVersion",
         ],
         StringComparison.OrdinalIgnoreCase);
 
@@ -24,18 +24,24 @@ internal static partial class SourceTree
         {
             ShouldRecursePredicate = static (ref entry) => !Generated().IsMatch(entry.FileName)
                 && !(entry.FileName is "templates" && File.Exists(Path.Join(entry.Directory, "Chart.yaml"))),
-            ShouldIncludePredicate = static (ref entry) => !entry.IsDirectory && Candidate().IsMatch(entry.FileName) && entry.Length > 0,
+            ShouldIncludePredicate = static (ref entry) =>
+                !entry.IsDirectory && (Parsed().IsMatch(entry.FileName) || Other().IsMatch(entry.FileName)) && entry.Length > 0,
         };
         List<Source> sources = [];
+        List<Mention> mentions = [];
         List<Cluster> unread = [];
         foreach (string path in paths.Select(static path => Path.GetRelativePath(".", path).Replace('\\', '/')).Order(StringComparer.Ordinal))
         {
             onFile();
             string text = string.Empty;
+            bool isParsed = Parsed().IsMatch(Path.GetFileName(path));
             try
             {
                 text = new SourceFiles().Read(path);
-                if (text.AsSpan().ContainsAny(Words) || path.AsSpan().ContainsAny(Words))
+                bool isJson = path.EndsWith(".json", StringComparison.Ordinal);
+                isParsed |= isJson && text.Contains("\"apiVersion\"", StringComparison.Ordinal);
+                mentions.AddRange(isParsed || !isJson ? Mention.In(path, text) : []);
+                if (isParsed && (text.AsSpan().ContainsAny(Words) || path.AsSpan().ContainsAny(Words)))
                 {
                     var source = new Source(path, text);
                     source.Read(Notation.Property, new SourceFiles());
@@ -45,51 +51,28 @@ internal static partial class SourceTree
             catch (LabException exception)
             {
                 // Most YAML and XML has nothing to do with clusters, and need not be readable.
-                if (text.Length == 0 ? path.AsSpan().ContainsAny(Words) : Deployment().IsMatch(text))
+                if (isParsed && (text.Length == 0 ? path.AsSpan().ContainsAny(Words) : Deployment().IsMatch(text)))
                 {
                     unread.Add(new Cluster(path, null, []) { Trouble = exception.Message });
                 }
             }
         }
 
-        return [.. Inventory.OfRepository([.. sources]).Concat(unread).OrderBy(static cluster => cluster.Name, StringComparer.Ordinal)];
-    }
-
-    /// <summary>Says how to see the result if another file changes this one before it is deployed; otherwise null.</summary>
-    public static string? ChangesTo(Source source, Source[] all)
-    {
-        string directory = Path.GetDirectoryName(Path.GetFullPath(source.Name))!;
-        if (!source.IsManifest)
-        {
-            return ComposeName().IsMatch(Path.GetFileName(source.Name)) && Directory.EnumerateFiles(directory, "*compose.override.y*ml").Any()
-                ? "an override file changes it; run: docker compose config | veche lab check -"
-                : null;
-        }
-
-        Source? overlay = all.FirstOrDefault(other =>
-            Path.GetFileNameWithoutExtension(other.Name) == "kustomization" && Patches().IsMatch(other.Text) && Reference().Matches(other.Text).Any(path =>
-                Path.GetFullPath(Path.Combine(Path.GetDirectoryName(other.Name)!, path.Groups[1].Value)).TrimEnd('/') is var target
-                && (target == directory || target == Path.GetFullPath(source.Name))));
-        return overlay is null ? null : $"{overlay.Name} changes it; run: kubectl kustomize ./{Path.GetDirectoryName(overlay.Name)} | veche lab check -";
+        return [.. Inventory.OfRepository([.. sources], mentions).Concat(unread).OrderBy(static cluster => cluster.Name, StringComparer.Ordinal)];
     }
 
     [GeneratedRegex(@"^(\..*|node_modules|bin|obj|target|vendor|artifacts)$")]
     private static partial Regex Generated();
 
     [GeneratedRegex(@"^(\.env|appsettings.*\.json|[^.].*\.(ya?ml|properties|conf|cfg|env|xml|sql|sh))$", RegexOptions.IgnoreCase)]
-    private static partial Regex Candidate();
+    private static partial Regex Parsed();
+
+    /// <summary>These are only searched, except for JSON, which counts only if it has a Kubernetes resource.</summary>
+    [GeneratedRegex(@"\.(json|js|tf|tfvars|hcl|toml|ini|j2)$")]
+    private static partial Regex Other();
 
     [GeneratedRegex(
         @"image:.*(kafka|postgres|mongo|redis|valkey|zookeeper|cassandra|clickhouse|etcd)|strimzi\.io/v|cnpg\.io/v|zalan\.do/v|mongodb\.com/v|^bootstrap:",
         RegexOptions.Multiline)]
     private static partial Regex Deployment();
-
-    [GeneratedRegex(@"^(docker-)?compose\.ya?ml$")]
-    private static partial Regex ComposeName();
-
-    [GeneratedRegex(@"^(patches\w*|replicas|components|replacements):", RegexOptions.Multiline)]
-    private static partial Regex Patches();
-
-    [GeneratedRegex(@"^\s*- +([\w./-]+)\s*$", RegexOptions.Multiline)]
-    private static partial Regex Reference();
 }

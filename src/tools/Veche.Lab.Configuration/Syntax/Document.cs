@@ -18,6 +18,9 @@ internal sealed record Document(string Name, IReadOnlyList<Entry> Entries)
     /// <summary>Its name, if it is a ConfigMap.</summary>
     public string? ConfigMap { get; init; }
 
+    /// <summary>An operator or a chart that is not known makes a cluster of this resource.</summary>
+    public bool IsUnreadCluster { get; init; }
+
     /// <summary>From <c>--set</c>, which wins over files.</summary>
     public bool IsOverride { get; init; }
 
@@ -28,6 +31,13 @@ internal sealed record Document(string Name, IReadOnlyList<Entry> Entries)
     public HashSet<string> Names => field ??= [.. Entries.Select(static entry => entry.Name)];
 
     public bool IsUri => Entries is [{ Notation: Notation.Uri }, ..];
+
+    /// <summary>Settings of something that runs no server. They are only searched for names that matter, and for connection strings.</summary>
+    public static Document ToSearch(Entry origin, string name, IEnumerable<Entry> entries) =>
+        new(origin.File, [.. entries.Select(static entry => entry with { Notation = Notation.Script })])
+        {
+            Service = new Service(origin, name, null) { IsJob = true },
+        };
 
     /// <summary>What the program knows the entry as. It does not see the sections of the file that describes its container.</summary>
     public string NameOf(Entry entry) => IsService ? entry.Name : entry.Path;

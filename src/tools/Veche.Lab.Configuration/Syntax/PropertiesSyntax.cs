@@ -40,12 +40,17 @@ internal static partial class PropertiesSyntax
             Name = flag.Groups["name"].Value,
             Value = flag.Groups["value"].Success ? flag.Groups["value"].Value : "true",
         })
+        .SelectMany(static flag => flag.Carrier == "--add-config" ? Listed(flag) : [flag])
         .Prepend(command with { HasFlagsApart = true });
 
     /// <summary>The part of an entry's value that no other entry stands for.</summary>
     public static string RestOf(Entry entry) => entry.HasFlagsApart ? Flag().Replace(WithoutComments(entry.Value), " ") : WithoutComments(entry.Value);
 
-    private static string WithoutComments(string script) => Comment().Replace(script, string.Empty);
+    public static string WithoutComments(string script) => Comment().Replace(script, string.Empty);
+
+    /// <summary><c>kafka-configs</c> takes several settings with commas between them.</summary>
+    private static IEnumerable<Entry> Listed(Entry flag) => $"{flag.Name}={flag.Value}".Split(',')
+        .Select(static pair => pair.Split('=', 2)).Where(static pair => pair.Length == 2).Select(pair => flag with { Name = pair[0], Value = pair[1] });
 
     private static Entry EntryOf(string file, int number, string line)
     {

@@ -28,7 +28,7 @@ internal static partial class ShellJson
         """, RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture)]
     private static partial Regex Token();
 
-    [GeneratedRegex(@"members|settings|rs\.(add|remove)")]
+    [GeneratedRegex(@"members|settings|apiVersion|rs\.(add|remove)")]
     private static partial Regex LaterChange();
 
     [GeneratedRegex("""[{}]|"([^"\\\n]|\\.)*"?|'[^'\n]*'""")]

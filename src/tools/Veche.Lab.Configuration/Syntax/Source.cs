@@ -46,9 +46,9 @@ internal sealed partial class Source(string name, string text)
                 ?? throw new LabException($"{line.Place}: a connection string is one line that begins with mongodb://, mongodb+srv:// or postgresql://"))];
         }
 
-        bool isJson = first.StartsWith('{') || JsonName().IsMatch(Title) || ShellCall().IsMatch(first);
+        bool isJson = (first.StartsWith('{') && !content.Any(static line => line.Value == "---")) || JsonName().IsMatch(Title) || ShellCall().IsMatch(first);
         bool isProperties = PropertiesName().IsMatch(Title);
-        bool isYaml = isJson || YamlName().IsMatch(Title) || (!isProperties && YamlLine().IsMatch(first));
+        bool isYaml = isJson || first.StartsWith('{') || YamlName().IsMatch(Title) || (!isProperties && YamlLine().IsMatch(first));
         Document[] documents =
             first.StartsWith('<') ? [new Document(name, XmlSyntax.Read(name, text))]
             : Title.EndsWith(".sql", StringComparison.OrdinalIgnoreCase) || SqlLine().IsMatch(first) ? [new Document(name, [.. Sql()])]

@@ -35,7 +35,8 @@ internal static partial class Leftovers
         foreach (IGrouping<string, Document> file in reading.Documents.Where(static document => document is { IsOverride: false, MountedBy: null })
             .GroupBy(static document => document.Name))
         {
-            if (!file.Any(document => dialect.Has(document) || explained.Contains(document) || document.Entries.Any(reading.IsConsulted)))
+            IEnumerable<Document> mounted = reading.Documents.Where(document => document.MountedBy is { } by && file.Any(own => own.Service == by));
+            if (!file.Concat(mounted).Any(document => dialect.Has(document) || explained.Contains(document) || document.Entries.Any(reading.IsConsulted)))
             {
                 reading.Gap(null, $"nothing in {file.Key} shows that it configures this system; leave it out to judge the defaults");
             }

@@ -29,7 +29,7 @@ public sealed class ContainerTests : IDisposable
     [Theory]
     [InlineData(Strimzi + Pool, "kafka 3 min.insync.replicas=2 replication.factor=3")]
     [InlineData(Strimzi + Pool + OfStrimzi + "KafkaTopic\nspec: {replicas: 3, config: {min.insync.replicas: 1}}", "kafka 3 replication.factor=3")]
-    [InlineData(Strimzi + Pool + Application + Map, "kafka 3 acks=1 min.insync.replicas=2 replication.factor=3")]
+    [InlineData(Strimzi + Pool + " | shop.yaml>" + Application + Map, "kafka 3 acks=1 min.insync.replicas=2 replication.factor=3")]
     [InlineData(Secret + "stringData: {URL: 'mongodb://a/?w=1'}}", "mongodb 3 w=1")]
     [InlineData(Secret + "data: {URL: bW9uZ29kYjovL2EvP3c9MQo=}}", "mongodb 3 w=1")]
     [InlineData(

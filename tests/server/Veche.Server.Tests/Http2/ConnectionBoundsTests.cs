@@ -6,6 +6,7 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Time.Testing;
 using Veche.Api;
 using Veche.Server.Admission;
@@ -149,39 +150,94 @@ public sealed class ConnectionBoundsTests : IDisposable
         });
     }
 
-    /// <summary>Otherwise Kestrel's window would grow with each event, and it would end the connection after 2 GiB of them.</summary>
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Kestrel_gets_room_back_only_for_its_own_data(bool isItsOwn)
+    /// <summary>Kestrel can lose a later response when a window that has run out is refilled.</summary>
+    [Fact]
+    public async Task Kestrels_windows_stay_open_while_the_clients_are_shut()
     {
         var streams = new ClientStreams(_answers.Writer, _memory);
-        streams.Apply(new Settings(1 << 20, HasHeaderTableSize: false));
-        streams.AddConnectionWindow(1 << 20);
-        var begun = new TaskCompletionSource<PipeReader>(TaskCreationOptions.RunContinuationsAsynchronously);
+        streams.Apply(new Settings(0, HasHeaderTableSize: false));
+        var begun = new TaskCompletionSource<IDuplexPipe>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var fallback = new FallbackConnection(streams, _connection, ServeAsync, static _ => { });
         streams.Fallback = fallback;
-        ClientStream stream = Open(streams);
-        fallback.Open(stream, [.. Fields(_put)], isLast: false);
-        PipeReader kestrel = await begun.Task;
-        kestrel.AdvanceTo((await kestrel.ReadAsync()).Buffer.End);
-        if (!isItsOwn)
+        fallback.Open(Open(streams), [.. Fields(_put)], isLast: false);
+        IDuplexPipe kestrel = await begun.Task;
+        Stream input = kestrel.Input.AsStream();
+        await input.ReadExactlyAsync(new byte[Frame.Preface.Length]);
+        Assert.Equal(1 << 30, Settings.Read((await ReadAsync()).Payload).InitialWindowSize);
+        Assert.Equal((0, (1 << 30) - ClientStreams.DefaultWindow), await ReadWindowAsync());
+        Assert.Equal(FrameType.Headers, (await ReadAsync()).Type);
+
+        byte[] data = new byte[Frame.HeaderBytes + Frame.MaxPayloadBytes];
+        new Frame(Frame.MaxPayloadBytes, FrameType.Data, 0, 1).Write(data);
+        for (int step = 0; step < 2; step++)
         {
-            _ = streams.TakeOverData(stream);
+            for (int sent = 0; sent < FallbackConnection.WindowStepBytes; sent += Frame.MaxPayloadBytes)
+            {
+                await kestrel.Output.WriteAsync(data);
+            }
+
+            Assert.Equal((0, FallbackConnection.WindowStepBytes), await ReadWindowAsync());
+            Assert.Equal((1, FallbackConnection.WindowStepBytes), await ReadWindowAsync());
         }
-
-        streams.SendData(stream, new byte[1 << 20], isLast: false);
-
-        // Not before the socket has taken the data, or Kestrel could fill the member's memory for a client that does not read.
-        Assert.False(kestrel.TryRead(out _));
-        await streams.SentAsync();
-        Assert.Equal(isItsOwn, kestrel.TryRead(out _));
 
         Task ServeAsync(ConnectionContext inner)
         {
-            begun.SetResult(inner.Transport.Input);
+            begun.SetResult(inner.Transport);
             return NeverReadAsync(inner);
         }
+
+        async Task<(FrameType Type, int StreamId, byte[] Payload)> ReadAsync()
+        {
+            byte[] head = new byte[Frame.HeaderBytes];
+            await input.ReadExactlyAsync(head);
+            byte[] payload = new byte[BinaryPrimitives.ReadInt32BigEndian(head) >>> 8];
+            await input.ReadExactlyAsync(payload);
+            return ((FrameType)head[3], Frame.Read31Bits(head.AsSpan(5)), payload);
+        }
+
+        async Task<(int StreamId, int Bytes)> ReadWindowAsync()
+        {
+            (FrameType type, int streamId, byte[] payload) = await ReadAsync();
+            Assert.Equal(FrameType.WindowUpdate, type);
+            return (streamId, Frame.Read31Bits(payload));
+        }
+    }
+
+    [Theory]
+    [InlineData("room")]
+    [InlineData("reset")]
+    [InlineData("cancellation")]
+    public async Task A_handler_in_Kestrel_waits_for_its_client_until(string end)
+    {
+        var streams = new ClientStreams(_answers.Writer, _memory);
+        streams.Apply(new Settings(0, HasHeaderTableSize: false));
+        ClientStream stream = Open(streams);
+        streams.SendData(stream, new byte[100], isLast: false);
+        var lifetime = new RequestLifetime();
+        var call = new DefaultHttpContext();
+        call.Features.Set<IHttpRequestLifetimeFeature>(lifetime);
+        using var limit = new CancellationTokenSource();
+        var response = new PacedResponse(PipeWriter.Create(Stream.Null), call, streams, stream);
+        Task<FlushResult>[] writes = [response.WriteAsync(new byte[1], limit.Token).AsTask(), response.FlushAsync(limit.Token).AsTask()];
+        Assert.DoesNotContain(writes, static write => write.IsCompleted);
+
+        if (end == "cancellation")
+        {
+            await limit.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(writes));
+        }
+        else if (end == "reset")
+        {
+            streams.Close(stream);
+            Assert.All(await Task.WhenAll(writes), static result => Assert.True(result.IsCompleted));
+        }
+        else
+        {
+            streams.TryAddWindow(stream, 100);
+            Assert.All(await Task.WhenAll(writes), static result => Assert.False(result.IsCompleted));
+        }
+
+        Assert.Equal(end == "cancellation", lifetime.IsAborted);
     }
 
     /// <summary>gRPC ends a call at its deadline, while the method may still write.</summary>
@@ -525,4 +581,13 @@ public sealed class ConnectionBoundsTests : IDisposable
     }
 
     private sealed record Ends(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+
+    private sealed class RequestLifetime : IHttpRequestLifetimeFeature
+    {
+        public CancellationToken RequestAborted { get; set; }
+
+        public bool IsAborted { get; private set; }
+
+        public void Abort() => IsAborted = true;
+    }
 }

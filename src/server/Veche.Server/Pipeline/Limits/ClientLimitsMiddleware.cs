@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.IO.Pipelines;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -48,7 +49,9 @@ internal static class ClientLimitsMiddleware
             return;
         }
 
-        var response = new SpooledResponseBody(context.Features.GetRequiredFeature<IHttpResponseBodyFeature>(), connection);
+        IHttpResponseBodyFeature body = context.Features.GetRequiredFeature<IHttpResponseBodyFeature>();
+        PipeWriter transport = stream is null ? body.Writer : new PacedResponse(body.Writer, context, fallback!.Client, stream);
+        var response = new SpooledResponseBody(body, transport, connection);
         context.Response.RegisterForDispose(call);
         context.Response.RegisterForDispose(response);
         context.Features.Set(call);

@@ -5,7 +5,8 @@ using Veche.Server.Limits;
 namespace Veche.Server.Http;
 
 /// <summary>Spools what a handler writes, and gives it to Kestrel as the client reads. Kestrel would keep all of it in memory.</summary>
-internal sealed class SpooledResponseBody(IHttpResponseBodyFeature body, ConnectionMemory connection) : PipeWriter, IHttpResponseBodyFeature, IDisposable
+internal sealed class SpooledResponseBody(IHttpResponseBodyFeature body, PipeWriter transport, ConnectionMemory connection)
+    : PipeWriter, IHttpResponseBodyFeature, IDisposable
 {
     private readonly Spool _spool = new(connection);
     private volatile bool _isComplete;
@@ -15,8 +16,8 @@ internal sealed class SpooledResponseBody(IHttpResponseBodyFeature body, Connect
 
     public PipeWriter Writer => this;
 
-    /// <summary>Kestrel's own writer, for a handler that has spooled its response itself.</summary>
-    public PipeWriter Transport => body.Writer;
+    /// <summary>The writer behind the spool, for a handler that has spooled its response itself.</summary>
+    public PipeWriter Transport => transport;
 
     public override bool CanGetUnflushedBytes => true;
 
@@ -32,11 +33,11 @@ internal sealed class SpooledResponseBody(IHttpResponseBodyFeature body, Connect
     {
         if (_spool.Length == 0)
         {
-            return await body.Writer.FlushAsync(cancellationToken).ConfigureAwait(false);
+            return await transport.FlushAsync(cancellationToken).ConfigureAwait(false);
         }
 
         await _spool.DrainAsync(async (piece, _) =>
-            _isGone = _isGone || _isComplete || (await body.Writer.WriteAsync(piece, cancellationToken).ConfigureAwait(false)).IsCompleted)
+            _isGone = _isGone || _isComplete || (await transport.WriteAsync(piece, cancellationToken).ConfigureAwait(false)).IsCompleted)
             .ConfigureAwait(false);
         return new FlushResult(isCanceled: false, _isGone);
     }
@@ -59,14 +60,14 @@ internal sealed class SpooledResponseBody(IHttpResponseBodyFeature body, Connect
         }
         else if (_spool.Length is > 0 and long bytes && !_isComplete)
         {
-            _spool.Read(body.Writer.GetSpan((int)bytes)[..(int)bytes]);
-            body.Writer.Advance((int)bytes);
+            _spool.Read(transport.GetSpan((int)bytes)[..(int)bytes]);
+            transport.Advance((int)bytes);
         }
 
         _spool.Dispose();
     }
 
-    public override void CancelPendingFlush() => body.Writer.CancelPendingFlush();
+    public override void CancelPendingFlush() => transport.CancelPendingFlush();
 
     public override void Complete(Exception? exception = null) => throw new NotSupportedException("The response ends when its handler returns.");
 

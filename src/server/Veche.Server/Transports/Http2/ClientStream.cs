@@ -28,7 +28,10 @@ internal sealed class ClientStream(int id, CallMemory memory)
     /// <summary>Completes when Kestrel's response headers have been written; null unless <see cref="DirectResponses"/> writes the stream's DATA.</summary>
     public TaskCompletionSource? HeadersSent { get; set; }
 
-    /// <summary>Its DATA comes from Kestrel, which must be told of the client's window.</summary>
+    /// <summary>Bytes of Kestrel's DATA that were not yet returned to its window for the stream.</summary>
+    public int RelayedBytes { get; set; }
+
+    /// <summary>Its DATA comes from Kestrel.</summary>
     public bool IsRelayed => FallbackId != 0 && HeadersSent is null;
 
     /// <summary>END_STREAM is sent or queued.</summary>

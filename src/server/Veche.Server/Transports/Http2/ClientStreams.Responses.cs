@@ -103,7 +103,6 @@ internal sealed partial class ClientStreams
         {
             if (stream.TakesNoMoreData)
             {
-                ReturnToKestrel(stream, data.Length);
                 return;
             }
 
@@ -129,25 +128,22 @@ internal sealed partial class ClientStreams
         }
     }
 
+    /// <summary>Completes when nothing is queued on a stream any more, or it is closed.</summary>
+    public Task Drained(ClientStream stream)
+    {
+        lock (_lock)
+        {
+            return stream.HasQueued ? (stream.Drained ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task : Task.CompletedTask;
+        }
+    }
+
     /// <summary>Returns when enough of a stream's data has left for more to be made.</summary>
     /// <exception cref="OperationCanceledException">The stream has ended.</exception>
     public async Task DrainAsync(ClientStream stream, CancellationToken cancellationToken)
     {
-        Task? drained = null;
-        lock (_lock)
-        {
-            if (stream.HasQueued)
-            {
-                drained = (stream.Drained ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
-            }
-        }
-
+        Task drained = Drained(stream);
         _sender.Flush();
-        if (drained is not null)
-        {
-            await drained.WaitAsync(cancellationToken).ConfigureAwait(false);
-        }
-
+        await drained.WaitAsync(cancellationToken).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
         if (stream.TakesNoMoreData)
         {
@@ -279,15 +275,6 @@ internal sealed partial class ClientStreams
         stream.Drained = null;
     }
 
-    private void DropQueued(ClientStream stream)
-    {
-        if (stream.Queued is { Length: > 0 } queued)
-        {
-            ReturnToKestrel(stream, (int)queued.Length);
-            queued.Dispose();
-        }
-    }
-
     private void WaitForConnection(ClientStream stream)
     {
         if (stream.WaitsForConnection || stream.SendWindow <= 0)
@@ -358,16 +345,6 @@ internal sealed partial class ClientStreams
         FramesSent++;
         _connectionWindow -= bytes;
         stream.SendWindow -= bytes;
-        ReturnToKestrel(stream, bytes);
-    }
-
-    /// <summary>Kestrel may send as much again, if the data was its own.</summary>
-    private void ReturnToKestrel(ClientStream stream, int bytes)
-    {
-        if (stream.IsRelayed)
-        {
-            Fallback!.ReturnWindow(bytes);
-        }
     }
 
     private void AddHeaders(ClientStream stream, ReadOnlySpan<byte> block, bool isLast)
@@ -400,13 +377,6 @@ internal sealed partial class ClientStreams
             flags = 0;
         }
         while (!block.IsEmpty);
-    }
-
-    /// <summary>The socket has taken a batch of frames. Under the lock.</summary>
-    private void OnSent()
-    {
-        Fallback?.ReturnWindow(0);
-        SendBlocked();
     }
 
     /// <summary>Charges the connection for the frames that wait for the socket, and tells it whether it is behind.</summary>

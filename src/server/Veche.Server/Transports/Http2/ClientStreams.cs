@@ -24,7 +24,7 @@ internal sealed partial class ClientStreams
     public ClientStreams(PipeWriter transport, ConnectionMemory memory)
     {
         _memory = memory;
-        _sender = new FrameSender(transport, _lock, OnSent, memory);
+        _sender = new FrameSender(transport, _lock, SendBlocked, memory);
     }
 
     /// <summary>The connection to Kestrel; null until a call needs it.</summary>
@@ -136,13 +136,11 @@ internal sealed partial class ClientStreams
     }
 
     /// <summary>Notes a stream's identifier on the fallback connection.</summary>
-    /// <returns>How far the client has raised its window above the initial one.</returns>
-    public int HandOver(ClientStream stream, int fallbackId)
+    public void HandOver(ClientStream stream, int fallbackId)
     {
         lock (_lock)
         {
             stream.FallbackId = fallbackId;
-            return (int)Math.Max(0, stream.SendWindow - InitialWindow);
         }
     }
 
@@ -224,7 +222,7 @@ internal sealed partial class ClientStreams
 
         stream.IsClosed = true;
         _open.Remove(stream.Id);
-        DropQueued(stream);
+        stream.Queued?.Dispose();
         if (stream.FallbackId != 0)
         {
             Fallback!.Close(stream, isCancelled: !(stream.HasReceivedEnd && stream.HasSentEnd));

@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Connections;
 namespace Veche.Server.Http2;
 
 /// <summary>
-/// An HTTP/2 connection in memory to Kestrel, for the calls of a client that are not answered directly. The front is the client on it. The stream windows for
-/// responses pass through; all other windows, settings and pings do not. Nor do request bodies: handlers read them from the call's spool.
+/// An HTTP/2 connection in memory to Kestrel, for the calls of a client that are not answered directly. The front is the client on it. Windows,
+/// settings and pings do not pass through. Nor do request bodies: handlers read them from the call's spool.
 /// Its lock is taken after that of <see cref="ClientStreams"/>.
 /// </summary>
 internal sealed class FallbackConnection : IAsyncDisposable
@@ -15,8 +15,14 @@ internal sealed class FallbackConnection : IAsyncDisposable
     /// <summary>With this much that Kestrel has not read, the client's connection is not read either.</summary>
     public const int MaxUnreadBytes = 256 << 10;
 
-    /// <summary>Kestrel's connection window: the DATA that may wait for the client's window or socket.</summary>
-    private const int ResponseWindow = 1 << 20;
+    /// <summary>Kestrel gets its windows back in these steps.</summary>
+    public const int WindowStepBytes = 1 << 20;
+
+    /// <summary>
+    /// Kestrel's windows never run out; <see cref="PacedResponse"/> holds handlers back instead. A WINDOW_UPDATE for an empty window can race with the end of
+    /// the response, and Kestrel then never sends the response of the next call that reuses the stream object (dotnet/aspnetcore#53736).
+    /// </summary>
+    private const int ResponseWindow = 1 << 30;
 
     private readonly Lock _lock = new();
     private readonly ClientStreams _client;
@@ -31,7 +37,7 @@ internal sealed class FallbackConnection : IAsyncDisposable
     private readonly Task _served;
     private readonly Task _relayed;
     private int _lastId = -1;
-    private int _returnedBytes;
+    private int _relayedBytes;
     private volatile bool _isBehind;
     private volatile bool _isClosed;
 
@@ -48,7 +54,9 @@ internal sealed class FallbackConnection : IAsyncDisposable
         lock (_lock)
         {
             _requests.Writer.Write(Frame.Preface);
-            SetInitialWindow(client.InitialWindow);
+            Span<byte> setting = stackalloc byte[Settings.EntryBytes];
+            Settings.Write(setting, Setting.InitialWindowSize, ResponseWindow);
+            Add(FrameType.Settings, 0, 0, setting);
             AddNumber(FrameType.WindowUpdate, 0, ResponseWindow - ClientStreams.DefaultWindow);
         }
 
@@ -92,7 +100,7 @@ internal sealed class FallbackConnection : IAsyncDisposable
     {
         // Identifiers must increase, and a call that turns out not to be direct comes late.
         _lastId += 2;
-        int extraWindow = _client.HandOver(stream, _lastId);
+        _client.HandOver(stream, _lastId);
         ReadOnlySpan<byte> block = HeaderWriter.Block(Array.FindAll(fields, static field => field.NameText != "content-length"));
         lock (_lock)
         {
@@ -110,11 +118,6 @@ internal sealed class FallbackConnection : IAsyncDisposable
             }
             while (!block.IsEmpty);
         }
-
-        if (extraWindow > 0)
-        {
-            AddWindow(stream, extraWindow);
-        }
     }
 
     /// <summary>Passes on the end of a request.</summary>
@@ -125,43 +128,6 @@ internal sealed class FallbackConnection : IAsyncDisposable
             if (_streams.ContainsKey(stream.FallbackId))
             {
                 Add(FrameType.Data, Frame.EndStream, stream.FallbackId, default);
-            }
-        }
-    }
-
-    /// <summary>Passes on the client's WINDOW_UPDATE for a stream.</summary>
-    public void AddWindow(ClientStream stream, int increment)
-    {
-        lock (_lock)
-        {
-            if (_streams.ContainsKey(stream.FallbackId))
-            {
-                AddNumber(FrameType.WindowUpdate, stream.FallbackId, increment);
-            }
-        }
-    }
-
-    /// <summary>Passes on the client's SETTINGS_INITIAL_WINDOW_SIZE.</summary>
-    public void SetInitialWindow(int bytes)
-    {
-        Span<byte> setting = stackalloc byte[Settings.EntryBytes];
-        Settings.Write(setting, Setting.InitialWindowSize, bytes);
-        lock (_lock)
-        {
-            Add(FrameType.Settings, 0, 0, setting);
-        }
-    }
-
-    /// <summary>Kestrel's DATA was written or dropped. It gets the window back once the client's socket keeps up.</summary>
-    public void ReturnWindow(int bytes)
-    {
-        lock (_lock)
-        {
-            _returnedBytes += bytes;
-            if (_returnedBytes > ResponseWindow / 4 && !_client.IsBehind)
-            {
-                AddNumber(FrameType.WindowUpdate, 0, _returnedBytes);
-                _returnedBytes = 0;
             }
         }
     }
@@ -288,15 +254,41 @@ internal sealed class FallbackConnection : IAsyncDisposable
         }
     }
 
+    private void RelayData(Frame frame, ReadOnlySpan<byte> data)
+    {
+        ClientStream? stream;
+        lock (_lock)
+        {
+            _relayedBytes = ReturnWindow(0, _relayedBytes + data.Length);
+            if (!_streams.TryGetValue(frame.StreamId, out stream))
+            {
+                return;
+            }
+
+            stream.RelayedBytes = ReturnWindow(frame.StreamId, stream.RelayedBytes + data.Length);
+        }
+
+        _client.SendData(stream, data, frame.EndsStream);
+    }
+
+    /// <summary>Under the lock. Returns the bytes that are still owed.</summary>
+    private int ReturnWindow(int streamId, int bytes)
+    {
+        if (bytes < WindowStepBytes)
+        {
+            return bytes;
+        }
+
+        AddNumber(FrameType.WindowUpdate, streamId, bytes);
+        return 0;
+    }
+
     private void Relay(Frame frame, ReadOnlySpan<byte> payload)
     {
         switch (frame.Type)
         {
-            case FrameType.Data when Find(frame.StreamId) is { } stream:
-                _client.SendData(stream, payload, frame.EndsStream);
-                break;
             case FrameType.Data:
-                ReturnWindow(payload.Length);
+                RelayData(frame, payload);
                 break;
             case FrameType.RstStream when Find(frame.StreamId) is { } stream:
                 Close(stream, isCancelled: false);

@@ -143,10 +143,9 @@ internal sealed class FrameHandler(ClientStreams streams, RequestRouter requests
 
         var settings = Settings.Read(payload);
         streams.Apply(settings);
-        if (settings.InitialWindowSize is { } window)
+        if (settings.InitialWindowSize is not null)
         {
             budget.Spend(streams.Count / StreamsPerToken);
-            streams.Fallback?.SetInitialWindow(window);
         }
     }
 
@@ -172,10 +171,6 @@ internal sealed class FrameHandler(ClientStreams streams, RequestRouter requests
         else if (!streams.TryAddWindow(stream, increment))
         {
             requests.FailStream(streamId, Violation.StreamWindowOverflow);
-        }
-        else if (stream.IsRelayed)
-        {
-            streams.Fallback!.AddWindow(stream, increment);
         }
     }
 }

@@ -237,11 +237,11 @@ public sealed class ClientMemoryTests
         await waiting;
     }
 
-    internal static ClientMemory Create(ServerOptions options, Func<long>? stateBytes = null) => new(
+    internal static ClientMemory Create(ServerOptions options, Func<long>? stateBytes = null, Func<long>? freeBytes = null) => new(
         new MemoryBudget(options),
         stateBytes ?? (static () => 0),
         new LimitReport(new MetricRegistry(), new ServerLog(NullLogger.Instance)),
-        new ScratchSpace(options));
+        new ScratchSpace(options, freeBytes));
 
     /// <summary>Begins calls until one is refused, and returns how many were not.</summary>
     private static int Fill(Func<ConnectionMemory> connection, Precedence precedence) =>

@@ -56,7 +56,7 @@ public sealed class SpoolTests
         using var response = new Spool(Open(member));
         Assert.False(request.TryAppend(new byte[8 * MiB]));
         response.Append(new byte[8 * MiB]);
-        Assert.Equal((8 * MiB, 0, false), (response.Length, member.ScratchBytes, member.Scratch.HasRoom));
+        Assert.Equal((8 * MiB, 0, true), (response.Length, member.ScratchBytes, member.Scratch.HasFailed));
     }
 
     [Fact]
@@ -82,6 +82,24 @@ public sealed class SpoolTests
         Assert.Equal((32 * MiB, 0), (greedy.ScratchBytes, member.Report.Count(Limit.Eviction)));
         Assert.True(modest.TryAppend(new byte[6 * MiB]));
         Assert.Equal((0, 1), (greedy.ScratchBytes, member.Report.Count(Limit.Eviction)));
+    }
+
+    [Fact]
+    public void On_a_small_volume_a_modest_client_displaces_a_greedy_one_and_the_reserve_stays_free()
+    {
+        ClientMemory member = null!;
+        member = ClientMemoryTests.Create(Smallest, freeBytes: () => Smallest.ScratchReserveBytes + (70 * MiB) - member.Scratch.FileBytes);
+        ConnectionMemory greedy = Open(member);
+        using var large = new Spool(greedy);
+        using var modest = new Spool(Open(member));
+        Assert.False(large.TryAppend(new byte[100 * MiB]));
+        Assert.Equal((56 * MiB, 0), (greedy.ScratchBytes, member.Report.Count(Limit.Eviction)));
+        Assert.True(modest.TryAppend(new byte[6 * MiB]));
+        Assert.Equal((0, 1), (greedy.ScratchBytes, member.Report.Count(Limit.Eviction)));
+
+        // The closed connection has not returned its blocks yet.
+        Assert.False(modest.TryAppend(new byte[40 * MiB]));
+        Assert.Equal(64 * MiB, member.Scratch.FileBytes);
     }
 
     private static ConnectionMemory Open(ClientMemory member) => member.Open(client: null, static () => { });

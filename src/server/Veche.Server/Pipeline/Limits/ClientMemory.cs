@@ -119,13 +119,14 @@ internal sealed class ClientMemory
     /// <summary>Whether the scratch files are within their limit. At the limit, a modest client displaces a greedy one.</summary>
     public bool TryMakeScratchRoom(ConnectionMemory connection)
     {
-        if (ScratchBytes >= Budget.MaxScratchBytes && connection.ScratchBytes < Budget.MaxScratchBytes / 4)
+        long maxBytes = Scratch.MaxBytes;
+        if (ScratchBytes >= maxBytes && connection.ScratchBytes < maxBytes / 4)
         {
             long greedyBytes = Math.Max(4 * connection.ScratchBytes, Budget.PerConnectionBytes);
-            Close(one => one.ScratchBytes > greedyBytes ? one.ScratchBytes : 0, () => ScratchBytes >= Budget.MaxScratchBytes);
+            Close(one => one.ScratchBytes > greedyBytes ? one.ScratchBytes : 0, () => ScratchBytes >= maxBytes);
         }
 
-        return ScratchBytes < Budget.MaxScratchBytes;
+        return ScratchBytes < maxBytes;
     }
 
     public void Add(long heldBytes, long bufferedBytes, long scratchBytes)

@@ -60,7 +60,7 @@ internal sealed class ConnectionMemory : IDisposable
     /// <summary>A connection leaves as much of the memory for spools as it has.</summary>
     public bool HasBufferRoom => Member.BufferedBytes + BufferedBytes < Member.MaxBufferedBytes;
 
-    public bool HasSpoolRoom => HasBufferRoom || (Member.TryMakeScratchRoom(this) && Member.Scratch.HasRoom);
+    public bool HasSpoolRoom => HasBufferRoom || (Member.TryMakeScratchRoom(this) && !Member.Scratch.HasFailed);
 
     /// <summary>What a response may take beyond its needs, to be faster.</summary>
     public long SpareBytes => Math.Min(

@@ -95,9 +95,6 @@ internal sealed class MemoryBudget
     /// <summary>For this member's commands between proposal and answer. The rest of <see cref="Share.Replication"/> has their copies, and other members' commands.</summary>
     public long WriteBytes => Math.Clamp(Math.Min(TransitBytes / 12, this[Share.Replication] / 4), MiB, 32 * MiB);
 
-    /// <summary>The limit of all scratch files together.</summary>
-    public long MaxScratchBytes => _options.MaxScratchBytes;
-
     public StoreOptions Store { get; }
 
     public int MaxRequestBytes { get; }

@@ -240,6 +240,18 @@ public sealed class ConnectionBoundsTests : IDisposable
         Assert.Equal(end == "cancellation", lifetime.IsAborted);
     }
 
+    [Fact]
+    public async Task An_evicted_connection_resets_a_stream_instead_of_queueing_its_data()
+    {
+        var streams = new ClientStreams(_answers.Writer, _memory);
+        ClientStream stream = Open(streams);
+        _memory.Evict();
+        streams.SendData(stream, new byte[1 << 20], isLast: true);
+        await streams.SentAsync();
+        Assert.False(stream.HasQueued);
+        Assert.Equal(FrameType.RstStream, Assert.Single(Sent()).Frame.Type);
+    }
+
     /// <summary>gRPC ends a call at its deadline, while the method may still write.</summary>
     [Fact]
     public async Task No_message_follows_the_last_headers()

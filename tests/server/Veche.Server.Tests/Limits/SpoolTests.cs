@@ -56,7 +56,7 @@ public sealed class SpoolTests
         using var response = new Spool(Open(member));
         Assert.False(request.TryAppend(new byte[8 * MiB]));
         response.Append(new byte[8 * MiB]);
-        Assert.Equal((8 * MiB, 0, true), (response.Length, member.ScratchBytes, member.Scratch.HasFailed));
+        Assert.Equal((8 * MiB, 0, false), (response.Length, member.ScratchBytes, member.Scratch.HasRoom));
     }
 
     [Fact]
@@ -99,7 +99,35 @@ public sealed class SpoolTests
 
         // The closed connection has not returned its blocks yet.
         Assert.False(modest.TryAppend(new byte[40 * MiB]));
-        Assert.Equal(64 * MiB, member.Scratch.FileBytes);
+        Assert.Equal((64 * MiB, false), (member.Scratch.FileBytes, member.Scratch.HasRoom));
+        modest.Skip(MiB);
+        Assert.False(member.Scratch.HasRoom);
+        large.Dispose();
+        Assert.True(member.Scratch.HasRoom);
+    }
+
+    [Fact]
+    public void A_closed_connection_begins_no_large_response()
+    {
+        ConnectionMemory connection = Open(ClientMemoryTests.Create(Smallest));
+        Assert.True(connection.HasSpoolRoom);
+        connection.Evict();
+        Assert.False(connection.HasSpoolRoom);
+    }
+
+    [Fact]
+    public void The_memory_of_an_evicted_connection_is_used_again_only_when_it_has_ended()
+    {
+        ClientMemory member = ClientMemoryTests.Create(Smallest);
+        ConnectionMemory evicted = Open(member);
+        ConnectionMemory other = Open(member);
+        evicted.Add(0, member.MaxBufferedBytes);
+        evicted.Evict();
+        evicted.Evict();
+        Assert.Equal((ClientMemory.MinSendBytes, false), (member.SendBytes, other.MayBuffer(MiB, isSmall: false)));
+
+        evicted.Dispose();
+        Assert.Equal((0, true), (member.OccupiedBytes, other.MayBuffer(MiB, isSmall: false)));
     }
 
     private static ConnectionMemory Open(ClientMemory member) => member.Open(client: null, static () => { });

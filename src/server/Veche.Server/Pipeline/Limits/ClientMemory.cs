@@ -34,6 +34,7 @@ internal sealed class ClientMemory
     private long _tlsBytes;
     private long _bufferedBytes;
     private long _scratchBytes;
+    private long _evictedBytes;
 
     /// <param name="budget">The shares.</param>
     /// <param name="stateBytes">What leases, users and backups take.</param>
@@ -73,6 +74,9 @@ internal sealed class ClientMemory
     /// <summary>The memory of spools, and of frames that sockets have not taken.</summary>
     public long BufferedBytes => Volatile.Read(ref _bufferedBytes);
 
+    /// <summary>The same, with what evicted connections had. That is free only when their handlers have ended.</summary>
+    public long OccupiedBytes => BufferedBytes + Volatile.Read(ref _evictedBytes);
+
     public long ScratchBytes => Volatile.Read(ref _scratchBytes);
 
     public long TransitBytes => Requests.Bytes + Responses.Bytes + LargeResponses.Bytes + BufferedBytes;
@@ -86,7 +90,7 @@ internal sealed class ClientMemory
     public long MaxWorkBytes => MaxTransitBytes / 4;
 
     /// <summary>How much a transport gets at a time. It keeps that in memory until its client reads.</summary>
-    public int SendBytes => BufferedBytes < MaxBufferedBytes / 2 ? 112 << 10 : BufferedBytes < MaxBufferedBytes * 3 / 4 ? 48 << 10 : MinSendBytes;
+    public int SendBytes => OccupiedBytes < MaxBufferedBytes / 2 ? 112 << 10 : OccupiedBytes < MaxBufferedBytes * 3 / 4 ? 48 << 10 : MinSendBytes;
 
     private long LeftBytes => Budget[Share.Clients] - HeldBytes - _stateBytes();
 
@@ -122,7 +126,7 @@ internal sealed class ClientMemory
         long maxBytes = Scratch.MaxBytes;
         if (ScratchBytes >= maxBytes && connection.ScratchBytes < maxBytes / 4)
         {
-            long greedyBytes = Math.Max(4 * connection.ScratchBytes, Budget.PerConnectionBytes);
+            long greedyBytes = Math.Max(4 * connection.ScratchBytes, Math.Clamp(maxBytes / 128, MemoryBudget.MinPerConnectionBytes, Budget.PerConnectionBytes));
             Close(one => one.ScratchBytes > greedyBytes ? one.ScratchBytes : 0, () => ScratchBytes >= maxBytes);
         }
 
@@ -144,6 +148,8 @@ internal sealed class ClientMemory
             Close(static one => one.BufferedBytes, () => BuffersTooMuch);
         }
     }
+
+    public void AddEvicted(long bytes) => Interlocked.Add(ref _evictedBytes, bytes);
 
     /// <summary>A modest client displaces a greedy one. Leases that other members have granted cannot be refused, and displace any.</summary>
     private bool TryDisplace(long bytes, Precedence precedence, long ownBytes)

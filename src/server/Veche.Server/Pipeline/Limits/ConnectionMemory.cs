@@ -14,10 +14,11 @@ internal sealed class ConnectionMemory : IDisposable
     private long _heldBytes;
     private long _bufferedBytes;
     private long _scratchBytes;
+    private long _evictedBytes;
     private int _calls;
     private int _urgentCalls;
     private volatile bool _isBlocked;
-    private bool _isClosed;
+    private volatile bool _isClosed;
     private bool _hasLargeTlsWrites;
     private bool _hasLargeTlsReads;
 
@@ -37,6 +38,9 @@ internal sealed class ConnectionMemory : IDisposable
     public MemoryQueue Responses { get; }
 
     public bool HasTls { get; init; }
+
+    /// <summary>Nothing is charged any more. The calls of an evicted connection still run until it is aborted, so they must keep nothing new.</summary>
+    public bool IsClosed => _isClosed;
 
     /// <summary>The connection itself, its calls and its watches.</summary>
     public long HeldBytes => Volatile.Read(ref _heldBytes);
@@ -58,9 +62,9 @@ internal sealed class ConnectionMemory : IDisposable
     public bool IsFull => _isBlocked && (ScratchBytes > 0 || BufferedBytes >= Budget.PerConnectionBytes / 2);
 
     /// <summary>A connection leaves as much of the memory for spools as it has.</summary>
-    public bool HasBufferRoom => Member.BufferedBytes + BufferedBytes < Member.MaxBufferedBytes;
+    public bool HasBufferRoom => Member.OccupiedBytes + BufferedBytes < Member.MaxBufferedBytes;
 
-    public bool HasSpoolRoom => HasBufferRoom || (Member.TryMakeScratchRoom(this) && !Member.Scratch.HasFailed);
+    public bool HasSpoolRoom => !_isClosed && (HasBufferRoom || (Member.TryMakeScratchRoom(this) && Member.Scratch.HasRoom));
 
     /// <summary>What a response may take beyond its needs, to be faster.</summary>
     public long SpareBytes => Math.Min(
@@ -75,14 +79,14 @@ internal sealed class ConnectionMemory : IDisposable
 
     /// <summary>Whether a spool should grow in memory. Large ones leave half of it to small ones.</summary>
     public bool MayBuffer(int bytes, bool isSmall) =>
-        isSmall ? Member.BufferedBytes + bytes <= Member.MaxBufferedBytes : Member.BufferedBytes + BufferedBytes + bytes <= Member.MaxBufferedBytes / 2;
+        isSmall ? Member.BufferedBytes + bytes <= Member.MaxBufferedBytes : Member.OccupiedBytes + BufferedBytes + bytes <= Member.MaxBufferedBytes / 2;
 
     /// <exception cref="RpcException">A large response could not be spooled.</exception>
     public void RequireSpoolRoom()
     {
         if (!HasSpoolRoom)
         {
-            throw RefuseSpool();
+            throw _isClosed ? Errors.TooManyRequests() : RefuseSpool();
         }
     }
 
@@ -167,7 +171,7 @@ internal sealed class ConnectionMemory : IDisposable
     /// <summary>Closes the connection to free its memory.</summary>
     public void Evict()
     {
-        Dispose();
+        Close(isEvicted: true);
         Report(Limit.Eviction);
         ThreadPool.UnsafeQueueUserWorkItem(static abort => abort(), _abort, preferLocal: false);
     }
@@ -175,8 +179,19 @@ internal sealed class ConnectionMemory : IDisposable
     /// <summary>Releases everything but reservations. Calls that end later release only those.</summary>
     public void Dispose()
     {
+        Close(isEvicted: false);
+        Member.AddEvicted(-Interlocked.Exchange(ref _evictedBytes, 0));
+    }
+
+    private void Close(bool isEvicted)
+    {
         lock (_lock)
         {
+            if (isEvicted && !_isClosed)
+            {
+                Member.AddEvicted(_evictedBytes = _bufferedBytes);
+            }
+
             _isClosed = true;
         }
 

@@ -32,6 +32,8 @@ internal enum Share
 internal sealed class MemoryBudget
 {
     public const long MinTransitBytes = 16 * MiB;
+
+    public const long MinPerConnectionBytes = 15 * MiB / 4;
     public const long MinCacheBytes = 8 * MiB;
 
     /// <summary>A request or response up to this size never waits for memory.</summary>
@@ -112,7 +114,7 @@ internal sealed class MemoryBudget
     public long ReadAheadBytes => Math.Clamp(TransitBytes / 4096, 12 << 10, 128 << 10);
 
     /// <summary>With so many bytes of running requests on one connection, or of responses that are being made, the next ones wait.</summary>
-    public long PerConnectionBytes => Math.Clamp(TransitBytes / 8, 15 * MiB / 4, 32 * MiB);
+    public long PerConnectionBytes => Math.Clamp(TransitBytes / 8, MinPerConnectionBytes, 32 * MiB);
 
     /// <summary>A range that cannot be sent as it is read is in memory twice, and once of those perhaps as Base64.</summary>
     public long MaxWholeResponseBytes => TransitBytes / 3;

@@ -15,16 +15,22 @@ internal sealed class ScratchSpace(ServerOptions options, Func<long>? freeBytes 
 
     private readonly List<Segment> _files = [];
     private int _openFiles;
+    private int _takenBlocks;
     private volatile bool _hasFailed;
 
-    /// <summary>The disk has failed, and no write has succeeded since.</summary>
-    public bool HasFailed => _hasFailed;
+    /// <summary>
+    /// Whether new responses can expect blocks: a few free ones would admit many, which would then stay in memory. False also after a failed write, until the
+    /// next one succeeds.
+    /// </summary>
+    public bool HasRoom => !_hasFailed && (long)Volatile.Read(ref _takenBlocks) * BlockBytes < CapacityBytes / 16 * 15;
 
     /// <summary>What the files take of the volume. A file does not shrink until all its blocks are free.</summary>
     public long FileBytes => Volatile.Read(ref _openFiles) * BytesPerFile;
 
     /// <summary>What all spools may hold. An eighth of the volume's room is left for those who come before a closed connection has returned its blocks.</summary>
-    public long MaxBytes => Math.Min(options.MaxScratchBytes, (FileBytes + (CountSpareFiles() * BytesPerFile)) / 8 * 7);
+    public long MaxBytes => Math.Min(options.MaxScratchBytes, CapacityBytes / 8 * 7);
+
+    private long CapacityBytes => FileBytes + (CountSpareFiles() * BytesPerFile);
 
     /// <summary>Null when the volume is nearly full, or no file can be created.</summary>
     public Block? TryTake()
@@ -45,6 +51,7 @@ internal sealed class ScratchSpace(ServerOptions options, Func<long>? freeBytes 
                     Interlocked.Increment(ref _openFiles);
                 }
 
+                _takenBlocks++;
                 return new Block(file, file.Free.Pop());
             }
         }
@@ -75,6 +82,7 @@ internal sealed class ScratchSpace(ServerOptions options, Func<long>? freeBytes 
     {
         lock (_files)
         {
+            _takenBlocks--;
             block.File.Free.Push(block.Number);
             if (block.File.Free.Count == BlocksPerFile && _files.Remove(block.File))
             {

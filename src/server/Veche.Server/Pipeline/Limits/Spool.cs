@@ -93,7 +93,7 @@ internal sealed class Spool(ConnectionMemory connection) : IBufferWriter<byte>, 
         EndWriting();
         while (Length > 0)
         {
-            int bytes = (int)Math.Min(Length, connection.Member.SendBytes);
+            int bytes = (int)Math.Min(Length, connection.IsClosed ? ClientMemory.MinSendBytes : connection.Member.SendBytes);
             byte[] piece = ResponseBuffers.Rent(bytes);
             Read(piece.AsSpan(0, bytes));
 

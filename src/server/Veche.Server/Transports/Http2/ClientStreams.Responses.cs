@@ -106,6 +106,12 @@ internal sealed partial class ClientStreams
                 return;
             }
 
+            if (_memory.IsClosed)
+            {
+                Reset(stream.Id, Http2Error.InternalError);
+                return;
+            }
+
             stream.IsResponseComplete = isLast;
             int sent = stream.HasQueued ? 0 : AddData(stream, data, isLast, isNew: true);
             if (sent < data.Length)

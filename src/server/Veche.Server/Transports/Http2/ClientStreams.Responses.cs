@@ -230,9 +230,10 @@ internal sealed partial class ClientStreams
     /// <summary>The streams that wait for the connection take turns.</summary>
     private void SendBlocked()
     {
-        for (int turns = _blocked.Count; turns > 0 && _connectionWindow > 0 && _sender.WaitingBytes < _memory.Member.SendBytes; turns--)
+        // A turn may drop closed streams from the queue, so it can be empty before the turns are used up.
+        int turns = _blocked.Count;
+        while (turns-- > 0 && _connectionWindow > 0 && _sender.WaitingBytes < _memory.Member.SendBytes && _blocked.TryDequeue(out ClientStream? next))
         {
-            ClientStream next = _blocked.Dequeue();
             next.WaitsForConnection = false;
             SendQueued(next);
         }

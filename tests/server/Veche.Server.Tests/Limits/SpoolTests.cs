@@ -125,9 +125,41 @@ public sealed class SpoolTests
         evicted.Evict();
         evicted.Evict();
         Assert.Equal((ClientMemory.MinSendBytes, false), (member.SendBytes, other.MayBuffer(MiB, isSmall: false)));
+        Assert.Equal((false, false), (other.HasBufferRoom, other.SpareBytes > 0));
 
         evicted.Dispose();
         Assert.Equal((0, true), (member.OccupiedBytes, other.MayBuffer(MiB, isSmall: false)));
+    }
+
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(5, true)]
+    public void Many_connections_that_fill_the_files_are_displaced_unless_each_holds_little(int mibEach, bool isDisplaced)
+    {
+        ClientMemory member = ClientMemoryTests.Create(QuickServer.Options with { HeapBytes = 1L << 34, MaxScratchBytes = 60 * MiB });
+        for (int i = 0; i < 60 / mibEach; i++)
+        {
+            Open(member).Add(0, scratchBytes: mibEach * MiB);
+        }
+
+        Assert.Equal(isDisplaced, member.TryMakeScratchRoom(Open(member)));
+        Assert.Equal(isDisplaced ? 1 : 0, member.Report.Count(Limit.Eviction));
+    }
+
+    [Fact]
+    public async Task An_evicted_connection_sends_only_pieces_that_need_no_charge()
+    {
+        ConnectionMemory connection = Open(ClientMemoryTests.Create(Smallest));
+        using var spool = new Spool(connection);
+        spool.Append(new byte[2 * ClientMemory.MinSendBytes]);
+        connection.Evict();
+        List<int> pieces = [];
+        await spool.DrainAsync((piece, _) =>
+        {
+            pieces.Add(piece.Length);
+            return ValueTask.CompletedTask;
+        });
+        Assert.Equal([ClientMemory.MinSendBytes, ClientMemory.MinSendBytes], pieces);
     }
 
     private static ConnectionMemory Open(ClientMemory member) => member.Open(client: null, static () => { });

@@ -126,7 +126,9 @@ internal sealed class ClientMemory
         long maxBytes = Scratch.MaxBytes;
         if (ScratchBytes >= maxBytes && connection.ScratchBytes < maxBytes / 4)
         {
-            long greedyBytes = Math.Max(4 * connection.ScratchBytes, Math.Clamp(maxBytes / 128, MemoryBudget.MinPerConnectionBytes, Budget.PerConnectionBytes));
+            // Scaled with the limit, or a hundred connections could fill a small volume without any of them counting as greedy.
+            long fairBytes = Math.Clamp(maxBytes / 128, MemoryBudget.MinPerConnectionBytes, Budget.PerConnectionBytes);
+            long greedyBytes = Math.Max(4 * connection.ScratchBytes, fairBytes);
             Close(one => one.ScratchBytes > greedyBytes ? one.ScratchBytes : 0, () => ScratchBytes >= maxBytes);
         }
 

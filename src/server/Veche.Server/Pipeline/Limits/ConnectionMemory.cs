@@ -68,7 +68,7 @@ internal sealed class ConnectionMemory : IDisposable
 
     /// <summary>What a response may take beyond its needs, to be faster.</summary>
     public long SpareBytes => Math.Min(
-        (Budget.PerConnectionBytes / 2) - BufferedBytes, (Member.MaxBufferedBytes / 2) - Member.BufferedBytes - Member.Responses.Bytes);
+        (Budget.PerConnectionBytes / 2) - BufferedBytes, (Member.MaxBufferedBytes / 2) - Member.OccupiedBytes - Member.Responses.Bytes);
 
     /// <summary>Whether responses wait for the socket or for the connection's flow-control window.</summary>
     public void SetBlocked(bool isBlocked)

@@ -32,7 +32,6 @@ internal enum Share
 internal sealed class MemoryBudget
 {
     public const long MinTransitBytes = 16 * MiB;
-
     public const long MinPerConnectionBytes = 15 * MiB / 4;
     public const long MinCacheBytes = 8 * MiB;
 

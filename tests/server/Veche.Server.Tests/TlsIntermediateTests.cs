@@ -30,7 +30,8 @@ public sealed class TlsIntermediateTests : IDisposable
         // Of two members, nothing is written unless they talk to each other.
         using GrpcChannel channel = Connect(first, leaf, intermediate);
         await new KV.KVClient(channel).PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8("a") });
-        using GrpcChannel without = Connect(first, leaf);
+        using X509Certificate2 other = CertificateChains.Issue("other", intermediate, isAuthority: false);
+        using GrpcChannel without = Connect(first, other);
         await Assert.ThrowsAsync<RpcException>(async () => await new KV.KVClient(without).PutAsync(new PutRequest { Key = ByteString.CopyFromUtf8("a") }));
     }
 

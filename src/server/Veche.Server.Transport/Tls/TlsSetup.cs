@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Veche.Hosting;
 using Veche.Hosting.Network;
@@ -25,25 +26,39 @@ internal static class TlsSetup
         TlsFiles files = source.Files;
         CipherSuitesPolicy? ciphers = CipherSuites.PolicyFor(files.CipherSuites);
         var connections = new RevocableConnections(source);
+
+        // Later versions of .NET may otherwise skip the validation callback for a resumed session (dotnet/runtime#133174).
+        AppContext.SetSwitch("System.Net.Security.RevalidateCertificateOnTlsResume", true);
         return new TlsHandshakeCallbackOptions
         {
             // After a restart all clients connect at once. A handshake that is dropped in that queue only comes again.
             HandshakeTimeout = TimeSpan.FromSeconds(30),
-            OnConnection = context =>
-            {
-                TlsMaterial material = source.Current;
-                SslServerAuthenticationOptions options = ServerSide(files, material, ciphers);
-                if (context.Connection is { ConnectionClosed: var closed } connection)
-                {
-                    options.RemoteCertificateValidationCallback = Then(
-                        options.RemoteCertificateValidationCallback!,
-                        (_, chain) => connections.Add(chain, material, PurposeOfClients(files), () => !closed.IsCancellationRequested, connection.Abort));
-                }
 
-                options.ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
-                return ValueTask.FromResult(options);
-            },
+            // After a HelloRetryRequest the framework asks again, and fails the handshake if it gets another validation callback.
+            OnConnection = context => ValueTask.FromResult(context.Connection?.Features.Get<SslServerAuthenticationOptions>() ?? OptionsFor(context.Connection)),
         };
+
+        SslServerAuthenticationOptions OptionsFor(ConnectionContext? connection)
+        {
+            TlsMaterial material = source.Current;
+            SslServerAuthenticationOptions options = ServerSide(files, material, ciphers);
+            options.ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
+            if (files.RequireClientCertificate)
+            {
+                options.AllowTlsResume = SentChains.Shared.HasRoom();
+                options.RemoteCertificateValidationCallback = WithSentChains(options.RemoteCertificateValidationCallback!);
+            }
+
+            if (connection is { ConnectionClosed: var closed })
+            {
+                options.RemoteCertificateValidationCallback = Then(
+                    options.RemoteCertificateValidationCallback!,
+                    (_, chain) => connections.Add(chain, material, PurposeOfClients(files), () => !closed.IsCancellationRequested, connection.Abort));
+                connection.Features.Set(options);
+            }
+
+            return options;
+        }
     }
 
     /// <exception cref="ServerStartException">A file cannot be read or is no certificate.</exception>
@@ -100,11 +115,22 @@ internal static class TlsSetup
             return true;
         };
 
+    private static RemoteCertificateValidationCallback WithSentChains(RemoteCertificateValidationCallback validate) => (sender, certificate, chain, errors) =>
+    {
+        if (certificate is not X509Certificate2 leaf || chain is null)
+        {
+            return validate(sender, certificate, chain, errors);
+        }
+
+        SentChains.Shared.Complete(leaf, chain);
+        return Then(validate, (_, _) => SentChains.Shared.Remember(leaf, chain))(sender, certificate, chain, errors);
+    };
+
     private static SslServerAuthenticationOptions ServerSide(TlsFiles files, TlsMaterial material, CipherSuitesPolicy? ciphers) => new()
     {
         ServerCertificateContext = material.Context,
 
-        // A resumed session has the other side's certificate, and no more those that came with it and lead to the authority that is trusted.
+        // A resumed session lacks the intermediate CAs that came with the other side's certificate: see SentChains.
         AllowTlsResume = !files.RequireClientCertificate,
         ClientCertificateRequired = files.RequireClientCertificate,
         CertificateChainPolicy = material.NewPolicy(),

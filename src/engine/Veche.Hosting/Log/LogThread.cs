@@ -149,7 +149,11 @@ internal sealed class LogThread : IDisposable
             }
         }
 
-        MakeDurable(ref lastWrite, ref bytes, startedNs);
+        // Nothing waits for the disk after a write that came alone.
+        using (work is [{ Write: not null }] ? RunNext.Offer() : default)
+        {
+            MakeDurable(ref lastWrite, ref bytes, startedNs);
+        }
 
         foreach (Work item in work)
         {

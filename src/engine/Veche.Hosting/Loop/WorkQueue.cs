@@ -2,8 +2,11 @@ using Veche.Hosting.Threads;
 
 namespace Veche.Hosting;
 
-/// <summary>A dedicated thread that takes all work that has gathered at once, so that it can be done as one.</summary>
-internal sealed class WorkQueue<T> : IDisposable
+/// <summary>
+/// A dedicated thread that takes all work that has gathered at once, so that it can be done as one. While that thread sleeps, the thread that posts a single item
+/// may <see cref="RunNext">run it next</see> instead. Either way the work is done in order, and by one thread at a time.
+/// </summary>
+internal sealed class WorkQueue<T> : IDisposable, IThreadPoolWorkItem
 {
     private readonly Lock _lock = new();
     private readonly WakeSignal _signal = new();
@@ -12,8 +15,11 @@ internal sealed class WorkQueue<T> : IDisposable
     private readonly Action<Exception> _failed;
     private List<T> _items = [];
     private List<T> _spare = [];
-    private bool _waiting;
+    private bool _waiting = true;
     private bool _stopping;
+
+    /// <summary>The thread that works in place of the dedicated one; null for none.</summary>
+    private Thread? _substitute;
 
     public WorkQueue(string name, Action<List<T>> work, Action<Exception> failed, bool isUrgent = false)
     {
@@ -40,6 +46,11 @@ internal sealed class WorkQueue<T> : IDisposable
             }
 
             _waiting = false;
+            if (RunNext.TryTake(this))
+            {
+                _substitute = Thread.CurrentThread;
+                return;
+            }
         }
 
         _signal.Set();
@@ -54,10 +65,43 @@ internal sealed class WorkQueue<T> : IDisposable
         }
 
         _signal.Set();
-        if (Environment.CurrentManagedThreadId != _thread.ManagedThreadId)
+        if (Thread.CurrentThread != _thread && Thread.CurrentThread != _substitute)
         {
             _thread.Join();
         }
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        List<T>? alone;
+        lock (_lock)
+        {
+            alone = _items.Count == 1 && !_stopping ? TakeItems() : null;
+        }
+
+        if (alone is not null)
+        {
+            Do(alone);
+        }
+
+        lock (_lock)
+        {
+            _substitute = null;
+            if (_items.Count == 0 && !_stopping)
+            {
+                _waiting = true;
+                return;
+            }
+        }
+
+        _signal.Set();
+    }
+
+    private List<T> TakeItems()
+    {
+        List<T> taken = _items;
+        _items = _spare;
+        return taken;
     }
 
     /// <summary>Waits for work, and takes all of it; null when the thread is to end.</summary>
@@ -67,18 +111,12 @@ internal sealed class WorkQueue<T> : IDisposable
         {
             lock (_lock)
             {
-                if (_stopping)
+                if (_substitute is null && (_stopping || _items.Count > 0))
                 {
-                    return null;
+                    return _stopping ? null : TakeItems();
                 }
 
-                if (_items is { Count: > 0 } taken)
-                {
-                    _items = _spare;
-                    return taken;
-                }
-
-                _waiting = true;
+                _waiting = _substitute is null;
             }
 
             _signal.Wait();
@@ -87,19 +125,29 @@ internal sealed class WorkQueue<T> : IDisposable
 
     private void Run()
     {
+        while (Take() is { } taken)
+        {
+            Do(taken);
+        }
+    }
+
+    private void Do(List<T> taken)
+    {
         try
         {
-            while (Take() is { } taken)
-            {
-                _work(taken);
-                taken.Clear();
-                _spare = taken;
-            }
+            _work(taken);
+            taken.Clear();
+            _spare = taken;
         }
-#pragma warning disable CA1031 // Whatever ends this thread ends the member: the host decides what to say.
+#pragma warning disable CA1031 // Whatever ends this queue ends the member: the host decides what to say.
         catch (Exception exception)
 #pragma warning restore CA1031
         {
+            lock (_lock)
+            {
+                _stopping = true;
+            }
+
             _failed(exception);
         }
     }

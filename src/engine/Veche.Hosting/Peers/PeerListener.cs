@@ -269,6 +269,7 @@ internal sealed class PeerListener : IAsyncDisposable
                 }
                 else
                 {
+                    stream.ShareThread(static () => UrgentThread.IsCrowded);
                     await ReceiveFramesAsync(_receiver, caller, peer.secured).ConfigureAwait(false);
                 }
             }

@@ -1,3 +1,4 @@
+using Veche.Hosting.Threads;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Replica.Forks;
@@ -42,7 +43,11 @@ internal sealed class PeerReceiver(MemberId self, ReplicaLoop loop, PeerLinks li
         }
     }
 
-    public void Deliver(List<ReplicaInput> batch) => loop.Post(batch);
+    public void Deliver(List<ReplicaInput> batch)
+    {
+        using RunNext.Offering offering = RunNext.Offer();
+        loop.Post(batch);
+    }
 
     public void ReceivedBytes(MemberId from, int count) => metrics.Received(from, count);
 

@@ -1,14 +1,18 @@
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+using Veche.Hosting.Threads;
 
 namespace Veche.Hosting.Peers;
 
 /// <summary>
-/// A connection whose reader has a thread of its own, which waits in the system for what comes and takes it itself. Whatever is awaited here is done when the
-/// call returns, so who awaits stays on that thread; otherwise a heartbeat would go from the thread that watches all sockets to the pool, and wait at both.
+/// A connection whose reader has a thread of its own, which waits in the system for what comes and takes it itself. The reader stays on that thread, or on the
+/// two of <see cref="ShareThread"/>; otherwise a heartbeat would go from the thread that watches all sockets to the pool, and wait at both.
 /// </summary>
 internal sealed class ThreadStream(Socket socket) : Stream
 {
     private NetworkStream? _shared;
+    private SocketThreads? _threads;
+    private SocketThreads.Wait? _readable;
 
     public override bool CanRead => true;
 
@@ -40,6 +44,13 @@ internal sealed class ThreadStream(Socket socket) : Stream
     /// <summary>From now on nobody waits here with a thread: for what takes long and is in no hurry. There is no way back.</summary>
     public void LeaveThread() => _shared ??= new NetworkStream(socket, ownsSocket: false);
 
+    /// <summary>From now on the reader has <see cref="SocketThreads"/>, so that what it reads can <see cref="RunNext">run next</see>.</summary>
+    public void ShareThread(Func<bool> isCrowded)
+    {
+        _threads = Epoll.IsSupported ? SocketThreads.ForPeer(isCrowded) : null;
+        _readable = _threads?.Readable(socket);
+    }
+
     public override int Read(Span<byte> buffer) => _shared is { } shared ? shared.Read(buffer) : socket.Receive(buffer, SocketFlags.None);
 
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
@@ -67,20 +78,7 @@ internal sealed class ThreadStream(Socket socket) : Stream
             return default;
         }
 
-        // Only the end of the connection wakes a thread that waits for it.
-        using CancellationTokenRegistration end = cancellationToken.UnsafeRegister(static socket => ((Socket)socket!).Dispose(), socket);
-        try
-        {
-            return new ValueTask<int>(Read(buffer.Span));
-        }
-        catch (Exception exception) when (cancellationToken.IsCancellationRequested && exception is SocketException or ObjectDisposedException)
-        {
-            return ValueTask.FromCanceled<int>(cancellationToken);
-        }
-        catch (SocketException exception)
-        {
-            return ValueTask.FromException<int>(new IOException(exception.Message, exception));
-        }
+        return ReceiveAsync(buffer, cancellationToken);
     }
 
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
@@ -117,4 +115,34 @@ internal sealed class ThreadStream(Socket socket) : Stream
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
 
     public override void SetLength(long value) => throw new NotSupportedException();
+
+    protected override void Dispose(bool disposing)
+    {
+        Interlocked.Exchange(ref _threads, null)?.Dispose();
+        base.Dispose(disposing);
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        // Only the end of the connection wakes a thread that waits for it.
+        using CancellationTokenRegistration end = cancellationToken.UnsafeRegister(static socket => ((Socket)socket!).Dispose(), socket);
+        try
+        {
+            if (_readable is not null && (RunNext.IsTaken || RunNext.Owner != _threads))
+            {
+                await _readable;
+            }
+
+            return Read(buffer.Span);
+        }
+        catch (Exception exception) when (cancellationToken.IsCancellationRequested && exception is SocketException or ObjectDisposedException)
+        {
+            throw new OperationCanceledException(cancellationToken);
+        }
+        catch (SocketException exception)
+        {
+            throw new IOException(exception.Message, exception);
+        }
+    }
 }

@@ -1,15 +1,19 @@
 using System.Threading.Tasks.Sources;
+using Veche.Hosting.Threads;
 
 namespace Veche.Hosting;
 
 /// <summary>Somebody who waits until a linearizable read may be served. Pooled, like <see cref="CommandWaiter"/>.</summary>
-internal sealed class ReadWaiter : IValueTaskSource<long>
+internal sealed class ReadWaiter : IValueTaskSource<long>, IThreadPoolWorkItem
 {
     private static readonly ObjectPool<ReadWaiter> Pool = new(static () => new ReadWaiter());
 
     private ManualResetValueTaskSourceCore<long> _core;
+    private long _appliedIndex;
 
-    private ReadWaiter() => _core.RunContinuationsAsynchronously = true;
+    private ReadWaiter()
+    {
+    }
 
     public long DeadlineNs { get; private set; }
 
@@ -22,10 +26,24 @@ internal sealed class ReadWaiter : IValueTaskSource<long>
     {
         ReadWaiter waiter = Pool.Rent();
         waiter.DeadlineNs = deadlineNs;
+        waiter._core.RunContinuationsAsynchronously = true;
         return waiter;
     }
 
-    public void Complete(long appliedIndex) => _core.SetResult(appliedIndex);
+    public void Complete(long appliedIndex)
+    {
+        _appliedIndex = appliedIndex;
+        if (!RunNext.TryTake(this))
+        {
+            _core.SetResult(appliedIndex);
+        }
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        _core.RunContinuationsAsynchronously = false;
+        _core.SetResult(_appliedIndex);
+    }
 
     public void Fail(Exception exception) => _core.SetException(exception);
 

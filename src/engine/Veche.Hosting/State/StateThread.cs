@@ -257,6 +257,7 @@ internal sealed class StateThread : IAsyncDisposable
 
     private void WhileCapturing(Action capture)
     {
+        RunNext.HandOver();
         _loop.Post(new ReplicaInput.Capturing(IsUnderWay: true));
         capture();
         _loop.Post(new ReplicaInput.Capturing(IsUnderWay: false));
@@ -301,6 +302,7 @@ internal sealed class StateThread : IAsyncDisposable
 
     private void Tidy()
     {
+        RunNext.HandOver();
         try
         {
             _hasGivenUp = !_space.TryRun(_tidySlice);

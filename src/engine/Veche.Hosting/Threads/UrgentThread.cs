@@ -20,6 +20,8 @@ internal static class UrgentThread
     [ThreadStatic]
     private static bool _isStartedHere;
 
+    public static bool IsCrowded => _isCrowded;
+
     /// <summary>Starts a thread that does not keep the process alive. Where the system allows nothing of all that, it is an ordinary one.</summary>
     public static Thread Start(string name, Action run)
     {

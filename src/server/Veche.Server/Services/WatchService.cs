@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
-using System.Threading.Channels;
 using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Hosting;
+using Veche.Hosting.Threads;
 using Veche.Server.Accounts;
 using Veche.Server.Auth;
 using Veche.Server.Gateway;
@@ -36,8 +36,8 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         ThrowIfStandbyHasStopped();
         await LeaderWatch.AwaitLeaderAsync(member, context).ConfigureAwait(false);
         await reads.AdmitWatchAsync(context).ConfigureAwait(false);
-        Channel<byte> signal = Channel.CreateBounded<byte>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
-        using WatchStream stream = member.Watches.OpenStream(() => signal.Writer.TryWrite(0), member.Options.MaxRequestBytes + ResponseOverheadBytes);
+        var signal = new AsyncSignal();
+        using WatchStream stream = member.Watches.OpenStream(signal.Set, member.Options.MaxRequestBytes + ResponseOverheadBytes);
         StreamAccount.Of(context)?.CountWatches(stream);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
         TimeSpan interval = member.Options.WatchProgressInterval;
@@ -47,7 +47,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         using Deadline lastWrite = member.Clock.Limit(Timeout.InfiniteTimeSpan, context.CancellationToken);
         var access = new WatchAccess(member.Store, stream, isShared: context.RequestHeaders.Get(SharedWatches.Header) is not null);
         using var memory = new WatchMemory(member.StateMemory, call?.Connection, stream);
-        Task sending = SendAsync(access, memory, signal.Reader, responseStream, call, context, lastWrite.Token, ended.Token);
+        Task sending = SendAsync(access, memory, signal, responseStream, call, context, lastWrite.Token, ended.Token);
         Task receiving = ReceiveAsync(access, memory, requestStream, context, ended.Token);
 
         // Neither ends before the call does, unless it fails; the other must not go on without it then.
@@ -58,7 +58,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         {
             // The client resumes from the last revision that it has heard of, and an old one may be compacted.
             stream.NotifyProgress(onlyIdle: false);
-            signal.Writer.Complete();
+            signal.Complete();
             await sending.WaitAsync(lastWrite.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
@@ -190,7 +190,7 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
     private async Task SendAsync(
         WatchAccess access,
         WatchMemory memory,
-        ChannelReader<byte> signal,
+        AsyncSignal signal,
         IServerStreamWriter<WatchResponse> responses,
         CallMemory? call,
         ServerCallContext context,
@@ -212,9 +212,10 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
             return more;
         }
 
-        while (await signal.WaitToReadAsync(cancellationToken).ConfigureAwait(false))
+        using CancellationTokenRegistration cancellation = cancellationToken.UnsafeRegister(static signal => ((AsyncSignal)signal!).Set(), signal);
+        while (await signal.WaitAsync().ConfigureAwait(false))
         {
-            signal.TryRead(out _);
+            cancellationToken.ThrowIfCancellationRequested();
             bool more;
             do
             {

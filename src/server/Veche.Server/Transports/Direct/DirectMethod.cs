@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Veche.Hosting.Threads;
 using Veche.Server.Services;
 
 namespace Veche.Server.Direct;
@@ -44,10 +45,7 @@ internal sealed class DirectMethod<TRequest, TResponse>(
 
         if (!isShort(request) || call.HasToWait)
         {
-            ThreadPool.UnsafeQueueUserWorkItem(
-                static work => _ = FinishAsync(work.This.Begin(work.Request, work.Call), work.Call),
-                (This: this, Request: request, Call: call),
-                preferLocal: false);
+            RunNext.Queue(static work => _ = FinishAsync(work.This.Begin(work.Request, work.Call), work.Call), (This: this, Request: request, Call: call));
             return;
         }
 

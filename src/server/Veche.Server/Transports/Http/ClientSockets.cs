@@ -1,8 +1,11 @@
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Veche.Hosting;
+using Veche.Hosting.Threads;
 using Veche.Server.Limits;
 using Veche.Server.Options;
 
@@ -22,7 +25,13 @@ internal static class ClientSockets
     /// <summary>Least time that Kestrel takes for its pings.</summary>
     private static readonly TimeSpan LeastPingTime = TimeSpan.FromSeconds(1);
 
-    public static void AddClientSockets(this IServiceCollection services, ServerOptions options, MemoryBudget budget) =>
+    public static void AddClientSockets(this IServiceCollection services, ServerOptions options, MemoryBudget budget)
+    {
+        if (Epoll.IsSupported && !options.KestrelOnly)
+        {
+            services.Replace(ServiceDescriptor.Singleton<IConnectionListenerFactory, SocketListener.Factory>());
+        }
+
         services.Configure<SocketTransportOptions>(sockets =>
         {
             sockets.CreateBoundListenSocket = endpoint => HostSockets.Bind(endpoint, options.SocketReusePort);
@@ -32,6 +41,7 @@ internal static class ClientSockets
             sockets.UnsafePreferInlineScheduling = true;
             sockets.MaxReadBufferSize = budget.ReadAheadBytes;
         });
+    }
 
     /// <summary>Has the system watch over connections.</summary>
     public static void UseKeepAlive(this ListenOptions listen) => listen.Use(static next => connection =>

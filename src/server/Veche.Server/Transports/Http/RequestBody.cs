@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Grpc.Core;
+using Veche.Hosting.Threads;
 using Veche.Server.Limits;
 
 namespace Veche.Server.Http;
@@ -41,9 +42,9 @@ internal sealed class RequestBody(CallMemory call) : IDisposable
         {
             Refusal ??= _spool.TryAppend(data) ? null : call.Connection.RefuseSpool();
             Volatile.Write(ref _hasEnded, isLast);
-            if (Length >= _awaitedBytes || isLast || Refusal is not null)
+            if (_arrived is not null && (Length >= _awaitedBytes || isLast || Refusal is not null))
             {
-                _arrived?.SetResult();
+                RunNext.Queue(static arrived => arrived.SetResult(), _arrived);
                 _arrived = null;
             }
         }
@@ -71,7 +72,7 @@ internal sealed class RequestBody(CallMemory call) : IDisposable
                 if (_source is null)
                 {
                     _awaitedBytes = bytes;
-                    arrived = (_arrived = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+                    arrived = (_arrived = new TaskCompletionSource()).Task;
                 }
             }
 

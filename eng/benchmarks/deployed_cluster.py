@@ -61,7 +61,8 @@ class DeployedCluster(Store):
     def __init__(self, parent: str, command: Sequence[str], sites: dict[str, list[str]]) -> None:
         home = tempfile.mkdtemp(dir=parent)
         super().__init__(home, home, command, SITES, own_sessions=False)
-        self._sites, self._certificates = sites, Certificates(f"{home}/tls", key=("rsa:2048",))
+        # With users, etcd's JSON gateway refuses a certificate that has a common name.
+        self._sites, self._certificates = sites, Certificates(f"{home}/tls", key=("rsa:2048",), subject="/O=member")
         self._tls = f"{home}/tls/all"
         self._certificates.trust("all", 1)
         self._certificates.present_newest("all")

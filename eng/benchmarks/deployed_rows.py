@@ -36,6 +36,8 @@ ROWS = [
     Row("get-300/s", GET, "get", 128, 300),
     Row("lock", "one of 50 clients takes and releases a lock", "lock", 50),
     Row("connect", "a new client connects to all members, and reads once", "connect", 8),
+    Row("probe", "one read over JSON on a new connection", "probe", 4),
+    Row("probe-resumed", "the same with a resumed TLS session, as from nginx", "probe-resumed", 4),
     Row("watch", "a watch is created and cancelled, 16 at a time", "watch", 16),
     Row("put-256", f"{PUT}, 256 at a time", "put", 256),
     Row("get-256", f"{GET}, 256 at a time", "get", 256),

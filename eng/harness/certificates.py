@@ -8,9 +8,9 @@ from .shell import run
 
 
 class Certificates:
-    def __init__(self, directory: str, key: tuple[str, ...] = ("ec", "-pkeyopt", "ec_paramgen_curve:P-256")) -> None:
+    def __init__(self, directory: str, key: tuple[str, ...] = ("ec", "-pkeyopt", "ec_paramgen_curve:P-256"), subject: str = "/CN=member") -> None:
         """`key` follows openssl's -newkey."""
-        self._directory, self._key, self.generation = directory, key, 0
+        self._directory, self._key, self._subject, self.generation = directory, key, subject, 0
         os.mkdir(directory)
         # For clients: both trust every generation.
         self.context, self.grpc_context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
@@ -24,7 +24,7 @@ class Certificates:
         request = ("openssl", "req", "-x509", "-newkey", *self._key, "-nodes", "-days", "365")
         names = ",".join(f"IP:{address_of(machine)}" for machine in range(1, MAX_MACHINES + 1))
         run(*request, "-subj", f"/CN=CA {self.generation}", "-keyout", f"{base}-ca.key", "-out", f"{base}-ca.crt")
-        run(*request, "-subj", "/CN=member", "-keyout", f"{base}.key", "-out", f"{base}.crt", "-CA", f"{base}-ca.crt", "-CAkey", f"{base}-ca.key",
+        run(*request, "-subj", self._subject, "-keyout", f"{base}.key", "-out", f"{base}.crt", "-CA", f"{base}-ca.crt", "-CAkey", f"{base}-ca.key",
             "-addext", f"subjectAltName={names}", "-addext", "basicConstraints=CA:FALSE", "-addext", "extendedKeyUsage=serverAuth,clientAuth")
         for context in (self.context, self.grpc_context):
             context.load_verify_locations(self.ca_file)

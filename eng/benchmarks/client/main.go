@@ -117,11 +117,15 @@ func measure(clients []*clientv3.Client, next request) (found result) {
 	if count == 0 {
 		log.Fatalf("no request was answered: %s", found.LastError)
 	}
-	slices.Sort(latencies)
 	found.CpuUs = float64((membersCpu() - cpuBefore).Microseconds()) / float64(count)
 	found.PerSecond = float64(count) / time.Since(began).Seconds()
-	found.P50Ms, found.P99Ms = latencies[count/2].Seconds()*1000, latencies[count*99/100].Seconds()*1000
+	found.P50Ms, found.P99Ms = percentileMs(latencies, 50), percentileMs(latencies, 99)
 	return found
+}
+
+func percentileMs(latencies []time.Duration, percent int) float64 {
+	slices.Sort(latencies)
+	return latencies[len(latencies)*percent/100].Seconds() * 1000
 }
 
 func attempt(ctx context.Context, client *clientv3.Client) error {
@@ -159,6 +163,8 @@ func main() {
 		found = watchOutage(clients)
 	} else if *workloadName == "write-history" {
 		found = writeHistory(clients[0])
+	} else if *workloadName == "sweep" {
+		found = runSweep()
 	} else if *workloadName == "status" {
 		found = status(clients[0])
 	} else {

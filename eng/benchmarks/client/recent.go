@@ -2,8 +2,12 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
+	"io"
 	"math/rand"
+	"net/http"
+	"strings"
 	"sync/atomic"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -14,6 +18,8 @@ func init() {
 	workloads["watches"] = always(openWatches(500))
 	workloads["batch-put"] = always(putNewKeys())
 	workloads["recent-list"] = listBusyKeys
+	workloads["probe"] = always(probe(nil))
+	workloads["probe-resumed"] = always(probe(tls.NewLRUClientSessionCache(0)))
 }
 
 // They end with the request. A watch that stays keeps the stream open, as in a client that runs for long.
@@ -29,6 +35,25 @@ func openWatches(count int) request {
 			}
 		}
 		return nil
+	}
+}
+
+// One read over JSON on a connection of its own, as nginx makes them by default. nginx resumes its sessions.
+func probe(sessions tls.ClientSessionCache) request {
+	return func(_ context.Context, _ *clientv3.Client, _ int) error {
+		settings := config().TLS.Clone()
+		settings.ClientSessionCache = sessions
+		client := http.Client{Transport: &http.Transport{TLSClientConfig: settings, DisableKeepAlives: true}, Timeout: requestTimeout}
+		url, _, _ := strings.Cut(*endpoints, ",")
+		answer, err := client.Post(url+"/v3/kv/range", "application/json", strings.NewReader(`{"key": "YQ=="}`))
+		if err != nil {
+			return err
+		}
+		defer answer.Body.Close()
+		if answer.StatusCode != http.StatusOK {
+			return fmt.Errorf("the read got %s", answer.Status)
+		}
+		return failure(io.Copy(io.Discard, answer.Body))
 	}
 }
 

@@ -31,6 +31,18 @@ def compile_programs() -> None:
         debian_go.tree().compile_program(Path(__file__).with_name(name), program(name))
 
 
+def unpack_image(image: str, home: str) -> list[str]:
+    """Returns the command that runs veche with the image's own libraries, and with `home` at its usual place."""
+    layout, root = Path(tempfile.mkdtemp(dir=home)), Path(tempfile.mkdtemp(dir=home))
+    shell.run("tar", "-C", str(layout), "-xf", image)
+    for layer in json.loads((layout / "manifest.json").read_text())[0]["Layers"]:
+        shell.run("tar", "-C", str(root), "-xf", str(layout / layer))
+    for shared in ("/dev", "/proc", "/sys", home):
+        (inside := Path(f"{root}{shared}")).mkdir(parents=True, exist_ok=True)
+        shell.run("mount", "--bind" if shared == home else "--rbind", shared, str(inside))
+    return ["chroot", str(root), "/usr/bin/veche", "serve"]
+
+
 @contextmanager
 def network(links: Links | None) -> Iterator[dict[str, list[str]]]:
     """Yields for each member the prefix of a command that runs at its site."""

@@ -139,11 +139,17 @@ internal static class CertificateTrust
         chain.ChainPolicy.ExtraStore.AddRange(preferred);
         chain.ChainPolicy.ExtraStore.AddRange(policy.ExtraStore);
         chain.Build(shown);
+        return Reaches(chain, authorities, policy.ApplicationPolicy, isRevokedCa);
+    }
+
+    /// <summary>Whether a chain that is built already is valid up to one of the CAs. If not, another chain of its certificate may be.</summary>
+    public static bool Reaches(X509Chain chain, X509Certificate2Collection authorities, OidCollection purposes, Func<X509Certificate2, bool> isRevokedCa)
+    {
         for (int i = 0; i < chain.ChainElements.Count; i++)
         {
             X509ChainElement element = chain.ChainElements[i];
             if (element.ChainElementStatus.Any(static found => (found.Status & ~EndsElsewhere) != 0)
-                || !Allows(element.Certificate, policy.ApplicationPolicy)
+                || !Allows(element.Certificate, purposes)
                 || (i > 0 && isRevokedCa(element.Certificate)))
             {
                 return false;

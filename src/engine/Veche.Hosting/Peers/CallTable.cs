@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Text;
+using Veche.Hosting.Threads;
 using Veche.Raft;
 
 namespace Veche.Hosting.Peers;
@@ -18,7 +19,14 @@ internal sealed class CallTable(
     private long _lastCall = firstNumber;
     private int _beingAnswered;
 
-    private sealed record PendingCall(MemberId To, TaskCompletionSource<ReadOnlyMemory<byte>> Done, long DeadlineNs);
+    /// <summary>The caller goes on where <see cref="Done"/> is set, so that is queued.</summary>
+    private sealed record PendingCall(MemberId To, TaskCompletionSource<ReadOnlyMemory<byte>> Done, long DeadlineNs)
+    {
+        public void Answer(byte[] answer) => RunNext.Queue(static call => call.Done.TrySetResult(call.answer), (Done, answer));
+
+        public void Refuse(RefusalReason reason, string why) =>
+            RunNext.Queue(static call => call.Done.TrySetException(call.Refusal), (Done, Refusal: new RefusedException(reason, why)));
+    }
 
     public bool AnyWaiting => !_pending.IsEmpty;
 
@@ -38,10 +46,7 @@ internal sealed class CallTable(
         }
 
         long id = Interlocked.Increment(ref _lastCall);
-        var call = new PendingCall(
-            to,
-            new TaskCompletionSource<ReadOnlyMemory<byte>>(TaskCreationOptions.RunContinuationsAsynchronously),
-            clock.NowNs + (timeoutMs * 1_000_000L));
+        var call = new PendingCall(to, new TaskCompletionSource<ReadOnlyMemory<byte>>(), clock.NowNs + (timeoutMs * 1_000_000L));
         _pending[id] = call;
         sweeps.Soon();
         try
@@ -152,11 +157,11 @@ internal sealed class CallTable(
         {
             if (body[8] == 0)
             {
-                call.Done.TrySetResult(body[9..].ToArray());
+                call.Answer(body[9..].ToArray());
             }
             else
             {
-                call.Done.TrySetException(new RefusedException(RefusalReason.Unreachable, Encoding.UTF8.GetString(body[9..])));
+                call.Refuse(RefusalReason.Unreachable, Encoding.UTF8.GetString(body[9..]));
             }
         }
     }
@@ -168,7 +173,7 @@ internal sealed class CallTable(
         {
             if (call.DeadlineNs <= nowNs && _pending.TryRemove(id, out _))
             {
-                call.Done.TrySetException(new RefusedException(RefusalReason.TimedOut, $"member {call.To} did not answer in time"));
+                call.Refuse(RefusalReason.TimedOut, $"member {call.To} did not answer in time");
             }
         }
     }
@@ -177,7 +182,7 @@ internal sealed class CallTable(
     {
         foreach (PendingCall call in _pending.Values)
         {
-            call.Done.TrySetException(new RefusedException(RefusalReason.Stopping, exception.Message));
+            call.Refuse(RefusalReason.Stopping, exception.Message);
         }
     }
 }

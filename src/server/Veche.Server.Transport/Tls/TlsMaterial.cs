@@ -81,8 +81,13 @@ internal sealed class TlsMaterial
         X509ChainPolicy policy = NewPolicy();
         policy.ExtraStore.AddRange(sent ?? []);
         policy.ApplicationPolicy.Add(purpose);
-        return CertificateTrust.Accepts(policy, shown, authority => _revoked?.RevokesCa(CertificateSerial.Of(authority)) == true);
+        return CertificateTrust.Accepts(policy, shown, IsRevokedCa);
     }
+
+    /// <summary>The same in a handshake. The chain that it has built is usually valid, and then no other is built.</summary>
+    public bool TrustsChain(X509Certificate2 shown, X509Chain? built, Oid purpose) =>
+        (built is { ChainStatus: [] } && _trusted is not null && CertificateTrust.Reaches(built, _trusted, [purpose], IsRevokedCa))
+        || Trusts(shown, built?.ChainPolicy.ExtraStore, purpose);
 
     /// <summary>A CA that was trusted before is not in the file any more.</summary>
     public bool LacksCaOf(TlsMaterial before) =>
@@ -93,6 +98,8 @@ internal sealed class TlsMaterial
 
     /// <summary>A certificate, or one of the CAs after it, is on a revocation list.</summary>
     public bool IsRevoked(params CertificateSerial[] chain) => _revoked is not null && (_revoked.Revokes(chain[0]) || chain.Skip(1).Any(_revoked.RevokesCa));
+
+    private bool IsRevokedCa(X509Certificate2 authority) => _revoked?.RevokesCa(CertificateSerial.Of(authority)) == true;
 
     private static (SslStreamCertificateContext AsServer, SslStreamCertificateContext AsClient) LoadOwn(TlsFiles files, string side)
     {

@@ -140,8 +140,7 @@ internal static class TlsSetup
             !files.RequireClientCertificate
             || IsFine(
                 "client certificate authentication failed",
-                WhyNot(files, material, certificate as X509Certificate2, chain, shown =>
-                    material.Trusts(shown, chain?.ChainPolicy.ExtraStore, ClientAuthentication))),
+                WhyNot(files, material, certificate as X509Certificate2, chain, shown => material.TrustsChain(shown, chain, ClientAuthentication))),
     };
 
     private static SslClientAuthenticationOptions ClientSide(TlsFiles files, TlsMaterial material, CipherSuitesPolicy? ciphers, string host) => new()
@@ -160,7 +159,7 @@ internal static class TlsSetup
                 ? $"it is not for {host}"
                 : WhyNot(files, material, certificate as X509Certificate2, chain, shown => files.TrustedCaFile is null
                     ? errors == SslPolicyErrors.None && ChainFlaws.Of(chain) is null
-                    : material.Trusts(shown, chain?.ChainPolicy.ExtraStore, ServerAuthentication))
+                    : material.TrustsChain(shown, chain, ServerAuthentication))
                 ?? CertificateHosts.ProblemOf((X509Certificate2)certificate!, host)),
     };
 

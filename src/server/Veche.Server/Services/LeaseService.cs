@@ -72,7 +72,8 @@ internal sealed class LeaseService(MemberContext member, LeaseKeeper keeper, Aut
         var asked = Channel.CreateBounded<(LeaseKeepAliveResponse Answer, Task<long> Renewing)>(new BoundedChannelOptions(MostKeepAlivesAtOnce)
         {
             SingleReader = true,
-            SingleWriter = true
+            SingleWriter = true,
+            AllowSynchronousContinuations = true,
         });
         Task asking = AskAsync(requestStream, asked.Writer, context, ended.Token);
         Task answering = AnswerAsync();

@@ -213,9 +213,8 @@ internal sealed class WatchService(MemberContext member, Authenticator authentic
         }
 
         using CancellationTokenRegistration cancellation = cancellationToken.UnsafeRegister(static signal => ((AsyncSignal)signal!).Set(), signal);
-        while (await signal.WaitAsync().ConfigureAwait(false))
+        while (await signal.WaitAsync().ConfigureAwait(false) && !cancellationToken.IsCancellationRequested)
         {
-            cancellationToken.ThrowIfCancellationRequested();
             bool more;
             do
             {

@@ -29,7 +29,7 @@ internal sealed class CommittedKeyValues(IEngineView view, long currentRevision,
     {
         CurrentRecord found = Recent?.Invoke(key) ?? (MvccReader.CurrentRecord(view, key.Span) is { } stored ? CurrentRecord.Read(stored) : default);
         return withValue && found.Reference is { } reference
-            ? State?.Caches.Values.Find(reference) ?? UsualMessages.ParseKeyValue(Resolve(reference))
+            ? State?.Caches.Values.Find(reference) ?? UsualMessages.ParseKeyValue(ValueReference.Resolve(view, reference, ref _buffer))
             : found.Kv;
     }
 
@@ -80,7 +80,20 @@ internal sealed class CommittedKeyValues(IEngineView view, long currentRevision,
 
     public KeyRange Tail(KeyRange range, long revision, long keys) => counts.Tail(range, revision, keys);
 
-    public ReadOnlySpan<byte> Resolve(ReadOnlySpan<byte> record) => ValueReference.Resolve(view, record, ref _buffer);
+    public ReadOnlySpan<byte> Resolve(ReadOnlySpan<byte> record)
+    {
+        if (State is { } state && ValueReference.Is(record))
+        {
+            int length = ValueReference.FullLength(record);
+            _buffer = _buffer.Length < length ? new byte[length] : _buffer;
+            if (state.Caches.Values.TryCopy(record, _buffer))
+            {
+                return _buffer.AsSpan(0, length);
+            }
+        }
+
+        return ValueReference.Resolve(view, record, ref _buffer);
+    }
 
     public bool HasLease(long id) => throw new NotSupportedException("A transaction that only reads attaches nothing to leases.");
 

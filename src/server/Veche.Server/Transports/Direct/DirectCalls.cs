@@ -14,7 +14,7 @@ namespace Veche.Server.Direct;
 /// </summary>
 internal sealed class DirectCalls(
     MemberContext member, CallGuards guards, KeyValueService keys, WatchService watches, LeaseService leases, AuthService auth, LockService locks,
-    ElectionService elections, EarlyRefusal refusal, ActivitySource activities, DiagnosticListener listener)
+    ElectionService elections, MaintenanceService maintenance, EarlyRefusal refusal, ActivitySource activities, DiagnosticListener listener)
 {
     private readonly DirectMethod _put = new DirectMethod<PutRequest, PutResponse>(
         EarlyRefusal.Put, guards.Before<PutRequest, PutResponse>(keys.Put), UsualMessages.ParsePut, static _ => true);
@@ -39,6 +39,10 @@ internal sealed class DirectCalls(
             leases.LeaseKeepAlive(new GuardedBinder.Requests<LeaseKeepAliveRequest>(requests), responses, call))),
         Unary("/etcdserverpb.Lease/LeaseGrant", LeaseGrantRequest.Parser, guards, (request, call) => leases.LeaseGrant(request, call)),
         Unary("/etcdserverpb.Lease/LeaseRevoke", LeaseRevokeRequest.Parser, guards, (request, call) => leases.LeaseRevoke(request, call)),
+        Unary("/etcdserverpb.Lease/LeaseTimeToLive", LeaseTimeToLiveRequest.Parser, guards, (request, call) => leases.LeaseTimeToLive(request, call)),
+        Unary("/etcdserverpb.Lease/LeaseLeases", LeaseLeasesRequest.Parser, guards, (request, call) => leases.LeaseLeases(request, call)),
+        Unary("/etcdserverpb.Maintenance/Status", StatusRequest.Parser, guards, (request, call) => maintenance.Status(request, call)),
+        Unary("/v3electionpb.Election/Leader", LeaderRequest.Parser, guards, (request, call) => elections.Leader(request, call)),
         Unary("/etcdserverpb.Auth/Authenticate", AuthenticateRequest.Parser, guards, (request, call) => auth.Authenticate(request, call)),
         Unary("/v3lockpb.Lock/Lock", LockRequest.Parser, guards, (request, call) => locks.Lock(request, call)),
         Unary("/v3electionpb.Election/Campaign", CampaignRequest.Parser, guards, (request, call) => elections.Campaign(request, call)),

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Veche.Hosting.Threads;
 using Veche.Server.Http2;
 
 namespace Veche.Server.Direct;
@@ -12,13 +13,12 @@ internal sealed class DirectStream(string path, MessageParser parser, DuplexStre
     {
         if (call.TryBegin())
         {
-            _ = RunAsync(new DirectRequests(parser, call.Memory), call, streams, stream);
+            RunNext.Queue(requests => _ = RunAsync(requests, call, streams, stream), new DirectRequests(parser, call.Memory));
         }
     }
 
     private async Task RunAsync(DirectRequests requests, DirectCall call, ClientStreams streams, ClientStream stream)
     {
-        await Task.Yield();
         try
         {
             await method(requests, new DirectResponses(call, streams, stream), call).ConfigureAwait(false);

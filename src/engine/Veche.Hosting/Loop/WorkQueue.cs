@@ -13,6 +13,7 @@ internal sealed class WorkQueue<T> : IDisposable, IThreadPoolWorkItem
     private readonly Thread _thread;
     private readonly Action<List<T>> _work;
     private readonly Action<Exception> _failed;
+    private readonly bool _isUrgent;
     private List<T> _items = [];
     private List<T> _spare = [];
     private bool _waiting = true;
@@ -25,6 +26,7 @@ internal sealed class WorkQueue<T> : IDisposable, IThreadPoolWorkItem
     {
         _work = work;
         _failed = failed;
+        _isUrgent = isUrgent;
         if (isUrgent)
         {
             _thread = UrgentThread.Start(name, Run);
@@ -46,7 +48,7 @@ internal sealed class WorkQueue<T> : IDisposable, IThreadPoolWorkItem
             }
 
             _waiting = false;
-            if (RunNext.TryTake(this))
+            if (RunNext.TryTake(this, _isUrgent))
             {
                 _substitute = Thread.CurrentThread;
                 return;

@@ -269,7 +269,7 @@ internal sealed class PeerListener : IAsyncDisposable
                 }
                 else
                 {
-                    stream.ShareThread(static () => UrgentThread.IsCrowded);
+                    stream.ShareThread();
                     await ReceiveFramesAsync(_receiver, caller, peer.secured).ConfigureAwait(false);
                 }
             }

@@ -45,9 +45,9 @@ internal sealed class ThreadStream(Socket socket) : Stream
     public void LeaveThread() => _shared ??= new NetworkStream(socket, ownsSocket: false);
 
     /// <summary>From now on the reader has <see cref="SocketThreads"/>, so that what it reads can <see cref="RunNext">run next</see>.</summary>
-    public void ShareThread(Func<bool> isCrowded)
+    public void ShareThread()
     {
-        _threads = Epoll.IsSupported ? SocketThreads.ForPeer(isCrowded) : null;
+        _threads = Epoll.IsSupported ? SocketThreads.ForPeer() : null;
         _readable = _threads?.Readable(socket);
     }
 

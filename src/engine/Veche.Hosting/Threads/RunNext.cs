@@ -11,6 +11,7 @@ internal sealed class RunNext(SocketThreads owner)
 
     private readonly SocketThreads _owner = owner;
     private IThreadPoolWorkItem? _work;
+    private bool _isUrgent;
     private bool _hasLeft;
     private bool _isOffered;
 
@@ -34,12 +35,14 @@ internal sealed class RunNext(SocketThreads owner)
     }
 
     /// <summary>Takes work only from a thread that has made an <see cref="Offer"/>.</summary>
-    public static bool TryTake(IThreadPoolWorkItem work) => _current is { _isOffered: true } place && place.TryKeep(work);
+    /// <param name="work">What to run.</param>
+    /// <param name="isUrgent">It keeps the priority of an <see cref="UrgentThread"/>.</param>
+    public static bool TryTake(IThreadPoolWorkItem work, bool isUrgent = false) => _current is { _isOffered: true } place && place.TryKeep(work, isUrgent);
 
     /// <summary>Has work run next, or on the pool. Only for work that may wait for whatever this thread is doing now.</summary>
     public static void Queue(IThreadPoolWorkItem work)
     {
-        if (_current?.TryKeep(work) != true)
+        if (_current?.TryKeep(work, isUrgent: false) != true)
         {
             ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
         }
@@ -64,7 +67,14 @@ internal sealed class RunNext(SocketThreads owner)
         while (_work is { } work)
         {
             _work = null;
-            work.Execute();
+            if (_isUrgent)
+            {
+                work.Execute();
+            }
+            else
+            {
+                UrgentThread.RunAsOrdinary(work);
+            }
         }
 
         if (_hasLeft)
@@ -74,14 +84,14 @@ internal sealed class RunNext(SocketThreads owner)
         }
     }
 
-    private bool TryKeep(IThreadPoolWorkItem work)
+    private bool TryKeep(IThreadPoolWorkItem work, bool isUrgent)
     {
         if (_work is not null || !(_hasLeft = _hasLeft || _owner.TryLeave()))
         {
             return false;
         }
 
-        _work = work;
+        (_work, _isUrgent) = (work, isUrgent);
         return true;
     }
 

@@ -18,13 +18,12 @@ internal sealed class SocketThreads : IDisposable
 
     private readonly Epoll _epoll = new();
     private readonly bool _isForPeer;
-    private readonly Func<bool> _mustStay;
     private int _running = Count;
     private int _away;
 
-    private SocketThreads(bool isForPeer, Func<bool> mustStay)
+    private SocketThreads(bool isForPeer)
     {
-        (_isForPeer, _mustStay) = (isForPeer, mustStay);
+        _isForPeer = isForPeer;
         for (int i = 0; i < Count; i++)
         {
             if (isForPeer)
@@ -40,12 +39,11 @@ internal sealed class SocketThreads : IDisposable
 
     /// <summary>For many clients. A client's reader may block, so it runs next or on the pool.</summary>
     /// <exception cref="IOException">The process may open no more files.</exception>
-    public static SocketThreads ForClients() => new(isForPeer: false, static () => false);
+    public static SocketThreads ForClients() => new(isForPeer: false);
 
     /// <summary>For one connection of a peer. Its reader never blocks, and runs on the thread that wakes.</summary>
-    /// <param name="isCrowded">While that is true they take no work: in a <see cref="Crowd"/> they go before all other threads.</param>
     /// <exception cref="IOException">The process may open no more files.</exception>
-    public static SocketThreads ForPeer(Func<bool> isCrowded) => new(isForPeer: true, isCrowded);
+    public static SocketThreads ForPeer() => new(isForPeer: true);
 
     /// <summary>An awaitable that ends whenever the socket has data or has ended. One wait at a time.</summary>
     public Wait Readable(Socket socket) => new(this, socket);
@@ -53,7 +51,7 @@ internal sealed class SocketThreads : IDisposable
     /// <summary>Ends the threads, each when its work is done. No socket may be awaited.</summary>
     public void Dispose() => _epoll.End();
 
-    internal bool TryLeave() => !_mustStay() && Interlocked.Exchange(ref _away, 1) == 0;
+    internal bool TryLeave() => Interlocked.Exchange(ref _away, 1) == 0;
 
     internal void ComeBack() => Volatile.Write(ref _away, 0);
 

@@ -20,21 +20,27 @@ internal static class UrgentThread
     [ThreadStatic]
     private static bool _isStartedHere;
 
-    public static bool IsCrowded => _isCrowded;
+    /// <summary>The system's number of such a thread.</summary>
+    [ThreadStatic]
+    private static int _number;
+
+    /// <summary>The calling thread is urgent.</summary>
+    public static bool IsCurrent => _isStartedHere;
 
     /// <summary>Starts a thread that does not keep the process alive. Where the system allows nothing of all that, it is an ordinary one.</summary>
     public static Thread Start(string name, Action run)
     {
         var thread = new Thread(() =>
         {
-            int number = Enter();
+            _number = ThreadTurns.Current;
+            Enter();
             try
             {
                 run();
             }
             finally
             {
-                Leave(number);
+                Leave();
             }
         })
         {
@@ -68,6 +74,22 @@ internal static class UrgentThread
     /// <summary>Makes the calling thread an ordinary one again.</summary>
     public static void GoBack() => ThreadTurns.GoBack(0);
 
+    /// <summary>Runs work as an ordinary thread, also if the calling one is urgent.</summary>
+    public static void RunAsOrdinary(IThreadPoolWorkItem work)
+    {
+        bool isUrgent = _isStartedHere;
+        if (isUrgent)
+        {
+            Leave();
+        }
+
+        work.Execute();
+        if (isUrgent)
+        {
+            Enter();
+        }
+    }
+
     /// <summary>To be called by a thread that has slept until a time: when it wakes late, all urgent threads go first from now on.</summary>
     public static void Woke(long wantedNs)
     {
@@ -87,24 +109,29 @@ internal static class UrgentThread
         }
     }
 
-    private static int Enter()
+    private static void Enter()
     {
         _isStartedHere = true;
-        int number = ThreadTurns.Current;
         lock (Gate)
         {
-            Started.Add(number);
-            Set(number);
+            Started.Add(_number);
+            if (_isCrowded)
+            {
+                ThreadTurns.GoFirst(_number);
+            }
         }
-
-        return number;
     }
 
-    private static void Leave(int number)
+    private static void Leave()
     {
+        _isStartedHere = false;
         lock (Gate)
         {
-            Started.Remove(number);
+            Started.Remove(_number);
+            if (_isCrowded)
+            {
+                ThreadTurns.GoBack(_number);
+            }
         }
     }
 

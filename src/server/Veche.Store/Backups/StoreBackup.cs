@@ -146,7 +146,7 @@ internal sealed class EtcdBuckets(IEngineView view, BackupState state, string cl
     /// <summary>The history is in etcd's own encoding already.</summary>
     private void ReadKeys(IPairSink into)
     {
-        using IEngineIterator iterator = view.OpenIterator();
+        using IEngineIterator iterator = MvccReader.OpenHistory(view);
         for (iterator.Seek([KeyLayout.History]); iterator.IsValid && iterator.Key[0] == KeyLayout.History; iterator.Next())
         {
             into.Add(iterator.Key[1..], iterator.Value);

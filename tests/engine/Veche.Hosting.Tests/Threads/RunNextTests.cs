@@ -25,7 +25,7 @@ public sealed class RunNextTests : IDisposable
     {
         (Socket near, Socket far) = Connect();
         using WorkQueue<int> queue = StallingQueue();
-        Task reading = ReadAsync(near, queue, isCrowded: false, offers: true);
+        Task reading = ReadAsync(near, queue);
         far.Send([1]);
         Assert.Equal((1, "veche-peer"), await _worked.Reader.ReadAsync());
         for (byte item = 2; item <= 3; item++)
@@ -47,7 +47,7 @@ public sealed class RunNextTests : IDisposable
     {
         (Socket near, Socket far) = Connect();
         using WorkQueue<int> log = StallingQueue(), state = StallingQueue();
-        Task reading = ReadAsync(near, item => (item == 1 ? log : state).Post(item), isCrowded: false, offers: true);
+        Task reading = ReadAsync(near, item => (item == 1 ? log : state).Post(item));
         far.Send([1]);
         Assert.Equal((1, "veche-peer"), await _worked.Reader.ReadAsync());
         far.Send([2]);
@@ -60,13 +60,26 @@ public sealed class RunNextTests : IDisposable
     }
 
     [Theory]
-    [InlineData(true, true)]
-    [InlineData(false, false)]
-    public async Task Work_is_handed_over_in_a_crowd_or_without_an_offer(bool isCrowded, bool offers)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_urgent_work_keeps_the_priority_of_a_peers_thread(bool isUrgent)
+    {
+        (Socket near, Socket far) = Connect();
+        using var queue = new WorkQueue<int>(
+            "own", _ => _worked.Writer.TryWrite((UrgentThread.IsCurrent ? 1 : 0, Thread.CurrentThread.Name)), _failures.Enqueue, isUrgent);
+        Task reading = ReadAsync(near, queue);
+        far.Send([1]);
+        Assert.Equal((isUrgent ? 1 : 0, "veche-peer"), await _worked.Reader.ReadAsync());
+        far.Dispose();
+        await reading;
+    }
+
+    [Fact]
+    public async Task Work_is_handed_over_without_an_offer()
     {
         (Socket near, Socket far) = Connect();
         using WorkQueue<int> queue = StallingQueue();
-        Task reading = ReadAsync(near, queue, isCrowded, offers);
+        Task reading = ReadAsync(near, queue, offers: false);
         far.Send([1]);
         Assert.Equal((1, "own"), await _worked.Reader.ReadAsync());
         _disk.Release();
@@ -89,7 +102,7 @@ public sealed class RunNextTests : IDisposable
                 Volatile.Write(ref hasEnded, true);
             },
             _failures.Enqueue);
-        Task reading = ReadAsync(near, queue, isCrowded: false, offers: true);
+        Task reading = ReadAsync(near, queue);
         far.Send([1]);
         Assert.Equal((1, "veche-peer"), await _worked.Reader.ReadAsync());
         var hadEnded = new TaskCompletionSource<bool>();
@@ -111,7 +124,7 @@ public sealed class RunNextTests : IDisposable
         (Socket near, Socket far) = Connect();
         int runs = 0;
         var queue = new WorkQueue<int>("own", _ => throw new IOException($"run {++runs}"), _failures.Enqueue);
-        Task reading = ReadAsync(near, queue, isCrowded: false, offers: true);
+        Task reading = ReadAsync(near, queue);
         far.Send([1]);
         await UntilAsync(() => !_failures.IsEmpty);
         far.Send([2]);
@@ -126,7 +139,7 @@ public sealed class RunNextTests : IDisposable
     public async Task Closing_a_socket_ends_the_wait_for_it()
     {
         (Socket near, _) = Connect();
-        Task reading = ReadAsync(near, static _ => { }, isCrowded: false, offers: true);
+        Task reading = ReadAsync(near, static _ => { });
         near.Dispose();
         await Assert.ThrowsAnyAsync<Exception>(() => reading);
     }
@@ -192,15 +205,16 @@ public sealed class RunNextTests : IDisposable
         }
     }
 
-    private Task ReadAsync(Socket socket, WorkQueue<int> queue, bool isCrowded, bool offers) => ReadAsync(socket, queue.Post, isCrowded, offers);
+    private Task ReadAsync(Socket socket, WorkQueue<int> queue, bool offers = true) => ReadAsync(socket, queue.Post, offers);
 
-    private async Task ReadAsync(Socket socket, Action<int> post, bool isCrowded, bool offers)
+    private async Task ReadAsync(Socket socket, Action<int> post, bool offers = true)
     {
         await using var stream = new ThreadStream(socket);
-        stream.ShareThread(() => isCrowded);
+        stream.ShareThread();
         byte[] item = new byte[1];
         while (await stream.ReadAsync(item).ConfigureAwait(false) > 0)
         {
+            Assert.True(UrgentThread.IsCurrent);
             using (offers ? RunNext.Offer() : default)
             {
                 post(item[0]);

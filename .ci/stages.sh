@@ -375,13 +375,14 @@ stage_api_reference() { check "the API reference" eng/api-reference "$results/ap
 stage browser root "build" "the dashboard and the report pages in Chromium"
 stage_browser() { check_sum "pages" eng/check-report; }
 
-stage counts root "native-build" "context switches, system calls and bytes written per put"
-stage_counts() { check_sum "a put stays within its counts" eng/check-counts --binary "$native"; }
+stage counts root "native-build" "context switches, system calls and bytes written per put and per read"
+stage_counts() { check_sum "puts and reads stay within their counts" eng/check-counts --binary "$native"; }
 
 stage bench root "build" "the comparison with etcd runs without a failed request"
 stage_bench() {
     check "the comparison with etcd, as deployed" eng/bench-vs-etcd --quick --jit
     check "the comparison with etcd, without TLS" eng/bench-vs-etcd --quick --jit --plain
+    check "every call of the API, beside etcd" eng/bench-calls --quick --binary "$veche"
     check "a failover fails no call" eng/bench-failover --binary "$veche" --systems veche --rounds 1 --only kill freeze
 }
 

@@ -48,7 +48,7 @@ public sealed class ConnectionBoundsTests : IDisposable
         var metrics = new CallMetrics(new MetricRegistry(), areTimed: false, new ClientLoads());
         var guards = new CallGuards(null!, null!, null!, null!, null!, null!, null!);
         _calls = new DirectCalls(
-            _member.Context, guards, _member.Keys, null!, null!, null!, null!, null!, new EarlyRefusal(_member.Context, _member.Admission, metrics),
+            _member.Context, guards, _member.Keys, null!, null!, null!, null!, null!, null!, new EarlyRefusal(_member.Context, _member.Admission, metrics),
             _activities, _listener);
         _connection.Transport = new Ends(_requests.Reader, _answers.Writer);
         _memory = _memberMemory.Open(client: null, static () => { });

@@ -82,6 +82,27 @@ public sealed class ListTests : IDisposable
         }
     }
 
+    [Fact]
+    public void A_sorted_list_takes_recent_values_from_memory_and_equals_that_of_a_store_without_them()
+    {
+        using var home = new ObservedHome();
+        using StoreHarness cached = new(KeyValueStore.Open(home, new StoreOptions { ValueCacheBytes = 16 << 20 }));
+        using StoreHarness plain = new(KeyValueStore.Open(new StoreOptions()));
+        foreach (int number in Enumerable.Range(0, 100))
+        {
+            var put = new PutRequest { Key = B($"k{number % 50}"), Value = UnsafeByteOperations.UnsafeWrap(StoreFiles.Noise(number, 2000 + (number % 2))) };
+            Array.ForEach([cached, plain], store => store.DoAll([new Command { Put = put }]));
+        }
+
+        var request = new RangeRequest { Key = B("k"), RangeEnd = B("l"), SortTarget = RangeRequest.Types.SortTarget.Value };
+        home.HistoryReads = 0;
+        Assert.Equal(plain.Store.Range(request).Kvs, cached.Store.Range(request).Kvs);
+        Assert.Equal(0, home.HistoryReads);
+
+        request.Revision = cached.Store.CurrentRevision - 25;
+        Assert.Equal(plain.Store.Range(request).Kvs, cached.Store.Range(request).Kvs);
+    }
+
     /// <summary>Without other keys between them the values are iterated, and with them looked up.</summary>
     [Theory]
     [InlineData(0)]

@@ -13,6 +13,7 @@ MIB = 1 << 20
 
 class Usage(NamedTuple):
     sockets: int
+    socket_waits: int
     other_descriptors: int
     memory_mib: int
     disk_mib: int
@@ -30,8 +31,10 @@ def usage_of(member: Member) -> Usage:
         raise NotYet(f"{member.name} is closing descriptors: {error}") from None
     sockets = sum(target.startswith("socket:") for target in targets)
     # The runtime keeps each assembly open that it has loaded so far, and the store each of its tables. Deleted ones end in "(deleted)" and count.
-    others = sum(not target.endswith((".dll", ".sst")) for target in targets) - sockets
-    return Usage(sockets, others, sum(map(int, anonymous)) >> 10, sum(disk.used_bytes() for disk in member.disks) // MIB,
+    # The threads that read a peer's connection have an epoll and an eventfd.
+    waits = targets.count("anon_inode:[eventfd]")
+    others = sum(not target.endswith((".dll", ".sst")) for target in targets) - sockets - 2 * waits
+    return Usage(sockets, waits, others, sum(map(int, anonymous)) >> 10, sum(disk.used_bytes() for disk in member.disks) // MIB,
                  sum(len(list(Path(member.data_dir, folder).glob("store/store-*"))) for folder in ("member", ".")))
 
 
@@ -43,7 +46,8 @@ def level_of(supervisor: Supervisor) -> Usage:
 
 def limit_of(level: Usage, peers_gained: int) -> Usage:
     """The margins are for what a member keeps by design: connections to peers, files that are opened late, caches, and the log's spare segment."""
-    return Usage(level.sockets + 2 * peers_gained + 3, level.other_descriptors + 4, level.memory_mib + 32, level.disk_mib + 24, 1)
+    return Usage(level.sockets + 2 * peers_gained + 3, level.socket_waits + peers_gained + 3, level.other_descriptors + 4,
+                 level.memory_mib + 32, level.disk_mib + 24, 1)
 
 
 def return_to(limit: Usage, supervisor: Supervisor) -> None:

@@ -3,8 +3,8 @@ using Veche.Hosting.Threads;
 namespace Veche.Hosting;
 
 /// <summary>
-/// A dedicated thread that takes all work that has gathered at once, so that it can be done as one. While that thread sleeps, the thread that posts a single item
-/// may <see cref="RunNext">run it next</see> instead. Either way the work is done in order, and by one thread at a time.
+/// A dedicated thread that takes all work that has gathered at once, so that it can be done as one. While that thread sleeps, the thread that posts a single
+/// item may <see cref="RunNext">run it next</see> instead. Either way the work is done in order, and by one thread at a time.
 /// </summary>
 internal sealed class WorkQueue<T> : IDisposable, IThreadPoolWorkItem
 {

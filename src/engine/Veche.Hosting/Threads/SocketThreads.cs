@@ -12,7 +12,9 @@ internal sealed class SocketThreads : IDisposable
 {
     private const int Count = 2;
 
-    /// <summary>A peer's wait that is armed once its reader has returned. Otherwise the other thread could wake first, and the reader would go on in the pool.</summary>
+    /// <summary>
+    /// A peer's wait that is armed once its reader has returned. Otherwise the other thread could wake first, and the reader would go on in the pool.
+    /// </summary>
     [ThreadStatic]
     private static Wait? _toArm;
 
@@ -135,7 +137,7 @@ internal sealed class SocketThreads : IDisposable
             return root.Target;
         }
 
-        /// <summary>The wait holds the socket's handle, as a blocking call does. So disposing the socket disconnects it first, and that ends the wait.</summary>
+        /// <summary>The wait holds the socket's handle, as a blocking call does. So disposing the socket disconnects it, which ends the wait.</summary>
         internal void Arm()
         {
             bool isHeld = false;

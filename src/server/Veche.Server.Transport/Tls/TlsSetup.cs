@@ -35,7 +35,8 @@ internal static class TlsSetup
             HandshakeTimeout = TimeSpan.FromSeconds(30),
 
             // After a HelloRetryRequest the framework asks again, and fails the handshake if it gets another validation callback.
-            OnConnection = context => ValueTask.FromResult(context.Connection?.Features.Get<SslServerAuthenticationOptions>() ?? OptionsFor(context.Connection)),
+            OnConnection = context =>
+                ValueTask.FromResult(context.Connection?.Features.Get<SslServerAuthenticationOptions>() ?? OptionsFor(context.Connection)),
         };
 
         SslServerAuthenticationOptions OptionsFor(ConnectionContext? connection)

@@ -136,6 +136,28 @@ public sealed class RunNextTests : IDisposable
     }
 
     [Fact]
+    public async Task Both_threads_of_a_peer_end_with_its_connection()
+    {
+        (Socket near, Socket far) = Connect();
+        ConcurrentDictionary<Thread, int> readers = [];
+        using WorkQueue<int> queue = StallingQueue();
+        Task reading = ReadAsync(near, item =>
+        {
+            readers[Thread.CurrentThread] = item;
+            queue.Post(item);
+        });
+        far.Send([1]);
+        await _worked.Reader.ReadAsync();
+        far.Send([2]);
+        await UntilReadAsync(2);
+        far.Dispose();
+        await reading;
+        _disk.Release(2);
+        Assert.Equal(2, readers.Count);
+        await UntilAsync(() => !readers.Keys.Any(static thread => thread.IsAlive));
+    }
+
+    [Fact]
     public async Task Closing_a_socket_ends_the_wait_for_it()
     {
         (Socket near, _) = Connect();

@@ -14,18 +14,22 @@ public sealed class GeneratedSqlTests
     [Theory]
     [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
-    public async Task Generated_statements_give_the_results_of_plain_SQLite(int seed)
+    public Task Generated_statements_give_the_results_of_plain_SQLite(int seed) => CompareAsync(seed, statements: 500);
+
+    [Fact]
+    public Task A_short_run_gives_the_results_of_plain_SQLite() => CompareAsync(seed: 0, statements: 200);
+
+    private static async Task CompareAsync(int seed, int statements)
     {
-        const int Statements = 500;
         var random = new Random(seed);
         await using Databases members = await Databases.StartAsync(schema: "SELECT 1");
         SqliteConnection[] replicated = [.. Enumerable.Range(1, 3).Select(id => members.Open(id))];
         SqliteConnection[] plain = [.. replicated.Select(_ => Sql.Open($"Data Source={members.FileOf(1, "plain.db")}"))];
         Array.ForEach(plain, static connection => connection.Run("PRAGMA synchronous = OFF"));
         int at = 0;
-        int succeeded = await Sql.OnThread(() => Enumerable.Range(0, Statements).Count(i => Compare(i < 8 ? Create(random) : Draw(random))));
+        int succeeded = await Sql.OnThread(() => Enumerable.Range(0, statements).Count(i => Compare(i < 8 ? Create(random) : Draw(random))));
         Compare("COMMIT");
-        Assert.InRange(succeeded, Statements / 3, Statements - 10);
+        Assert.InRange(succeeded, statements / 3, statements - 10);
         Assert.All(Enumerable.Range(0, 3), table => Compare($"PRAGMA page_count; SELECT * FROM t{table}"));
         Assert.Equal("ok", await members.RunAsync(2, "PRAGMA integrity_check"));
         Assert.Equal(await members.ExportAsync(1), await members.ExportAsync(3));

@@ -9,16 +9,17 @@ namespace Veche.Simulation.Tests;
 /// Rare situations in which the simulator once raised a false alarm. Each has a plan in which it is frequent, and a counter that shows that it arose. No test
 /// depends on one seed's history. A bug of the product becomes a scripted test instead.
 /// </summary>
-[Trait("Category", "Slow")]
 public sealed class RegressionPlanTests
 {
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("server-mistakes", "archives that end with an earlier owner")]
     [InlineData("states", "states of a leader replaced before its lease times were checked")]
     public void A_scenario_reaches_its_situation_and_violates_nothing(string scenario, string situation) =>
         AssertSomeSeedReaches(situation, seed => Shaped(seed, scenario));
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void An_archive_may_have_a_state_beyond_its_entries() => AssertSomeSeedReaches("archived states beyond the archived entries", static seed => new()
     {
         // The log grows faster than it is archived.
@@ -32,6 +33,7 @@ public sealed class RegressionPlanTests
     });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_retry_may_be_refused_after_its_write_was_done() => AssertSomeSeedReaches("retries refused after the write was done", static seed =>
     {
         SimulationPlan plan = Shaped(seed, "auth");
@@ -39,11 +41,13 @@ public sealed class RegressionPlanTests
     });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Only_a_damaged_member_may_have_a_configuration() => AssertSomeSeedReaches("configurations that only a damaged member has at the healing", static seed =>
         Quiet(seed, FaultPlan.None.With(FaultKind.Membership, 100).With(FaultKind.BitRot, 300).With(FaultKind.Partition, 500)) with { Nodes = 5 });
 
     /// <summary>A forced cluster grows again by checked changes, in every third world. Few of those that are pending harm a majority that ignores them.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_change_may_reach_the_log_after_the_healing()
     {
         List<SimulationResult> results = [.. Enumerable.Range(1, 100).Select(static number => Simulation.Run(
@@ -57,6 +61,7 @@ public sealed class RegressionPlanTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void The_voters_may_change_between_a_check_and_its_report() => AssertSomeSeedReaches("reports of a wrong state heard under other voters", static seed =>
         Quiet(seed, FaultPlan.None.With(FaultKind.StateRot, 200).With(FaultKind.Priorities, 100).With(FaultKind.Clog, 300)));
 
@@ -71,6 +76,7 @@ public sealed class RegressionPlanTests
         }));
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("before their first step")]
     [InlineData("after their last step")]
     public void A_log_repair_survives_a_crash_at_either_end(string when) => AssertSomeSeedReaches(
@@ -92,6 +98,7 @@ public sealed class RegressionPlanTests
         });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void After_the_healing_a_client_waits_longer_until_a_slow_disk_can_answer()
     {
         SimulationResult result = Simulation.Run(new SimulationPlan
@@ -106,6 +113,7 @@ public sealed class RegressionPlanTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_report_may_come_long_after_its_state_check() => AssertSomeSeedReaches("reports of a state check that is long past", static seed => new()
     {
         Seed = seed,
@@ -118,6 +126,7 @@ public sealed class RegressionPlanTests
     });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_hash_may_find_damage_in_a_replaced_state() => AssertSomeSeedReaches("damaged states hashed after their replacement", static seed => new()
     {
         Seed = seed,
@@ -130,10 +139,12 @@ public sealed class RegressionPlanTests
     });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_leader_with_a_wrong_state_is_replaced_for_a_follower_that_needs_a_snapshot() =>
         AssertSomeSeedReaches("leaders with a wrong state while a follower needs a snapshot", RottingStates);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void The_operator_raises_a_priority_when_no_member_that_may_lead_has_a_correct_state() =>
         AssertSomeSeedReaches("priorities raised because no member that may lead has a correct state", static seed =>
         {
@@ -142,10 +153,12 @@ public sealed class RegressionPlanTests
         });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_log_may_be_compacted_while_it_is_read_for_a_witness() =>
         AssertSomeSeedReaches("entries sent to a witness after their compaction", LaggingWitnesses);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void The_voters_may_change_while_a_log_is_read_for_a_witness() =>
         AssertSomeSeedReaches("entries sent to a witness that earlier voters have committed", static seed =>
         {

@@ -14,6 +14,9 @@ internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, Health
     private const int CutOffWithoutQuorumAfter = 2;
     private const int BehindAfter = 4;
     private const int StalledAfter = 3;
+
+    /// <summary>Longer than the good part of a flap.</summary>
+    private const int FlapEndsAfter = 4;
     private const int MaxTargets = 4096;
 
     /// <summary>A write waits for the sync that is under way, and then for its own. The third is a margin.</summary>
@@ -34,13 +37,14 @@ internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, Health
     /// <summary>For so long another voter has reached a leader, and this member has not.</summary>
     private long _leftOutNs;
     private bool _reachedQuorum;
+    private long _withQuorumNs;
 
     /// <summary>How long ago this member should have applied what it still lacks.</summary>
     public long LagNs { get; private set; }
 
     public bool ReachesLeader { get; private set; }
 
-    /// <summary>While it is <see cref="Availability.Slow"/>, how long a call may take here. Null otherwise, and while it catches up after a start or a cut.</summary>
+    /// <summary>While it is <see cref="Availability.Slow"/>, how long a call may take here. Null otherwise, and while it catches up or its links flap.</summary>
     public long? SlowCallMs { get; private set; }
 
     /// <param name="appliedIndex">Of this member.</param>
@@ -56,6 +60,7 @@ internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, Health
         _leaderlessNs = ReachesLeader || reachesQuorum != _reachedQuorum ? 0 : _leaderlessNs + elapsedNs;
         _leftOutNs = !ReachesLeader && OthersReachLeader(nowNs) ? _leftOutNs + elapsedNs : 0;
         _reachedQuorum = reachesQuorum;
+        _withQuorumNs = reachesQuorum ? _withQuorumNs + elapsedNs : 0;
         if (!ReachesLeader && !reachesQuorum)
         {
             _catchUpIndex = null;
@@ -74,7 +79,9 @@ internal sealed class AvailabilityMonitor(RaftCore core, PeerTable peers, Health
             return Availability.Behind;
         }
 
-        if (CatchesUp(appliedIndex, nowNs))
+        // Between two cuts the round trips look fine, and a member takes an election timeout to notice the next cut.
+        bool linksFlap = core.Comparison.Slower.HasFlag(Ailments.Links) && _withQuorumNs < FlapEndsAfter * timeoutNs;
+        if (CatchesUp(appliedIndex, nowNs) || linksFlap)
         {
             return Availability.Slow;
         }

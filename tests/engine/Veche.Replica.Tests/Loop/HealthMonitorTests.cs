@@ -105,6 +105,29 @@ public sealed class HealthMonitorTests
     }
 
     [Fact]
+    public void A_member_whose_links_flap_promises_no_time_for_a_call_between_the_cuts()
+    {
+        Pass(1000, Fast, Fast);
+        for (int flap = 0; flap < 3; flap++)
+        {
+            Pass(1500, null, null);
+            Pass(500, Fast, Fast, roundTripMs: 1500);
+            Pass(1000, Fast, Fast);
+        }
+
+        Assert.Equal((Ailments.Links, Availability.Slow, null), (_member.Core.Ailments, _member.Replica.Availability, _member.Replica.SlowCallMs));
+        Pass(3000, Fast, Fast);
+        Assert.Equal(Availability.Serving, _member.Replica.Availability);
+    }
+
+    [Fact]
+    public void A_member_whose_links_are_only_slow_knows_how_long_a_call_takes()
+    {
+        Pass(5000, Fast, Fast, roundTripMs: 600);
+        Assert.Equal((Ailments.Links, Availability.Slow, 1800), (_member.Core.Ailments, _member.Replica.Availability, _member.Replica.SlowCallMs));
+    }
+
+    [Fact]
     public void A_slow_member_that_is_idle_does_not_report_itself_as_fast()
     {
         _member.Append(through: 1);

@@ -44,7 +44,7 @@ internal sealed class BoltTree(BoltPages pages) : IPairSink
     private const int BytesPerWastedByte = 16;
 
     private readonly List<(uint Flags, int KeyLength, int ValueLength)> _elements = [];
-    private readonly ArrayBufferWriter<byte> _bytes = new(BoltPages.PageBytes);
+    private readonly ArrayBufferWriter<byte> _bytes = new();
     private readonly List<Branch> _branches = [];
     private byte[] _firstKey = [];
 

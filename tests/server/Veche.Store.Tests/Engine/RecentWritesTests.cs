@@ -102,7 +102,7 @@ public sealed class RecentWritesTests
         writes.Put("a"u8, new byte[bytes - 1]);
         SortedWrites run = writes.Sort(_rooms);
         writes.Put("b"u8, []);
-        Assert.Equal(0, run.IndexOf("a"u8));
+        Assert.Equal(0, run.IndexOf("a"u8, SortedWrites.HashOf("a"u8)));
         Assert.Equal(spare, Spare(room));
     }
 
@@ -145,8 +145,9 @@ public sealed class RecentWritesTests
 
         // A write takes 16 bytes beside its key.
         Assert.InRange(bytes, 0, Sorts * Count * 20);
-        Assert.Equal(Enumerable.Range(0, Count), Enumerable.Range(0, Count).Select(i => run!.IndexOf([7, (byte)i])));
-        Assert.DoesNotContain(Enumerable.Range(0, Count), i => run!.IndexOf([6, (byte)i]) >= 0 || run.IndexOf([8, (byte)i]) >= 0);
+        int IndexOf(byte[] key) => run!.IndexOf(key, SortedWrites.HashOf(key));
+        Assert.Equal(Enumerable.Range(0, Count), Enumerable.Range(0, Count).Select(i => IndexOf([7, (byte)i])));
+        Assert.DoesNotContain(Enumerable.Range(0, Count), i => IndexOf([6, (byte)i]) >= 0 || IndexOf([8, (byte)i]) >= 0);
         Assert.Equal(6, run!.BytesBetween([7, 2], [7, 5]));
     }
 

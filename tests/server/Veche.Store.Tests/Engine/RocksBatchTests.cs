@@ -72,8 +72,8 @@ public sealed class RocksBatchTests : IDisposable
         var run = new SortedWrites(file, _rooms);
         run.Verify();
         Assert.Equal(0, file.Bytes.Length % sizeof(int));
-        Assert.Equal((2, true), (run.Count, run.IsDeleted(run.IndexOf("a"u8))));
-        Assert.Equal("two"u8.ToArray(), run.Value(run.IndexOf("b"u8)).ToArray());
+        Assert.Equal((2, true), (run.Count, run.IsDeleted(run.IndexOf("a"u8, SortedWrites.HashOf("a"u8)))));
+        Assert.Equal("two"u8.ToArray(), run.Value(run.IndexOf("b"u8, SortedWrites.HashOf("b"u8))).ToArray());
         Assert.True(IsMapped());
         run.Release();
         Assert.False(IsMapped());

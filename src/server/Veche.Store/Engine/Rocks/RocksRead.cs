@@ -6,9 +6,10 @@ internal static unsafe class RocksRead
     /// <summary>Whether runs of writes, the oldest first, say what a key is; null when it was deleted.</summary>
     public static bool TryGet(ReadOnlySpan<SortedWrites> runs, ReadOnlySpan<byte> key, out byte[]? value)
     {
+        ulong hash = SortedWrites.HashOf(key);
         for (int run = runs.Length - 1; run >= 0; run--)
         {
-            if (runs[run].IndexOf(key) is var place and >= 0)
+            if (runs[run].IndexOf(key, hash) is var place and >= 0)
             {
                 value = runs[run].IsDeleted(place) ? null : runs[run].Value(place).ToArray();
                 return true;

@@ -10,7 +10,7 @@ internal sealed class SortedWrites(byte[] bytes, Write[] writes, int count, int 
     private volatile Content _content = new(bytes, writes, File: null);
     private int _users = 1;
 
-    /// <summary>Bits for the keys, one each: most that are not here are told by that alone. Made when somebody asks.</summary>
+    /// <summary>A Bloom filter with all bits of a key in one word. Made at the first look-up.</summary>
     private ulong[]? _mayHave;
 
     /// <summary>Writes that are in a file, which is closed when the last user is gone.</summary>
@@ -95,10 +95,12 @@ internal sealed class SortedWrites(byte[] bytes, Write[] writes, int count, int 
         return start;
     }
 
-    /// <summary>Place of a key, or -1.</summary>
-    public int IndexOf(ReadOnlySpan<byte> key)
+    public static ulong HashOf(ReadOnlySpan<byte> key) => XxHash3.HashToUInt64(key);
+
+    /// <summary>Place of a key, or -1. The caller computes <see cref="HashOf"/> once for all runs.</summary>
+    public int IndexOf(ReadOnlySpan<byte> key, ulong hash)
     {
-        if (_content.File is null && !MayHave(key))
+        if (_content.File is null && !MayHave(hash))
         {
             return -1;
         }
@@ -119,13 +121,15 @@ internal sealed class SortedWrites(byte[] bytes, Write[] writes, int count, int 
         return sum;
     }
 
-    private static int WordOf(ulong hash, ulong[] words) => (int)((hash >> 6) & (ulong)(words.Length - 1));
+    private static int WordOf(ulong hash, ulong[] words) => (int)((hash >> 18) & (ulong)(words.Length - 1));
 
-    private bool MayHave(ReadOnlySpan<byte> key)
+    /// <summary>A shift uses only the lowest six bits of its count.</summary>
+    private static ulong BitsOf(ulong hash) => (1UL << (int)hash) | (1UL << (int)(hash >> 6)) | (1UL << (int)(hash >> 12));
+
+    private bool MayHave(ulong hash)
     {
         ulong[] mayHave = _mayHave ??= MarkKeys();
-        ulong hash = XxHash3.HashToUInt64(key);
-        return (mayHave[WordOf(hash, mayHave)] & (1UL << (int)(hash & 63))) != 0;
+        return (mayHave[WordOf(hash, mayHave)] & BitsOf(hash)) == BitsOf(hash);
     }
 
     private ulong[] MarkKeys()
@@ -133,8 +137,8 @@ internal sealed class SortedWrites(byte[] bytes, Write[] writes, int count, int 
         ulong[] words = new ulong[BitOperations.RoundUpToPowerOf2((uint)((Count / 4) + 1))];
         for (int i = 0; i < Count; i++)
         {
-            ulong hash = XxHash3.HashToUInt64(Key(i));
-            words[WordOf(hash, words)] |= 1UL << (int)(hash & 63);
+            ulong hash = HashOf(Key(i));
+            words[WordOf(hash, words)] |= BitsOf(hash);
         }
 
         return words;

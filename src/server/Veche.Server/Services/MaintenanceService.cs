@@ -2,9 +2,11 @@ using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Hosting;
+using Veche.Hosting.Threads;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Server.Auth;
+using Veche.Server.Limits;
 using Veche.Server.Membership;
 using Veche.Server.Reads;
 using Veche.Server.Snapshots;
@@ -26,6 +28,9 @@ internal sealed class MaintenanceService(
 
     /// <summary>How long a snapshot waits for a quorum. Clients allow 5 seconds for its first piece, whatever the election timeout is.</summary>
     private static readonly TimeSpan MaxSnapshotWait = TimeSpan.FromSeconds(3);
+
+    private readonly System.Threading.Lock _defragmentOrder = new();
+    private Task _lastDefragment = Task.CompletedTask;
 
     public override Task<StatusResponse> Status(StatusRequest request, ServerCallContext context)
     {
@@ -71,7 +76,15 @@ internal sealed class MaintenanceService(
     /// <summary>Answers when the engine has put its files in order; everything else goes on meanwhile, and a caller that leaves does not stop it.</summary>
     public override async Task<DefragmentResponse> Defragment(DefragmentRequest request, ServerCallContext context)
     {
-        await Task.Run(Defragment, CancellationToken.None).WaitAsync(context.CancellationToken).ConfigureAwait(false);
+        Task done;
+        lock (_defragmentOrder)
+        {
+            // One at a time, and not on the pool, where two would stop every other call.
+            done = _lastDefragment = _lastDefragment.ContinueWith(
+                _ => LongWork.RunAsync(Defragment), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default).Unwrap();
+        }
+
+        await done.WaitAsync(context.CancellationToken).ConfigureAwait(false);
         return new DefragmentResponse { Header = member.NewHeader() };
     }
 
@@ -82,7 +95,9 @@ internal sealed class MaintenanceService(
         try
         {
             using IDisposable timer = member.Meters.HashOfHistory.NewTimer();
-            uint hash = member.Store.HashHistory(request.Revision, out long current, out long compacted);
+            (uint hash, long current, long compacted) = await ScanQueue.RunAsync(
+                context, () => (member.Store.HashHistory(request.Revision, out long now, out long oldest), now, oldest), context.CancellationToken)
+                .ConfigureAwait(false);
             RefuseUnlessAdministrator(context);
             var response = new HashKVResponse
             {
@@ -132,15 +147,18 @@ internal sealed class MaintenanceService(
         return new MoveLeaderResponse { Header = member.NewHeader() };
     }
 
-    public override Task<HashResponse> Hash(HashRequest request, ServerCallContext context)
-    {
-        using IDisposable timer = member.Meters.Hash.NewTimer();
-        using StoreBackup backup = OpenBackup();
-        RefuseUnlessAdministrator(context);
-        var response = new HashResponse { Header = member.NewHeader(), Hash = backup.Hash() };
-        response.Header.Revision = backup.Revision;
-        return Task.FromResult(response);
-    }
+    public override Task<HashResponse> Hash(HashRequest request, ServerCallContext context) => ScanQueue.RunAsync(
+        context,
+        () =>
+        {
+            using IDisposable timer = member.Meters.Hash.NewTimer();
+            using StoreBackup backup = OpenBackup();
+            RefuseUnlessAdministrator(context);
+            var response = new HashResponse { Header = member.NewHeader(), Hash = backup.Hash() };
+            response.Header.Revision = backup.Revision;
+            return response;
+        },
+        context.CancellationToken).AsTask();
 
     public override async Task Snapshot(SnapshotRequest request, IServerStreamWriter<SnapshotResponse> responseStream, ServerCallContext context)
     {
@@ -153,14 +171,14 @@ internal sealed class MaintenanceService(
         using IDisposable timer = member.Meters.Snapshot.NewTimer();
         using StoreBackup backup = OpenBackup(member.Host.Status.Lineage);
         RefuseUnlessAdministrator(context);
-        using Limits.Reservation memory = member.Backups.TryTake(member.Budget.BytesPerBackup, out Limits.Reservation taken) ? taken : throw TooManyBackups();
+        using Reservation memory = member.Backups.TryTake(member.Budget.BytesPerBackup, out Reservation taken) ? taken : throw TooManyBackups();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, member.Stopping);
         try
         {
             // etcd has set the field since 3.6.
             string version = Version.Parse(versions.Current) >= new Version(3, 6) ? versions.Current : string.Empty;
-            Task SendAsync(SnapshotResponse piece) => Limits.StallTimeout.WaitAsync(
-                responseStream.WriteAsync(new(piece) { Version = version }, ended.Token), member, ended, Limits.CallMemory.Of(context));
+            Task SendAsync(SnapshotResponse piece) => StallTimeout.WaitAsync(
+                responseStream.WriteAsync(new(piece) { Version = version }, ended.Token), member, ended, CallMemory.Of(context));
             await SnapshotStream.SendAsync(backup, SendAsync, ended.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)

@@ -275,6 +275,28 @@ public sealed class LargeRequestTests
         Assert.InRange((await Task.WhenAll(scans)).Count(static isOfPool => isOfPool), 0, Environment.ProcessorCount - 1);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_hash_of_the_store_takes_turns_with_the_other_scans(bool ofHistory)
+    {
+        using var member = new Auth.LaggingMember();
+        using ConnectionMemory connection = ClientMemoryTests.Create(new()).Open(client: null, static () => { });
+        using var running = new CountdownEvent(ScanQueue.MaxRunning);
+        using var release = new ManualResetEventSlim();
+        bool Scan() => running.Signal() | release.Wait(Never);
+        Task[] scans = [.. Enumerable.Range(0, ScanQueue.MaxRunning).Select(_ => Task.Run(() => connection.Scans.RunAsync(Scan, default).AsTask()))];
+        await UntilAsync(() => running.IsSet);
+        ServerCallContext context = await member.AdmitAsync("/etcdserverpb.Maintenance/Hash");
+        context.GetHttpContext().Features.Set(connection.TryBeginCall(0));
+
+        Task hash = ofHistory ? member.Maintenance.HashKV(new HashKVRequest(), context) : member.Maintenance.Hash(new HashRequest(), context);
+        bool waited = !hash.IsCompleted;
+        release.Set();
+        await Task.WhenAll([.. scans, hash]);
+        Assert.True(waited);
+    }
+
     private static RangeRequest All() => new() { Key = B("k"), RangeEnd = B("l") };
 
     private static async Task AssertRefusedAsync(Task call) =>

@@ -18,6 +18,9 @@ internal sealed class SentChains(TimeProvider time, int maxBytes)
     private readonly Dictionary<string, Entry> _byLeaf = [];
     private long _bytes;
 
+    /// <summary>No entry was last used before this, so a full table is not searched at every handshake.</summary>
+    private long _oldestAt = time.GetTimestamp();
+
     /// <summary>The framework shares its sessions within the process too.</summary>
     public static SentChains Shared { get; } = new(TimeProvider.System, 2 << 20);
 
@@ -25,10 +28,11 @@ internal sealed class SentChains(TimeProvider time, int maxBytes)
     {
         lock (_lock)
         {
-            if (_bytes >= maxBytes)
+            long now = time.GetTimestamp();
+            if (_bytes >= maxBytes && time.GetElapsedTime(_oldestAt, now) > KeptFor)
             {
-                long now = time.GetTimestamp();
                 _byLeaf.Where(pair => time.GetElapsedTime(pair.Value.UsedAt, now) > KeptFor).ToList().ForEach(pair => Forget(pair.Key));
+                _oldestAt = _byLeaf.Values.Min(static entry => (long?)entry.UsedAt) ?? now;
             }
 
             return _bytes < maxBytes;

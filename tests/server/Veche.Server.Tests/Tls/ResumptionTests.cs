@@ -26,6 +26,7 @@ public sealed class ResumptionTests : IDisposable
     [InlineData(SslProtocols.Tls12, "the client is revoked")]
     [InlineData(SslProtocols.Tls13, "the client is revoked")]
     [InlineData(SslProtocols.Tls13, "its issuer is revoked")]
+    [InlineData(SslProtocols.Tls13, "the CA has expired")]
     [InlineData(SslProtocols.Tls12, "the CA is replaced")]
     [InlineData(SslProtocols.Tls13, "the CA is replaced")]
     public async Task A_session_is_resumed_until(SslProtocols protocol, string change)
@@ -33,6 +34,7 @@ public sealed class ResumptionTests : IDisposable
         Platform.NeedsLinux("the bytes that a socket has received");
         using X509Certificate2 issuing = Issue("CN=issuing", _root, isAuthority: true), other = Issue("CN=other", null, isAuthority: true);
         using X509Certificate2 client = Issue("CN=client", issuing, purpose: ForClients);
+        using X509Certificate2 expired = WithEnd(_root, DateTimeOffset.UtcNow.AddMinutes(-1));
 
         // So many names that a handshake with this certificate is far longer than one without.
         using X509Certificate2 server = Issue("CN=server", _root, hosts: [.. Enumerable.Range(0, 400).Select(static number => $"name-{number}.test")]);
@@ -48,6 +50,7 @@ public sealed class ResumptionTests : IDisposable
         {
             "the client is revoked" => Revoke(issuing, client),
             "its issuer is revoked" => Revoke(_root, issuing),
+            "the CA has expired" => Write(_directory, "root", expired).Certificate,
             _ => Write(_directory, "root", other).Certificate,
         };
         Assert.Equal((false, true), await ConnectAsync());
@@ -133,6 +136,14 @@ public sealed class ResumptionTests : IDisposable
             chains.Complete(leaf, chain);
             return chain.ChainPolicy.ExtraStore.Count;
         }
+    }
+
+    /// <summary>The same root CA, with its name and key, but another last day.</summary>
+    private static X509Certificate2 WithEnd(X509Certificate2 root, DateTimeOffset end)
+    {
+        var request = new CertificateRequest(root.SubjectName, root.GetECDsaPrivateKey()!, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
+        return request.CreateSelfSigned(root.NotBefore, end);
     }
 
     private static Task<VecheServer> StartAsync(TlsFiles files) =>

@@ -57,17 +57,20 @@ internal sealed class SocketListener(Socket listening, SocketThreads threads, So
     internal sealed class Factory(IOptions<SocketTransportOptions> options, IMemoryPoolFactory<byte> pools) : IConnectionListenerFactory
     {
         /// <summary>They belong to the process, as the pool does. So they outlive every connection, however its server was stopped.</summary>
-        private static readonly Lazy<SocketThreads> Threads = new(SocketThreads.ForClients);
+        private static SocketThreads? _threads;
+        private static object? _threadsLock;
 
         /// <exception cref="AddressInUseException">Another process listens there.</exception>
         public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
         {
+            // Unlike Lazy, this remembers no failure.
+            SocketThreads threads = LazyInitializer.EnsureInitialized(ref _threads, ref _threadsLock, SocketThreads.ForClients);
             Socket? socket = null;
             try
             {
                 socket = options.Value.CreateBoundListenSocket(endpoint);
                 socket.Listen(options.Value.Backlog);
-                return new(new SocketListener(socket, Threads.Value, options.Value, pools.Create()));
+                return new(new SocketListener(socket, threads, options.Value, pools.Create()));
             }
             catch (SocketException exception) when (exception.SocketErrorCode == SocketError.AddressAlreadyInUse)
             {

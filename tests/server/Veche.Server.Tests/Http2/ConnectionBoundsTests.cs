@@ -482,6 +482,38 @@ public sealed class ConnectionBoundsTests : IDisposable
     }
 
     [Fact]
+    public async Task The_beginning_of_a_large_frame_is_charged_until_the_rest_has_come()
+    {
+        Begin();
+        WriteUnknownFrame(arrivedBytes: 4000);
+        await _requests.Writer.FlushAsync();
+        Task serving = ServeAsync();
+        Assert.Equal(MemoryCosts.PartialFrame, _memory.HeldBytes);
+
+        await _requests.Writer.WriteAsync(new byte[Frame.MaxPayloadBytes - 4000]);
+        await UntilAsync(() => _memory.HeldBytes == 0);
+        await _requests.Writer.CompleteAsync();
+        await serving;
+    }
+
+    [Fact]
+    public async Task A_connection_ends_at_once_when_there_is_no_memory_for_the_beginning_of_its_frame()
+    {
+        Begin();
+        Task serving = ServeAsync();
+        const int ModestBytes = 200 << 10;
+        while (_memberMemory.HasRoom(MemoryCosts.PartialFrame, Precedence.Brief))
+        {
+            _memberMemory.Open(client: null, static () => { }).Add(ModestBytes);
+        }
+
+        WriteUnknownFrame(arrivedBytes: 4000);
+        await _requests.Writer.FlushAsync();
+        await serving;
+        Assert.Equal((true, 1), (_memory.IsClosed, _memberMemory.Report.Count(Limit.Eviction)));
+    }
+
+    [Fact]
     public async Task Responses_are_charged_until_the_socket_takes_them()
     {
         var socket = new Pipe(new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1));
@@ -539,9 +571,28 @@ public sealed class ConnectionBoundsTests : IDisposable
         _requests.Writer.Write(payload);
     }
 
+    /// <summary>Writes the beginning of a frame of the largest size, and of a type that the member ignores.</summary>
+    private void WriteUnknownFrame(int arrivedBytes)
+    {
+        new Frame(Frame.MaxPayloadBytes, (FrameType)99, 0, 0).Write(_requests.Writer.GetSpan(Frame.HeaderBytes));
+        _requests.Writer.Advance(Frame.HeaderBytes);
+        _requests.Writer.Write(new byte[arrivedBytes]);
+    }
+
     private List<(Frame Frame, byte[] Payload)> Sent()
     {
-        Assert.True(_answers.Reader.TryRead(out ReadResult read));
+        List<(Frame Frame, byte[] Payload)> frames = TakeSent();
+        Assert.NotEmpty(frames);
+        return frames;
+    }
+
+    private List<(Frame Frame, byte[] Payload)> TakeSent()
+    {
+        if (!_answers.Reader.TryRead(out ReadResult read))
+        {
+            return [];
+        }
+
         ReadOnlySequence<byte> buffer = read.Buffer;
         byte[] scratch = [];
         List<(Frame, byte[])> frames = [];

@@ -86,14 +86,14 @@ public sealed class MemoryModelTests
         ClientMemory member = ClientMemoryTests.Create(new() { HeapBytes = 192 << 20 });
         List<Client> clients = [];
         List<Call> calls = [];
-        long HeldOf(Client client) => client.Held + calls.Where(call => call.Client == client).Sum(static call => call.Held);
+        long HeldOf(Client client) => client.Held + client.PartialFrame + calls.Where(call => call.Client == client).Sum(static call => call.Held);
         long Sum(Func<Client, long> part) => clients.Where(static client => !client.Memory.IsClosed).Sum(part);
         for (int step = 0; step < 1500; step++)
         {
             Client? client = clients.Count == 0 ? null : clients[random.Next(clients.Count)];
             Call? call = calls.Count == 0 ? null : calls[random.Next(calls.Count)];
             int bytes = random.Next(4) == 0 ? MemoryBudget.SmallMessageBytes + random.Next(2) : random.Next(1, 1 << random.Next(9, 18));
-            switch (random.Next(16))
+            switch (random.Next(17))
             {
                 case 0 when clients.Count < 12:
                     int tls = random.Next(2) * MemoryCosts.Tls;
@@ -157,6 +157,11 @@ public sealed class MemoryModelTests
                     bool keepsRequest = random.Next(2) == 0;
                     call.Memory.EndWork(keepsRequest);
                     (call.Charged, call.Request, call.Response) = (call.Charged + (keepsRequest ? 2 * call.Request : 0), 0, 0);
+                    break;
+                case 16 when client is not null:
+                    int arrived = (2 * KiB) + random.Next(-1, 1);
+                    client.Memory.HoldPartialFrame(arrived);
+                    client.PartialFrame = arrived < 2 * KiB ? 0 : MemoryCosts.PartialFrame + (client.Tls == 0 ? 0 : MemoryCosts.PartialTlsRecord);
                     break;
             }
 
@@ -222,6 +227,8 @@ public sealed class MemoryModelTests
         public int Tls => tls;
 
         public long Held { get; set; }
+
+        public long PartialFrame { get; set; }
 
         public long Buffered { get; set; }
 

@@ -8,6 +8,9 @@ internal sealed class ConnectionMemory : IDisposable
 {
     private const int MaxUrgentCalls = 32;
 
+    /// <summary>A shorter beginning of a frame is included in the fixed charge of a connection.</summary>
+    private const int MinChargedFrameBytes = 2 << 10;
+
     private readonly Lock _lock = new();
     private readonly EndPoint? _client;
     private readonly Action _abort;
@@ -21,6 +24,7 @@ internal sealed class ConnectionMemory : IDisposable
     private volatile bool _isClosed;
     private bool _hasLargeTlsWrites;
     private bool _hasLargeTlsReads;
+    private int _partialFrameBytes;
 
     public ConnectionMemory(ClientMemory member, EndPoint? client, Action abort)
     {
@@ -165,6 +169,24 @@ internal sealed class ConnectionMemory : IDisposable
         if (HasTls && !Interlocked.Exchange(ref _hasLargeTlsReads, true) && !TryHold(MemoryCosts.LargeTlsReads, Precedence.Lasting))
         {
             Evict();
+        }
+    }
+
+    /// <summary>Charges the buffers of a frame that has not arrived in full. Only closing the connection frees them. For the connection's reader alone.</summary>
+    /// <param name="arrivedBytes">Of that frame; 0 when there is none.</param>
+    public void HoldPartialFrame(long arrivedBytes)
+    {
+        int bytes = arrivedBytes < MinChargedFrameBytes ? 0 : MemoryCosts.PartialFrame + (HasTls ? MemoryCosts.PartialTlsRecord : 0);
+
+        // The connection's own bytes do not count, so a greedy client has its calls refused before it loses its connection.
+        if (bytes > _partialFrameBytes && !_isClosed && !Member.TryMakeRoom(bytes, Precedence.Brief))
+        {
+            Evict();
+        }
+        else if (bytes != _partialFrameBytes)
+        {
+            Add(bytes - _partialFrameBytes);
+            _partialFrameBytes = bytes;
         }
     }
 

@@ -11,6 +11,10 @@ internal static class MemoryCosts
     /// <summary>OpenSSL keeps buffers for the largest write and the largest read of a connection.</summary>
     public const int LargeTlsWrites = 60 << 10;
     public const int LargeTlsReads = 40 << 10;
+
+    /// <summary>While a large frame arrives, its beginning stays in the connection's buffers. TLS holds a part of a record too.</summary>
+    public const int PartialFrame = 20 << 10;
+    public const int PartialTlsRecord = 16 << 10;
     public const int DirectCall = 2 << 10;
     public const int DirectStream = 8 << 10;
     public const int KestrelCall = 16 << 10;

@@ -25,9 +25,12 @@ internal static class ClientSockets
     /// <summary>Least time that Kestrel takes for its pings.</summary>
     private static readonly TimeSpan LeastPingTime = TimeSpan.FromSeconds(1);
 
+    /// <summary>Whether clients get a <see cref="SocketConnection"/> in place of Kestrel's transport.</summary>
+    public static bool AreOwn(ServerOptions options) => Epoll.IsSupported && !options.KestrelOnly;
+
     public static void AddClientSockets(this IServiceCollection services, ServerOptions options, MemoryBudget budget)
     {
-        if (Epoll.IsSupported && !options.KestrelOnly)
+        if (AreOwn(options))
         {
             services.Replace(ServiceDescriptor.Singleton<IConnectionListenerFactory, SocketListener.Factory>());
         }

@@ -156,7 +156,11 @@ internal static class ClientWeb
                 }
 
                 listen.UseHttpTwoSniffer();
-                listen.UsePacedInput();
+                if (!ClientSockets.AreOwn(options))
+                {
+                    listen.UsePacedInput();
+                }
+
                 ClientShares.Use(listen);
                 if (!options.KestrelOnly)
                 {

@@ -126,7 +126,14 @@ internal sealed class ClientConnection
             bool isPaused = ReadFrames(ref buffer, scratch);
             ArrayPool<byte>.Shared.Return(scratch);
             _streams.Flush();
+            _memory.HoldPartialFrame(isPaused ? 0 : buffer.Length);
             input.AdvanceTo(buffer.Start, isPaused ? buffer.Start : buffer.End);
+            if (_memory.IsClosed)
+            {
+                // The eviction's abort waits on the pool, and what is read until then is not charged.
+                throw new ConnectionAbortedException();
+            }
+
             if ((read.IsCompleted && !isPaused) || _error is not null || (_isDraining && _streams.Count == 0))
             {
                 return;

@@ -21,6 +21,9 @@ internal sealed class SocketConnection : DefaultConnectionContext, IDuplexPipe, 
 
     private const int MaxReadBytes = 32 << 10;
 
+    /// <summary>About what a new socket holds, so most turns end where a request ends.</summary>
+    private const int TurnBytes = 128 << 10;
+
     private readonly Pipe _input;
     private readonly Pipe _output;
     private readonly CancellationTokenSource _closed = new();
@@ -80,12 +83,16 @@ internal sealed class SocketConnection : DefaultConnectionContext, IDuplexPipe, 
         }
     }
 
-    /// <summary>An idle connection holds no buffer. After a read that has filled one, more is coming, and the next is large.</summary>
+    /// <summary>
+    /// An idle connection holds no buffer. After a read that has filled one, more is coming, and the next is large. While other work waits, the connection
+    /// waits for its turn before it reads. Its bytes then stay in the kernel, and not in the buffers of TLS and HTTP/2, where they would take 50 KiB.
+    /// </summary>
     private async Task ReceiveAsync(SocketThreads.Wait readable, int largeReadBytes)
     {
         Exception? failure = null;
         try
         {
+            int turnBytes = 0;
             for (bool wasFull = false; ;)
             {
                 if (wasFull && Socket.Available > 0)
@@ -96,6 +103,16 @@ internal sealed class SocketConnection : DefaultConnectionContext, IDuplexPipe, 
                 else
                 {
                     await readable;
+                    turnBytes = 0;
+                }
+
+                if (turnBytes <= 0)
+                {
+                    turnBytes = TurnBytes;
+                    if (ThreadPool.PendingWorkItemCount > 0)
+                    {
+                        await Task.Yield();
+                    }
                 }
 
                 Memory<byte> buffer = _input.Writer.GetMemory(wasFull ? largeReadBytes : MinReadBytes);
@@ -107,6 +124,7 @@ internal sealed class SocketConnection : DefaultConnectionContext, IDuplexPipe, 
                 }
 
                 wasFull = read == buffer.Length;
+                turnBytes -= read;
                 _input.Writer.Advance(read);
                 if (await _input.Writer.FlushAsync().ConfigureAwait(false) is { IsCompleted: true } or { IsCanceled: true })
                 {

@@ -308,6 +308,7 @@ internal sealed class ClientConnection
     private void Tick()
     {
         long nowMs = NowMs;
+        _streams.SendOwedAck();
         if (_pings.IsDue(nowMs))
         {
             _streams.Write(FrameType.Ping, 0, 0, new byte[sizeof(long)]);

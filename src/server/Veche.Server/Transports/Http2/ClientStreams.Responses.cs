@@ -352,6 +352,7 @@ internal sealed partial class ClientStreams
         FramesSent++;
         _connectionWindow -= bytes;
         stream.SendWindow -= bytes;
+        CountForBdp(bytes);
     }
 
     private void AddHeaders(ClientStream stream, ReadOnlySpan<byte> block, bool isLast)

@@ -60,7 +60,7 @@ internal sealed class FrameHandler(ClientStreams streams, RequestRouter requests
                 streams.OnPingAck(payload);
                 break;
             case FrameType.Ping:
-                streams.Write(FrameType.Ping, Frame.Ack, 0, payload);
+                streams.OnPing(payload);
                 break;
             case FrameType.GoAway:
                 onGoAway();

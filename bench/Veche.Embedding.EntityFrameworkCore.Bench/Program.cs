@@ -1,4 +1,4 @@
-// One member for eng/check-database and eng/bench-vs-postgres. Store is pages, handlers, plain or postgres.
+// One member for eng/check-database, eng/soak and eng/bench-vs-postgres. Store is pages, handlers, plain or postgres.
 // It runs any SQL for any caller, so keep it in those scripts' private networks.
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
@@ -7,6 +7,7 @@ using Microsoft.EntityFrameworkCore;
 using Veche.Embedding;
 using Veche.Embedding.EntityFrameworkCore.Bench;
 using Veche.Embedding.Sqlite;
+using Veche.Raft;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 string store = builder.Configuration["Store"] ?? throw new ArgumentException("Run eng/check-database.");
@@ -61,6 +62,7 @@ app.MapPost("/fill", work.FillAsync);
 app.MapPost("/unsold", work.CountUnsoldAsync);
 app.MapPost("/sql", (string sql) => Run(sql));
 app.MapPost("/overflow", () => app.Services.GetRequiredService<IReplica<Handlers>>().ProposeAsync(new Descend(-1)));
+app.MapPost("/transfer", (ulong to) => app.Services.GetRequiredService<IReplica<ReplicatedSqlite>>().Host.TransferLeadershipAsync(new MemberId(to)));
 app.MapPost("/digest", async () =>
 {
     using var hash = SHA256.Create();

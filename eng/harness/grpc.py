@@ -1,6 +1,7 @@
-"""Put and Range over gRPC, which members serve on another path than JSON. Just enough HTTP/2 and protobuf for small unary calls, one at a time."""
+"""Put, Range and Txn over gRPC, which members serve on another path than JSON. Just enough HTTP/2 and protobuf for small unary calls, one at a time."""
 import socket
 import ssl
+from collections.abc import Mapping
 from urllib.parse import urlsplit
 
 from .api import CallFailed
@@ -35,6 +36,12 @@ class GrpcConnection:
         """Returns the revision."""
         header = _fields(self._call("Put", b"\x0a" + _text(key) + b"\x12" + _text(value)))[1]
         return _varint(_fields(header)[3], 0)[0]
+
+    def put_if(self, key: str, expected: str, puts: Mapping[str, str]) -> bool:
+        """One transaction, which puts if the key has the expected value. The request must fit a frame of 16 KiB."""
+        compare = _field(1, b"\x10\x03" + _field(3, key.encode()) + _field(7, expected.encode()))
+        success = b"".join(_field(2, _field(2, _field(1, name.encode()) + _field(2, value.encode()))) for name, value in puts.items())
+        return _fields(self._call("Txn", compare + success)).get(2) == b"\x01"
 
     def get(self, key: str) -> str | None:
         found = _fields(self._call("Range", b"\x0a" + _text(key))).get(2)
@@ -81,6 +88,13 @@ def _text(text: str) -> bytes:
     """Below 127 bytes, HPACK and protobuf write a string alike."""
     assert len(text) < 127 and text.isascii()
     return bytes([len(text)]) + text.encode()
+
+
+def _field(number: int, content: bytes) -> bytes:
+    """A length-delimited field of protobuf, below 16 KiB."""
+    high, low = divmod(len(content), 0x80)
+    assert high < 0x80
+    return bytes([number << 3 | 2, *((low | 0x80, high) if high else (low,))]) + content
 
 
 def _varint(data: bytes, at: int) -> tuple[int, int]:

@@ -366,6 +366,9 @@ stage_database() {
     check_sum "real processes" eng/check-database --no-build faults full pauses overflow large
 }
 
+stage soak root "build native-build" "four minutes of the soak: a server and a replicated database keep their writes under random faults"
+stage_soak() { check_sum "a short soak" eng/soak --minutes 4 --seed 1 --no-build --binary "$native" --logs "$results/soak"; }
+
 stage efcore any "build" "EF Core's own tests pass on a replicated database as on plain SQLite"
 stage_efcore() { check_sum "EF Core's specification tests" eng/check-efcore; }
 

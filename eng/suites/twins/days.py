@@ -67,6 +67,7 @@ NAMED = {
     "burst": Day((Group("burst", 1, 1_000_000, depth=16, route="m1"), Group("burst", 1, 100, depth=3000, route="m2"))),
     "tls-watchers": Day((Group("watch", 1400, 100_000, route="m1"),), tls="mutual"),
     "tls-writers": Day((Group("burst", 1500, 100_000, route="m1"),), tls="mutual"),
+    "slow-tls-writers": Day((Group("burst", 1500, 40_000, 20_000, route="m1"),), tls="mutual"),
     "too-many-clients": Day((Group("watch", 1500, 100_000, route="m1"), Group("burst", 1500, 40_000, route="m1", deadline=10)), tls="mutual"),
     "json-watchers": Day((Group("quiet-watch", 2100, route="m1", json=True), Group("calls", 1, route="m1", json=True)),
                          flags=("--max-concurrent-streams=2000",)),

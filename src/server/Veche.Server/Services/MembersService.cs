@@ -61,8 +61,8 @@ internal sealed class MembersService(
 
     public override async Task<UsageReply> Usage(UsageRequest request, ServerCallContext context)
     {
-        UsageReply usage = await Limits.ScanQueue.RunAsync(context, () => member.Store.MeasureUsage(request, context.CancellationToken), context.CancellationToken)
-            .ConfigureAwait(false);
+        UsageReply usage = await Limits.ScanQueue.RunAsync(
+            context, () => member.Store.MeasureUsage(request, context.CancellationToken), context.CancellationToken).ConfigureAwait(false);
 
         // The caller was let in by an older state, and the keys may have been written after authentication was turned on.
         return member.Store.Auth.CheckAdministrator(context.Caller()) is { } denied ? throw Errors.Of(denied) : usage;

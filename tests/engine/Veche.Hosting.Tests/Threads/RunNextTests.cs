@@ -186,7 +186,10 @@ public sealed class RunNextTests : IDisposable
         {
             await threads.Readable(socket);
             _worked.Writer.TryWrite((number, Thread.CurrentThread.Name));
-            _disk.Wait(number == 0 ? Timeout.Infinite : 0);
+            if (number == 0)
+            {
+                _disk.Wait();
+            }
         }
     }
 

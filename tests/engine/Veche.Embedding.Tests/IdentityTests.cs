@@ -123,8 +123,16 @@ public sealed class IdentityTests
 
         // Member 1 closes the connection at once while member 2 is not added, so only the log shows it.
         await UntilAsync(() => cluster.Applications.Logged.Any(static line => line.Contains("connected to member 1", StringComparison.Ordinal)));
-        await cluster[1].AddMemberAsync(2, cluster.AddressOf(2));
+
+        // The learner's first reply may be written to such a closed connection, and with manual time no timeout repeats the call.
+        // So the change is continued once a read at member 2 shows that member 1 has kept a connection.
+        using var first = new CancellationTokenSource();
+        Task adding = cluster[1].AddMemberAsync(2, cluster.AddressOf(2), first.Token);
+        await UntilAsync(() => adding.IsCompleted || cluster[2].Host.Status.AppliedIndex > 0);
         Assert.Equal(12, await cluster[2].ReadAsync(static tally => tally.State));
+        await first.CancelAsync();
+        Assert.True(await Record.ExceptionAsync(() => adding) is null or OperationCanceledException);
+        await cluster[1].AddMemberAsync(2, cluster.AddressOf(2));
 
         await cluster.CrashAsync(2);
         Directory.Delete(cluster.DirectoryOf(2), recursive: true);

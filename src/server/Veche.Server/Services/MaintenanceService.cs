@@ -2,7 +2,6 @@ using Grpc.Core;
 using Veche.Api;
 using Veche.Api.Commands;
 using Veche.Hosting;
-using Veche.Hosting.Threads;
 using Veche.Raft;
 using Veche.Replica;
 using Veche.Server.Auth;
@@ -29,8 +28,7 @@ internal sealed class MaintenanceService(
     /// <summary>How long a snapshot waits for a quorum. Clients allow 5 seconds for its first piece, whatever the election timeout is.</summary>
     private static readonly TimeSpan MaxSnapshotWait = TimeSpan.FromSeconds(3);
 
-    private readonly System.Threading.Lock _defragmentOrder = new();
-    private Task _lastDefragment = Task.CompletedTask;
+    private readonly SharedRuns _defragments = new(() => Defragment(member));
 
     public override Task<StatusResponse> Status(StatusRequest request, ServerCallContext context)
     {
@@ -76,15 +74,7 @@ internal sealed class MaintenanceService(
     /// <summary>Answers when the engine has put its files in order; everything else goes on meanwhile, and a caller that leaves does not stop it.</summary>
     public override async Task<DefragmentResponse> Defragment(DefragmentRequest request, ServerCallContext context)
     {
-        Task done;
-        lock (_defragmentOrder)
-        {
-            // One at a time, and not on the pool, where two would stop every other call.
-            done = _lastDefragment = _lastDefragment.ContinueWith(
-                _ => LongWork.RunAsync(Defragment), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default).Unwrap();
-        }
-
-        await done.WaitAsync(context.CancellationToken).ConfigureAwait(false);
+        await _defragments.RunAsync().WaitAsync(context.CancellationToken).ConfigureAwait(false);
         return new DefragmentResponse { Header = member.NewHeader() };
     }
 
@@ -94,10 +84,13 @@ internal sealed class MaintenanceService(
         await CatchUpAsync(context.CancellationToken).ConfigureAwait(false);
         try
         {
-            using IDisposable timer = member.Meters.HashOfHistory.NewTimer();
-            (uint hash, long current, long compacted) = await ScanQueue.RunAsync(
-                context, () => (member.Store.HashHistory(request.Revision, out long now, out long oldest), now, oldest), context.CancellationToken)
-                .ConfigureAwait(false);
+            (uint Hash, long Current, long Compacted) Scan()
+            {
+                using IDisposable timer = member.Meters.HashOfHistory.NewTimer();
+                return (member.Store.HashHistory(request.Revision, out long now, out long oldest), now, oldest);
+            }
+
+            (uint hash, long current, long compacted) = await ScanQueue.RunAsync(context, Scan, context.CancellationToken).ConfigureAwait(false);
             RefuseUnlessAdministrator(context);
             var response = new HashKVResponse
             {
@@ -222,7 +215,7 @@ internal sealed class MaintenanceService(
         return response;
     }
 
-    private void Defragment()
+    private static void Defragment(MemberContext member)
     {
         member.Meters.DefragmentsInFlight.Inc();
         try

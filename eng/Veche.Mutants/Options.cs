@@ -11,6 +11,8 @@ internal sealed record Options
 
     public int SecondsEach { get; init; } = 60;
 
+    public int Jobs { get; init; } = 1;
+
     public int MinPercent { get; init; } = 100;
 
     public string? ChangedSince { get; init; }
@@ -42,6 +44,7 @@ internal sealed record Options
         ["--count", var value, .. var rest] => Parse(rest) with { Count = Number(value, Switch.MaxNumber) },
         ["--minutes", var value, .. var rest] => Parse(rest) with { Minutes = Number(value, int.MaxValue) },
         ["--seconds-each", var value, .. var rest] => Parse(rest) with { SecondsEach = Number(value, int.MaxValue) },
+        ["--jobs", var value, .. var rest] => Parse(rest) with { Jobs = Number(value, 64) },
         ["--min-percent", var value, .. var rest] => Parse(rest) with { MinPercent = Number(value, 100) },
         ["--changed", var value, .. var rest] => Parse(rest) with { ChangedSince = value },
         ["--in", var value, .. var rest] => Parse(rest) with { Paths = value.Split(',') },

@@ -1,11 +1,15 @@
+using System.Collections.Concurrent;
+
 namespace Veche.Mutants;
 
-/// <summary>Looks for a test that catches a mutant: among those that reach it, the cheapest first.</summary>
-internal sealed class Search(List<KnownTest> known, Dictionary<string, TestProcess> processes, double budgetSeconds)
+/// <summary>Looks for a test that catches a mutant, among those that reach it.</summary>
+internal sealed class Search(List<KnownTest> known, double budgetSeconds)
 {
-    public (string Verdict, string Detail) For(Mutant mutant)
+    private readonly ConcurrentDictionary<(string File, string Test), bool> _catches = [];
+
+    public (string Verdict, string Detail) For(Mutant mutant, Dictionary<string, TestProcess> processes)
     {
-        KnownTest[] tests = [.. known.Where(test => test.Reached.Contains(mutant.Number)).OrderBy(static test => test.Seconds)];
+        KnownTest[] tests = [.. known.Where(test => test.Reached.Contains(mutant.Number)).OrderBy(test => test.Seconds / Promise(test, mutant))];
         double spentSeconds = 0;
         foreach ((int i, KnownTest test) in tests.Index())
         {
@@ -15,8 +19,9 @@ internal sealed class Search(List<KnownTest> known, Dictionary<string, TestProce
                 return (Verdicts.Undecided, $"{i} of {tests.Length} tests pass");
             }
 
-            if (Catches(test, mutant) is { } outcome)
+            if (Catches(processes[test.Project], test, mutant) is { } outcome)
             {
+                _catches[(mutant.File, test.Name)] = true;
                 return (Verdicts.Caught, $"{outcome.ToString().ToLowerInvariant()}: {test.Name}");
             }
         }
@@ -24,10 +29,15 @@ internal sealed class Search(List<KnownTest> known, Dictionary<string, TestProce
         return (Verdicts.Survived, tests.Length == 0 ? "no test reaches it" : $"{tests.Length} tests pass");
     }
 
+    /// <summary>How much likelier the test is to catch the mutant than any other. It decides only the order.</summary>
+    private int Promise(KnownTest test, Mutant mutant) =>
+        _catches.ContainsKey((mutant.File, test.Name)) || test.Name.Contains($".{Path.GetFileName(mutant.File).Split('.')[0]}", StringComparison.Ordinal)
+            ? 20
+            : 1;
+
     /// <summary>A test may fail by chance. So a failure counts only if the test also passes without the mutant, and fails with it a second time.</summary>
-    private Outcome? Catches(KnownTest test, Mutant mutant)
+    private static Outcome? Catches(TestProcess process, KnownTest test, Mutant mutant)
     {
-        TestProcess process = processes[test.Project];
         double limitSeconds = 5 + (5 * test.Seconds);
         TestRun run = process.Run(test.Name, mutant.Number, limitSeconds);
         if (run.Outcome == Outcome.Passed)

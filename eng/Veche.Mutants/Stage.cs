@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 
 namespace Veche.Mutants;
@@ -51,13 +52,10 @@ internal static class Stage
     {
         IEnumerable<string> files = Workspace.CheckoutFiles().Where(Scope.Contains)
             .Where(file => options.Paths.Any(start => file.StartsWith(start, StringComparison.Ordinal)));
-        if (options.ChangedSince is { } commit)
-        {
-            string[] added = Workspace.Git("ls-files", "-z", "--others", "--exclude-standard");
-            files = files.Intersect([.. Workspace.Git("diff", "-z", "--name-only", "--merge-base", commit, "--"), .. added]);
-        }
-
-        Mutant[] all = [.. Sources.ModelsOf(files).SelectMany(Generator.MutantsOf).Where(mutant => Scope.IsSetAside(mutant) == options.SetAside)];
+        ChangedLines? changed = options.ChangedSince is { } commit ? new(commit) : null;
+        files = [.. files.Where(file => changed?.Contains(file) ?? true)];
+        Mutant[] all = [.. Sources.ModelsOf(files).SelectMany(Generator.MutantsOf)
+            .Where(mutant => Scope.IsSetAside(mutant) == options.SetAside && (changed?.Contains(mutant.File, mutant.Line) ?? true))];
         Console.WriteLine($"seed {options.Seed}: {Math.Min(options.Count, all.Length)} of {all.Length} mutants in {files.Count()} files");
         return [.. all.OrderBy(mutant => Digest.Of($"{options.Seed} {mutant.Id}"), StringComparer.Ordinal)
             .Take(options.Count)
@@ -87,23 +85,35 @@ internal static class Stage
         var workspace = new Workspace(work, options.TestProjects);
         HashSet<int> built = [.. workspace.Build(sample).Select(static mutant => mutant.Number)];
         Directory.CreateDirectory(workspace.Temporary);
-        Dictionary<string, TestProcess> processes =
-            options.TestProjects.ToDictionary(static project => project, project => new TestProcess(workspace, project));
+        Dictionary<string, TestProcess>[] jobs = [.. Enumerable.Range(0, options.Jobs)
+            .Select(_ => options.TestProjects.ToDictionary(static project => project, project => new TestProcess(workspace, project)))];
         try
         {
-            var search = new Search(Baseline.Record(workspace, work, processes), processes, options.SecondsEach);
+            var search = new Search(Baseline.Record(workspace, work, jobs[0]), options.SecondsEach);
             var clock = Stopwatch.StartNew();
-            foreach ((int i, Mutant mutant) in open.TakeWhile(_ => clock.Elapsed.TotalMinutes < options.Minutes).Index())
+            ConcurrentQueue<Mutant> waiting = new(open);
+            int tried = 0;
+            void Work(Dictionary<string, TestProcess> processes)
             {
-                (string verdict, string detail) = built.Contains(mutant.Number) ? search.For(mutant) : (Verdicts.Rejected, "its member does not compile");
-                results.Add(mutant, verdict, detail);
-                string outcome = options.SetAside ? "tried" : $"{verdict,-9} {Describe(mutant)} ({detail})";
-                Console.WriteLine($"[{i + 1}/{open.Length}, {clock.Elapsed.TotalSeconds:F0} s] {outcome}");
+                while (clock.Elapsed.TotalMinutes < options.Minutes && waiting.TryDequeue(out Mutant? mutant))
+                {
+                    (string verdict, string detail) =
+                        built.Contains(mutant.Number) ? search.For(mutant, processes) : (Verdicts.Rejected, "its member does not compile");
+                    lock (results)
+                    {
+                        results.Add(mutant, verdict, detail);
+                        string outcome = options.SetAside ? "tried" : $"{verdict,-9} {Describe(mutant)} ({detail})";
+                        Console.WriteLine($"[{++tried}/{open.Length}, {clock.Elapsed.TotalSeconds:F0} s] {outcome}");
+                    }
+                }
             }
+
+            Task.WhenAll(jobs.Select(processes => Task.Factory.StartNew(
+                () => Work(processes), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default))).GetAwaiter().GetResult();
         }
         finally
         {
-            foreach (TestProcess process in processes.Values)
+            foreach (TestProcess process in jobs.SelectMany(static processes => processes.Values))
             {
                 process.Dispose();
             }

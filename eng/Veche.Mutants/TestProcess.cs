@@ -80,7 +80,6 @@ internal sealed class TestProcess(Workspace workspace, string project) : IDispos
         Stop();
         string output = workspace.OutputOf(project), own = typeof(TestHost).Assembly.Location;
         string host = Path.Combine(output, Path.GetFileName(own)), log = Path.Combine(output, "errors.log");
-        File.Copy(own, host, overwrite: true);
         string[] arguments =
             ["exec", "--depsfile", $"{output}/{project}.deps.json", "--runtimeconfig", $"{output}/{project}.runtimeconfig.json", host, "host", project];
         var start = new ProcessStartInfo("dotnet", arguments)

@@ -46,6 +46,8 @@ internal sealed partial class Workspace(string directory, string[] testProjects)
             if (status == 0)
             {
                 File.WriteAllLines(rejectedFile, rejected);
+                string host = typeof(TestHost).Assembly.Location;
+                Array.ForEach(testProjects, project => File.Copy(host, Path.Combine(OutputOf(project), Path.GetFileName(host)), overwrite: true));
                 return mutants;
             }
 

@@ -64,6 +64,6 @@ internal sealed class WrongNames(SemanticModel model)
         ISymbol? next = members.SkipWhile(other => other.Name != symbol.Name).Concat(members).FirstOrDefault(other =>
             CanReplace(other, symbol) && other.CanBeReferencedByName && other.IsStatic == symbol.IsStatic
             && other.DeclaredAccessibility == symbol.DeclaredAccessibility);
-        return next is null ? null : $"{string.Concat(access.Expression.DescendantTokens())}.{next.Name}";
+        return next is null ? null : $"{string.Concat(access.Expression.DescendantTokens())}{access.OperatorToken.Text}{next.Name}";
     }
 }

@@ -107,11 +107,58 @@ public sealed class ChangeTests
     public async Task A_name_that_is_no_table_matches_every_commit()
     {
         await using Databases databases = await Databases.StartAsync(1, "CREATE TABLE a (v); CREATE VIEW seen AS SELECT * FROM a");
-        IChangeToken token = databases.Cluster[1].GetChangeToken("seen");
-        await databases.RunAsync(1, "INSERT INTO a VALUES (1)");
-        await UntilAsync(() => token.HasChanged);
-        Assert.Contains(databases.Cluster.Applications.Logged, static line => line.Contains("'seen' is watched", StringComparison.Ordinal));
-        Assert.Throws<ArgumentException>(() => databases.Cluster[1].GetChangeToken());
+        for (int commit = 0; commit < 2; commit++)
+        {
+            IChangeToken token = databases.Cluster[1].GetChangeToken("seen", "missing");
+            await databases.RunAsync(1, "INSERT INTO a VALUES (1)");
+            await UntilAsync(() => token.HasChanged);
+        }
+
+        Assert.All(["'seen' is watched", "'missing' is watched"], text =>
+            Assert.Single(databases.Cluster.Applications.Logged, line => line.Contains(text, StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task Watches_need_names_and_their_number_is_limited()
+    {
+        await using Databases databases = await Databases.StartAsync(1);
+        IReplica<ReplicatedSqlite> replica = databases.Cluster[1];
+        Assert.Throws<ArgumentException>(() => replica.GetChangeToken());
+        Assert.Throws<ArgumentException>(() => replica.GetChangeToken("t", ""));
+        for (int i = 0; i < 1024; i++)
+        {
+            replica.GetChangeToken("t", $"u{i}");
+        }
+
+        Assert.Throws<InvalidOperationException>(() => replica.GetChangeToken("t"));
+        Assert.False(replica.GetChangeToken("U7", "T", "t").HasChanged);
+    }
+
+    [Fact]
+    public async Task Anything_may_have_changed_while_the_schema_is_not_the_one_of_both_versions()
+    {
+        await using Databases databases = await Databases.StartAsync(1, "CREATE TABLE a (v); CREATE TABLE b (v)");
+        DatabaseMember member = DatabaseRegistration.Of(databases.Cluster[1]).Member;
+        using SqliteConnection connection = databases.Open(1);
+        var diff = new TableDiff(member);
+        string Compare(string sql, string afterwards = "SELECT 1")
+        {
+            using PinnedState earlier = member.Store.Pin();
+            connection.Run(sql);
+            using PinnedState later = member.Store.Pin();
+            connection.Run(afterwards);
+            return diff.Between(earlier.State, later.State, ["a", "b"]) is { } changed ? string.Join(' ', changed) : "anything";
+        }
+
+        Assert.Equal("a", Compare("INSERT INTO a VALUES (1)"));
+        Assert.Equal("anything", Compare("ALTER TABLE a RENAME TO c; ALTER TABLE b RENAME TO a; ALTER TABLE c RENAME TO b"));
+        Assert.Equal("anything", Compare("INSERT INTO a VALUES (1)", afterwards: "CREATE TABLE é (v)"));
+        Assert.Equal("a", Compare("INSERT INTO a VALUES (1)"));
+        Assert.Equal("", Compare("INSERT INTO é VALUES (1)"));
+        Assert.Equal("anything", Compare("CREATE TABLE É (v)"));
+        Assert.Equal("anything", Compare("INSERT INTO a VALUES (1)"));
+        Assert.Equal("anything", Compare("DROP TABLE a; DROP TABLE b; DROP TABLE é; DROP TABLE É"));
+        Assert.Equal("", Compare("SELECT 1"));
     }
 
     private static async Task<string> NextAsync(IAsyncEnumerator<TableChange> changes)

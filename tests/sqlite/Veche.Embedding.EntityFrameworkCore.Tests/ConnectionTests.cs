@@ -204,7 +204,9 @@ public sealed class ConnectionTests
     [Fact]
     public async Task Bad_registrations_are_refused()
     {
-        Assert.Throws<ArgumentException>(static () => new ServiceCollection().AddReplicatedSqlite("Data Source=shop.db"));
+        Assert.All(
+            ["Data Source=shop.db", "FILE:shop.db", ":memory:"],
+            static name => Assert.Throws<ArgumentException>(() => new ServiceCollection().AddReplicatedSqlite(name)));
         Assert.Throws<InvalidOperationException>(static () => new ServiceCollection().AddReplicatedSqlite("one").AddReplicatedSqlite("two"));
         await using Databases members = await Databases.StartAsync(1);
         Applications applications = members.Cluster.Applications;

@@ -33,6 +33,30 @@ public sealed class OperationTests
         Assert.Equal(original.Run($"{Change}; {Query}"), exported.Run(Query));
     }
 
+    /// <summary>The schema is rewritten to put each flaw into the file.</summary>
+    [Theory]
+    [InlineData("CREATE TABLE t (v CHECK (v > 1), w)", "CREATE INDEX i ON t (v)", null)]
+    [InlineData("CREATE TABLE t (v, w)", "CREATE INDEX i ON t (of_the_application(v))", null)]
+    [InlineData("CREATE TABLE t (v CHECK (v > 1), w)", "CREATE INDEX i ON t (v + (v = 2))", "row 2 missing from index")]
+    [InlineData("CREATE TABLE t (v, w)", "CREATE INDEX i ON t (of_the_application(v))", "*** in database")]
+    public async Task An_import_refuses_damage_but_not_what_an_application_may_have_done(string table, string index, string? finding)
+    {
+        await using Databases members = await Databases.StartAsync(1, "SELECT 1");
+        string path = members.FileOf(1, "original.db");
+        using (SqliteConnection original = Sql.Open($"Data Source={path}"))
+        {
+            original.Run($"""
+                PRAGMA synchronous = OFF; CREATE TABLE t (v, w); CREATE INDEX i ON t (v); INSERT INTO t VALUES (1, 1), (2, 2); CREATE TABLE lost (v);
+                PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = iif(name = 't', '{table}', '{index}') WHERE tbl_name = 't';
+                DELETE FROM sqlite_schema WHERE name = 'lost' AND {finding == "*** in database"}
+                """);
+        }
+
+        Exception? refusal = await Record.ExceptionAsync(() => members.Cluster[1].ImportDatabaseAsync(path));
+        Assert.Contains(finding ?? "imported whole", refusal?.Message ?? "imported whole", StringComparison.Ordinal);
+        Assert.Equal(finding is null ? "3" : "0", await members.RunAsync(1, "SELECT count(*) FROM sqlite_schema"));
+    }
+
     [Fact]
     public async Task A_large_transaction_survives_restarts_a_replacement_and_a_restore()
     {

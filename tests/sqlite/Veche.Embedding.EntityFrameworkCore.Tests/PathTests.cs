@@ -47,6 +47,16 @@ public sealed class PathTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task An_empty_file_at_the_path_gives_way_to_a_directory()
+    {
+        File.WriteAllBytes(Shop, []);
+        await _cluster.StartAsync(1);
+        Assert.True(Directory.Exists(Shop));
+        LocalPath.Unblock(Shop);
+        Assert.False(Path.Exists(Shop));
+    }
+
+    [Fact]
     public async Task An_existing_file_is_not_hidden()
     {
         Run(Shop, "CREATE TABLE t AS SELECT 'old' v; CREATE TABLE __EFMigrationsLock AS SELECT 1 Id, '' Timestamp");

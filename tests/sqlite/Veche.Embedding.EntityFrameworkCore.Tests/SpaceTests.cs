@@ -80,6 +80,25 @@ public sealed class SpaceTests
         Assert.Equal("9", await members.RunAsync(1, "SELECT count(*) FROM t"));
     }
 
+    [Fact]
+    public async Task On_a_nearly_full_disk_no_transaction_takes_a_free_page_and_the_log_is_dropped()
+    {
+        long minFreeBytes = 1 << 20;
+        await using var members = new Databases(1) { Options = options => options with { MinFreeDiskBytes = minFreeBytes } };
+        await members.Cluster.StartAsync(1);
+        await members.RunAsync(1, $"CREATE TABLE t AS SELECT i, zeroblob(3000) v FROM {Sql.Numbers(10)}; DELETE FROM t WHERE i > 5");
+        minFreeBytes = 1L << 60;
+        await members.Cluster.RestartAsync(1);
+        await members.Cluster.AdvanceUntilAsync(() => !members.HostOf(1).HasRoom);
+        await Sql.FailsAsync(SQLitePCL.raw.SQLITE_FULL, members.RunAsync(1, "INSERT INTO t VALUES (0, zeroblob(3000))"));
+        for (int i = 1; i <= 2; i++)
+        {
+            Assert.Equal("1", await members.RunAsync(1, $"UPDATE t SET i = -i WHERE i = {i}; SELECT changes()"));
+            long written = members.StateOf(1).Applied.Index;
+            await ReclaimAsync(members, id => members.HostOf(id).Status.FirstIndex > written, ids: [1]);
+        }
+    }
+
     private static string[] FilesOf(Databases members, int id) => Directory.GetFiles(members.Cluster.DirectoryOf(id), "*", SearchOption.AllDirectories);
 
     /// <summary>The lock of the directory is empty. A file that is deleted or truncated while this looks must be read again.</summary>

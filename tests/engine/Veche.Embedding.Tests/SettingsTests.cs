@@ -49,6 +49,8 @@ public sealed class SettingsTests
     [InlineData("Autopilot:Size=3", "Seeds has 0 entries")]
     [InlineData($"{Pilot} Id=0", "Address is not set")]
     [InlineData($"{Pilot} Autopilot:Zone=01234567890123456789012345678901234567890123456789012345678901234", "Zone has more")]
+    [InlineData("ArchiveRetention=1.0:0:0", "need Archive")]
+    [InlineData("ArchiveKeyFile=k", "need Archive")]
     [InlineData("Tls:CaFile=c", "Tls needs all")]
     [InlineData("Tls:KeyFile=k", "Tls needs all")]
     [InlineData("Tls:CertificateFile=c", "Tls needs all")]
@@ -64,6 +66,7 @@ public sealed class SettingsTests
     [InlineData("Members:2=10.0.0.2:2", true)]
     [InlineData("Members:2=localhost:2", false)]
     [InlineData("Id=1 Listen=[::1]:2", false)]
+    [InlineData($"{Pilot} Listen=0.0.0.0:2", false)]
     public void Listening_beyond_loopback_without_TLS_takes_a_setting(string settings, bool isRefused)
     {
         Assert.Null(RefusalOf(Bind(settings)));
@@ -113,7 +116,8 @@ public sealed class SettingsTests
     public void Autopilot_accepts_TLS_only_if_members_need_certificates(bool areOptional)
     {
         var tls = new PeerTls(static () => new(), static _ => new()) { AllowsMembersWithoutCertificate = areOptional };
-        ReplicaSettings settings = Bind($"{Pilot} Autopilot:AllowsUnauthenticatedPeers=false").Change(options => options with { Tls = tls });
+        ReplicaSettings settings = Bind($"{Pilot} Autopilot:AllowsUnauthenticatedPeers=false AllowsUnauthenticatedPeers=false Listen=0.0.0.0:2")
+            .Change(options => options with { Tls = tls });
         Assert.Equal(areOptional, RefusalOf(settings) is not null);
     }
 

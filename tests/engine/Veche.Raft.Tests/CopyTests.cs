@@ -41,6 +41,16 @@ public sealed class CopyTests
         Assert.False(_node.Core.IsCopy);
     }
 
+    [Fact]
+    public void It_does_not_wait_to_hear_of_the_logs_of_witnesses_and_learners()
+    {
+        RaftStart start = StartWith(3, new HardState(1, MemberId.None), 1);
+        Configuration members = Configuration.Of([M(1), M(2), M(3)], learners: [M(4)]).WithWitnesses([M(3)]);
+        var node = new CoreHarness(options: DefaultOptions with { PreVote = true }, start: start with { IsCopy = true, Base = new(LogPosition.Zero, members) });
+        node.AskForVote(M(2), term: 2, preVote: true, new LogPosition { Index = 1, Term = 1 });
+        Assert.True(Assert.Single(node.Sent<VoteReply>()).Granted);
+    }
+
     private bool Supports(int candidate, long lastIndex, bool preVote)
     {
         _node.AskForVote(M(candidate), term: 2, preVote, new LogPosition { Index = lastIndex, Term = 1 });

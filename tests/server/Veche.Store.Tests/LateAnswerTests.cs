@@ -69,6 +69,27 @@ public sealed class LateAnswerTests : IDisposable
         };
     }
 
+    /// <summary>Values tie often, and one is larger than a page.</summary>
+    [Theory]
+    [InlineData(RangeRequest.Types.SortTarget.Value, RangeRequest.Types.SortOrder.Ascend, 0)]
+    [InlineData(RangeRequest.Types.SortTarget.Mod, RangeRequest.Types.SortOrder.Descend, 0)]
+    [InlineData(RangeRequest.Types.SortTarget.Version, RangeRequest.Types.SortOrder.Descend, 17)]
+    public void A_sorted_range_of_several_pages_has_each_key_once(RangeRequest.Types.SortTarget target, RangeRequest.Types.SortOrder order, int limit)
+    {
+        var random = new Random(limit);
+        using StoreHarness eager = InMemory();
+        using var late = new StoreHarness(KeyValueStore.Open(new StoreOptions { MaxWriteAnswerBytes = 0 }));
+        List<Command> commands = [.. Enumerable.Range(0, 24).Select(i => new Command
+        {
+            Put = new PutRequest { Key = B($"k{i * 7 % 20}"), Value = B(new string((char)random.Next(97, 100), i == 9 ? 2_200_000 : 300_000)) },
+        })];
+        RequestOp read = ReadOp(new RangeRequest { Key = B("k"), RangeEnd = B("l"), SortTarget = target, SortOrder = order, Limit = limit });
+        commands.Add(new Command { Txn = new TxnRequest { Success = { new RequestOp { RequestPut = new() { Key = B("a") } }, read } } });
+        var expected = (IMessage)eager.DoAll(commands)[^1];
+        using LateAnswer answer = Assert.IsType<LateAnswer>(late.DoAll(commands)[^1]);
+        Assert.True(expected.Equals(answer.ReadWhole<TxnResponse>()));
+    }
+
     [Theory]
     [InlineData(20_000)]
     [InlineData(200_000)]

@@ -202,6 +202,21 @@ public sealed class ArchiveOwnershipTests
         Assert.True(restored.Writes);
     }
 
+    /// <summary>The first owner got the archive at entry 5. A history that parts from it at entry 1 shares nothing with it.</summary>
+    [Theory]
+    [InlineData(5, 2, true)]
+    [InlineData(6, 1, false)]
+    [InlineData(1, 1, true)]
+    [InlineData(1, 2, false)]
+    public void Only_a_history_that_parted_before_the_archive_began_contends_with_its_first_owner(long forkIndex, long epoch, bool contends)
+    {
+        Lineage owned = Lineage.Empty.Append(new LogPosition(1, 1), runId: 1);
+        ArchiveClaim first = new ArchiveClaim(1, "a", "a", 1) { History = new(owned, 9), FirstIndex = 5 }.Granted(epoch: 1, "", isUnconfirmed: false);
+        Lineage forked = owned.Through(forkIndex - 1).Append(new LogPosition(forkIndex, 2), runId: 2);
+        var other = new ArchiveClaim(2, "b", "b", 1) { History = new(forked, 9), Rank = (epoch, 9) };
+        Assert.Equal(contends ? other : null, ArchiveOwnership.Contender([first, other]));
+    }
+
     [Fact]
     public void A_damaged_claim_is_none()
     {

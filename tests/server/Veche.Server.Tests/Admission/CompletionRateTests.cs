@@ -37,6 +37,22 @@ public sealed class CompletionRateTests
         Assert.Equal(2, _rate.Best(17_000));
     }
 
+    [Theory]
+    [InlineData("1001 1001 1001 250 250 249", "---+++-")]
+    [InlineData("1001 1001 1000 1001 1001 500", "-------")]
+    public void It_is_behind_from_three_slow_seconds_until_a_quick_write(string quickestMs, string expected)
+    {
+        string seen = "";
+        foreach ((int second, string took) in quickestMs.Split(' ').Append("0").Index())
+        {
+            _rate.Completed(tookMs: 5000, second * 1000);
+            _rate.Completed(long.Parse(took), (second * 1000) + 999);
+            seen += _rate.IsBehind ? '+' : '-';
+        }
+
+        Assert.Equal(expected, seen);
+    }
+
     private void Complete(int count, long nowMs)
     {
         for (int i = 0; i < count; i++)

@@ -134,6 +134,7 @@ public sealed class ResumptionTests : IDisposable
         {
             using var chain = new X509Chain { ChainPolicy = { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck } };
             chains.Complete(leaf, chain);
+            Assert.Equal(2 * chain.ChainPolicy.ExtraStore.Count, chain.ChainElements.Count);
             return chain.ChainPolicy.ExtraStore.Count;
         }
     }

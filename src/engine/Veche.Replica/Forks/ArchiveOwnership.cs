@@ -55,7 +55,8 @@ internal sealed class ArchiveOwnership(ArchiveClaim self)
     /// </summary>
     public static ArchiveClaim? Contender(IReadOnlyCollection<ArchiveClaim> claims) =>
         OwnerOf(claims.Where(static claim => claim.Rank.Epoch == 1)) is { } first
-            ? claims.FirstOrDefault(claim => claim.History.IsForkOf(first.History) && claim.History.SharedIndex(first.History) is var shared
+            ? claims.OrderByDescending(static claim => claim.IsGranted).FirstOrDefault(claim =>
+                claim.History.IsForkOf(first.History) && claim.History.SharedIndex(first.History) is var shared
                 && shared < first.FirstIndex && (shared > 0 || claim.Rank.Epoch == 1))
             : null;
 

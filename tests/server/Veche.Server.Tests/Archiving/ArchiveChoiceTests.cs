@@ -77,6 +77,23 @@ public sealed class ArchiveChoiceTests : IDisposable
         Assert.Equal(("2", "3"), (Restore(new(2, null)), Restore(new() { Timeline = First })));
     }
 
+    [Fact]
+    public async Task The_first_writer_of_an_empty_archive_stays_in_doubt_when_an_older_history_gets_the_archive()
+    {
+        WriteClaim(Claim(1, new History(Shared, 2)).Granted(epoch: 1, end: "", isUnconfirmed: false) with { FirstIndex = 2 });
+        WriteClaim(Claim(2, new History(Shared.Append(new LogPosition(2, 2), runId: 2), 2)) with { Rank = (1, 1) });
+        Assert.Contains("may be of a clone", Restore(default), StringComparison.Ordinal);
+        using (var archive = ArchiveReader.Open(_directory, null))
+        {
+            await archive.SetOwnerAsync("0000000000000002", default);
+        }
+
+        WriteBase(ArchiveName.NewStretch(3000, 2), index: 4);
+        Assert.Equal("5", Restore(default));
+        Assert.Contains("writer 2 has owned the archive with another history", Restore(new(3, null)), StringComparison.Ordinal);
+        Assert.Single(Directory.GetFiles(_directory, "owner-00000002-*", SearchOption.AllDirectories));
+    }
+
     private static History Continued(ulong runId) => new(Shared.Append(new LogPosition(3, 2), runId), 3);
 
     private static ArchiveClaim Claim(ulong writer, History history) => new(writer, $"writer {writer}", $"place {writer}", AnswerMs: 1) { History = history };

@@ -53,6 +53,8 @@ public sealed class UndoTests
     [InlineData("k --to-revision 1 --yes", 1, "--from ARCHIVE")]
     [InlineData("--revision 4", 1, "only at revision 3")]
     [InlineData("k --resume @/plan", 2, "leave out")]
+    [InlineData("--resume @/plan --force", 2, "leave out")]
+    [InlineData("k --to-revision 3 --through-revision 3", 2, "must be after")]
     [InlineData("k --take-back @/plan", 2, "leave them out")]
     [InlineData("--take-back @/absent", 1, "absent")]
     [InlineData("--take-back @/plan --revision 3", 2, "leave them out")]

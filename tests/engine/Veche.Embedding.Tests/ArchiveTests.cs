@@ -89,6 +89,7 @@ public sealed class ArchiveTests : IAsyncDisposable
         Assert.Contains((await Archive.VerifyAsync(static () => new Till { Fee = 1 })).Problems, static problem =>
             problem.Contains("is not the state", StringComparison.Ordinal));
         await Assert.ThrowsAnyAsync<IOException>(() => new ReplicaArchive(Location).VerifyAsync(static () => new Till()));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Archive.VerifyAsync(static () => new Till(), null, new CancellationToken(true)));
 
         string second = Directory.GetFiles(Location, "log-*", SearchOption.AllDirectories).Order().ElementAt(1);
         File.Delete(second);

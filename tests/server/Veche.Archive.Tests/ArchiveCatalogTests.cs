@@ -117,6 +117,8 @@ public sealed class ArchiveCatalogTests
         ArchiveName[] all = [Names.State(5, timeMs: 1000), Names.State(9, timeMs: 2000, stretch: Names.OfClone), Names.State(20, timeMs: 3000, stretch: Names.Second)];
         Assert.Empty(ArchiveRetention.Outdated(ArchiveCatalog.Of(all[..2]), 9000, 1000));
         Assert.Equal(all[..2], ArchiveRetention.Outdated(ArchiveCatalog.Of(all), 9000, 1000));
+        ArchiveName clonesNext = all[2] with { Stretch = Names.Second.Replace('-', '_') };
+        Assert.Equal([all[1]], ArchiveRetention.Outdated(ArchiveCatalog.Of([.. all[..2], clonesNext]), 9000, 1000));
     }
 
     [Fact]

@@ -111,6 +111,22 @@ public sealed class HandleTests : IAsyncLifetime
         Assert.Equal("2", await _members.RunAsync(1, "SELECT v FROM t"));
     }
 
+    /// <summary>The driver runs a command's remaining statements when its reader is disposed of, and discards their errors.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_error_that_the_driver_discards_comes_once_with_the_next_use(bool disposesOfCommand)
+    {
+        using SqliteConnection connection = _members.Open(1);
+        using var command = new SqliteCommand("SELECT 1; INSERT INTO t VALUES (1)", connection);
+        _members.HostOf(1).StateHasRoom = false;
+        command.ExecuteReader().Dispose();
+        _members.HostOf(1).StateHasRoom = true;
+        Action next = disposesOfCommand ? command.Dispose : () => connection.Run("SELECT 1");
+        Assert.Equal(raw.SQLITE_FULL, Assert.Throws<SqliteException>(next).SqliteErrorCode);
+        Assert.Equal("0", connection.Run("SELECT count(*) FROM t"));
+    }
+
     [Fact]
     public async Task A_batch_in_which_a_call_has_failed_commits_nothing()
     {

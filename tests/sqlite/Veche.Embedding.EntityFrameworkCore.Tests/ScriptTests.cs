@@ -43,6 +43,7 @@ public sealed class ScriptTests : IAsyncLifetime
         [
             ("BEGIN; INSERT INTO t VALUES (2); COMMIT; BEGIN; INSERT INTO t VALUES (3); COMMIT", "{'changes':2}"),
             ("SAVEPOINT a; DELETE FROM t WHERE v = 3; RELEASE a; SAVEPOINT b; DELETE FROM t; ROLLBACK TO B; ROLLBACK TO b", "{'changes':1}"),
+            ("PRAGMA user_version = 3; PRAGMA user_version", "{'columns':['user_version']} [3] {'changes':0}"),
             ("DELETE FROM t; BEGIN", "the script ends between a BEGIN and its COMMIT"),
             ("DELETE FROM t; BEGIN; BEGIN", "line 1: BEGIN comes twice"),
             ("DELETE FROM t; COMMIT", "line 1: COMMIT comes without a BEGIN"),

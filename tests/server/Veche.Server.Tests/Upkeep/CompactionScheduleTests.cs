@@ -148,4 +148,11 @@ public sealed class CompactionScheduleTests
         schedule.Done(TimeSpan.FromMinutes(10), 50);
         Assert.Null(schedule.Look(TimeSpan.FromMinutes(15), 150, leads: true));
     }
+
+    [Fact]
+    public void Only_a_leader_compacts_by_revisions()
+    {
+        CompactionSchedule schedule = CompactionSchedule.Of(new AutoCompaction(TimeSpan.Zero, 10))!;
+        Assert.Equal((null, 5), (schedule.Look(TimeSpan.Zero, 15, leads: false), schedule.Look(TimeSpan.Zero, 15, leads: true)));
+    }
 }

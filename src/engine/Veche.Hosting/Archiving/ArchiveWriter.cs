@@ -203,9 +203,12 @@ internal sealed class ArchiveWriter : IAsyncDisposable
             LogView log = Look(stops);
             await ListAsync(log, cancellationToken).ConfigureAwait(false);
             bool isBehind = log.AppliedIndex > (_plan.Catalog.Latest?.End?.Last.Index ?? 0);
-            while (_admission!.Term > 0 && await DoAsync(_plan.Next(log), log, cancellationToken).ConfigureAwait(false))
+            for (bool hasMore = true; _admission!.Term > 0 && hasMore;)
             {
-                log = Look(stops);
+                // A leader takes an archive that is longer than its log for another history's. So it must have led before the listing, and still lead.
+                LogView now = Look(stops);
+                now = now with { Leads = now.Leads && log.Leads };
+                hasMore = await DoAsync(_plan.Next(now), now, cancellationToken).ConfigureAwait(false);
             }
 
             Report();

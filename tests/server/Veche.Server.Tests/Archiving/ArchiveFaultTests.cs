@@ -63,6 +63,32 @@ public sealed class ArchiveFaultTests : SocketClusterTests
         Assert.Equal(revision, verified.Stretches[^1].ToRevision);
     }
 
+    /// <summary>As after a pause of its process: the listing has more than the log had when the round began.</summary>
+    [Fact]
+    public async Task A_leader_that_is_replaced_during_a_listing_begins_no_timeline()
+    {
+        (TaskCompletionSource held, TaskCompletionSource released, string? slow) = (new(), new(), null);
+        Task BeforeCall(string member, string call) => member == Volatile.Read(ref slow) && call == "list" && held.TrySetResult() ? released.Task : Task.CompletedTask;
+        (string Name, Uri Url)[] places = Places(3);
+        await Task.WhenAll(places.Select(place => StartAsync(place.Name, places, options => Usual(options) with
+        {
+            OpenArchive = _ => new InterceptedStorage(new DirectoryStorage(Archive), (call, _) => BeforeCall(place.Name, call)),
+        })));
+        string name = await LeaderAsync();
+        (VecheServer old, VecheServer next) = (Servers[name], Servers.First(other => other.Key != name).Value);
+        await UntilAsync(() => old.Archive!.Through > 0);
+        Volatile.Write(ref slow, name);
+        await held.Task;
+
+        await old.Member.Host.TransferLeadershipAsync(next.Member.Host.Id);
+        await PutAsync(5);
+        long index = await old.Member.Host.ReadBarrierAsync();
+        await UntilAsync(() => next.Archive!.Through >= index);
+        released.SetResult();
+        await UntilAsync(() => old.Archive!.Through >= index);
+        Assert.Equal(1, old.Archive!.Timelines);
+    }
+
     [Fact]
     public async Task A_member_that_shuts_down_lets_the_write_in_progress_finish()
     {

@@ -9,7 +9,7 @@ internal sealed class Search(List<KnownTest> known, double budgetSeconds)
 
     public (string Verdict, string Detail) For(Mutant mutant, Dictionary<string, TestProcess> processes)
     {
-        KnownTest[] tests = [.. known.Where(test => test.Reached.Contains(mutant.Number)).OrderBy(test => test.Seconds / Promise(test, mutant))];
+        KnownTest[] tests = [.. known.Where(test => test.Reached.Contains(mutant.Number)).OrderBy(test => test.Seconds / WeightOf(test, mutant))];
         double spentSeconds = 0;
         foreach ((int i, KnownTest test) in tests.Index())
         {
@@ -30,7 +30,7 @@ internal sealed class Search(List<KnownTest> known, double budgetSeconds)
     }
 
     /// <summary>How much likelier the test is to catch the mutant than any other. It decides only the order.</summary>
-    private int Promise(KnownTest test, Mutant mutant) =>
+    private int WeightOf(KnownTest test, Mutant mutant) =>
         _catches.ContainsKey((mutant.File, test.Name)) || test.Name.Contains($".{Path.GetFileName(mutant.File).Split('.')[0]}", StringComparison.Ordinal)
             ? 20
             : 1;

@@ -64,7 +64,7 @@ public sealed class WaitingWritesTests
     {
         public string? Outcome { get; private set; }
 
-        public override void Admit(FileView view) => Assert.Fail("the queue admits nobody");
+        public override void Admit(FileView view) => Assert.Fail("a waiting ticket must not run");
 
         public override void End(WriteFailure? failure) => Outcome += $"{failure!.Kind}: {failure.Reason}";
     }

@@ -47,6 +47,19 @@ public sealed class ArchiveFollowerTests : IDisposable
     }
 
     [Fact]
+    public void An_archive_that_keeps_growing_is_listed_in_full_only_once()
+    {
+        for (long revision = 2; revision < 100; revision++)
+        {
+            _archive.PutThrough(revision);
+            _archive.AddSegment();
+            Assert.Equal([revision], Fetch(after: revision - 1));
+        }
+
+        Assert.Single(_listedAfter, static after => after is null);
+    }
+
+    [Fact]
     public void A_standby_that_is_behind_the_newest_base_is_served_from_an_earlier_one()
     {
         _archive.PutThrough(6);

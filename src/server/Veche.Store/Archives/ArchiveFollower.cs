@@ -13,7 +13,7 @@ namespace Veche.Archive;
 /// <param name="read">Reads the content of an object.</param>
 internal sealed class ArchiveFollower(KeyValueStore store, Func<ArchiveName?, IEnumerable<ArchiveName>> list, Func<ArchiveName, byte[]> read)
 {
-    /// <summary>A second writer's segment may sort before the last one read. Only a full listing shows it.</summary>
+    /// <summary>A second writer's segment may sort before the last one read. Only a full listing shows it, so one follows so many empty polls.</summary>
     private const int PollsBetweenListings = 60;
 
     private const string PossibleClone = "its latest timeline was written at another address, possibly by a clone. `veche backup verify` says what to do";
@@ -123,7 +123,7 @@ internal sealed class ArchiveFollower(KeyValueStore store, Func<ArchiveName?, IE
         }
 
         _replay!.Apply(content.Entries, content.Marks);
-        (_last, _segments) = (rest.Dequeue(), rest);
+        (_last, _segments, _polls) = (rest.Dequeue(), rest, 0);
         while (store.NeedsTidying)
         {
             store.Tidy();

@@ -50,16 +50,18 @@ internal sealed class S3Storage : IArchiveStorage, IReportsProgress
     /// <summary><see cref="ArchiveLocation"/> finds this method by its name.</summary>
     public static IArchiveStorage Open(string location) => new S3Storage(location, AwsEnvironment.OfProcess);
 
-    public Task<IReadOnlyList<string>> ListFoldersAsync(CancellationToken cancellationToken) =>
+    public Task<IReadOnlyList<string>> ListFoldersAsync(string prefix, CancellationToken cancellationToken) =>
         ListAsync(
-            new ListObjectsV2Request { Prefix = _folder, Delimiter = "/" },
-            static page => page.CommonPrefixes?.Select(static prefix => prefix.TrimEnd('/')),
+            new ListObjectsV2Request { Prefix = _folder + prefix, Delimiter = "/" },
+            page => page.CommonPrefixes?.Select(folder => folder[(_folder.Length + prefix.Length)..].TrimEnd('/')),
+            before: null,
             cancellationToken);
 
-    public Task<IReadOnlyList<string>> ListAsync(string prefix, string? after, CancellationToken cancellationToken) =>
+    public Task<IReadOnlyList<string>> ListAsync(string prefix, string? after, string? before, CancellationToken cancellationToken) =>
         ListAsync(
             new ListObjectsV2Request { Prefix = _folder + prefix, StartAfter = after is null ? null : _folder + after },
-            static page => page.S3Objects?.Select(static found => found.Key),
+            page => page.S3Objects?.Select(found => found.Key[_folder.Length..]),
+            before,
             cancellationToken);
 
     public Task WriteAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) => DoAsync(async () =>
@@ -103,20 +105,22 @@ internal sealed class S3Storage : IArchiveStorage, IReportsProgress
     private static string ContentMd5(ReadOnlySpan<byte> content) => Convert.ToBase64String(MD5.HashData(content));
 
     private Task<IReadOnlyList<string>> ListAsync(
-        ListObjectsV2Request request, Func<ListObjectsV2Response, IEnumerable<string>?> names, CancellationToken cancellationToken) =>
+        ListObjectsV2Request request, Func<ListObjectsV2Response, IEnumerable<string>?> names, string? before, CancellationToken cancellationToken) =>
         DoAsync<IReadOnlyList<string>>(async () =>
         {
             request.BucketName = _bucket;
             List<string> found = [];
-            ListObjectsV2Response page;
-            do
+            for (bool hasMore = true; hasMore;)
             {
-                page = await _client.ListObjectsV2Async(request, cancellationToken).ConfigureAwait(false);
-                found.AddRange((names(page) ?? []).Select(name => name[_folder.Length..]));
+                ListObjectsV2Response page = await _client.ListObjectsV2Async(request, cancellationToken).ConfigureAwait(false);
+                string[] listed = [.. names(page) ?? []];
+                int known = found.Count;
+                found.AddRange(listed.TakeWhile(name => before is null || string.CompareOrdinal(name, before) < 0));
+                hasMore = page.IsTruncated == true && found.Count - known == listed.Length;
                 request.ContinuationToken = page.NextContinuationToken;
                 Interlocked.Increment(ref _progress);
             }
-            while (page.IsTruncated == true);
+
             return found;
         });
 

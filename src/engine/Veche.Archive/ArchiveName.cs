@@ -73,6 +73,10 @@ internal sealed record ArchiveName
     /// <summary>What the names of all objects of a cluster begin with.</summary>
     public static string ClusterPrefix(ulong clusterId) => string.Create(CultureInfo.InvariantCulture, $"{clusterId:x16}/");
 
+    /// <summary>Sorts after a stretch's bases and its segments that begin before an index, and before its other segments.</summary>
+    internal static string SegmentsFrom(ulong clusterId, string stretch, long index) =>
+        string.Create(CultureInfo.InvariantCulture, $"{ClusterPrefix(clusterId)}{stretch}/{SegmentPrefix}{index:x16}");
+
     /// <inheritdoc/>
     public override string ToString()
     {

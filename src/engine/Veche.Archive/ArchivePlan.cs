@@ -60,7 +60,10 @@ internal sealed class ArchivePlan(ArchivePolicy policy, ulong writer)
     private long _backlogThrough;
     private ArchiveName? _compared;
 
-    /// <summary>What is in the archive, as far as this member knows.</summary>
+    /// <inheritdoc cref="ArchiveName.Writer"/>
+    public ulong Writer => writer;
+
+    /// <summary>The bases in the archive and the segment that it ends with, as far as this member knows.</summary>
     public ArchiveCatalog Catalog { get; private set; } = new();
 
     /// <summary>Through here the archive is known to hold this member's log. 0 when that is not known.</summary>
@@ -73,7 +76,21 @@ internal sealed class ArchivePlan(ArchivePolicy policy, ulong writer)
     internal bool IsUnconfirmed { get; set; }
 
     /// <summary>Begins anew with what is in the archive now.</summary>
-    public void Reload(IEnumerable<ArchiveName> names) => Catalog = ArchiveCatalog.Of(names);
+    public void Reload(ArchiveCatalog catalog)
+    {
+        Catalog = catalog;
+        Add([]);
+    }
+
+    /// <summary>Notes what was found or written. Only the last segment is kept, so that a member's memory does not grow with its archive.</summary>
+    public void Add(IEnumerable<ArchiveName> names)
+    {
+        Catalog.Add(names);
+        foreach (ArchiveStretch stretch in Catalog.Stretches)
+        {
+            stretch.ForgetPast();
+        }
+    }
 
     /// <summary>The result of <see cref="ArchiveStep.Compare"/>.</summary>
     public void Compared(ArchiveName end, bool isSame)

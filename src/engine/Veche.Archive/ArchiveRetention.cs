@@ -6,6 +6,13 @@ internal static class ArchiveRetention
     /// <summary>A state that nobody has finished writing after so long is not finished any more.</summary>
     private const long UnfinishedMs = 24 * 3600 * 1000L;
 
+    /// <summary>No segment of a timeline that begins at or after this index is outdated, so those need not be listed.</summary>
+    /// <param name="timeline">Has its bases.</param>
+    /// <param name="nowMs">Now, in milliseconds since 1970.</param>
+    /// <param name="retentionMs">How far back everything is to be kept.</param>
+    public static long KeepsFrom(ArchiveStretch timeline, long nowMs, long retentionMs) =>
+        timeline.Bases.FirstOrDefault(one => IsRetained(one, nowMs, retentionMs))?.Last.Index + 1 ?? long.MaxValue;
+
     /// <summary>The same as below, but keeps as many bases as fall due within the retention. So a clock that stays far ahead cannot empty the archive.</summary>
     /// <param name="catalog">All there is.</param>
     /// <param name="nowMs">Now, in milliseconds since 1970.</param>
@@ -30,22 +37,20 @@ internal static class ArchiveRetention
         }
 
         long since = nowMs - retentionMs;
-
-        // A base that seems older than one before it was written by a wrong clock, and supersedes nothing.
-        bool IsRetained(ArchiveName one) => one.TimeMs > since && one.TimeMs <= nowMs;
         List<ArchiveName> outdated = [];
         ArchiveStretch[] stretches = [.. catalog.Stretches];
         for (int i = 0; i < stretches.Length; i++)
         {
             // A possible clone's timeline does not replace the original's.
             bool Supersedes(ArchiveStretch later) => later.First?.TimeMs <= since && (stretches[i].IsUnconfirmed || !later.IsUnconfirmed);
-            if (!stretches[i].Bases.Any(IsRetained) && stretches[(i + 1)..].Any(Supersedes))
+            if (!stretches[i].Bases.Any(one => IsRetained(one, nowMs, retentionMs)) && stretches[(i + 1)..].Any(Supersedes))
             {
                 outdated.AddRange(WholeTimeline(stretches[i]));
                 continue;
             }
 
-            if (stretches[i].Bases.TakeWhile(one => !IsRetained(one)).LastOrDefault(one => one.TimeMs <= since) is { } kept)
+            // A base that seems older than one before it was written by a wrong clock, and supersedes nothing.
+            if (stretches[i].Bases.TakeWhile(one => !IsRetained(one, nowMs, retentionMs)).LastOrDefault(one => one.TimeMs <= since) is { } kept)
             {
                 outdated.AddRange(Before(kept, stretches[i]));
             }
@@ -77,6 +82,8 @@ internal static class ArchiveRetention
         ArchiveName[] older = timeline.Bases is [.., { } last] ? [.. Before(last, timeline)] : [];
         return older.Concat(timeline.Objects.Except(older).OrderByDescending(static name => (name.Last.Index, name.Kind)));
     }
+
+    private static bool IsRetained(ArchiveName one, long nowMs, long retentionMs) => one.TimeMs > nowMs - retentionMs && one.TimeMs <= nowMs;
 
     private static bool IsNeedlessWith(ArchiveName kept, ArchiveName name) =>
         name.Kind == ArchiveKind.Segment ? name.Last.Index <= kept.Last.Index : name.Last.Index < kept.Last.Index;

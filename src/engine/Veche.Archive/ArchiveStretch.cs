@@ -7,6 +7,10 @@ internal sealed class ArchiveStretch
     private readonly SortedDictionary<(long Index, long TimeMs, ulong Writer), List<ArchiveName>> _bases = [];
     private IReadOnlyList<ArchiveName>? _chain;
 
+    /// <summary>The chain begins after this index, because the segments before it were not listed or are forgotten. Null: after the first state.</summary>
+    private long? _skippedThrough;
+    private long _forgottenTimeMs;
+
     internal ArchiveStretch(string id) => Id = id;
 
     /// <summary>Its name; later ones are later in ordinal order.</summary>
@@ -33,10 +37,10 @@ internal sealed class ArchiveStretch
     public ArchiveName? End => Chain is [.., { } last] ? last : First;
 
     /// <summary>When the last entry in it was applied.</summary>
-    public long EndTimeMs => Chain.Select(static segment => segment.TimeMs).DefaultIfEmpty(End?.TimeMs ?? 0).Aggregate(ClockSteps.Next);
+    public long EndTimeMs => Chain.Select(static segment => segment.TimeMs).DefaultIfEmpty(End?.TimeMs ?? 0).Aggregate(_forgottenTimeMs, ClockSteps.Next);
 
     /// <summary>The segments from the first state on in which every entry is, none that another one makes needless.</summary>
-    public IReadOnlyList<ArchiveName> Chain => _chain ??= ChainAfter(First?.Last.Index ?? long.MaxValue);
+    public IReadOnlyList<ArchiveName> Chain => _chain ??= ChainAfter(_skippedThrough ?? First?.Last.Index ?? long.MaxValue);
 
     /// <summary>Segments that are there behind a gap, because something was taken away.</summary>
     public IEnumerable<ArchiveName> Unreachable => End is { } end ? _segments.Values.Where(segment => segment.First > end.Last.Index + 1) : _segments.Values;
@@ -63,6 +67,41 @@ internal sealed class ArchiveStretch
         {
             parts.Add(name);
             parts.Sort(static (one, other) => one.Part.CompareTo(other.Part));
+        }
+    }
+
+    /// <summary>
+    /// How a writer that knows the bases finds the end without listing every segment. For each index that this yields, the caller adds the segments that
+    /// begin after it. Usually those since the last base but one are enough. If they leave a doubt, it asks for all.
+    /// </summary>
+    /// <param name="index">The chain must begin at or before this entry.</param>
+    internal IEnumerable<long> ListingsToFindEnd(long index = long.MaxValue)
+    {
+        if (Bases.Where(one => one.Last.Index <= index).ToArray() is [.., { } previous, { } last])
+        {
+            yield return previous.Last.Index;
+            (_skippedThrough, _chain) = (last.Last.Index - 1, null);
+            if (Chain.Count > 0 && !Unreachable.Any())
+            {
+                yield break;
+            }
+
+            (_skippedThrough, _chain) = (null, null);
+        }
+
+        yield return 0;
+    }
+
+    /// <summary>Forgets the segments before the last of the chain. <see cref="End"/> and <see cref="EndTimeMs"/> stay as they are.</summary>
+    internal void ForgetPast()
+    {
+        if (Chain is [_, .., { } end])
+        {
+            (_forgottenTimeMs, _skippedThrough, _chain) = (EndTimeMs, end.First - 1, null);
+            foreach ((long, string) key in _segments.Where(one => one.Value != end && one.Value.Last.Index <= end.Last.Index).Select(one => one.Key).ToList())
+            {
+                _segments.Remove(key);
+            }
         }
     }
 

@@ -182,9 +182,9 @@ internal sealed partial class BrokenCluster
 
     private sealed class UnreachableStorage : IArchiveStorage
     {
-        public Task<IReadOnlyList<string>> ListFoldersAsync(CancellationToken cancellationToken) => throw Failure();
+        public Task<IReadOnlyList<string>> ListFoldersAsync(string prefix, CancellationToken cancellationToken) => throw Failure();
 
-        public Task<IReadOnlyList<string>> ListAsync(string prefix, string? after, CancellationToken cancellationToken) => throw Failure();
+        public Task<IReadOnlyList<string>> ListAsync(string prefix, string? after, string? before, CancellationToken cancellationToken) => throw Failure();
 
         public Task<byte[]> ReadAsync(string name, CancellationToken cancellationToken) => throw Failure();
 

@@ -10,12 +10,12 @@ public sealed class ArchivePlanTests
         var plan = new ArchivePlan(Policy, 1);
         Assert.IsType<ArchiveStep.Wait>(plan.Next(Follower(10, 0)));
         Assert.Equal(new ArchiveStep.Begin(null), plan.Next(Leader(10, 0)));
-        plan.Catalog.Add([Names.State(10)]);
+        plan.Add([Names.State(10)]);
         plan.Begun(Names.First);
         Assert.Equal(10, plan.ArchivedThrough);
         Assert.IsType<ArchiveStep.Wait>(plan.Next(Leader(10, 0)));
         Assert.Equal(new ArchiveStep.Append(Names.First, 11), plan.Next(Leader(15, 0)));
-        plan.Catalog.Add([Names.Segment(11, 15)]);
+        plan.Add([Names.Segment(11, 15)]);
         Assert.IsType<ArchiveStep.Wait>(plan.Next(Leader(15, 0)));
         Assert.Equal(new ArchiveStep.AddBase(Names.First), plan.Next(Leader(15, 0) with { WallMs = 11_000 }));
         Assert.Equal(new ArchiveStep.AddBase(Names.First), plan.Next(Leader(1010, 0)));
@@ -25,11 +25,11 @@ public sealed class ArchivePlanTests
     public void Another_member_writes_when_the_leader_has_not_for_a_while()
     {
         var plan = new ArchivePlan(Policy, 2);
-        plan.Catalog.Add([Names.State(10), Names.Segment(11, 20)]);
+        plan.Add([Names.State(10), Names.Segment(11, 20)]);
         plan.Compared(Assert.IsType<ArchiveStep.Compare>(plan.Next(Follower(25, 0))).End, isSame: true);
         Assert.IsType<ArchiveStep.Wait>(plan.Next(Follower(25, 99)));
         Assert.Equal(new ArchiveStep.Append(Names.First, 21), plan.Next(Follower(25, 100)));
-        plan.Catalog.Add([Names.Segment(21, 22)]);
+        plan.Add([Names.Segment(21, 22)]);
         Assert.IsType<ArchiveStep.Wait>(plan.Next(Follower(25, 110)));
         plan.Compared(Assert.IsType<ArchiveStep.Compare>(plan.Next(Follower(25, 110) with { Stops = true })).End, isSame: true);
         Assert.Equal(new ArchiveStep.Append(Names.First, 23), plan.Next(Follower(25, 110) with { Stops = true }));
@@ -39,12 +39,12 @@ public sealed class ArchivePlanTests
     public void A_follower_that_takes_over_writes_the_whole_backlog_and_then_waits_for_the_leader_again()
     {
         var plan = new ArchivePlan(Policy, 2);
-        plan.Catalog.Add([Names.State(10)]);
+        plan.Add([Names.State(10)]);
         plan.Compared(Assert.IsType<ArchiveStep.Compare>(plan.Next(Follower(30, 0))).End, isSame: true);
         Assert.Equal(new ArchiveStep.Append(Names.First, 11), plan.Next(Follower(30, 100)));
-        plan.Catalog.Add([Names.Segment(11, 20, writer: 2)]);
+        plan.Add([Names.Segment(11, 20, writer: 2)]);
         Assert.Equal(new ArchiveStep.Append(Names.First, 21), plan.Next(Follower(35, 101)));
-        plan.Catalog.Add([Names.Segment(21, 30, writer: 2)]);
+        plan.Add([Names.Segment(21, 30, writer: 2)]);
         Assert.IsType<ArchiveStep.Wait>(plan.Next(Follower(40, 102)));
     }
 
@@ -52,9 +52,9 @@ public sealed class ArchivePlanTests
     public void A_timeline_that_the_other_side_of_a_fork_has_continued_is_left_to_it()
     {
         var plan = new ArchivePlan(Policy, 1);
-        plan.Catalog.Add([Names.State(10)]);
+        plan.Add([Names.State(10)]);
         plan.Begun(Names.First);
-        plan.Catalog.Add([Names.Segment(11, 15, writer: 2)]);
+        plan.Add([Names.Segment(11, 15, writer: 2)]);
         plan.Compared(Assert.IsType<ArchiveStep.Compare>(plan.Next(Leader(20, 0))).End, isSame: false);
         Assert.Equal(0, plan.ArchivedThrough);
         Assert.Equal(new ArchiveStep.Begin(null), plan.Next(Leader(20, 0)));
@@ -64,13 +64,13 @@ public sealed class ArchivePlanTests
     public void A_gap_is_made_only_when_nobody_has_filled_it()
     {
         var plan = new ArchivePlan(Policy, 2);
-        plan.Catalog.Add([Names.State(10), Names.Segment(11, 20)]);
+        plan.Add([Names.State(10), Names.Segment(11, 20)]);
         LogView log = Leader(60, 0) with { FirstIndex = 31 };
         Assert.IsType<ArchiveStep.Wait>(plan.Next(log));
         Assert.IsType<ArchiveStep.Wait>(plan.Next(log with { NowMs = 199 }));
         Assert.IsType<ArchiveStep.Wait>(plan.Next(log with { NowMs = 200, Leads = false }));
         Assert.Equal(new ArchiveStep.Begin((21, 59)), plan.Next(log with { NowMs = 200 }));
-        plan.Catalog.Add([Names.Segment(21, 30, writer: 3)]);
+        plan.Add([Names.Segment(21, 30, writer: 3)]);
         Assert.IsType<ArchiveStep.Compare>(plan.Next(log with { NowMs = 201 }));
     }
 
@@ -78,7 +78,7 @@ public sealed class ArchivePlanTests
     public void The_archive_of_another_life_of_the_cluster_is_not_gone_on_with()
     {
         var plan = new ArchivePlan(Policy, 2);
-        plan.Catalog.Add([Names.State(10), Names.Segment(11, 20)]);
+        plan.Add([Names.State(10), Names.Segment(11, 20)]);
         Assert.IsType<ArchiveStep.Wait>(plan.Next(Follower(5, 0)));
         Assert.Equal(new ArchiveStep.Begin(null), plan.Next(Leader(5, 0)));
 
@@ -94,9 +94,9 @@ public sealed class ArchivePlanTests
     public void A_new_stretch_is_the_latest_also_when_the_clock_went_back()
     {
         var plan = new ArchivePlan(Policy, 2);
-        plan.Catalog.Add([Names.State(10), Names.State(90, stretch: Names.Second)]);
+        plan.Add([Names.State(10), Names.State(90, stretch: Names.Second)]);
         string began = plan.NewStretch(0xf0);
-        plan.Catalog.Add([Names.State(200, stretch: began)]);
+        plan.Add([Names.State(200, stretch: began)]);
         Assert.Equal(began, plan.Catalog.Latest!.Id);
         Assert.Equal(ArchiveName.NewStretch(0x100, 2), began);
         Assert.Equal(ArchiveName.NewStretch(0x200, 2), plan.NewStretch(0x200));
@@ -107,14 +107,14 @@ public sealed class ArchivePlanTests
     {
         var plan = new ArchivePlan(Policy, 1);
         LogView due = Leader(20, 0) with { WallMs = 11_000 };
-        plan.Reload([Names.State(10), Names.Segment(11, 20)]);
+        plan.Reload(ArchiveCatalog.Of([Names.State(10), Names.Segment(11, 20)]));
         Assert.IsType<ArchiveStep.Wait>(plan.Next(due));
         plan.Begun(Names.First);
         Assert.IsType<ArchiveStep.AddBase>(plan.Next(due));
         Assert.IsType<ArchiveStep.Wait>(plan.Next(due with { WallMs = 10_999 }));
         Assert.IsType<ArchiveStep.Wait>(plan.Next(due with { Leads = false }));
         Assert.IsType<ArchiveStep.Append>(plan.Next(Follower(2000, 0) with { Stops = true }));
-        plan.Reload([Names.State(20)]);
+        plan.Reload(ArchiveCatalog.Of([Names.State(20)]));
         Assert.IsType<ArchiveStep.Wait>(plan.Next(due));
     }
 
@@ -125,7 +125,7 @@ public sealed class ArchivePlanTests
     public void Another_writers_end_is_compared_before_a_base_where_it_is_applied_and_in_the_log(long firstIndex, long applied, bool compares)
     {
         var plan = new ArchivePlan(Policy, 2);
-        plan.Reload([Names.State(10), Names.Segment(11, 20)]);
+        plan.Reload(ArchiveCatalog.Of([Names.State(10), Names.Segment(11, 20)]));
         plan.Begun(Names.First);
         ArchiveStep expected = compares ? new ArchiveStep.Compare(Names.Segment(11, 20)) : new ArchiveStep.AddBase(Names.First);
         Assert.Equal(expected, plan.Next(new LogView(true, firstIndex, applied, 20, 0, 11_000)));
@@ -137,7 +137,7 @@ public sealed class ArchivePlanTests
     public void Patience_counts_from_when_the_follower_last_came_to_have_more_than_the_archive(long appliedFirst, long appliedThen)
     {
         var plan = new ArchivePlan(Policy, 1);
-        plan.Reload([Names.State(10)]);
+        plan.Reload(ArchiveCatalog.Of([Names.State(10)]));
         plan.Begun(Names.First);
         plan.Next(Follower(appliedFirst, 0));
         plan.Next(Follower(appliedThen, 1));
@@ -151,7 +151,7 @@ public sealed class ArchivePlanTests
     public void Confirmed_and_unconfirmed_owners_never_share_a_timeline(string timeline, bool isUnconfirmed)
     {
         var plan = new ArchivePlan(Policy, 1) { IsUnconfirmed = isUnconfirmed };
-        plan.Reload([Names.State(10, stretch: timeline)]);
+        plan.Reload(ArchiveCatalog.Of([Names.State(10, stretch: timeline)]));
         plan.Begun(timeline);
         Assert.Equal(new ArchiveStep.Begin(null), plan.Next(Leader(15, 0)));
         Assert.Equal(isUnconfirmed, ArchiveName.IsUnconfirmed(ArchiveName.Parse(Names.State(15, stretch: plan.NewStretch(1000)).ToString())!.Stretch));

@@ -6,7 +6,9 @@ namespace Veche.Hosting.Archiving;
 /// <summary>The objects in <c>CLUSTER/owner/</c>. Their names sort after every timeline, so each listing from the archive's end has them all.</summary>
 internal sealed class ArchiveClaims(IArchiveStorage storage, ulong clusterId)
 {
-    private readonly string _prefix = ArchiveName.ClusterPrefix(clusterId) + "owner/";
+    public const string Folder = "owner";
+
+    private readonly string _prefix = ArchiveName.ClusterPrefix(clusterId) + Folder + "/";
 
     /// <summary>Null for one that is damaged.</summary>
     private Dictionary<string, ArchiveClaim?> _known = [];
@@ -43,10 +45,12 @@ internal sealed class ArchiveClaims(IArchiveStorage storage, ulong clusterId)
         catch (IOException)
         {
             // The leader may have replaced one since.
-            IReadOnlyList<string> again = await storage.ListAsync(ArchiveName.ClusterPrefix(clusterId), _prefix, cancellationToken).ConfigureAwait(false);
-            await ReadAsync(again, cancellationToken).ConfigureAwait(false);
+            await ReadAsync(await ListAsync(cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
         }
     }
+
+    public Task<IReadOnlyList<string>> ListAsync(CancellationToken cancellationToken) =>
+        storage.ListAsync(ArchiveName.ClusterPrefix(clusterId), _prefix, null, cancellationToken);
 
     public async Task WriteAsync(ArchiveClaim claim, CancellationToken cancellationToken)
     {

@@ -231,7 +231,7 @@ internal sealed class ArchiveReader : IDisposable
     }
 
     /// <summary>Blocks: the command that asks has nothing else to do meanwhile.</summary>
-    private static List<string> ClustersIn(IArchiveStorage storage) => [.. storage.ListFoldersAsync(CancellationToken.None)
+    private static List<string> ClustersIn(IArchiveStorage storage) => [.. storage.ListFoldersAsync(string.Empty, CancellationToken.None)
         .GetAwaiter()
         .GetResult()
         .Where(static name => name.Length == 16 && ulong.TryParse(name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out _))
@@ -241,7 +241,7 @@ internal sealed class ArchiveReader : IDisposable
     {
         string Dated(string id)
         {
-            IReadOnlyList<string> objects = storage.ListAsync(id + "/", null, CancellationToken.None).GetAwaiter().GetResult();
+            IReadOnlyList<string> objects = storage.ListAsync(id + "/", null, null, CancellationToken.None).GetAwaiter().GetResult();
             long[] times = [.. objects.Select(ArchiveName.Parse).OfType<ArchiveName>().Select(static name => name.TimeMs)];
             return times.Length == 0 ? $"{id} (empty)" : $"{id} (from {Text(times.Min())} to {Text(times.Max())})";
         }
@@ -259,7 +259,7 @@ internal sealed class ArchiveReader : IDisposable
         }
 
         ulong clusterId = ulong.Parse(chosen, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
-        IReadOnlyList<string> names = storage.ListAsync(ArchiveName.ClusterPrefix(clusterId), null, CancellationToken.None).GetAwaiter().GetResult();
+        IReadOnlyList<string> names = storage.ListAsync(ArchiveName.ClusterPrefix(clusterId), null, null, CancellationToken.None).GetAwaiter().GetResult();
         return new ArchiveReader(storage, keys, location, clusterId, names);
     }
 }

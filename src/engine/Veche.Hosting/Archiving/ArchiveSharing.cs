@@ -11,9 +11,9 @@ namespace Veche.Hosting.Archiving;
 /// <param name="storage">This member's.</param>
 /// <param name="location">Its name.</param>
 /// <param name="setting">The name of the setting that has it.</param>
-/// <param name="prefix">Of the cluster's objects.</param>
+/// <param name="clusterId">Whose archive it is.</param>
 /// <param name="log">Is told.</param>
-internal sealed class ArchiveSharing(IArchiveStorage storage, string location, string setting, string prefix, ArchiveLog log)
+internal sealed class ArchiveSharing(IArchiveStorage storage, string location, string setting, ulong clusterId, ArchiveLog log)
 {
     private const string MarkerSuffix = "/elsewhere";
 
@@ -58,8 +58,7 @@ internal sealed class ArchiveSharing(IArchiveStorage storage, string location, s
         HashSet<string> missing = [.. seen.Keys.Where(timeline => !Has(known, timeline))];
         if (missing.Any(timeline => !_missing.Contains(timeline)))
         {
-            IReadOnlyList<string> names = await storage.ListAsync(prefix, null, cancellationToken).ConfigureAwait(false);
-            known = ArchiveCatalog.Of(names.Select(ArchiveName.Parse).OfType<ArchiveName>());
+            (known, _) = await new ArchiveListing(storage, clusterId).BasesAsync(cancellationToken).ConfigureAwait(false);
         }
 
         missing.RemoveWhere(timeline => Has(known, timeline)
@@ -67,7 +66,7 @@ internal sealed class ArchiveSharing(IArchiveStorage storage, string location, s
         foreach (string timeline in missing.Except(_missing))
         {
             byte[] text = Encoding.UTF8.GetBytes($"Timeline {timeline} is in the archive of member {seen[timeline]}, and was not here.\n");
-            await storage.WriteAsync(MarkerOf(prefix, timeline), text, cancellationToken).ConfigureAwait(false);
+            await storage.WriteAsync(MarkerOf(ArchiveName.ClusterPrefix(clusterId), timeline), text, cancellationToken).ConfigureAwait(false);
             log.NotShared(seen[timeline], timeline, location, setting);
         }
 

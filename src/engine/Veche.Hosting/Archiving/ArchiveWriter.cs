@@ -4,19 +4,16 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Veche.Archive;
 using Veche.Raft;
-using Veche.Replica;
 using Veche.Replica.Forks;
 
 namespace Veche.Hosting.Archiving;
 
 /// <summary>
-/// Does what <see cref="ArchivePlan"/> decides. The log keeps every entry until the archive has it, within a bound: when the storage is away for so long that
+/// Runs a member's rounds of archiving. The log keeps every entry until the archive has it, within a bound: when the storage is away for so long that
 /// the log would fill the disk (<see cref="LogBacklog"/>), entries go, and the archive begins anew with a whole state when the storage is back.
 /// </summary>
 internal sealed class ArchiveWriter : IAsyncDisposable
 {
-    private const int SegmentBytes = 4 << 20;
-
     private static readonly TimeSpan BetweenMarks = TimeSpan.FromMilliseconds(100);
 
     /// <summary>What others have written and removed in a stretch is looked at again after this.</summary>
@@ -36,14 +33,15 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     private readonly BoundedStorage _storage;
     private readonly ArchiveKey? _key;
     private readonly ArchivePlan _plan;
-    private readonly ulong _writer = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+    private readonly ArchiveListing _listing;
+    private readonly ArchiveRemoval _removal;
     private readonly AppliedTimes _times = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly CancellationTokenSource _abandon = new();
-    private readonly string _prefix;
     private IArchivedMember? _member;
     private ReplicaHost? _host;
     private ArchiveAdmission? _admission;
+    private ArchiveUploads? _uploads;
     private long _provenMs;
     private bool _isRemovalDue;
     private Task _running = Task.CompletedTask;
@@ -53,12 +51,10 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     private ArchiveStretch? _timeline;
     private bool _led;
     private string? _failing;
-    private bool _isRemovalRefused;
     private ArchiveName? _endAtFailure;
     private long _through;
     private long _listedThrough;
     private long _timeMs;
-    private long _gaps;
     private long _failures;
     private int _timelines;
 
@@ -73,10 +69,11 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         _log = new ArchiveLog(logger);
         _key = setup.KeyFile is { } file ? ArchiveLocation.ReadKey(file) : null;
         _storage = new BoundedStorage(setup.Open(setup.Location), setup.Timeout, setup.Clock.Time);
-        _plan = new ArchivePlan(setup.Policy, _writer);
-        _prefix = ArchiveName.ClusterPrefix(setup.ClusterId);
-        _sharing = new ArchiveSharing(_storage, setup.Location, setup.Setting, _prefix, _log);
+        _plan = new ArchivePlan(setup.Policy, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
+        _listing = new ArchiveListing(_storage, setup.ClusterId);
+        _sharing = new ArchiveSharing(_storage, setup.Location, setup.Setting, setup.ClusterId, _log);
         _claims = new ArchiveClaims(_storage, setup.ClusterId);
+        _removal = new ArchiveRemoval(setup, _storage, _sharing, _claims, _log);
     }
 
     /// <summary>The last index that is known to be in the archive.</summary>
@@ -91,8 +88,8 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     /// <summary>Why nothing could be written the last time; null when that is over.</summary>
     public string? Trouble => Volatile.Read(ref _failing);
 
-    /// <summary>Stretches that this member had to begin because entries were lost for the archive.</summary>
-    public long Gaps => Interlocked.Read(ref _gaps);
+    /// <inheritdoc cref="ArchiveUploads.Gaps"/>
+    public long Gaps => _uploads?.Gaps ?? 0;
 
     /// <summary>Times that the storage could not be used.</summary>
     public long Failures => Interlocked.Read(ref _failures);
@@ -121,7 +118,8 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     public void Start(IArchivedMember member)
     {
         (_member, _host) = (member, member.Host);
-        _admission = new ArchiveAdmission(_setup, member, _claims, _writer, _log);
+        _admission = new ArchiveAdmission(_setup, member, _claims, _plan.Writer, _log);
+        _uploads = new ArchiveUploads(_setup, member, _plan, _admission, _storage, _key, _times, _clock, _log);
         _marking = Task.Run(MarkAsync);
         _running = Task.Run(RunAsync);
     }
@@ -201,14 +199,26 @@ internal sealed class ArchiveWriter : IAsyncDisposable
         try
         {
             LogView log = Look(stops);
-            await ListAsync(log, cancellationToken).ConfigureAwait(false);
+            await ListAsync(log, hasRemoved: false, cancellationToken).ConfigureAwait(false);
             bool isBehind = log.AppliedIndex > (_plan.Catalog.Latest?.End?.Last.Index ?? 0);
             for (bool hasMore = true; _admission!.Term > 0 && hasMore;)
             {
+                if (_isRemovalDue && log.Leads)
+                {
+                    await RemoveAsync(log, cancellationToken).ConfigureAwait(false);
+                    continue;
+                }
+
                 // A leader takes an archive that is longer than its log for another history's. So it must have led before the listing, and still lead.
                 LogView now = Look(stops);
                 now = now with { Leads = now.Leads && log.Leads };
-                hasMore = await DoAsync(_plan.Next(now), now, cancellationToken).ConfigureAwait(false);
+                ArchiveStep step = _plan.Next(now);
+                hasMore = await _uploads!.DoAsync(step, now, cancellationToken).ConfigureAwait(false);
+                _isRemovalDue |= hasMore && step is ArchiveStep.AddBase or ArchiveStep.Begin;
+                if (step is ArchiveStep.Append)
+                {
+                    Report();
+                }
             }
 
             Report();
@@ -262,12 +272,12 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     }
 
     /// <summary>
-    /// Learns what others have written. All names are read at first, when this member begins to lead, and now and then; else only those from the last one on.
+    /// Learns what others have written. It looks for the end anew at first, when this member begins to lead, and now and then; else it lists from the end on.
     /// </summary>
-    private async Task ListAsync(LogView log, CancellationToken cancellationToken)
+    private async Task ListAsync(LogView log, bool hasRemoved, CancellationToken cancellationToken)
     {
         ArchiveName? end = _plan.Catalog.Latest?.End;
-        bool all = end is null || (log.Leads && !_led) || Stopwatch.GetElapsedTime(_listedAt) > BetweenListings;
+        bool all = end is null || hasRemoved || (log.Leads && !_led) || Stopwatch.GetElapsedTime(_listedAt) > BetweenListings;
 
         // A leader lists even when it has nothing to write, because it answers claims.
         if (!all && !log.Leads && end!.Last.Index >= log.AppliedIndex && _admission!.Term > 0)
@@ -275,223 +285,43 @@ internal sealed class ArchiveWriter : IAsyncDisposable
             return;
         }
 
-        IReadOnlyList<string> names = await _storage.ListAsync(_prefix, all ? null : end!.ToString()[..^1], cancellationToken).ConfigureAwait(false);
+        IReadOnlyList<string> names = all ? [] : await _listing.FromAsync(end!, cancellationToken).ConfigureAwait(false);
         if (!all && !names.Contains(end!.ToString()))
         {
             // Entries that continued a deleted archive would restore nothing.
             _log.EndIsGone(end.ToString());
-            (names, all) = (await _storage.ListAsync(_prefix, null, cancellationToken).ConfigureAwait(false), true);
+            all = true;
         }
 
-        List<ArchiveName> found = [.. names.Select(ArchiveName.Parse).OfType<ArchiveName>()];
         if (all)
         {
-            _plan.Reload(found);
+            ArchiveCatalog catalog = await _listing.EndAsync(long.MaxValue, cancellationToken).ConfigureAwait(false);
+            names = await _claims.ListAsync(cancellationToken).ConfigureAwait(false);
+            _plan.Reload(catalog);
             _listedAt = Stopwatch.GetTimestamp();
             _led = log.Leads;
         }
         else
         {
-            _plan.Catalog.Add(found);
+            _plan.Add(ArchiveListing.Parse(names));
         }
 
         _provenMs = _clock.ProvenMs(_plan.Catalog);
-        _isRemovalDue |= all;
+        _isRemovalDue |= all && !hasRemoved;
         await _admission!.CheckAsync(log, names, _plan.Catalog.Latest?.End, cancellationToken).ConfigureAwait(false);
         _plan.IsUnconfirmed = _admission.IsUnconfirmed;
         if (_plan.Catalog.Latest?.End is { } last && ArchiveOwnership.EndsWithEarlierOwner(_claims.All, last.ToString()))
         {
             _plan.Compared(last, isSame: false);
         }
-
-        if (_isRemovalDue && log.Leads && _admission.Term > 0)
-        {
-            _isRemovalDue = false;
-            await RemoveAsync(names, cancellationToken).ConfigureAwait(false);
-        }
     }
 
-    /// <returns>True when there may be more to do at once.</returns>
-    private async Task<bool> DoAsync(ArchiveStep step, LogView log, CancellationToken cancellationToken)
+    private async Task RemoveAsync(LogView log, CancellationToken cancellationToken)
     {
-        switch (step)
+        _isRemovalDue = false;
+        if (await _removal.RunAsync(_provenMs, cancellationToken).ConfigureAwait(false))
         {
-            case ArchiveStep.Compare compare:
-                return await CompareAsync(compare.End, log, cancellationToken).ConfigureAwait(false);
-            case ArchiveStep.Append append:
-                return await AppendAsync(append, cancellationToken).ConfigureAwait(false);
-            case ArchiveStep.AddBase add:
-                return await WriteBaseAsync(add.Stretch, cancellationToken).ConfigureAwait(false);
-            case ArchiveStep.Begin begin:
-                return await BeginAsync(begin, cancellationToken).ConfigureAwait(false);
-            default:
-                return false;
-        }
-    }
-
-    private async Task<bool> BeginAsync(ArchiveStep.Begin begin, CancellationToken cancellationToken)
-    {
-        ArchiveSurplus? surplus = _plan.Catalog.Latest is { } previous
-            ? await ArchiveSurplus.FindAsync(previous, _host!, segment => ReadEntriesAsync(segment, cancellationToken)).ConfigureAwait(false)
-            : null;
-        string timeline = _plan.NewStretch(WallMs);
-        if (!await WriteBaseAsync(timeline, cancellationToken).ConfigureAwait(false))
-        {
-            return false;
-        }
-
-        _plan.Begun(timeline);
-        if (begin.Lost is { } lost)
-        {
-            Interlocked.Increment(ref _gaps);
-            _log.Gap(lost.First, lost.Last);
-        }
-
-        if (surplus is not null)
-        {
-            _log.HasMore(
-                surplus.Last - surplus.First + 1, surplus.First, surplus.Last, ArchiveReader.Text(surplus.TimeMs), _setup.Location, surplus.Timeline);
-        }
-
-        return true;
-    }
-
-    private async Task<IReadOnlyList<Entry>> ReadEntriesAsync(ArchiveName segment, CancellationToken cancellationToken)
-    {
-        byte[] bytes = await _storage.ReadAsync(segment.ToString(), cancellationToken).ConfigureAwait(false);
-        return SegmentFormat.Decode(segment, ObjectFormat.Decode(segment, bytes, _key is null ? [] : [_key])).Entries;
-    }
-
-    /// <summary>
-    /// The last entry of the archive must be the log's: a cluster that lost everything and begins anew would otherwise go on in
-    /// the archive of its earlier life.
-    /// </summary>
-    private async Task<bool> CompareAsync(ArchiveName end, LogView log, CancellationToken cancellationToken)
-    {
-        List<Entry> own = [];
-        if (_host!.ReadLog(end.Last.Index, 1, own) == 0)
-        {
-            // It goes out of the log just now. Another look finds a later end, unless nobody but this member writes.
-            if (log.Leads)
-            {
-                _plan.Compared(end, isSame: false);
-            }
-
-            return log.Leads;
-        }
-
-        bool isSame = own[0].Position == end.Last;
-        if (isSame && end.Kind == ArchiveKind.Segment)
-        {
-            try
-            {
-                isSame = (await ReadEntriesAsync(end, cancellationToken).ConfigureAwait(false))[^1].Data.Span.SequenceEqual(own[0].Data.Span);
-            }
-            catch (InvalidDataException)
-            {
-                // What followed a damaged segment could not be restored, so a new timeline begins.
-                isSame = false;
-            }
-            catch (ArchiveKeyException)
-            {
-                // The key was changed. What is written with the new one must not need the old one, so it begins with a whole state.
-                isSame = false;
-            }
-        }
-
-        _plan.Compared(end, isSame);
-        return true;
-    }
-
-    private async Task<bool> AppendAsync(ArchiveStep.Append append, CancellationToken cancellationToken)
-    {
-        List<Entry> entries = [];
-        if (_host!.ReadForArchive(append.First, SegmentBytes, entries) == 0 || entries[^1].Term > _admission!.Term)
-        {
-            return false;
-        }
-
-        IReadOnlyList<TimeMark> marks = _times.Of(append.First, entries[^1].Index, WallMs);
-        ArchiveName name = _plan.SegmentName(_setup.ClusterId, append.Stretch, append.First, entries[^1].Position, marks[^1].TimeMs);
-        byte[] content = ObjectFormat.Encode(name, SegmentFormat.Encode(entries, marks), _key, RandomNumberGenerator.GetBytes(ObjectFormat.NonceLength));
-        await _storage.WriteAsync(name.ToString(), content, cancellationToken).ConfigureAwait(false);
-        _plan.Catalog.Add([name]);
-        Report();
-        return true;
-    }
-
-    private async Task<bool> WriteBaseAsync(string stretch, CancellationToken cancellationToken)
-    {
-        if (await _member!.CaptureAsync(cancellationToken).ConfigureAwait(false) is not (IStateImage captured, long revision))
-        {
-            return false;
-        }
-
-        using IStateImage image = captured;
-        if (image.Applied.Index == 0 || image.Applied.Term > _admission!.Term)
-        {
-            return false;
-        }
-
-        var name = new ArchiveName
-        {
-            ClusterId = _setup.ClusterId,
-            Stretch = stretch,
-            Kind = ArchiveKind.BasePart,
-            First = image.Applied.Index,
-            Last = image.Applied,
-            Revision = revision,
-            TimeMs = WallMs,
-            Writer = _writer,
-        };
-        IReadOnlyList<ArchiveName> parts = await Task.Run(
-            () =>
-            {
-                using var upload = new BaseUpload(_storage, _key, name, cancellationToken);
-                image.WriteTo(upload);
-                return upload.Complete();
-            },
-            cancellationToken).ConfigureAwait(false);
-        _plan.Catalog.Add(parts);
-        _log.Base(revision, image.Applied.Index);
-        await RemoveAsync([], cancellationToken).ConfigureAwait(false);
-        return true;
-    }
-
-    /// <summary>
-    /// Applies the retention, up to the first object that the storage does not delete, such as a locked one. That is no failure of archiving: nothing is
-    /// lost, and the next full listing tries again.
-    /// </summary>
-    /// <param name="listing">Names among which to look for obsolete markers.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    private async Task RemoveAsync(IReadOnlyList<string> listing, CancellationToken cancellationToken)
-    {
-        IReadOnlyList<ArchiveName> outdated = ArchiveRetention.Outdated(_plan.Catalog, _provenMs, _setup.Policy);
-        int removed = 0;
-        try
-        {
-            await _sharing.RemoveObsoleteAsync(listing, _plan.Catalog, cancellationToken).ConfigureAwait(false);
-            for (; removed < outdated.Count; removed++)
-            {
-                await _storage.DeleteAsync(outdated[removed].ToString(), cancellationToken).ConfigureAwait(false);
-            }
-
-            await _claims.RemoveObsoleteAsync(cancellationToken).ConfigureAwait(false);
-            _isRemovalRefused = false;
-        }
-        catch (IOException exception)
-        {
-            if (!_isRemovalRefused && removed < outdated.Count)
-            {
-                _isRemovalRefused = true;
-                _log.CannotRemove(outdated.Count - removed, exception.Message, _setup.Setting);
-            }
-        }
-
-        if (removed > 0)
-        {
-            _plan.Reload(_plan.Catalog.Stretches.SelectMany(static stretch => stretch.Objects).Except(outdated.Take(removed)).ToList());
-            _log.Cleared(removed);
+            await ListAsync(log, hasRemoved: true, cancellationToken).ConfigureAwait(false);
         }
     }
 

@@ -29,10 +29,11 @@ internal sealed class BoundedStorage(IArchiveStorage storage, TimeSpan timeout, 
 
     private long Progress => (storage as IReportsProgress)?.Progress ?? 0;
 
-    public Task<IReadOnlyList<string>> ListFoldersAsync(CancellationToken cancellationToken) => CallAsync(storage.ListFoldersAsync, cancellationToken);
+    public Task<IReadOnlyList<string>> ListFoldersAsync(string prefix, CancellationToken cancellationToken) =>
+        CallAsync(token => storage.ListFoldersAsync(prefix, token), cancellationToken);
 
-    public Task<IReadOnlyList<string>> ListAsync(string prefix, string? after, CancellationToken cancellationToken) =>
-        CallAsync(token => storage.ListAsync(prefix, after, token), cancellationToken);
+    public Task<IReadOnlyList<string>> ListAsync(string prefix, string? after, string? before, CancellationToken cancellationToken) =>
+        CallAsync(token => storage.ListAsync(prefix, after, before, token), cancellationToken);
 
     public Task WriteAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
         CallAsync(token => DoneAsync(storage.WriteAsync(name, content, token)), cancellationToken);

@@ -14,34 +14,14 @@ internal sealed class DirectoryStorage(string directory) : IArchiveStorage, IRep
 
     public long Progress => Interlocked.Read(ref _progress);
 
-    public Task<IReadOnlyList<string>> ListAsync(string prefix, string? after, CancellationToken cancellationToken) => Run<IReadOnlyList<string>>(() =>
-    {
-        List<string> names = [];
-        string root = Path.Combine(_directory, prefix);
-        foreach (string folder in Directory.Exists(root) ? Directory.EnumerateDirectories(root) : [])
-        {
-            string start = prefix + Path.GetFileName(folder) + "/";
+    public Task<IReadOnlyList<string>> ListAsync(string prefix, string? after, string? before, CancellationToken cancellationToken) =>
+        Run<IReadOnlyList<string>>(() => [.. Names(prefix, after, before)], cancellationToken);
 
-            // Whole folders before the name need not be looked into.
-            if (after is null || string.CompareOrdinal(start, after[..Math.Min(after.Length, start.Length)]) >= 0)
-            {
-                names.AddRange(Directory.EnumerateFiles(folder)
-                    .Select(path =>
-                    {
-                        Interlocked.Increment(ref _progress);
-                        return start + Path.GetFileName(path);
-                    })
-                    .Where(name =>
-                        !name[start.Length..].StartsWith(Unfinished, StringComparison.Ordinal) && (after is null || string.CompareOrdinal(name, after) > 0)));
-            }
-        }
-
-        return names;
-    }, cancellationToken);
-
-    public Task<IReadOnlyList<string>> ListFoldersAsync(CancellationToken cancellationToken) => Run<IReadOnlyList<string>>(() => Directory.Exists(_directory)
-        ? [.. Directory.EnumerateDirectories(_directory).Select(static path => Path.GetFileName(path))]
-        : throw new DirectoryNotFoundException($"there is no directory {_directory}"), cancellationToken);
+    public Task<IReadOnlyList<string>> ListFoldersAsync(string prefix, CancellationToken cancellationToken) => Run<IReadOnlyList<string>>(
+        () => prefix.Length > 0 || Directory.Exists(_directory)
+            ? [.. Folders(prefix)]
+            : throw new DirectoryNotFoundException($"there is no directory {_directory}"),
+        cancellationToken);
 
     public Task WriteAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) => Run(() =>
     {
@@ -106,6 +86,30 @@ internal sealed class DirectoryStorage(string directory) : IArchiveStorage, IRep
     public void Dispose()
     {
         // Nothing is kept open.
+    }
+
+    private IEnumerable<string> Folders(string prefix) => Path.Combine(_directory, prefix) is var root && Directory.Exists(root)
+        ? Directory.EnumerateDirectories(root).Select(static path => Path.GetFileName(path))
+        : [];
+
+    private IEnumerable<string> Names(string prefix, string? after, string? before)
+    {
+        bool IsBefore(string name) => before is null || string.CompareOrdinal(name, before) < 0;
+
+        // Folders outside the range need not be looked into.
+        foreach (string start in Folders(prefix).Select(folder => prefix + folder + "/")
+            .Where(start => string.CompareOrdinal(start, 0, after, 0, start.Length) >= 0 && IsBefore(start)))
+        {
+            foreach (string file in Directory.EnumerateFiles(Path.Combine(_directory, start)).Select(static path => Path.GetFileName(path)))
+            {
+                Interlocked.Increment(ref _progress);
+                string name = start + file;
+                if (!file.StartsWith(Unfinished, StringComparison.Ordinal) && string.CompareOrdinal(name, after) > 0 && IsBefore(name))
+                {
+                    yield return name;
+                }
+            }
+        }
     }
 
     /// <summary>Every new directory from the archive's own downwards is for its owner alone. One that exists keeps its permissions.</summary>

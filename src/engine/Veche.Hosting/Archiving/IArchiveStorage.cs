@@ -3,16 +3,19 @@ namespace Veche.Hosting.Archiving;
 /// <summary>Where the objects of archives are kept, by name. What is written is whole and durable when the call returns, or not there at all.</summary>
 internal interface IArchiveStorage : IDisposable
 {
-    /// <summary>What is before the first slash of the names that there are.</summary>
+    /// <summary>What is between a prefix and the next slash in the names that there are.</summary>
+    /// <param name="prefix">Empty, or ends with a slash.</param>
+    /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="IOException">The storage cannot be read; the message says why.</exception>
-    Task<IReadOnlyList<string>> ListFoldersAsync(CancellationToken cancellationToken);
+    Task<IReadOnlyList<string>> ListFoldersAsync(string prefix, CancellationToken cancellationToken);
 
     /// <summary>The names of all objects below a prefix that ends with a slash, in any order.</summary>
     /// <param name="prefix">What they begin with.</param>
     /// <param name="after">Only those after this name, in ordinal order; null for all.</param>
+    /// <param name="before">Only those before this name; null for all.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="IOException">The storage cannot be read; the message says why.</exception>
-    Task<IReadOnlyList<string>> ListAsync(string prefix, string? after, CancellationToken cancellationToken);
+    Task<IReadOnlyList<string>> ListAsync(string prefix, string? after, string? before, CancellationToken cancellationToken);
 
     /// <summary>Writes an object under a name that no other object has.</summary>
     /// <exception cref="IOException">It could not be written; the message says why.</exception>

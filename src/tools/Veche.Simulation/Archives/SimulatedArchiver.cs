@@ -52,12 +52,12 @@ internal class SimulatedArchiver(Application member, ArchiveStorage archive)
             List<ArchiveName> names = archive.List(all ? null : end!.ToString());
             if (all)
             {
-                _plan.Reload(names);
+                _plan.Reload(EndOf(names));
                 _hasListed = true;
             }
             else
             {
-                _plan.Catalog.Add(names);
+                _plan.Add(names);
             }
 
             bool isAdmitted = Admits(ViewForArchive(), _plan);
@@ -70,7 +70,7 @@ internal class SimulatedArchiver(Application member, ArchiveStorage archive)
 
             if (all && isAdmitted && Core.Role == Role.Leader)
             {
-                foreach (ArchiveName name in ArchiveRetention.Outdated(_plan.Catalog, archive.NowMs, archive.Policy))
+                foreach (ArchiveName name in ArchiveRetention.Outdated(ArchiveCatalog.Of(names), archive.NowMs, archive.Policy))
                 {
                     Changes();
                     archive.Delete(name);
@@ -100,6 +100,19 @@ internal class SimulatedArchiver(Application member, ArchiveStorage archive)
         {
             Host.After(ArchivingNs, ArchiveSome);
         }
+    }
+
+    /// <summary>The part of a full listing that a real member asks for.</summary>
+    private static ArchiveCatalog EndOf(List<ArchiveName> names)
+    {
+        var catalog = ArchiveCatalog.Of(names.Where(static name => name.Kind != ArchiveKind.Segment));
+        ArchiveStretch? latest = catalog.Latest;
+        foreach (long after in latest?.ListingsToFindEnd() ?? [])
+        {
+            catalog.Add(names.Where(name => name.Stretch == latest!.Id && name.First > after));
+        }
+
+        return catalog;
     }
 
     private LogView ViewForArchive()
@@ -140,7 +153,7 @@ internal class SimulatedArchiver(Application member, ArchiveStorage archive)
                 ArchiveName segment = _plan.SegmentName(Host.ClusterId, append.Stretch, append.First, entries[^1].Position, archive.NowMs);
                 Changes();
                 archive.Write(segment, SegmentFormat.Encode(entries, [new TimeMark(entries[^1].Index, archive.NowMs)]));
-                _plan.Catalog.Add([segment]);
+                _plan.Add([segment]);
                 return true;
 
             case ArchiveStep.AddBase add:
@@ -193,7 +206,7 @@ internal class SimulatedArchiver(Application member, ArchiveStorage archive)
             };
             Changes();
             archive.Write(name, bytes.AsSpan(part * PartBytes, Math.Min(PartBytes, bytes.Length - (part * PartBytes))));
-            _plan.Catalog.Add([name]);
+            _plan.Add([name]);
         }
 
         archive.Began();

@@ -223,10 +223,11 @@ public sealed class ArchiveFaultTests : SocketClusterTests
         /// <summary>How often it did not take something.</summary>
         public int Refused => Volatile.Read(ref _refused);
 
-        public Task<IReadOnlyList<string>> ListFoldersAsync(CancellationToken cancellationToken) => Present.ListFoldersAsync(cancellationToken);
+        public Task<IReadOnlyList<string>> ListFoldersAsync(string prefix, CancellationToken cancellationToken) =>
+            Present.ListFoldersAsync(prefix, cancellationToken);
 
-        public Task<IReadOnlyList<string>> ListAsync(string prefix, string? after, CancellationToken cancellationToken) =>
-            Present.ListAsync(prefix, after, cancellationToken);
+        public Task<IReadOnlyList<string>> ListAsync(string prefix, string? after, string? before, CancellationToken cancellationToken) =>
+            Present.ListAsync(prefix, after, before, cancellationToken);
 
         public async Task WriteAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
         {

@@ -83,6 +83,25 @@ public sealed class ArchiveLifeTests : SocketClusterTests
         Assert.Equal(written - deleted, Directory.GetFiles(Archive, "*", SearchOption.AllDirectories).Length);
     }
 
+    [Fact]
+    public async Task A_member_that_starts_lists_no_old_segments()
+    {
+        NewKey();
+        await StartAsync("m0", Places(1), options => options with { ArchivePolicy = new ArchivePolicy { BaseEveryEntries = 3 } });
+        await PutAndArchiveAsync([.. Enumerable.Range(0, 12).Select(static number => $"k{number}")]);
+        await StopAsync("m0");
+        string oldest = Path.GetFileName(Directory.GetFiles(Archive, "log-*", SearchOption.AllDirectories).Min(StringComparer.Ordinal)!);
+
+        var storage = new InterceptedStorage(new DirectoryStorage(Archive), static (_, _) => Task.CompletedTask);
+        ArchiveWriter writer = (await StartAsync("m0", Places(1), options => options with { OpenArchive = _ => storage })).Archive!;
+        await PutAndArchiveAsync("last");
+        await StopAsync("m0");
+
+        AssertRestores(keys: 13, writer, timelines: 1);
+        Assert.Contains(storage.Listed, static name => name.Contains("/log-", StringComparison.Ordinal));
+        Assert.DoesNotContain(storage.Listed, name => name.EndsWith(oldest, StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(31)]

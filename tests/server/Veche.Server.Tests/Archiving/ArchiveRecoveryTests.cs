@@ -266,7 +266,7 @@ public sealed class ArchiveRecoveryTests : SocketClusterTests
             Writer = 1,
         };
         await storage.WriteAsync(name.ToString(), default, default);
-        var sharing = new ArchiveSharing(storage, Archive, "--veche-archive", ArchiveName.ClusterPrefix(7), new ArchiveLog(LogOf("m0")));
+        var sharing = new ArchiveSharing(storage, Archive, "--veche-archive", 7, new ArchiveLog(LogOf("m0")));
         await sharing.CheckAsync([(new Raft.MemberId(2), name.Stretch)], new ArchiveCatalog(), 0, default);
         Assert.Equal(0, sharing.MissingTimelines);
     }

@@ -26,8 +26,8 @@ public sealed class BoundedStorageTests
             TimeProvider.System);
         IOException failure = await Assert.ThrowsAsync<IOException>(() => kind switch
         {
-            "folders" => storage.ListFoldersAsync(default),
-            "list" => storage.ListAsync("a/", null, default),
+            "folders" => storage.ListFoldersAsync("", default),
+            "list" => storage.ListAsync("a/", null, null, default),
             "write" => storage.WriteAsync("a", default, default),
             "read" => storage.ReadAsync("a", default),
             _ => storage.DeleteAsync("a", default),

@@ -4,36 +4,41 @@ namespace Veche.Server.Tests.Archiving;
 
 /// <summary>A storage with a step of the test before every call.</summary>
 /// <param name="storage">Where calls go then; null for an empty one that keeps nothing.</param>
-/// <param name="before">Gets the kind of call: folders, list, write, read or delete.</param>
-internal sealed class InterceptedStorage(IArchiveStorage? storage, Func<string, CancellationToken, Task> before) : IArchiveStorage
+/// <param name="step">Gets the kind of call: folders, list, write, read or delete.</param>
+internal sealed class InterceptedStorage(IArchiveStorage? storage, Func<string, CancellationToken, Task> step) : IArchiveStorage
 {
-    public async Task<IReadOnlyList<string>> ListFoldersAsync(CancellationToken cancellationToken)
+    /// <summary>The names that listings have returned.</summary>
+    public System.Collections.Concurrent.ConcurrentBag<string> Listed { get; } = [];
+
+    public async Task<IReadOnlyList<string>> ListFoldersAsync(string prefix, CancellationToken cancellationToken)
     {
-        await before("folders", cancellationToken);
-        return storage is null ? [] : await storage.ListFoldersAsync(cancellationToken);
+        await step("folders", cancellationToken);
+        return storage is null ? [] : await storage.ListFoldersAsync(prefix, cancellationToken);
     }
 
-    public async Task<IReadOnlyList<string>> ListAsync(string prefix, string? after, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<string>> ListAsync(string prefix, string? after, string? before, CancellationToken cancellationToken)
     {
-        await before("list", cancellationToken);
-        return storage is null ? [] : await storage.ListAsync(prefix, after, cancellationToken);
+        await step("list", cancellationToken);
+        IReadOnlyList<string> names = storage is null ? [] : await storage.ListAsync(prefix, after, before, cancellationToken);
+        names.ToList().ForEach(Listed.Add);
+        return names;
     }
 
     public async Task WriteAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
     {
-        await before("write", cancellationToken);
+        await step("write", cancellationToken);
         await (storage?.WriteAsync(name, content, cancellationToken) ?? Task.CompletedTask);
     }
 
     public async Task<byte[]> ReadAsync(string name, CancellationToken cancellationToken)
     {
-        await before("read", cancellationToken);
+        await step("read", cancellationToken);
         return storage is null ? [] : await storage.ReadAsync(name, cancellationToken);
     }
 
     public async Task DeleteAsync(string name, CancellationToken cancellationToken)
     {
-        await before("delete", cancellationToken);
+        await step("delete", cancellationToken);
         await (storage?.DeleteAsync(name, cancellationToken) ?? Task.CompletedTask);
     }
 

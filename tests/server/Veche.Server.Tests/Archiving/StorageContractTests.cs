@@ -63,14 +63,20 @@ public sealed class StorageContractTests : IDisposable
 
             string other = Name();
             (string prefix, string? after, long progress) = (other[..3], random.GetItems([null, other, other[..6]], 1)[0], storage.Progress);
-            IReadOnlyList<string> listed = await storage.ListAsync(prefix, after, default);
+            string? before = random.GetItems([null, prefix + Name()[3..], prefix + Name()[3..6]], 1)[0];
+            IReadOnlyList<string> listed = await storage.ListAsync(prefix, after, before, default);
             Assert.Equal(
-                model.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(key, after) > 0),
+                model.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(key, after) > 0)
+                    .Where(key => before is null || string.CompareOrdinal(key, before) < 0),
                 listed.Order(StringComparer.Ordinal));
             Assert.True(listed.Count == 0 || storage.Progress > progress, "without progress, a long listing would time out");
         }
 
-        Assert.Equal(["c0", "c1"], (await storage.ListFoldersAsync(default)).Order(StringComparer.Ordinal));
+        Assert.Equal(["c0", "c1"], (await storage.ListFoldersAsync("", default)).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            model.Keys.Where(static key => key.StartsWith("c1/", StringComparison.Ordinal)).Select(static key => key[3..5]).Distinct(),
+            (await storage.ListFoldersAsync("c1/", default)).Order(StringComparer.Ordinal));
+        Assert.Empty(await storage.ListFoldersAsync("c2/", default));
         foreach (string name in model.Keys)
         {
             await storage.DeleteAsync(name, default);

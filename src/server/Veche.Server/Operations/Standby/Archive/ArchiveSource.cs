@@ -167,7 +167,7 @@ internal sealed class ArchiveSource(RemoteCluster remote, ServerOptions options,
         string prefix = ArchiveName.ClusterPrefix(remote.ClusterId);
         return _follower = new ArchiveFollower(
             _scratch.Store,
-            after => storage.ListAsync(prefix, after?.ToString(), _call).GetAwaiter().GetResult().Select(ArchiveName.Parse).OfType<ArchiveName>(),
+            after => storage.ListAsync(prefix, after?.ToString(), null, _call).GetAwaiter().GetResult().Select(ArchiveName.Parse).OfType<ArchiveName>(),
             name =>
             {
                 if (Stopwatch.GetElapsedTime(_callBeganAt) > LongCall)

@@ -19,8 +19,9 @@ from .plan import LONG_LIVED, MEMBERS
 from .server_clients import GrpcWriter, JsonWriter, Tenant, Watcher
 from .system import DISK_MIB, System
 
-# With the default sizes, the caches and the log would still be filling after the first quarter, which looks like a leak.
-FLAGS = ("--auto-compaction-retention=1m", "--veche-cache-bytes=16777216", "--snapshot-count=2000", "--snapshot-catchup-entries=100", "--bcrypt-cost=4")
+# With the default sizes, the caches and the log would still be filling after the first quarter, which looks like a leak. From 16 MiB on there is also a
+# cache of values. This load takes half an hour to fill it, and again after each snapshot that the member receives.
+FLAGS = ("--auto-compaction-retention=1m", "--veche-cache-bytes=8388608", "--snapshot-count=2000", "--snapshot-catchup-entries=100", "--bcrypt-cost=4")
 CALL_SECONDS = 15
 
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Data.Sqlite;
 using SQLitePCL;
 using static SQLitePCL.raw;
 
@@ -12,6 +14,8 @@ internal sealed partial class CheckedProvider(ISQLite3Provider inner) : ISQLite3
     /// <summary>Drivers set their own provider when they are first used, so this one is frozen.</summary>
     public static void Install()
     {
+        // Freezing does not stop a thread that is setting a provider just now. This waits for Microsoft.Data.Sqlite to have set its own.
+        RuntimeHelpers.RunClassConstructor(typeof(SqliteConnection).TypeHandle);
         FreezeProvider(false);
         SetProvider(new CheckedProvider(new SQLite3Provider_e_sqlite3()));
         FreezeProvider(true);

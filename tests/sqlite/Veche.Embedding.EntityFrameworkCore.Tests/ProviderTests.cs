@@ -1,4 +1,6 @@
 using System.Reflection;
+using System.Runtime.Loader;
+using Microsoft.Data.Sqlite;
 using SQLitePCL;
 using Veche.Embedding.Sqlite;
 
@@ -39,6 +41,30 @@ public sealed class ProviderTests
         Vfs.Register();
         raw.SetProvider(new SQLite3Provider_e_sqlite3());
         Assert.IsType<CheckedProvider>(typeof(raw).GetProperty("Provider", BindingFlags.Static | BindingFlags.NonPublic)!.GetValue(null));
+    }
+
+    /// <summary>Lifting the freeze stands for a thread that had passed its check already.</summary>
+    [Fact]
+    public void The_driver_has_set_its_own_provider_before_ours_is_installed()
+    {
+        var process = new FreshStatics();
+        const BindingFlags Static = BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
+        process.CopyOf(typeof(CheckedProvider)).GetMethod(nameof(CheckedProvider.Install))!.Invoke(null, []);
+
+        process.CopyOf(typeof(raw)).GetMethod(nameof(raw.FreezeProvider))!.Invoke(null, [false]);
+        ((IDisposable)Activator.CreateInstance(process.CopyOf(typeof(SqliteConnection)))!).Dispose();
+
+        Assert.IsType(process.CopyOf(typeof(CheckedProvider)), process.CopyOf(typeof(raw)).GetProperty("Provider", Static)!.GetValue(null));
+    }
+
+    /// <summary>Loads the SQLite libraries a second time, as a new process would.</summary>
+    private sealed class FreshStatics : AssemblyLoadContext
+    {
+        public Type CopyOf(Type type) => LoadFromAssemblyName(type.Assembly.GetName()).GetType(type.FullName!, throwOnError: true)!;
+
+        protected override Assembly? Load(AssemblyName assemblyName) => assemblyName.Name!.Contains("sqlite", StringComparison.OrdinalIgnoreCase)
+            ? LoadFromAssemblyPath(Default.LoadFromAssemblyName(assemblyName).Location)
+            : null;
     }
 
     public class Recorder : DispatchProxy

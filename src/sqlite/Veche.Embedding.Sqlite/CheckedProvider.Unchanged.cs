@@ -5,7 +5,6 @@ namespace Veche.Embedding.Sqlite;
 /// <summary>The calls that begin and end no transaction. They are passed on as they are.</summary>
 internal sealed partial class CheckedProvider
 {
-    public string GetNativeLibraryName() => inner.GetNativeLibraryName();
     public int sqlite3_enable_shared_cache(int enable) => inner.sqlite3_enable_shared_cache(enable);
     public void sqlite3_interrupt(sqlite3 db) => inner.sqlite3_interrupt(db);
     public int sqlite3__vfs__delete(utf8z vfs, utf8z pathname, int syncDir) => inner.sqlite3__vfs__delete(vfs, pathname, syncDir);

@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-using Microsoft.Data.Sqlite;
 using SQLitePCL;
 using static SQLitePCL.raw;
 
@@ -11,15 +9,33 @@ namespace Veche.Embedding.Sqlite;
 /// </summary>
 internal sealed partial class CheckedProvider(ISQLite3Provider inner) : ISQLite3Provider
 {
+    private static readonly Lock Installing = new();
+
+    /// <summary>SQLitePCLRaw does not show its provider. This one is recognized by its own instance of the name.</summary>
+    private static readonly string LibraryName = new("e_sqlite3".AsSpan());
+
     /// <summary>Drivers set their own provider when they are first used, so this one is frozen.</summary>
     public static void Install()
     {
-        // Freezing does not stop a thread that is setting a provider just now. This waits for Microsoft.Data.Sqlite to have set its own.
-        RuntimeHelpers.RunClassConstructor(typeof(SqliteConnection).TypeHandle);
+        using Lock.Scope locked = Installing.EnterScope();
         FreezeProvider(false);
         SetProvider(new CheckedProvider(new SQLite3Provider_e_sqlite3()));
         FreezeProvider(true);
     }
+
+    /// <summary>Freezing does not stop a thread that has already begun to set another provider. Returns true if one had replaced this one.</summary>
+    public static bool ReinstallIfReplaced()
+    {
+        if (ReferenceEquals(raw.GetNativeLibraryName(), LibraryName))
+        {
+            return false;
+        }
+
+        Install();
+        return true;
+    }
+
+    public string GetNativeLibraryName() => LibraryName;
 
     public int sqlite3_open(utf8z filename, out nint db) => sqlite3_open_v2(filename, out db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, default);
 

@@ -70,6 +70,12 @@ internal sealed partial class DatabaseHandle(DatabaseMember member) : IVfsFile
     public void Begin(Intent intent)
     {
         NativeCall.Current.ForgetRollback();
+        if (CheckedProvider.ReinstallIfReplaced())
+        {
+            // This call came through the other provider, which would lose the errors that SQLite ignores.
+            throw TransactionFailedException.Because("another library had replaced the provider of SQLitePCLRaw. It is restored, so try again");
+        }
+
         SettleCommit();
         if (intent == Intent.Read && _batch is null)
         {

@@ -111,6 +111,7 @@ internal static unsafe partial class Vfs
         *file = default;
         try
         {
+            CheckedProvider.ReinstallIfReplaced();
             VfsFiles.Attach(file, flags switch
             {
                 _ when (flags & SQLITE_OPEN_MAIN_JOURNAL) != 0 => new Journal(VfsFiles.DatabaseOf(DatabaseOfJournal(name))),

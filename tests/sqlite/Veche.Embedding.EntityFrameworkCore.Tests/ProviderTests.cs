@@ -1,13 +1,17 @@
 using System.Reflection;
-using System.Runtime.Loader;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 using Veche.Embedding.Sqlite;
 
 namespace Veche.Embedding.EntityFrameworkCore.Tests;
 
+/// <summary>The provider belongs to the whole process, so these tests run alone.</summary>
+[Collection(nameof(ProviderTests))]
+[CollectionDefinition(nameof(ProviderTests), DisableParallelization = true)]
 public sealed class ProviderTests
 {
+    private static object? Provider => typeof(raw).GetProperty("Provider", BindingFlags.Static | BindingFlags.NonPublic)!.GetValue(null);
+
     /// <summary>Reflection cannot pass spans. The other tests use those calls.</summary>
     [Fact]
     public void Each_call_without_a_span_reaches_SQLite_with_its_own_arguments()
@@ -15,7 +19,7 @@ public sealed class ProviderTests
         ISQLite3Provider inner = DispatchProxy.Create<ISQLite3Provider, Recorder>();
         var provider = new CheckedProvider(inner);
         MethodInfo[] methods = [.. typeof(ISQLite3Provider).GetMethods().Where(static method => !method.ReturnType.IsByRefLike
-            && method.Name is not ("sqlite3_step" or "sqlite3_finalize")
+            && method.Name is not ("sqlite3_step" or "sqlite3_finalize" or "GetNativeLibraryName")
             && !method.GetParameters().Any(static parameter => (parameter.ParameterType.GetElementType() ?? parameter.ParameterType).IsByRefLike))];
         Assert.InRange(methods.Length, 80, 200);
         foreach (MethodInfo method in methods)
@@ -40,31 +44,39 @@ public sealed class ProviderTests
     {
         Vfs.Register();
         raw.SetProvider(new SQLite3Provider_e_sqlite3());
-        Assert.IsType<CheckedProvider>(typeof(raw).GetProperty("Provider", BindingFlags.Static | BindingFlags.NonPublic)!.GetValue(null));
+        Assert.IsType<CheckedProvider>(Provider);
+        Assert.Equal(((ISQLite3Provider)new SQLite3Provider_e_sqlite3()).GetNativeLibraryName(), raw.GetNativeLibraryName());
     }
 
-    /// <summary>Lifting the freeze stands for a thread that had passed its check already.</summary>
     [Fact]
-    public void The_driver_has_set_its_own_provider_before_ours_is_installed()
+    public async Task A_new_connection_restores_a_provider_that_was_replaced()
     {
-        var process = new FreshStatics();
-        const BindingFlags Static = BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
-        process.CopyOf(typeof(CheckedProvider)).GetMethod(nameof(CheckedProvider.Install))!.Invoke(null, []);
+        await using Databases members = await Databases.StartAsync(1);
+        ReplaceProvider();
 
-        process.CopyOf(typeof(raw)).GetMethod(nameof(raw.FreezeProvider))!.Invoke(null, [false]);
-        ((IDisposable)Activator.CreateInstance(process.CopyOf(typeof(SqliteConnection)))!).Dispose();
-
-        Assert.IsType(process.CopyOf(typeof(CheckedProvider)), process.CopyOf(typeof(raw)).GetProperty("Provider", Static)!.GetValue(null));
+        Assert.Equal("1", await members.RunAsync(1, "INSERT INTO t VALUES (1) RETURNING v"));
+        Assert.IsType<CheckedProvider>(Provider);
     }
 
-    /// <summary>Loads the SQLite libraries a second time, as a new process would.</summary>
-    private sealed class FreshStatics : AssemblyLoadContext
+    [Fact]
+    public async Task No_transaction_begins_through_another_provider()
     {
-        public Type CopyOf(Type type) => LoadFromAssemblyName(type.Assembly.GetName()).GetType(type.FullName!, throwOnError: true)!;
+        await using Databases members = await Databases.StartAsync(1);
+        using SqliteConnection connection = members.Open(1);
+        await Sql.OnThread(() => connection.Run("INSERT INTO t VALUES (1)"));
+        ReplaceProvider();
 
-        protected override Assembly? Load(AssemblyName assemblyName) => assemblyName.Name!.Contains("sqlite", StringComparison.OrdinalIgnoreCase)
-            ? LoadFromAssemblyPath(Default.LoadFromAssemblyName(assemblyName).Location)
-            : null;
+        await Assert.ThrowsAsync<SqliteException>(() => Sql.OnThread(() => connection.Run("INSERT INTO t VALUES (2)")));
+        Assert.IsType<CheckedProvider>(Provider);
+        Assert.Equal("1,3", await Sql.OnThread(() => connection.Run("INSERT INTO t VALUES (3); SELECT v FROM t")));
+    }
+
+    /// <summary>Has the effect of a thread that began to set a provider before the freeze, and finishes now.</summary>
+    private static void ReplaceProvider()
+    {
+        raw.FreezeProvider(false);
+        raw.SetProvider(new SQLite3Provider_e_sqlite3());
+        raw.FreezeProvider(true);
     }
 
     public class Recorder : DispatchProxy

@@ -134,6 +134,7 @@ public sealed class WriteAheadLogTests
                     default:
                         log.EndSegment();
                         log.DeleteUnusedSegments();
+                        Assert.True(log.Last != log.Base || disk.List().Count(static name => Segment.TryParse(name, out _)) == 1, $"seed {seed}");
                         break;
                 }
 

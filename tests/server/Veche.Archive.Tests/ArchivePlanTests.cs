@@ -55,8 +55,9 @@ public sealed class ArchivePlanTests
         plan.Add([Names.State(10)]);
         plan.Begun(Names.First);
         plan.Add([Names.Segment(11, 15, writer: 2)]);
+        Assert.Equal(15, plan.ListedThrough);
         plan.Compared(Assert.IsType<ArchiveStep.Compare>(plan.Next(Leader(20, 0))).End, isSame: false);
-        Assert.Equal(0, plan.ArchivedThrough);
+        Assert.Equal((0, 0), (plan.ArchivedThrough, plan.ListedThrough));
         Assert.Equal(new ArchiveStep.Begin(null), plan.Next(Leader(20, 0)));
     }
 

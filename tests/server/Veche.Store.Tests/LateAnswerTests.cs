@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Veche.Api;
 using Veche.Api.Commands;
+using Veche.Store.Mvcc;
 using static Veche.Store.Tests.PlainRequests;
 using static Veche.Store.Tests.StoreHarness;
 
@@ -88,6 +89,19 @@ public sealed class LateAnswerTests : IDisposable
         var expected = (IMessage)eager.DoAll(commands)[^1];
         using LateAnswer answer = Assert.IsType<LateAnswer>(late.DoAll(commands)[^1]);
         Assert.True(expected.Equals(answer.ReadWhole<TxnResponse>()));
+    }
+
+    /// <summary>The first keys in the answer's order are the last that a walk meets.</summary>
+    [Fact]
+    public void A_sorted_range_with_more_keys_than_a_page_can_count_is_in_order()
+    {
+        const int Keys = (RangePages.MaxPageBytes / AnswerBudget.OverheadBytes) + 10;
+        using var late = new StoreHarness(KeyValueStore.Open(new StoreOptions { MaxWriteAnswerBytes = 0 }));
+        string[] keys = [.. Enumerable.Range(0, Keys).Select(static i => $"k{i:d6}")];
+        late.DoAll([.. keys.Chunk(100).Select(static some => new Command { Txn = Then(some.Select(static key => PutOp(key, 0))) })]);
+        RequestOp read = ReadOp(new RangeRequest { Key = B("k"), RangeEnd = B("l"), SortOrder = RangeRequest.Types.SortOrder.Descend });
+        using LateAnswer answer = Assert.IsType<LateAnswer>(late.Do(new Command { Txn = Then([PutOp("a", 0), read]) }));
+        Assert.Equal(keys.Reverse(), answer.ReadWhole<TxnResponse>().Responses[1].ResponseRange.Kvs.Select(static found => found.Key.ToStringUtf8()));
     }
 
     [Theory]

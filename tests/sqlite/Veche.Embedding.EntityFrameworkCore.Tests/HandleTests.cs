@@ -122,7 +122,7 @@ public sealed class HandleTests : IAsyncLifetime
         _members.HostOf(1).StateHasRoom = false;
         command.ExecuteReader().Dispose();
         _members.HostOf(1).StateHasRoom = true;
-        Action next = disposesOfCommand ? command.Dispose : () => connection.Run("SELECT 1");
+        Action next = disposesOfCommand ? command.Dispose : () => connection.Run("INSERT INTO t VALUES (2)");
         Assert.Equal(raw.SQLITE_FULL, Assert.Throws<SqliteException>(next).SqliteErrorCode);
         Assert.Equal("0", connection.Run("SELECT count(*) FROM t"));
     }

@@ -10,7 +10,7 @@ using Veche.Libraries.App;
 
 namespace Veche.Libraries.Tests;
 
-/// <summary>The tests that an application had before it was replicated. Its settings name three members.</summary>
+/// <summary>The tests that an application had before it was replicated. Its settings name three members and their archive.</summary>
 public sealed class WebApplicationFactoryTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("veche-factory-").FullName;
@@ -44,6 +44,7 @@ public sealed class WebApplicationFactoryTests : IDisposable
 
     private void Configure(IWebHostBuilder web, string swap)
     {
+        web.UseSetting("Replica:Archive", Path.Combine(_directory, "data", "archive"));
         web.UseSetting("Database", Path.Combine(_directory, "shop.db"));
         Members.Settings(1, [1, 2, 3], Path.Combine(_directory, "data")).ToList().ForEach(setting => web.UseSetting(setting.Key, setting.Value));
         web.ConfigureServices(services =>

@@ -78,6 +78,32 @@ public sealed class LogMoveTests
         Assert.Null(Record.Exception(copy.RequireLog));
     }
 
+    [Fact]
+    public void The_rest_of_an_interrupted_copy_is_not_mixed_into_the_log()
+    {
+        Files.CreateDirectory($"wal/moved-log{DataFiles.ScratchSuffix}");
+        Files.Write($"wal/moved-log{DataFiles.ScratchSuffix}/wal-0", [.. "compacted since"u8]);
+        Start(new DataFiles(Files, "data", "wal"));
+        Assert.Equal(["data-location", .. Log], _disk.Files.At("wal").Names);
+    }
+
+    [Fact]
+    public void A_new_member_gets_a_log_directory_whose_owner_has_left_no_log()
+    {
+        Start(new DataFiles(Files, "first", "wal"));
+        Assert.Equal(Path.GetFullPath("first"), Files.ReadText("wal/data-location"));
+        Start(new DataFiles(Files, "second", "wal"));
+        Assert.Equal(Path.GetFullPath("second"), Files.ReadText("wal/data-location"));
+    }
+
+    [Fact]
+    public void An_empty_data_directory_never_gets_the_log_of_another()
+    {
+        Start(new DataFiles(Files, "data", "wal"));
+        Files.Write("wal/data-location", [.. "a volume that is not mounted"u8]);
+        Assert.Contains("belongs to", Assert.Throws<IOException>(new DataFiles(Files, "empty", "wal").RequireLog).Message, StringComparison.Ordinal);
+    }
+
     private static void Create(IFileSystem files, string root)
     {
         files.CreateDirectory($"{root}/member/log");

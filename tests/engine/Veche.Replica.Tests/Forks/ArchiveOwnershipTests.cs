@@ -105,6 +105,15 @@ public sealed class ArchiveOwnershipTests
     }
 
     [Fact]
+    public void No_restore_confirms_a_possible_clone()
+    {
+        Run(8, Start("b", Owner().Applied));
+        Cluster restored = Start("b", _restored, refoundedTerm: 2);
+        Run(8, restored);
+        Assert.Equal((true, 3, true), (restored.Writes, OwnersClaim.Rank.Epoch, OwnersClaim.IsUnconfirmed));
+    }
+
+    [Fact]
     public void A_copy_that_has_no_leader_yet_does_not_pass_for_a_member()
     {
         Cluster owner = Owner();

@@ -82,6 +82,17 @@ public sealed class LostCommandTests
     }
 
     [Fact]
+    public void A_broken_connection_does_not_hide_what_a_later_term_will_show()
+    {
+        ScriptedReplica member = Forwarding();
+        member.Step(new ReplicaInput.Unreachable(Second));
+        member.NowNs += 1000 * Ms;
+        Assert.Empty(member.HearNextTerm().Lost);
+        Assert.Empty(member.Hear().Lost);
+        Assert.Equal([new(1, 2), new(2, 2), new(3, 2)], Commit(member, Third, 1));
+    }
+
+    [Fact]
     public void A_leader_appends_a_forward_only_in_the_term_that_it_names()
     {
         ScriptedReplica leader = Leader();

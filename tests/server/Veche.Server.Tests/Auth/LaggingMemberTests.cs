@@ -270,6 +270,7 @@ public sealed class LaggingMemberTests : IDisposable
         using var member = new LaggingMember(static options => options with { WriteDelayBoundMs = 0 }) { Unapplied = unapplied };
         Task<PutResponse> put = member.CallAsync("/etcdserverpb.KV/Put", new PutRequest { Key = B("b") }, member.Keys.Put);
         Assert.Equal(isRefused ? (StatusCode.ResourceExhausted, "etcdserver: too many requests") : (StatusCode.OK, string.Empty), await OutcomeAsync(put));
+        Assert.Equal(0, member.Admission.UnderWay);
         member.Unapplied = 0;
         await member.CallAsync("/etcdserverpb.KV/Put", new PutRequest { Key = B("b") }, member.Keys.Put);
 

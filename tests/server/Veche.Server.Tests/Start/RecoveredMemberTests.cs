@@ -45,6 +45,7 @@ public sealed class RecoveredMemberTests : SocketClusterTests
         Assert.Equal(1, KeysFrom(new(RecoverySource.Snapshot, [], []) { SkipsHashCheck = true }));
         Assert.Throws<InvalidDataException>(() => KeysFrom(new(RecoverySource.Snapshot, [], [])));
         Assert.ThrowsAny<IOException>(() => KeysFrom(new(RecoverySource.Archive, [], []) { Location = archive + "-other" }));
+        Assert.Throws<InvalidDataException>(() => KeysFrom(new(RecoverySource.Archive, [], []) { Timeline = "another" }));
         Assert.ThrowsAny<IOException>(() => KeysFrom(new(RecoverySource.Copy, [], []) { Location = "removed-1" }));
     }
 }

@@ -6,6 +6,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Veche.Embedding.Sqlite;
 using Veche.Embedding.Tests;
 using Veche.Log;
+using Veche.Raft;
+using Veche.Replica.Forks;
+using Veche.Replica.Integrity;
 
 namespace Veche.Embedding.EntityFrameworkCore.Tests.Handlers;
 
@@ -97,6 +100,29 @@ public sealed class HandlerImportTests : IAsyncDisposable
         await _cluster.StartAsync(1);
         await _cluster[1].ImportDatabaseAsync(At("book/backup"));
         Assert.Contains("lacks commands", (await Assert.ThrowsAsync<IOException>(() => _cluster[1].ImportDatabaseAsync(At("book/3")))).Message);
+    }
+
+    /// <summary>A restart, which the refusal advises, adds such entries.</summary>
+    [Theory]
+    [InlineData("book/3", true)]
+    [InlineData("book/1", false)]
+    public async Task Entries_without_a_command_neither_are_missed_nor_hide_a_command(string source, bool isComplete)
+    {
+        await _cluster.StartAsync(1);
+        using (var disk = new RealDisk(At(source)))
+        {
+            LogIdentity identity = StoppedLog.Read(disk)!.Identity;
+            using WriteAheadLog log = WriteAheadLog.Open(disk, new() { Identity = identity, InitialBase = new(LogPosition.Zero, Configuration.Empty) }).Log;
+            (long index, long term) = (log.Last.Index, log.Last.Term);
+            log.Write(new LogWrite
+            {
+                WriteId = 1, Entries = [new(index + 1, term, EntryKind.Command, StateHasher.Check), new(index + 2, term, EntryKind.NoOp, default)],
+            });
+            log.Sync();
+        }
+
+        Exception? refusal = await Record.ExceptionAsync(() => _cluster[1].ImportDatabaseAsync(At(source)));
+        Assert.Contains(isComplete ? "36,74000,16" : "Start the previous build", refusal?.Message ?? Run(Book));
     }
 
     [Fact]

@@ -143,6 +143,22 @@ public sealed class EtcdRaceTests : IAsyncDisposable
         Assert.Equal("Alarm", _etcd.Calls.Last());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_failover_closes_a_fenced_etcd_or_says_that_it_could_not(bool answers)
+    {
+        _etcd.Follow();
+        _alarms.Add(new AlarmMember { MemberID = FenceAlarm.IdOf(_etcd.Member.Context.Identity.ClusterId, attempt: 1), Alarm = AlarmType.Nospace });
+        bool isClosed = false;
+        _before = request => isClosed |= request is AlarmRequest { Alarm: AlarmType.Corrupt }
+            && (answers ? true : throw new RpcException(new Status(StatusCode.Unavailable, "connection refused")));
+        PromoteReply reply = await new Promotion(_etcd.Member.Context, _etcd.Sources, _etcd.Commands).RunAsync(new PromoteRequest { Force = true }, default);
+        Assert.Equal(
+            (PromoteReply.Types.Outcome.Promoted, answers, !answers),
+            (reply.Outcome, isClosed, reply.Warnings.Any(static warning => warning.Contains("keep it stopped", StringComparison.Ordinal))));
+    }
+
     private static Messages<WatchResponse> NewWatch()
     {
         var watch = new Messages<WatchResponse>();
@@ -185,6 +201,7 @@ public sealed class EtcdRaceTests : IAsyncDisposable
             RangeRequest range when range.Revision > 0 && range.Revision < _compactRevision =>
                 throw new RpcException(new Status(StatusCode.OutOfRange, "etcdserver: mvcc: required revision has been compacted")),
             RangeRequest => new RangeResponse { Header = header },
+            TxnRequest => new TxnResponse { Header = header },
             StatusRequest => new StatusResponse { Header = header, Version = "3.5.30", Errors = { _alarms.Select(static _ => "NOSPACE") } },
             MemberListRequest => new MemberListResponse { Members = { new Member() } },
             AuthStatusRequest => new AuthStatusResponse { AuthRevision = _etcd.Member.Store.Auth.Revision },

@@ -96,11 +96,15 @@ public sealed class ChangeTests
         await NextAsync(changes);
 
         databases.CutOff(follower);
-        await databases.RunAsync(leader, "INSERT INTO b VALUES (1); INSERT INTO b VALUES (2)");
+        await databases.RunAsync(leader, $"INSERT INTO b VALUES (1); INSERT INTO a SELECT zeroblob(3000) FROM {Sql.Numbers(5)}");
         await databases.Cluster[leader].SnapshotAsync();
         await UntilAsync(() => databases.HostOf(leader).Status.FirstIndex > databases.HostOf(follower).Status.LastIndex + 1);
         databases.Heal();
         Assert.Equal("anything: a", await NextAsync(changes));
+
+        // This changes only a page that came with the snapshot.
+        await databases.RunAsync(leader, "UPDATE a SET v = randomblob(3000) WHERE rowid = 4");
+        Assert.EndsWith("a", await NextAsync(changes));
     }
 
     [Fact]

@@ -108,6 +108,19 @@ public sealed class PathTests : IAsyncDisposable
         Assert.Equal("live", Run(Shop, "SELECT v FROM t"));
     }
 
+    [Fact]
+    public async Task A_connection_that_an_earlier_application_has_pooled_is_not_used_again()
+    {
+        await _cluster.StartAsync(1);
+        using var connection = new SqliteConnection($"Data Source={Shop}");
+        connection.Open();
+        connection.Run("CREATE TABLE t AS SELECT 'live' v");
+        connection.Close();
+        await _cluster.RestartAsync(1);
+        connection.Open();
+        Assert.Equal("live", connection.Run("SELECT v FROM t"));
+    }
+
     [Theory]
     [InlineData("WAL", "INSERT INTO t SELECT v FROM outbox.o; DELETE FROM outbox.o")]
     [InlineData("WAL", "DELETE FROM outbox.o; INSERT INTO t VALUES (1)")]

@@ -20,6 +20,13 @@ public sealed class RefusalsTests
     public void A_peer_without_a_leader_stops_no_member_of_another_history() => Assert.False(Stops(peer: 3, ownLeader: 0));
 
     [Theory]
+    [InlineData(0, false)]
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    public void A_peer_that_parted_from_it_stops_it_only_if_it_was_forced_since(long forcedTerm, bool stops) =>
+        Assert.Equal(stops, Stops(peer: 3, ownLeader: 1, log: "2a 3b", second: 1, forcedTerm: forcedTerm));
+
+    [Theory]
     [InlineData(0)]
     [InlineData(3)]
     public void The_side_that_serves_stops_a_member_without_a_leader_of_its_own(ulong leader) => Assert.True(Stops(peer: 3, leader, peerServes: true));
@@ -52,9 +59,9 @@ public sealed class RefusalsTests
         Assert.Equal(stops, Stops(peer: 3, ownLeader: 2, second: 4));
     }
 
-    private bool Stops(ulong peer, ulong ownLeader, bool peerServes = false, string log = "2b", int second = 0)
+    private bool Stops(ulong peer, ulong ownLeader, bool peerServes = false, string log = "2b", int second = 0, long forcedTerm = 0)
     {
         var own = new MemberView(Configuration.Of([new(1), new(2), new(3)]), [], new MemberId(ownLeader), 2, 2) { Lineage = LineageOf("2a 2a"), LastIndex = 2 };
-        return _refusals.Stops(own, new MemberId(peer), HistoryOf(log), peerServes, second * 1_000_000_000L);
+        return _refusals.Stops(own, new MemberId(peer), HistoryOf(log), peerServes, second * 1_000_000_000L, forcedTerm);
     }
 }

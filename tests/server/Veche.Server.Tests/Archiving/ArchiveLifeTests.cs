@@ -72,10 +72,12 @@ public sealed class ArchiveLifeTests : SocketClusterTests
             ArchiveRetention = TimeSpan.FromMilliseconds(1),
         });
 
+        string? segment = null;
         await UntilAsync(async () =>
         {
             await PutAndArchiveAsync($"k{keys++}");
-            return Volatile.Read(ref deleted) >= 8;
+            segment ??= Directory.GetFiles(Archive, "log-*", SearchOption.AllDirectories).Min(StringComparer.Ordinal);
+            return Volatile.Read(ref deleted) >= 8 && segment is not null && !File.Exists(segment);
         });
         await StopAsync("m0");
 

@@ -39,6 +39,9 @@ public sealed class WebApplicationFactoryTests : IDisposable
 
         Assert.Equal(swap is "none" or "options" ? "2" : "1", await clients[1].GetStringAsync("/users"));
         await UntilAsync(async () => (await clients[1].GetAsync("/health")).IsSuccessStatusCode);
+
+        // A member that stops writes what its archive lacks.
+        await root.DisposeAsync();
         Assert.Equal((swap == "none", false), (File.Exists(Path.Combine(_directory, "shop.db")), Directory.Exists(Path.Combine(_directory, "data"))));
     }
 

@@ -20,12 +20,26 @@ internal static class IntegrityCheck
         sqlite3_progress_handler(database.Handle, StepsPerCall, _ => cancellationToken.IsCancellationRequested ? 1 : 0, null);
         try
         {
+            RequireWholePages(database);
             _ = TryRun(database, "PRAGMA integrity_check") || TryRun(database, "PRAGMA quick_check");
         }
         finally
         {
             sqlite3_progress_handler(database.Handle, 0, null, null);
             cancellationToken.ThrowIfCancellationRequested();
+        }
+    }
+
+    /// <summary>SQLite reads zeros for what a last page lacks, and no check finds that where only values were lost.</summary>
+    private static void RequireWholePages(SqliteConnection database)
+    {
+        using var query = new SqliteCommand("SELECT page_size, page_count FROM pragma_page_size, pragma_page_count", database);
+        using SqliteDataReader pages = query.ExecuteReader();
+        pages.Read();
+        long bytes = new FileInfo(database.DataSource).Length;
+        if (bytes % pages.GetInt64(0) != 0 && bytes < pages.GetInt64(0) * pages.GetInt64(1))
+        {
+            throw new SqliteException("It ends within a page, as after an interrupted copy.", SQLITE_CORRUPT);
         }
     }
 

@@ -83,7 +83,7 @@ public static class ReplicatedSqliteFiles
         }
         catch (SqliteException error)
         {
-            throw new IOException($"{path} cannot be imported: {error.Message} Check the path, and run PRAGMA integrity_check on the file.", error);
+            throw new IOException($"{path} cannot be imported: {error.Message} Check the path, copy the file again, or run PRAGMA integrity_check on it.", error);
         }
 
         if (HasTable(source, HandlerData.Checkpoints))

@@ -57,6 +57,31 @@ public sealed class OperationTests
         Assert.Equal(finding is null ? "3" : "0", await members.RunAsync(1, "SELECT count(*) FROM sqlite_schema"));
     }
 
+    [Theory]
+    [InlineData(-1, false)]
+    [InlineData(-3, true)]
+    [InlineData(-4096, false)]
+    [InlineData(1, false)]
+    [InlineData(0, true)]
+    public async Task A_file_that_was_cut_short_is_not_imported(int addedBytes, bool isLinked)
+    {
+        await using Databases members = await Databases.StartAsync(1, "SELECT 1");
+        string path = members.FileOf(1, "original.db");
+        using (SqliteConnection original = Sql.Open($"Data Source={path}"))
+        {
+            original.Run("CREATE TABLE t AS SELECT 'pay 1000000' v");
+        }
+
+        using (FileStream file = File.OpenWrite(path))
+        {
+            file.SetLength(file.Length + addedBytes);
+        }
+
+        path = isLinked ? File.CreateSymbolicLink(path + "-link", path).FullName : path;
+        Assert.Equal(addedBytes < 0, await Record.ExceptionAsync(() => members.Cluster[1].ImportDatabaseAsync(path)) is IOException);
+        Assert.Equal(addedBytes < 0 ? "" : "pay 1000000", await members.RunAsync(1, "CREATE TABLE IF NOT EXISTS t (v); SELECT v FROM t"));
+    }
+
     [Fact]
     public async Task A_large_transaction_survives_restarts_a_replacement_and_a_restore()
     {

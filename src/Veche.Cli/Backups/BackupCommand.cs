@@ -165,8 +165,8 @@ internal static class BackupCommand
         int hashes = timelines.Sum(static timeline => timeline.Hashes);
         int without = timelines.Count(static timeline => timeline.Hashes == 0);
         (string evidence, string lack) = content == ArchiveContent.Store
-            ? ("hashes that the members logged", "they logged no hash to compare with (--state-hash-interval)")
-            : ("later bases that the members wrote", "they have written no later base to compare with yet");
+            ? ("hashes that the members logged", "the archive has no hash of theirs to compare with (--state-hash-interval)")
+            : ("later bases that the members wrote", "the archive has no later base to compare with");
         return without == 0 ? $", and matches {Number(hashes)} {evidence}"
             : $". Whether it is what the members had is unknown{(hashes > 0 ? " in the rows with 0 same hashes" : string.Empty)}: {lack}";
     }

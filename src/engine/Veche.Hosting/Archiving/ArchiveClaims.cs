@@ -15,6 +15,10 @@ internal sealed class ArchiveClaims(IArchiveStorage storage, ulong clusterId)
 
     public IReadOnlyCollection<ArchiveClaim> All => [.. _known.Values.OfType<ArchiveClaim>()];
 
+    /// <summary>A message for each one that was loaded and is damaged.</summary>
+    public IEnumerable<string> Damage => _known.Where(static known => known.Value is null).Select(static known =>
+        $"{SafeText.Escape(known.Key)} is damaged, so it is unknown whether a second cluster has claimed the archive. Delete it to do without it");
+
     public static string Describe(ArchiveClaim claim) => SafeText.Escape(claim.Description);
 
     public static (string Name, Raft.LogPosition Last) EndOf(ArchiveName? end) => (end?.ToString() ?? string.Empty, end?.Last ?? default);

@@ -56,6 +56,9 @@ internal sealed class ArchiveReader : IDisposable
     /// <summary>A message for each timeline that members have seen elsewhere and that is not here.</summary>
     internal IReadOnlyList<string> NotShared { get; }
 
+    /// <summary>Known only after <see cref="DescribeRivals"/> or <see cref="DoubtOf"/> has loaded the claims.</summary>
+    internal IEnumerable<string> DamagedClaims => _claims.Damage;
+
     /// <summary>Opens an archive.</summary>
     /// <param name="location">A directory, or s3://BUCKET/FOLDER.</param>
     /// <param name="cluster">Id of the cluster, hexadecimal; null when there is only one in it.</param>

@@ -68,6 +68,7 @@ internal sealed class ArchiveVerification
             verification._findings.Add($"a restore needs a choice: {doubt}");
         }
 
+        verification._findings.AddRange(archive.DamagedClaims);
         foreach (ArchiveStretch timeline in archive.Catalog.Stretches)
         {
             verification.Verify(timeline);

@@ -94,6 +94,19 @@ public sealed class ArchiveChoiceTests : IDisposable
         Assert.Single(Directory.GetFiles(_directory, "owner-00000002-*", SearchOption.AllDirectories));
     }
 
+    [Fact]
+    public void A_damaged_claim_fails_the_verification_and_a_restore_warns_of_it()
+    {
+        string claim = Assert.Single(Directory.GetFiles(_directory, "owner-*", SearchOption.AllDirectories));
+        File.WriteAllBytes(claim, new byte[100]);
+        string finding = Assert.Single(Verify().Findings);
+        Assert.Contains($"{Path.GetFileName(claim)} is damaged", finding, StringComparison.Ordinal);
+
+        using var archive = ArchiveReader.Open(_directory, null);
+        using var store = KeyValueStore.Open(new StoreOptions());
+        Assert.Equal([finding], archive.Restore(store, default).Warnings);
+    }
+
     private static History Continued(ulong runId) => new(Shared.Append(new LogPosition(3, 2), runId), 3);
 
     private static ArchiveClaim Claim(ulong writer, History history) => new(writer, $"writer {writer}", $"place {writer}", AnswerMs: 1) { History = history };

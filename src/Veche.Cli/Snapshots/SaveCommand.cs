@@ -30,6 +30,13 @@ internal static class SaveCommand
     {
         string path = context.Parsed.GetRequiredValue(Target);
         bool allowsStale = context.Parsed.GetValue(AllowStale);
+        if (Hosting.FileStatus.IsSpecial(path))
+        {
+            // The rename would put a file in its place, and send nothing to it.
+            throw new CommandFailedException(
+                ExitCode.Usage, $"{path} is a link, a device, a pipe or a directory. Nothing was saved. Name a file, and copy that when it is saved");
+        }
+
         try
         {
             await FindMemberAsync(context.Connection, allowsStale, cancellationToken).ConfigureAwait(false);

@@ -98,12 +98,13 @@ internal static class SnapshotCommand
     private static Command CreateStatus()
     {
         var file = new Argument<string>("file") { Description = "The snapshot." };
-        var command = new Command("status", "Show what a snapshot holds. Reads the whole file.") { file, OutputOption.Format };
+        var skip = new Option<bool>("--skip-hash-check") { Description = "Accept a file whose hash is missing or wrong." };
+        var command = new Command("status", "Check a snapshot's hash, and show what it holds.") { file, skip, OutputOption.Format };
         command.SetAction(parsed => Try(parsed, () =>
         {
             Server.Start.EtcdTakeover.RefuseAsBackup(parsed.GetRequiredValue(file));
             using FileStream source = File.OpenRead(parsed.GetRequiredValue(file));
-            BackupFile opened = BackupFile.Open(source, checkHash: source.Length % 512 == 32);
+            BackupFile opened = BackupFile.Open(source, checkHash: !parsed.GetValue(skip));
             BackupSummary summary = opened.Summarize();
             if (OutputOption.Of(parsed) == OutputFormat.Json)
             {

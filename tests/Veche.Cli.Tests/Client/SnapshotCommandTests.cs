@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Veche.Server;
 
 namespace Veche.Cli.Tests.Client;
@@ -27,6 +28,40 @@ public sealed class SnapshotCommandTests : IDisposable
         string[] placed = [.. words.Select(word => word is "archive" or "saved" ? Path.Combine(_directory, word) : word)];
         Assert.Equal(code, (await Run.CommandAsync(["restore", .. placed, "--data-dir", data])).Code);
         Assert.Empty(Directory.EnumerateFileSystemEntries(_directory));
+    }
+
+    [Fact]
+    public async Task A_save_replaces_only_an_ordinary_file()
+    {
+        await using VecheServer server = await Run.MemberAsync();
+        string target = Path.Combine(_directory, "target"), bound = Path.Combine(_directory, "socket");
+        await File.WriteAllTextAsync(target, "old");
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        socket.Bind(new UnixDomainSocketEndPoint(bound));
+        foreach (string path in new[] { File.CreateSymbolicLink(target + "-link", target).FullName, OperatingSystem.IsLinux() ? bound : _directory })
+        {
+            Ended ended = await Run.CommandAsync("snapshot", "save", path, "--allow-stale", "--endpoints", server.ClientAddresses[0]);
+            Assert.Equal((2, true), (ended.Code, ended.Error.Contains("Nothing was saved", StringComparison.Ordinal)));
+        }
+
+        Assert.Equal("old", await File.ReadAllTextAsync(target + "-link"));
+    }
+
+    [Fact]
+    public async Task The_status_of_a_snapshot_fails_where_a_restore_would()
+    {
+        await using VecheServer server = await Run.MemberAsync();
+        string file = Path.Combine(_directory, "saved");
+        await Run.CommandAsync("snapshot", "save", file, "--endpoints", server.ClientAddresses[0]);
+        byte[] whole = await File.ReadAllBytesAsync(file);
+        (byte[] Bytes, int Code)[] files = [(whole, 0), (whole[..^1], 1), ([.. whole, .. whole], 1), ([.. whole[..^1], (byte)~whole[^1]], 1), (whole[..^32], 1)];
+        foreach ((byte[] bytes, int code) in files)
+        {
+            await File.WriteAllBytesAsync(file, bytes);
+            Assert.Equal(code, (await Run.CommandAsync("snapshot", "status", file, "-w", "json")).Code);
+        }
+
+        Assert.Equal(0, (await Run.CommandAsync("snapshot", "status", file, "--skip-hash-check", "-w", "json")).Code);
     }
 
     [Fact]

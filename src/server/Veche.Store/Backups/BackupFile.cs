@@ -47,7 +47,7 @@ internal sealed class BackupFile
             if (!hasHash)
             {
                 throw new InvalidDataException(
-                    "the snapshot has no hash: it was cut short, or copied out of a data directory. For the latter, a restore with --skip-hash-check takes it all the same");
+                    "the snapshot has no hash: it was cut short, or copied out of a data directory. For the latter, `veche restore` and `snapshot status` take --skip-hash-check");
             }
 
             CheckHash(file, length);

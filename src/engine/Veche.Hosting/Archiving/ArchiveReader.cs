@@ -56,9 +56,6 @@ internal sealed class ArchiveReader : IDisposable
     /// <summary>A message for each timeline that members have seen elsewhere and that is not here.</summary>
     internal IReadOnlyList<string> NotShared { get; }
 
-    /// <summary>Known only after <see cref="DescribeRivals"/> or <see cref="DoubtOf"/> has loaded the claims.</summary>
-    internal IEnumerable<string> DamagedClaims => _claims.Damage;
-
     /// <summary>Opens an archive.</summary>
     /// <param name="location">A directory, or s3://BUCKET/FOLDER.</param>
     /// <param name="cluster">Id of the cluster, hexadecimal; null when there is only one in it.</param>
@@ -180,6 +177,13 @@ internal sealed class ArchiveReader : IDisposable
         }
 
         return null;
+    }
+
+    /// <summary>A message for each claim that is damaged.</summary>
+    internal IEnumerable<string> DescribeDamagedClaims()
+    {
+        DescribeRivals();
+        return _claims.Damage;
     }
 
     /// <summary>A message for each second cluster that was kept out. Claims that cannot be read must not stop a restore.</summary>

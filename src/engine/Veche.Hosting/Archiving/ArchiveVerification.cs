@@ -68,7 +68,7 @@ internal sealed class ArchiveVerification
             verification._findings.Add($"a restore needs a choice: {doubt}");
         }
 
-        verification._findings.AddRange(archive.DamagedClaims);
+        verification._findings.AddRange(archive.DescribeDamagedClaims());
         foreach (ArchiveStretch timeline in archive.Catalog.Stretches)
         {
             verification.Verify(timeline);

@@ -34,7 +34,7 @@ internal static class RestoreMessages
             yield return $"{reason.TrimEnd('.')}. This restore did not need it";
         }
 
-        foreach (string message in archive.NotShared.Concat(archive.DescribeRivals()).Concat(archive.DamagedClaims))
+        foreach (string message in archive.NotShared.Concat(archive.DescribeRivals()).Concat(archive.DescribeDamagedClaims()))
         {
             yield return message;
         }

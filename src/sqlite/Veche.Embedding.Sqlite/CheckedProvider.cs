@@ -5,7 +5,7 @@ namespace Veche.Embedding.Sqlite;
 
 /// <summary>
 /// Stands between all drivers on SQLitePCLRaw and SQLite, and throws what the VFS has found during a call. A VFS can return only a code, which SQLite ignores in
-/// a rollback, and which drivers ignore when they close something. Calls on other files are not affected.
+/// a rollback, and which drivers ignore when they close something. Calls on other files give the same results as without it.
 /// </summary>
 internal sealed partial class CheckedProvider(ISQLite3Provider inner) : ISQLite3Provider
 {
@@ -42,7 +42,9 @@ internal sealed partial class CheckedProvider(ISQLite3Provider inner) : ISQLite3
     public int sqlite3_open_v2(utf8z filename, out nint db, int flags, utf8z vfs)
     {
         NativeCall call = NativeCall.Begin(isOpening: true);
-        int result = inner.sqlite3_open_v2(filename, out db, flags, vfs);
+
+        // Hangfire's storage asks for no mutex, and yet lets a timer use a connection whose call waits. Two threads in one connection can hang it for good.
+        int result = inner.sqlite3_open_v2(filename, out db, flags & ~SQLITE_OPEN_NOMUTEX, vfs);
         if (call.Fails(result))
         {
             inner.sqlite3_close_v2(db);

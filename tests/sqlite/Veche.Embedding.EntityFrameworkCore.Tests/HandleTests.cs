@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 using Veche.Embedding.Sqlite;
@@ -8,6 +9,8 @@ namespace Veche.Embedding.EntityFrameworkCore.Tests;
 public sealed class HandleTests : IAsyncLifetime
 {
     private Databases _members = null!;
+
+    private delegate nint MutexOf(nint connection);
 
     private DatabaseMember Member => DatabaseRegistration.Of(_members.Cluster[1]).Member;
 
@@ -125,6 +128,17 @@ public sealed class HandleTests : IAsyncLifetime
         Action next = disposesOfCommand ? command.Dispose : () => connection.Run("INSERT INTO t VALUES (2)");
         Assert.Equal(raw.SQLITE_FULL, Assert.Throws<SqliteException>(next).SqliteErrorCode);
         Assert.Equal("0", connection.Run("SELECT count(*) FROM t"));
+    }
+
+    [Fact]
+    public void A_connection_admits_one_thread_at_a_time_whatever_its_driver_asks_for()
+    {
+        Assert.Equal(raw.SQLITE_OK, raw.sqlite3_open_v2(_members.NameOf(1), out sqlite3 db, raw.SQLITE_OPEN_READWRITE | raw.SQLITE_OPEN_NOMUTEX, null));
+        using (db)
+        {
+            nint library = NativeLibrary.Load("e_sqlite3", typeof(Vfs).Assembly, searchPath: null);
+            Assert.NotEqual(0, Marshal.GetDelegateForFunctionPointer<MutexOf>(NativeLibrary.GetExport(library, "sqlite3_db_mutex"))(db.DangerousGetHandle()));
+        }
     }
 
     [Fact]

@@ -269,7 +269,12 @@ internal sealed class PeerListener : IAsyncDisposable
                 }
                 else
                 {
-                    stream.ShareThread();
+                    // The peer sends nothing until its handshake is answered, so TLS holds no unread bytes yet.
+                    if (stream.ShareThread() is { } readable)
+                    {
+                        await readable;
+                    }
+
                     await ReceiveFramesAsync(_receiver, caller, peer.secured).ConfigureAwait(false);
                 }
             }

@@ -45,10 +45,14 @@ internal sealed class ThreadStream(Socket socket) : Stream
     public void LeaveThread() => _shared ??= new NetworkStream(socket, ownsSocket: false);
 
     /// <summary>From now on the reader has <see cref="SocketThreads"/>, so that what it reads can <see cref="RunNext">run next</see>.</summary>
-    public void ShareThread()
+    /// <returns>
+    /// What the reader itself must await before it reads, to move to those threads; null where the system has none. If it moved inside a read, the read could
+    /// end before its callers await it, and they would continue on the pool.
+    /// </returns>
+    public SocketThreads.Wait? ShareThread()
     {
         _threads = Epoll.IsSupported ? SocketThreads.ForPeer() : null;
-        _readable = _threads?.Readable(socket);
+        return _readable = _threads?.Readable(socket);
     }
 
     public override int Read(Span<byte> buffer) => _shared is { } shared ? shared.Read(buffer) : socket.Receive(buffer, SocketFlags.None);

@@ -235,7 +235,7 @@ public sealed class RunNextTests : IDisposable
     private async Task ReadAsync(Socket socket, Action<int> post, bool offers = true)
     {
         await using var stream = new ThreadStream(socket);
-        stream.ShareThread();
+        await stream.ShareThread()!;
         byte[] item = new byte[1];
         while (await stream.ReadAsync(item).ConfigureAwait(false) > 0)
         {

@@ -41,16 +41,17 @@ stage_core_tests() {
 stage tests any "build" "the README's test command"
 stage_tests() { timed_tests tests; }
 
-peripheral_namespaces=(
-    'Veche.Lab.*' 'Veche.Cli.Tests.Lab*' 'Veche.Exploration.*' 'Veche.Embedding.Testing.*' 'Veche.Cli.Tests.Drills'
-    'Veche.Cli.Tests.Network' 'Veche.Cli.Tests.Verdicts' 'Veche.Aspire.*' 'Veche.Orleans.*' 'Veche.Samples.Jobs' 'Shop.*'
+peripheral_tests=(
+    'Veche.Lab.*' 'Veche.Cli.Tests.Lab*' 'Veche.Exploration.*' 'Veche.Embedding.Testing.*' 'Veche.Cli.Tests.Drills.*'
+    'Veche.Cli.Tests.Network.*' 'Veche.Cli.Tests.Verdicts.*' 'Veche.Aspire.*' 'Veche.Orleans.*' 'Veche.Libraries.*' 'Veche.Samples.Jobs.*' 'Shop.*'
+    'Veche.Simulation.Tests.TraceTests.*' 'Veche.Simulation.Tests.SweepTests.A_single_seed_combines_*'
 )
 
 stage slow-tests any "build" "the tests of whole processes and of real timeouts, and the wide sweeps"
-stage_slow_tests() { timed_tests slow-tests -p:Slow=true --max-parallel-test-modules 1 --filter-not-namespace "${peripheral_namespaces[@]}"; }
+stage_slow_tests() { timed_tests slow-tests -p:Slow=true --max-parallel-test-modules 1 --filter-not-method "${peripheral_tests[@]}"; }
 
-stage more-slow-tests any "build" "those of the test tools, integrations and samples, and the sweeps over networks and broken clusters"
-stage_more_slow_tests() { timed_tests more-slow-tests -p:Slow=true --max-parallel-test-modules 1 --filter-namespace "${peripheral_namespaces[@]}"; }
+stage more-slow-tests any "build" "those of the test tools, integrations and samples, and the sweeps over networks, broken clusters and traces"
+stage_more_slow_tests() { timed_tests more-slow-tests -p:Slow=true --max-parallel-test-modules 1 --filter-method "${peripheral_tests[@]}"; }
 
 # timed_tests NAME [OPTION...] runs tests that are built, and prints the slowest.
 timed_tests() {

@@ -52,8 +52,7 @@ public abstract class LeaderService<TStateMachine>(IReplica<TStateMachine> repli
             TimeSpan pause = Timeout.InfiniteTimeSpan;
             try
             {
-                JobScope.Enter(replica, leadership);
-                await LeadAsync(leadership.Term, leading.Token).ConfigureAwait(false);
+                await RunAsync(leadership, leading.Token).ConfigureAwait(false);
             }
             catch (Exception exception) when (exception is OperationCanceledException or RefusedException { Reason: RefusalReason.NotLeader }
                 && (leadership.Token.IsCancellationRequested || stoppingToken.IsCancellationRequested))
@@ -70,5 +69,31 @@ public abstract class LeaderService<TStateMachine>(IReplica<TStateMachine> repli
 
             await Task.Delay(pause, leading.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    private async Task RunAsync(Leadership leadership, CancellationToken cancellationToken)
+    {
+        using var returned = new CancellationTokenSource();
+        Task warning = WarnAtNextLeadershipAsync(leadership, returned.Token);
+        try
+        {
+            JobScope.Enter(replica, leadership);
+            await LeadAsync(leadership.Term, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            await returned.CancelAsync().ConfigureAwait(false);
+            await warning.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>While a run outlasts its leadership and this member leads again, the job runs nowhere.</summary>
+    private async Task WarnAtNextLeadershipAsync(Leadership leadership, CancellationToken returned)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(leadership.Token, returned);
+        await Task.Delay(Timeout.Infinite, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        returned.ThrowIfCancellationRequested();
+        Leadership next = await replica.WaitForLeadershipAsync(returned).ConfigureAwait(false);
+        logger.LeaderJobWaits(next.Term, leadership.Term);
     }
 }

@@ -1,4 +1,5 @@
-using Microsoft.Extensions.Logging.Abstractions;
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
 using Veche.Hosting;
 using Veche.Raft;
 using Veche.Replica;
@@ -11,13 +12,14 @@ public sealed class LeaderServiceTests : IDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _deposed = new();
     private readonly Terms _terms = new();
+    private readonly Lines _log = new();
     private readonly Job _job;
 
     public LeaderServiceTests()
     {
-        _terms.Next.Enqueue(new Leadership(1, _deposed.Token));
-        _terms.Next.Enqueue(new Leadership(2, CancellationToken.None));
-        _job = new Job(_terms);
+        _terms.Next.Add(new Leadership(1, _deposed.Token));
+        _terms.Next.Add(new Leadership(2, CancellationToken.None));
+        _job = new Job(_terms, _log);
     }
 
     public void Dispose()
@@ -55,9 +57,33 @@ public sealed class LeaderServiceTests : IDisposable
 
         await _deposed.CancelAsync();
         await UntilAsync(() => _job.Term == 2);
+        Assert.DoesNotContain(_log, static line => line.Contains("cannot start", StringComparison.Ordinal));
     }
 
-    private sealed class Job(Terms terms) : LeaderService<Tally>(terms, NullLogger.Instance)
+    [Fact]
+    public async Task A_job_that_keeps_the_next_one_from_starting_is_logged()
+    {
+        _job.Body = new TaskCompletionSource().Task;
+        _ = _job.RunAsync(_stopping.Token);
+        Assert.Empty(_log);
+
+        await _deposed.CancelAsync();
+        await UntilAsync(() => !_log.IsEmpty);
+        Assert.Contains("cannot start in term 2 until its run of term 1 has returned", Assert.Single(_log), StringComparison.Ordinal);
+    }
+
+    private sealed class Lines : ConcurrentQueue<string>, ILogger
+    {
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+            Enqueue(formatter(state, exception));
+    }
+
+    private sealed class Job(Terms terms, ILogger log) : LeaderService<Tally>(terms, log)
     {
         public Task Body { get; set; } = Task.CompletedTask;
 
@@ -77,10 +103,10 @@ public sealed class LeaderServiceTests : IDisposable
         }
     }
 
-    /// <summary>Hands out its leaderships at once, and then has stopped.</summary>
+    /// <summary>Hands out its first leadership that has not ended.</summary>
     private sealed class Terms : IReplica<Tally>
     {
-        public Queue<Leadership> Next { get; } = new();
+        public List<Leadership> Next { get; } = [];
 
         public bool IsLeader => throw new NotSupportedException();
 
@@ -91,7 +117,7 @@ public sealed class LeaderServiceTests : IDisposable
         public IReplicaHost Host => throw new NotSupportedException();
 
         public Task<Leadership> WaitForLeadershipAsync(CancellationToken cancellationToken) =>
-            Task.FromResult(Next.TryDequeue(out Leadership? next) ? next : throw new RefusedException(RefusalReason.Stopping, "no more terms"));
+            Task.FromResult(Next.First(static next => !next.Token.IsCancellationRequested));
 
         public ValueTask<TAnswer> ProposeAsync<TAnswer>(CommandBuffer command, CancellationToken cancellationToken) => throw new NotSupportedException();
 

@@ -3,6 +3,7 @@ using DbUp;
 using DbUp.Engine;
 using Microsoft.Data.Sqlite;
 using Quartz;
+using Quartz.Extensibility;
 using Veche.Embedding;
 using Veche.Embedding.Sqlite;
 
@@ -14,7 +15,7 @@ internal static class OnlyOnce
     /// <summary>The scripts of each release. Each one after the first is wrong if it runs twice.</summary>
     private static readonly SqlScript[] Scripts =
     [
-        new("1", "CREATE TABLE Prices (Value); INSERT INTO Prices VALUES (5); CREATE TABLE Runs (Job, Term, Due)"),
+        new("1", "CREATE TABLE Prices (Value); INSERT INTO Prices VALUES (5); CREATE TABLE Runs (Job, Term, Due, Member)"),
         new("2", "UPDATE Prices SET Value = 100 * Value"),
         new("3", "UPDATE Prices SET Value = Value + 1"),
     ];
@@ -31,22 +32,31 @@ internal static class OnlyOnce
         });
     }
 
-    public static void AddScheduler(IServiceCollection services, string connectionString)
+    public static void AddScheduler(IServiceCollection services, string connectionString, int member)
     {
         services.AddLeaderJob<ReplicatedSqlite>(async (replica, leadership, cancellationToken) =>
         {
-            await using StandaloneSchedulerFactory factory = QuartzSchedulerBuilder
-                .Create(quartz => quartz.UsePersistentStore(store => store.UseSqlite(connectionString).ProvisionSchema()))
-                .Build();
-            IScheduler scheduler = await factory.GetScheduler(cancellationToken);
-            await ScheduleJobsAsync(scheduler, leadership);
-            await scheduler.Start(cancellationToken);
-            await Task.Delay(Timeout.Infinite, cancellationToken);
+            await using ServiceProvider quartz = new ServiceCollection()
+                .AddQuartz(builder => builder.UsePersistentStore(store => store.UseSqlite(connectionString).ProvisionSchema()))
+                .BuildServiceProvider();
+            IScheduler scheduler = await quartz.GetRequiredService<ISchedulerFactory>().GetScheduler(cancellationToken);
+            try
+            {
+                await ScheduleJobsAsync(scheduler, leadership);
+                await scheduler.Start(cancellationToken);
+                await Task.Delay(Timeout.Infinite, cancellationToken);
+            }
+            finally
+            {
+                // Quartz retries its last writes until its store is shut down, and those of a former leader never succeed. So do not wait for them.
+                _ = scheduler.Shutdown(waitForJobsToComplete: false, CancellationToken.None).AsTask();
+                await quartz.GetRequiredService<IJobStore>().Shutdown(CancellationToken.None);
+            }
         });
 
         async Task ScheduleJobsAsync(IScheduler scheduler, Leadership leadership)
         {
-            scheduler.Context["run"] = new Run(connectionString, leadership);
+            scheduler.Context["run"] = new Run(connectionString, leadership, member);
             await ScheduleAsync(scheduler, "tick", trigger => trigger.WithSimpleSchedule(TimeSpan.FromMilliseconds(300)));
             await ScheduleAsync(scheduler, "long", trigger => trigger);
         }
@@ -60,7 +70,7 @@ internal static class OnlyOnce
             return string.Join(',', connection.Query<string>(sql));
         });
         app.MapGet("/leader", () => replica.Leader.Value);
-        app.MapPost("/resign", () => replica.Host.TransferLeadershipAsync(Raft.MemberId.None));
+        app.MapPost("/resign", (ulong to = 0) => replica.Host.TransferLeadershipAsync(new Raft.MemberId(to)));
         app.MapGet("/late-write", () => _lateWrite);
     }
 
@@ -73,17 +83,17 @@ internal static class OnlyOnce
         }
     }
 
-    private sealed record Run(string ConnectionString, Leadership Leadership);
+    private sealed record Run(string ConnectionString, Leadership Leadership, int Member);
 
     /// <summary>Records each run. The long job lasts as long as the leadership, and then tries to write.</summary>
     private sealed class Recorder : IJob
     {
         public async ValueTask Execute(IJobExecutionContext context, CancellationToken cancellationToken = default)
         {
-            (string connectionString, Leadership leadership) = (Run)context.Scheduler.Context["run"]!;
+            (string connectionString, Leadership leadership, int member) = (Run)context.Scheduler.Context["run"]!;
             using var connection = new SqliteConnection(connectionString);
-            void Record(string job) =>
-                connection.Execute("INSERT INTO Runs VALUES (@job, @Term, @due)", new { job, leadership.Term, due = context.ScheduledFireTimeUtc?.UtcTicks });
+            void Record(string job) => connection.Execute(
+                "INSERT INTO Runs VALUES (@job, @Term, @due, @member)", new { job, leadership.Term, due = context.ScheduledFireTimeUtc?.UtcTicks, member });
             Record(context.JobDetail.Key.Name);
             if (context.JobDetail.Key.Name == "long")
             {

@@ -29,7 +29,7 @@ if (builder.Configuration.GetValue<bool>("RunsJobs"))
 int release = builder.Configuration.GetValue<int>("Release");
 if (release > 0)
 {
-    OnlyOnce.AddScheduler(builder.Services, $"Data Source={path}");
+    OnlyOnce.AddScheduler(builder.Services, $"Data Source={path}", builder.Configuration.GetValue<int>("Replica:Id"));
 }
 
 await using WebApplication app = builder.Build();

@@ -12,6 +12,7 @@ public sealed class OnlyOnceTests
     public async Task DbUp_runs_each_script_once_and_Quartz_runs_at_one_member_through_restarts()
     {
         using var members = new Members(isPlain: false);
+        using IDisposable report = TimeLimit.Report(() => string.Join('\n', members.Lines.TakeLast(40)));
         await Task.WhenAll(All.Select(id => members.StartAsync(id, release: 2)));
         Assert.Equal("500", await RowsAsync(3, "SELECT Value FROM Prices"));
         await UntilAsync(async () => await LongRunsAsync(1) > 0);
@@ -34,6 +35,16 @@ public sealed class OnlyOnceTests
         });
 
         await UntilAsync(async () => await LongRunsAsync(1) > 1);
+
+        // A deposed scheduler's last writes fail. The next scheduler of that process must start nevertheless.
+        int former = int.Parse(await RowsAsync(1, "SELECT Member FROM Runs WHERE Job = 'long' ORDER BY Term LIMIT 1"));
+        await UntilAsync(async () =>
+        {
+            int leader = await LeaderAsync();
+            using HttpResponseMessage? response = leader == former ? null : await members.Http.PostAsync(members.Url(leader, $"/resign?to={former}"), null);
+            return await RowsAsync(1, $"SELECT count(*) > 1 FROM Runs WHERE Job = 'long' AND Member = {former}") == "1";
+        });
+
         int before = await LongRunsAsync(1);
         Array.ForEach(All, members.Kill);
         await Task.WhenAll(All.Select(id => members.StartAsync(id, release: 3)));

@@ -110,6 +110,9 @@ internal sealed partial class BrokenCluster : IAsyncDisposable
     private async Task StartVotersAsync()
     {
         await Task.WhenAll(Members.Take(3).Where(static member => !member.IsRunning).Select(static member => member.StartAsync()));
+
+        // A change of leader during an archive's first base begins a second timeline, which is the state ArchiveGap.
+        await UntilAsync(() => Running.Any(static server => server.Archive!.Timeline is not null));
         await ElectFirstAsync();
     }
 

@@ -90,6 +90,37 @@ public sealed class ArchiveFaultTests : SocketClusterTests
     }
 
     [Fact]
+    public async Task A_leader_that_is_replaced_during_the_first_base_leaves_a_timeline_of_its_own_and_the_next_one_has_every_write()
+    {
+        (TaskCompletionSource<string> held, TaskCompletionSource released) = (new(), new());
+        Task BeforeWrite(string member, string file) => ArchiveName.Parse(file) is not null && held.TrySetResult(member) ? released.Task : Task.CompletedTask;
+        (string Name, Uri Url)[] places = Places(3);
+        await Task.WhenAll(places.Select(place => StartAsync(place.Name, places, options => Usual(options) with
+        {
+            OpenArchive = _ => new InterceptedStorage(new DirectoryStorage(Archive), static (_, _) => Task.CompletedTask)
+            {
+                BeforeWrite = file => BeforeWrite(place.Name, file),
+            },
+        })));
+        string name = await held.Task;
+        (VecheServer old, VecheServer next) = (Servers[name], Servers.First(other => other.Key != name).Value);
+
+        await old.Member.Host.TransferLeadershipAsync(next.Member.Host.Id);
+        await UntilAsync(() => next.Archive!.Through > 0);
+        released.SetResult();
+        await UntilAsync(() => old.Archive!.Timelines == 2);
+        long revision = await PutAsync(5);
+        await ArchivedAsync(Servers["m0"]);
+        await Task.WhenAll(places.Select(place => StopAsync(place.Name)));
+
+        using ArchiveReader archive = ArchiveReader.Open(Archive, null);
+        ArchiveVerification verified = ArchiveVerification.Of(archive, static () => new VerifiedStore());
+        Assert.Empty(verified.Findings);
+        Assert.Empty(verified.Gaps);
+        Assert.Equal([1, revision], verified.Stretches.Select(static stretch => stretch.ToRevision));
+    }
+
+    [Fact]
     public async Task A_member_that_shuts_down_lets_the_write_in_progress_finish()
     {
         var storage = new FailingStorage(new DirectoryStorage(Archive));

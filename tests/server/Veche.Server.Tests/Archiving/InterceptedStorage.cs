@@ -10,6 +10,9 @@ internal sealed class InterceptedStorage(IArchiveStorage? storage, Func<string, 
     /// <summary>The names that listings have returned.</summary>
     public System.Collections.Concurrent.ConcurrentBag<string> Listed { get; } = [];
 
+    /// <summary>Gets the name of each object that is about to be written.</summary>
+    public Func<string, Task> BeforeWrite { get; init; } = static _ => Task.CompletedTask;
+
     public async Task<IReadOnlyList<string>> ListFoldersAsync(string prefix, CancellationToken cancellationToken)
     {
         await step("folders", cancellationToken);
@@ -27,6 +30,7 @@ internal sealed class InterceptedStorage(IArchiveStorage? storage, Func<string, 
     public async Task WriteAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
     {
         await step("write", cancellationToken);
+        await BeforeWrite(name);
         await (storage?.WriteAsync(name, content, cancellationToken) ?? Task.CompletedTask);
     }
 

@@ -89,7 +89,9 @@ class Patroni(Driver):
                                "bin_dir": sorted(glob.glob("/usr/lib/postgresql/*/bin"))[-1], "pgpass": f"{disk}/pgpass",
                                "basebackup": {"checkpoint": "fast"}, "pg_hba": ["host all all all trust", "host replication all all trust"],
                                "authentication": {"superuser": {"username": "postgres"}, "replication": {"username": "replicator"}}}}))
-            self.spawn(process, ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "--reset-env", "patroni", f"{self.home}/{process}.yml"])
+            # Patroni hangs in a working directory that its user cannot enter.
+            as_postgres = ["env", "--chdir=/", "setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "--reset-env"]
+            self.spawn(process, [*as_postgres, "patroni", f"{self.home}/{process}.yml"])
 
     async def form(self) -> None:
         async def all_stream() -> bool:

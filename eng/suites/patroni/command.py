@@ -65,7 +65,9 @@ class Node:
 
     def start(self):
         with open(self.log, "a") as log:
-            self.process = subprocess.Popen(["runuser", "-u", "postgres", "--", "patroni", self.configuration], stdout=log, stderr=log, start_new_session=True)
+            # Patroni hangs in a working directory that its user cannot enter, such as a checkout below /root.
+            self.process = subprocess.Popen(["runuser", "-u", "postgres", "--", "patroni", self.configuration], cwd="/", stdout=log, stderr=log,
+                                            start_new_session=True)
 
     def kill(self):
         """SIGKILL to Patroni first, so that it cannot act on the death of its server, and to every process of the server."""

@@ -125,6 +125,40 @@ public sealed class CommandLedgerTests
     }
 
     [Fact]
+    public void Of_many_commands_a_turn_drops_exactly_those_that_are_cancelled_and_have_not_left()
+    {
+        var random = new Random(1);
+        (HashSet<long> here, HashSet<long> cancelled) = ([], []);
+        for (long next = 1; next < 500;)
+        {
+            for (int count = random.Next(6); count > 0; count--)
+            {
+                _ledger.Add(new Caller(new Submission(next, 10, default), AnswerTime.Applied));
+                here.Add(next++);
+            }
+
+            foreach (long sequence in here.Where(_ => random.Next(3) == 0).ToList())
+            {
+                Assert.True(_ledger.Cancel(sequence));
+                cancelled.Add(sequence);
+            }
+
+            foreach (long sequence in here.Where(_ => random.Next(3) == 0).ToList())
+            {
+                Observe(new ReplicaOutput { Dispatched = { (sequence, 1) } });
+                here.Remove(sequence);
+            }
+
+            List<EndedCommand> ended = [];
+            _ledger.Withdraw(ended);
+            Assert.Equal(
+                here.Intersect(cancelled).Order().Select(static sequence => (sequence, CommandEnd.Dropped)),
+                ended.Select(static one => (one.Command.Submission.Sequence, one.End)).Order());
+            here.ExceptWith(cancelled);
+        }
+    }
+
+    [Fact]
     public void A_command_that_was_answered_early_outlives_its_call()
     {
         _ledger.Add(new Caller(new Submission(1, 10, default), AnswerTime.EarlyAndTracked));

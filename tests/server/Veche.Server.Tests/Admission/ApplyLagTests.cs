@@ -35,6 +35,14 @@ public sealed class ApplyLagTests
     }
 
     [Fact]
+    public async Task A_member_that_stays_behind_refuses_writes_once_the_bound_has_passed()
+    {
+        using var member = new LaggingMember(static options => options with { WriteDelayBoundMs = 1 }) { Unapplied = 1_000_000 };
+        await UntilAsync(async () => await Record.ExceptionAsync(() => PutAsync(member)) is not null);
+        await AssertCountAsync(member, 2);
+    }
+
+    [Fact]
     public async Task A_refusal_for_unapplied_entries_is_counted()
     {
         using var member = new LaggingMember(static options => options with { WriteDelayBoundMs = 0 }) { Unapplied = 5001 };

@@ -121,6 +121,38 @@ public sealed class ArchiveFaultTests : SocketClusterTests
     }
 
     [Fact]
+    public async Task A_follower_that_found_no_base_and_leads_when_its_listing_ends_begins_no_timeline()
+    {
+        (TaskCompletionSource<string> writes, TaskCompletionSource written) = (new(), new());
+        (TaskCompletionSource lists, TaskCompletionSource listed, string? slow) = (new(), new(), null);
+        Task BeforeWrite(string member, string file) => ArchiveName.Parse(file) is not null && writes.TrySetResult(member) ? written.Task : Task.CompletedTask;
+        Task BeforeCall(string member, string call) => member == Volatile.Read(ref slow) && call == "list" && lists.TrySetResult() ? listed.Task : Task.CompletedTask;
+        (string Name, Uri Url)[] places = Places(3);
+        await Task.WhenAll(places.Select(place => StartAsync(place.Name, places, options => Usual(options) with
+        {
+            OpenArchive = _ => new InterceptedStorage(new DirectoryStorage(Archive), (call, _) => BeforeCall(place.Name, call))
+            {
+                BeforeWrite = file => BeforeWrite(place.Name, file),
+            },
+        })));
+        string name = await writes.Task;
+        (VecheServer old, (string follower, VecheServer next)) = (Servers[name], Servers.First(other => other.Key != name));
+        Volatile.Write(ref slow, follower);
+        await lists.Task;
+        written.SetResult();
+        await UntilAsync(() => old.Archive!.Through > 0);
+
+        await old.Member.Host.TransferLeadershipAsync(next.Member.Host.Id);
+        long index = await next.Member.Host.ReadBarrierAsync();
+        listed.SetResult();
+        await UntilAsync(() => next.Archive!.Through >= index);
+        await Task.WhenAll(places.Select(place => StopAsync(place.Name)));
+
+        using ArchiveReader archive = ArchiveReader.Open(Archive, null);
+        Assert.Single(archive.Catalog.Stretches);
+    }
+
+    [Fact]
     public async Task A_member_that_shuts_down_lets_the_write_in_progress_finish()
     {
         var storage = new FailingStorage(new DirectoryStorage(Archive));

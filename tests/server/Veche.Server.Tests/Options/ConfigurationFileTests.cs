@@ -134,6 +134,9 @@ public sealed class ConfigurationFileTests
     public void What_is_wrong_with_a_file_is_said_with_the_line(string text, string message) => Assert.Equal(message, ConfigurationFile.Refuse(text));
 
     [Fact]
+    public void A_no_break_space_in_quotes_is_kept() => Assert.Equal("\u00a0a", ConfigurationFile.Parse("data-dir: '\u00a0a'\n").DataDirectory);
+
+    [Fact]
     public void An_unknown_name_warns_as_in_etcd()
     {
         ServerOptions options = ConfigurationFile.Parse("name: default\ndata-dri: x\npeer-transport-security:\n  cert-fil: y\n");

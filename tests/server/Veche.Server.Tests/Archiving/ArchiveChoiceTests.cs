@@ -107,6 +107,20 @@ public sealed class ArchiveChoiceTests : IDisposable
         Assert.Equal([finding], archive.Restore(store, default).Warnings);
     }
 
+    [Fact]
+    public async Task A_claim_that_is_replaced_after_the_listing_is_read_under_its_new_name()
+    {
+        using var storage = new DirectoryStorage(_directory);
+        var claims = new ArchiveClaims(storage, 7);
+        IReadOnlyList<string> listing = await claims.ListAsync(default);
+        File.Delete(Path.Combine(_directory, Assert.Single(listing)));
+        ArchiveClaim successor = Claim(2, Continued(runId: 2)).Granted(epoch: 2, $"{_end}", isUnconfirmed: false);
+        WriteClaim(successor);
+
+        await claims.LoadAsync(listing, default);
+        Assert.Equal(successor.Name, Assert.Single(claims.All).Name);
+    }
+
     private static History Continued(ulong runId) => new(Shared.Append(new LogPosition(3, 2), runId), 3);
 
     private static ArchiveClaim Claim(ulong writer, History history) => new(writer, $"writer {writer}", $"place {writer}", AnswerMs: 1) { History = history };

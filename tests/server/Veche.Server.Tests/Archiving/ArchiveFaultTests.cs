@@ -126,7 +126,8 @@ public sealed class ArchiveFaultTests : SocketClusterTests
         (TaskCompletionSource<string> writes, TaskCompletionSource written) = (new(), new());
         (TaskCompletionSource lists, TaskCompletionSource listed, string? slow) = (new(), new(), null);
         Task BeforeWrite(string member, string file) => ArchiveName.Parse(file) is not null && writes.TrySetResult(member) ? written.Task : Task.CompletedTask;
-        Task BeforeCall(string member, string call) => member == Volatile.Read(ref slow) && call == "list" && lists.TrySetResult() ? listed.Task : Task.CompletedTask;
+        Task BeforeCall(string member, string call) =>
+            member == Volatile.Read(ref slow) && call == "list" && lists.TrySetResult() ? listed.Task : Task.CompletedTask;
         (string Name, Uri Url)[] places = Places(3);
         await Task.WhenAll(places.Select(place => StartAsync(place.Name, places, options => Usual(options) with
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using Veche.Raft;
 using Veche.Replica.Storage;
 using Veche.Simulation.Disks;
 
@@ -59,5 +60,44 @@ public sealed class DataLayoutTests
         }
 
         Assert.InRange(cuts, 200, 2000);
+    }
+
+    /// <summary>A start leaves a move unfinished when a part of the state has become a link or a mount point.</summary>
+    [Fact]
+    public void Data_that_is_put_aside_in_the_middle_of_a_move_leaves_no_identity_behind()
+    {
+        string[] state = ["identity.json", "store/a", "log/wal-1"];
+        int withPlaceholder = 0;
+        for (ulong seed = 1; seed <= 300; seed++)
+        {
+            var random = new SimulationRandom(seed);
+            var disk = new VirtualDisk();
+            IFileSystem files = disk.Files;
+            var data = new DataFiles(files, "data");
+            foreach (string name in state)
+            {
+                files.CreateDirectory(Path.GetDirectoryName($"data/{name}")!);
+                files.Write($"data/{name}", Encoding.ASCII.GetBytes(name));
+            }
+
+            void Cut(Action work)
+            {
+                disk.OperationsUntilCrash = random.Below(30);
+                Assert.True(Record.Exception(work) is null or CrashException, $"seed {seed}");
+                disk.Crash(new CrashPlan(), random);
+                data.FinishInterrupted();
+            }
+
+            Cut(data.MoveIntoMember);
+            withPlaceholder += files.Read("data/identity.json") is [] ? 1 : 0;
+            Cut(() => data.PutAside(new MemberId(7)));
+            Assert.False(files.Read(data.Identity) is [], $"seed {seed}: the next start finds a damaged identity");
+
+            data.PutAside(new MemberId(7));
+            Assert.False(data.HasData, $"seed {seed}");
+            Assert.All(state, name => Assert.Equal(name, files.ReadText($"{Assert.Single(data.Copies)}/{name}")));
+        }
+
+        Assert.InRange(withPlaceholder, 30, 300);
     }
 }

@@ -24,6 +24,12 @@ internal sealed partial class DataFiles
     /// <summary>Makes a copy of a stopped member's data by moving it, and returns its parts. It never replaces an earlier copy.</summary>
     public string[] PutAside(MemberId member)
     {
+        // Without the identity that it stands for, the placeholder of an unfinished move would be read as a damaged one.
+        if (!IsEmbedded && HasPlaceholder)
+        {
+            DeleteDurably(files, In(IdentityName));
+        }
+
         string name = $"{CopyPrefix}{member}";
         foreach (string parent in Volumes)
         {

@@ -6,13 +6,18 @@ declare -a stages
 declare -A wanted outcome
 veche=src/Veche.Cli/bin/Release/net10.0/veche
 native=artifacts/native/veche
+# The process that compiles it, once that has begun.
+native_build=
 # Only the stages with "fresh" in their name use it. Their output shows the seeds, and VECHE_FIRST_SEED repeats them.
 first_fresh_seed=${VECHE_FIRST_SEED:-$(((RANDOM << 15 | RANDOM) * 1000000 + 1000000))}
 # The gate starts hundreds of short-lived .NET processes, for which the JIT is most of the work. These settings make it cheaper.
 short_lived=(env DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0)
 
 stage lint any "" "flake8, mypy, ShellCheck, ESLint and actionlint"
-stage_lint() { check_sum "linters" eng/lint; }
+stage_lint() {
+    begin_native_build
+    check_sum "linters" eng/lint
+}
 
 stage scripts any "" "the unit tests of the scripts; every mutation patch applies"
 stage_scripts() {
@@ -25,7 +30,7 @@ stage_scripts() {
 
 stage build any "" "the solution builds without a warning"
 stage_build() {
-    [ -z "${wanted["native-build"]:-}" ] || begin_native_build
+    begin_native_build
     check "build" "${short_lived[@]}" dotnet build -c Release Veche.slnx -v quiet -nologo
 }
 
@@ -109,6 +114,7 @@ replay() { cat "$1" && return "$2"; }
 # The native build gets only the processor time that the stages before it leave. It shares no file and no compiler server with their builds.
 # 'timeout 0' sets no limit. It makes a process group, so that the kill at the end of the run reaches the compiler too.
 begin_native_build() {
+    [ -n "${wanted["native-build"]:-}" ] && [ -z "$native_build" ] || return 0
     timeout 0 chrt --idle 0 "${short_lived[@]}" eng/publish-native "$(dirname "$native")" --artifacts-path "$results/native-build" \
         -nodeReuse:false -p:SharedCompilationId="veche-native-$$" -p:RunAnalyzers=false >"$results/native-build.log" 2>&1 </dev/null &
     native_build=$!

@@ -43,6 +43,31 @@ public sealed class LogMoveTests
         Assert.InRange(cuts, 300, 2000);
     }
 
+    /// <summary>The second start sees what the killed one has not synced, and the power cut may undo it.</summary>
+    [Fact]
+    public void The_log_is_whole_after_a_kill_and_then_a_power_cut()
+    {
+        for (int kill = 0; kill < 90; kill++)
+        {
+            for (int cut = 0; cut < 30; cut++)
+            {
+                var disk = new VirtualDisk();
+                Create(disk.Files, "data");
+                var data = new DataFiles(disk.Files, "data", "wal");
+                foreach (int operations in new[] { kill, cut })
+                {
+                    disk.OperationsUntilCrash = operations;
+                    Assert.True(Record.Exception(() => Start(data)) is null or CrashException);
+                    disk.ProcessEnded();
+                }
+
+                disk.Crash(new CrashPlan(), new SimulationRandom((ulong)((kill * 30) + cut)));
+                Start(data);
+                Assert.True(data.Log == "wal" && IsWhole(disk.Files, "wal"), $"killed after {kill} operations, cut after {cut}");
+            }
+        }
+    }
+
     [Theory]
     [InlineData(0, false)]
     [InlineData(1, true)]
@@ -114,6 +139,7 @@ public sealed class LogMoveTests
     private static void Start(DataFiles data)
     {
         data.RequireLog();
+        data.FinishInterrupted();
         data.MoveLogToWalDirectory();
         data.RecordLogLocation();
     }

@@ -38,6 +38,12 @@ internal sealed partial class DataFiles
     /// <exception cref="IOException">A restore was meant to fill the directory.</exception>
     public void FinishInterrupted()
     {
+        // A killed process may not have synced its last change. The next steps must not build on a name that a power cut can still undo.
+        foreach (string directory in Volumes.Concat(new[] { MemberFolder, UsualLog }.Where(files.DirectoryExists)))
+        {
+            files.SyncDirectory(directory);
+        }
+
         PlaceRestored();
         DeletePlaceholder();
         DropUnfinishedTakeover();

@@ -1,4 +1,5 @@
 using Veche.Raft;
+using Veche.Replica.Recovery;
 using Veche.Simulation.Autopilot;
 using Veche.Simulation.Members;
 using Veche.Store.Directories;
@@ -51,8 +52,9 @@ internal static class ToolJudge
         bool isInMajority = own.Configuration.IsVoter(own.Id) && Serves(refused)
             && own.Configuration.HasQuorum(id => fleet.Machines.Exists(one => one.Host.Id == id && Serves(one)));
 
-        // A member that an operator has just forced is about to lead, and is meant to replace the others.
-        if (isInMajority && peer.Host.Core.Leader.IsNone && !peer.Host.Core.Configuration.HasQuorum(id => id == peer.Host.Id))
+        // A sole voter is about to lead. A member that an operator has forced is meant to replace the others, also after its cluster has grown.
+        bool mayReplace = peer.Host.Core.Configuration.HasQuorum(id => id == peer.Host.Id) || ForcedCluster.LastTerm(peer.Host.LogDisk) > 0;
+        if (isInMajority && peer.Host.Core.Leader.IsNone && !mayReplace)
         {
             throw new ViolationException("one member without a leader stops a majority that serves", $"{peer.Address} stops {refused.Address}");
         }

@@ -110,15 +110,27 @@ internal static class DataDirectory
     }
 
     /// <summary>Why a start has failed, with what to do when it is the directory.</summary>
-    public static string Explain(Exception exception, string directory) => CauseOf(exception) switch
+    public static string Explain(Exception exception, ServerOptions options) =>
+        options.WalDirectory is { } wal && CauseOf(exception) != Cause.Another && NamedLength(exception, wal) > NamedLength(exception, options.DataDirectory)
+            ? Explain(exception, wal)
+            : Explain(exception, options.DataDirectory);
+
+    /// <summary>The length of the directory's path if the error names it, or 0. When one path begins with another, the longer one is meant.</summary>
+    private static int NamedLength(Exception? exception, string directory)
+    {
+        string path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
+        return exception is null ? 0 : Says(exception, path) ? path.Length : NamedLength(exception.InnerException, directory);
+    }
+
+    private static string Explain(Exception exception, string directory) => CauseOf(exception) switch
     {
         Cause.Full =>
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"there is not enough space for a member in {directory} ({FreeMib(directory)}): free some space or raise the quota, or choose another --data-dir"),
-        Cause.ReadOnly => $"{directory} is on a file system that is mounted read-only: mount it for writing, or choose another --data-dir",
+                $"there is not enough space for a member in {directory} ({FreeMib(directory)}): free some space or raise the quota, or choose another directory"),
+        Cause.ReadOnly => $"{directory} is on a file system that is mounted read-only: mount it for writing, or choose another directory",
         Cause.Denied when !OperatingSystem.IsWindows() => $"user {Environment.UserName} may not write {directory}: "
-            + $"give it to that user (chown -R {Environment.UserName} {directory}), or choose another --data-dir",
+            + $"give it to that user (chown -R {Environment.UserName} {directory}), or choose another directory",
         _ when exception is HostStartException { InnerException: FilesMismatchException or LogDamagedException } =>
             $"{exception.Message} If this is a copy that was made while the member ran, `veche snapshot salvage FILE {directory}` makes a snapshot of it.",
         _ => exception.Message,

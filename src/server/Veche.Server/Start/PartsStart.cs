@@ -148,7 +148,7 @@ internal sealed class PartsStart
             await readers.DisposeAsync().ConfigureAwait(false);
             if (exception is HostStartException or OptionException or InvalidDataException)
             {
-                throw new ServerStartException(DataDirectory.Explain(exception, _options.DataDirectory), exception);
+                throw new ServerStartException(DataDirectory.Explain(exception, _options), exception);
             }
 
             throw;

@@ -44,7 +44,7 @@ internal static class ServerStart
             or InvalidDataException
             or HostStartException)
         {
-            throw new ServerStartException(DataDirectory.Explain(exception, options.DataDirectory), exception);
+            throw new ServerStartException(DataDirectory.Explain(exception, options), exception);
         }
 
         try

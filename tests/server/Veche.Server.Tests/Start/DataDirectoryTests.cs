@@ -94,6 +94,19 @@ public sealed class DataDirectoryTests : IDisposable
     }
 
     [Theory]
+    [InlineData("data", "wal/", "wal", "wal/")]
+    [InlineData("data", "wal", "data/member", "data")]
+    [InlineData("data", "data/wal", "data/wal/lock", "data/wal")]
+    [InlineData("veche-data", "veche", "veche-data/member", "veche-data")]
+    [InlineData("data", "wal", "elsewhere", "data")]
+    public void The_advice_is_for_the_directory_that_failed(string data, string wal, string denied, string advised)
+    {
+        ServerOptions options = Options() with { DataDirectory = Path.Combine(_directory, data), WalDirectory = Path.Combine(_directory, wal) };
+        var exception = new UnauthorizedAccessException($"Access to the path '{Path.Combine(_directory, denied)}' is denied.");
+        Assert.Contains($"{Environment.UserName} {Path.Combine(_directory, advised)})", DataDirectory.Explain(exception, options), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(200)]
     [InlineData(384)]
     [InlineData(1024)]
@@ -104,7 +117,7 @@ public sealed class DataDirectoryTests : IDisposable
         Assert.InRange(limits.MinFreeBytes + (2 * limits.LogSegmentBytes) + limits.SnapshotBytes, 1, (mib << 20) * 2 / 3);
     }
 
-    private string Explain(Exception exception) => DataDirectory.Explain(exception, _directory);
+    private string Explain(Exception exception) => DataDirectory.Explain(exception, Options() with { DataDirectory = _directory });
 
     [Fact]
     public async Task A_log_on_its_own_disk_serves_no_copy_of_its_data_directory_while_the_original_exists()

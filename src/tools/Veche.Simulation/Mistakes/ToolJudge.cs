@@ -1,4 +1,5 @@
 using Veche.Raft;
+using Veche.Replica.Forks;
 using Veche.Replica.Recovery;
 using Veche.Simulation.Autopilot;
 using Veche.Simulation.Members;
@@ -52,8 +53,11 @@ internal static class ToolJudge
         bool isInMajority = own.Configuration.IsVoter(own.Id) && Serves(refused)
             && own.Configuration.HasQuorum(id => fleet.Machines.Exists(one => one.Host.Id == id && Serves(one)));
 
-        // A sole voter is about to lead. A member that an operator has forced is meant to replace the others, also after its cluster has grown.
-        bool mayReplace = peer.Host.Core.Configuration.HasQuorum(id => id == peer.Host.Id) || ForcedCluster.LastTerm(peer.Host.LogDisk) > 0;
+        // A sole voter is about to lead. A member that an operator has forced since the last common entry is meant to replace the others.
+        var committed = new History(peer.Host.Replica!.Lineage, peer.Host.Core.CommitIndex);
+        long shared = committed.SharedIndex(new History(refused.Host.Replica!.Lineage, own.LastPosition.Index));
+        bool mayReplace = peer.Host.Core.Configuration.HasQuorum(id => id == peer.Host.Id)
+            || ForcedCluster.LastTerm(peer.Host.LogDisk) > committed.Lineage.TermAt(shared);
         if (isInMajority && peer.Host.Core.Leader.IsNone && !mayReplace)
         {
             throw new ViolationException("one member without a leader stops a majority that serves", $"{peer.Address} stops {refused.Address}");

@@ -67,7 +67,7 @@ def play(plan: Plan, settings: Settings, admin: Admin) -> None:
     note("== the end")
     health.ends_in_agreement(admin)
     health.nothing_was_damaged(admin)
-    resources.return_to(resources.limit_of(level, len(cluster.members) - plan.members), supervisor)
+    resources.return_to(resources.limit_of(level, plan.members, len(cluster.members)), supervisor)
     for member in cluster.members:
         supervisor.stop(member)
 

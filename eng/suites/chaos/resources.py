@@ -44,10 +44,11 @@ def level_of(supervisor: Supervisor) -> Usage:
     return Usage._make(max(column) for column in zip(*usages))
 
 
-def limit_of(level: Usage, peers_gained: int) -> Usage:
+def limit_of(level: Usage, founders: int, members: int) -> Usage:
     """The margins are for what a member keeps by design: connections to peers, files that are opened late, caches, and the log's spare segment."""
-    return Usage(level.sockets + 2 * peers_gained + 3, level.socket_waits + peers_gained + 3, level.other_descriptors + 4,
-                 level.memory_mib + 32, level.disk_mib + 24, 1)
+    # One wait is for the clients, and a peer has up to two connections. The level cannot tell, since the old release has no such waits.
+    waits = 1 + 2 * (members - 1)
+    return Usage(level.sockets + 2 * (members - founders) + 3, waits, level.other_descriptors + 4, level.memory_mib + 32, level.disk_mib + 24, 1)
 
 
 def return_to(limit: Usage, supervisor: Supervisor) -> None:

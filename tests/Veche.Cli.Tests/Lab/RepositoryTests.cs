@@ -67,6 +67,7 @@ public sealed class RepositoryTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task An_accepted_risk_passes_and_a_new_one_fails_at_its_line()
     {
         _files.Write(Shop);

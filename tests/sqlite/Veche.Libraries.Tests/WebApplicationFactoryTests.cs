@@ -24,6 +24,7 @@ public sealed class WebApplicationFactoryTests : IDisposable
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("none")]
     [InlineData("options")]
     [InlineData("configuration")]

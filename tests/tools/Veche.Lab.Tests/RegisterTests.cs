@@ -9,6 +9,7 @@ public sealed class RegisterTests
     private const int GoodSeeds = 6;
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("raft", "cut", "consistency=s", "")]
     [InlineData("mongodb", "cut", "readConcern=local", "readConcern=linearizable")]
     [InlineData("cassandra", "storm", "write.consistency=QUORUM read.consistency=QUORUM", "IF=true read.consistency=SERIAL commitlog_sync=batch")]

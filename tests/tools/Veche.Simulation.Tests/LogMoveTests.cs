@@ -45,6 +45,7 @@ public sealed class LogMoveTests
 
     /// <summary>The second start sees what the killed one has not synced, and the power cut may undo it.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void The_log_is_whole_after_a_kill_and_then_a_power_cut()
     {
         for (int kill = 0; kill < 90; kill++)

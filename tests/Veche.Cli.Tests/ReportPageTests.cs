@@ -6,6 +6,7 @@ using Veche.Simulation.Tracing;
 
 namespace Veche.Cli.Tests;
 
+[Trait("Category", "Slow")]
 public sealed partial class ReportPageTests
 {
     private const string Evil = "</script><script>alert('1')</script><!-- <b>\"&{{style}}";

@@ -9,6 +9,7 @@ using static Veche.Api.RangeRequest.Types;
 namespace Veche.Cli.Tests.Drills;
 
 /// <summary>The drill's requests and its model, against a real member behind a proxy that breaks one thing.</summary>
+[Trait("Category", "Slow")]
 public sealed class SurveyTests
 {
     private const string Answer = "wrong answer", Events = "wrong watch";
@@ -66,12 +67,10 @@ public sealed class SurveyTests
     public Task A_broken_proxy_fails(string name) => AssertFoundAsync(Breaks[name]);
 
     [Theory]
-    [Trait("Category", "Slow")]
     [MemberData(nameof(MoreBreakNames))]
     public Task So_does_one_that_breaks_a_rarer_request(string name) => AssertFoundAsync(MoreBreaks[name]);
 
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Watches_of_one_key_or_from_now_that_get_nothing_are_not_passed(bool ofOneKey)

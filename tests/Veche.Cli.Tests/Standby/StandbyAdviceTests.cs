@@ -7,6 +7,7 @@ using static Veche.Cli.Tests.Standby.Sites;
 namespace Veche.Cli.Tests.Standby;
 
 /// <summary>What each site says off the usual path, and that the command which it advises works.</summary>
+[Trait("Category", "Slow")]
 public sealed class StandbyAdviceTests
 {
     [Theory]

@@ -7,6 +7,7 @@ using Veche.Client;
 namespace Veche.Orleans.Tests;
 
 /// <summary>The first attempt of every write takes effect and gets no response, as when the leader dies. Orleans sees no exception.</summary>
+[Trait("Category", "Slow")]
 public sealed class LostResponseTests : IAsyncLifetime
 {
     private static readonly SiloAddress Silo = SiloAddress.New(new IPEndPoint(IPAddress.Loopback, 11111), 1);

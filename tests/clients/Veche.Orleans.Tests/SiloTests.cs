@@ -7,10 +7,10 @@ using Veche.Client;
 namespace Veche.Orleans.Tests;
 
 /// <summary>Two real silos that know of each other by a cluster of Veche alone.</summary>
+[Trait("Category", "Slow")]
 public sealed class SiloTests
 {
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task A_grain_moves_to_the_other_silo_when_its_own_stops()
     {
         await using TestCluster cluster = await Clusters.StartAsync(3);

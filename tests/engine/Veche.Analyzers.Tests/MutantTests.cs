@@ -70,6 +70,7 @@ public sealed class MutantTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void A_wrong_name_has_the_same_type_and_can_be_read_there()
     {
         const string Names = """

@@ -8,6 +8,7 @@ using static Veche.Embedding.Testing.Tests.Simulations;
 namespace Veche.Embedding.Testing.Tests;
 
 /// <summary>No false alarms, also where the replicas' snapshots or private fields differ.</summary>
+[Trait("Category", "Slow")]
 public sealed class CorrectMachineTests
 {
     private const int FewSeeds = 10;

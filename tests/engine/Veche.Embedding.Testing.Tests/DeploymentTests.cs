@@ -7,6 +7,7 @@ using static Veche.Embedding.Testing.Tests.Simulations;
 namespace Veche.Embedding.Testing.Tests;
 
 /// <summary>Rolling deployments from one version of a state machine to the next.</summary>
+[Trait("Category", "Slow")]
 public sealed class DeploymentTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using Veche.Replica;
 namespace Veche.Samples.Jobs;
 
 /// <summary>The state machine of the job-queue sample, in the simulator.</summary>
+[Trait("Category", "Slow")]
 public sealed class JobQueueTests
 {
     [Theory]

@@ -15,10 +15,10 @@ public sealed class ChangeTests
     /// <summary>The model is each table's content, read with SQL. Several commits may lie between two comparisons.</summary>
     [Theory]
     [InlineData(512, "NONE")]
-    [InlineData(1024, "FULL")]
-    [InlineData(4096, "NONE")]
+    [InlineData(1024, "FULL", Traits = ["Category", "Slow"])]
+    [InlineData(4096, "NONE", Traits = ["Category", "Slow"])]
     [InlineData(4096, "FULL")]
-    [InlineData(65536, "NONE")]
+    [InlineData(65536, "NONE", Traits = ["Category", "Slow"])]
     public async Task Every_changed_table_is_found_and_none_that_no_statement_touched(int pageBytes, string autoVacuum)
     {
         await using Databases databases = await Databases.StartAsync(1, $"""

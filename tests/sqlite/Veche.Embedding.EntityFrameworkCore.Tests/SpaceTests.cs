@@ -11,6 +11,7 @@ public sealed class SpaceTests
     private static readonly int[] All = [1, 2, 3];
 
     [Theory]
+    [Trait("Category", "Slow")]
     [InlineData("PRAGMA secure_delete = ON; DELETE FROM t WHERE v LIKE 'secret%'", false)]
     [InlineData("PRAGMA secure_delete = ON; DELETE FROM t WHERE v LIKE 'secret%'", true)]
     [InlineData("DELETE FROM t WHERE v LIKE 'secret%'; VACUUM", false)]

@@ -9,6 +9,7 @@ namespace Veche.Lab.Tests;
 /// <c>veche lab choose</c> recommends nothing that a lesson or the published comparison refutes. The whole search takes minutes, so these pick from its
 /// default plan a run that refutes the setting. <c>eng/check-lab</c> runs all of it.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class AdviceTests
 {
     private static readonly IReadOnlyList<ComparedSystem> Rows = ComparedSystem.Rows(Catalogue.All, detectionMs: null);
@@ -32,7 +33,6 @@ public sealed class AdviceTests
 
     [Theory]
     [MemberData(nameof(LessonNames))]
-    [Trait("Category", "Slow")]
     public void The_search_finds_what_a_lesson_shows(string name)
     {
         Incident lesson = IncidentCatalogue.Find(name, Lessons);
@@ -45,7 +45,6 @@ public sealed class AdviceTests
 
     [Theory]
     [MemberData(nameof(Labels))]
-    [Trait("Category", "Slow")]
     public void The_search_finds_what_the_published_comparison_shows(string label)
     {
         ComparedSystem row = Rows.Single(row => row.Label == label);
@@ -83,7 +82,6 @@ public sealed class AdviceTests
     [InlineData("raft unsafe-no-fsync=true", "reboot-after-ack")]
     [InlineData("veche veche-write-concern=majority-memory", "dark-after-ack")]
     [InlineData("mongodb w=1", "dark-after-ack")]
-    [Trait("Category", "Slow")]
     public void A_fault_that_is_aimed_at_an_acknowledgement_needs_no_luck(string label, string fault)
     {
         ComparedSystem row = Rows.Single(row => row.Label == label);
@@ -94,7 +92,6 @@ public sealed class AdviceTests
     }
 
     [Theory]
-    [Trait("Category", "Slow")]
     [InlineData("raft")]
     [InlineData("vr disk=true")]
     public void A_commit_on_a_majority_of_disks_survives_the_aimed_faults(string label)

@@ -5,6 +5,7 @@ using Veche.Lab.Systems;
 namespace Veche.Lab.Tests;
 
 /// <summary>How runs become verdicts and cures.</summary>
+[Trait("Category", "Slow")]
 public sealed class AssessmentTests
 {
     [Theory]

@@ -4,6 +4,7 @@ using Veche.Lab.Systems;
 namespace Veche.Lab.Tests;
 
 /// <summary>What each setting loses under each fault: with the bad one it is found within a few seeds, with the good one in none.</summary>
+[Trait("Category", "Slow")]
 public class PromiseTests
 {
     protected const int BadSeeds = 2;
@@ -28,7 +29,6 @@ public class PromiseTests
     [InlineData("redis", "cut", "min-replicas-to-write=1")]
     [InlineData("redis", "dark", "")]
     [InlineData("ping", "cut", "stonith-enabled=false no-quorum-policy=ignore")]
-    [Trait("Category", "Slow")]
     public void Loses_acknowledged_writes(string system, string fault, string settings) =>
         Assert.Contains(Runs(system, fault, settings, fault == "storm" ? StormSeeds : BadSeeds), static run => run.IsAnswered && run.Findings.Lost.Count > 0);
 
@@ -58,7 +58,6 @@ public class PromiseTests
     [InlineData("cassandra", "dark", "write.consistency=QUORUM read.consistency=QUORUM commitlog_sync=batch")]
     [InlineData("clickhouse", "dies", "insert_quorum=2")]
     [InlineData("redis", "dark", "WAIT=1 appendonly=true appendfsync=always")]
-    [Trait("Category", "Slow")]
     public void Keeps_acknowledged_writes(string system, string fault, string settings) => Assert.All(Runs(system, fault, settings, GoodSeeds), static run =>
     {
         Assert.True(run.IsAnswered);

@@ -9,6 +9,7 @@ using Veche.Store;
 namespace Veche.Server.Tests.Archiving;
 
 /// <summary>Members that archive their log, and what can be restored from that.</summary>
+[Trait("Category", "Slow")]
 public sealed class ArchiveTests : SocketClusterTests
 {
     private string Archive => Path.Combine(DataDirectory, "archive");

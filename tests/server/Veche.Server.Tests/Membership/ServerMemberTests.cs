@@ -12,6 +12,7 @@ using Veche.Store.Mvcc;
 namespace Veche.Server.Tests.Membership;
 
 /// <summary>With the strict check on.</summary>
+[Trait("Category", "Slow")]
 public sealed class ServerMemberTests : MemberSuite<RpcException>
 {
     private const int StateRepaired = 301;

@@ -15,6 +15,7 @@ namespace Veche.Store.Tests.Cost;
 /// What each call and option may cost (docs/design/store.md): the same limits hold in a <see cref="GrownStore"/> and in one with ten times as much of
 /// everything else.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class CostTests(CostTests.Costs costs) : IClassFixture<CostTests.Costs>
 {
     private const int Small = 1000;

@@ -17,6 +17,7 @@ public sealed class ProgramTests(ITestOutputHelper output)
 
     /// <summary>Some calls take 15 s by their member's clock, while another member wants to write.</summary>
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Seeds))]
     public async Task Without_faults_each_call_has_the_outcome_of_a_plain_file(int seed)
     {

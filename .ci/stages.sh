@@ -14,10 +14,7 @@ first_fresh_seed=${VECHE_FIRST_SEED:-$(((RANDOM << 15 | RANDOM) * 1000000 + 1000
 short_lived=(env DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0)
 
 stage lint any "" "flake8, mypy, ShellCheck, ESLint and actionlint"
-stage_lint() {
-    begin_native_build
-    check_sum "linters" eng/lint
-}
+stage_lint() { check_sum "linters" eng/lint; }
 
 stage scripts any "" "the unit tests of the scripts; every mutation patch applies"
 stage_scripts() {
@@ -30,8 +27,8 @@ stage_scripts() {
 
 stage build any "" "the solution builds without a warning"
 stage_build() {
-    begin_native_build
     check "build" "${short_lived[@]}" dotnet build -c Release Veche.slnx -v quiet -nologo
+    begin_native_build
 }
 
 stage core-tests any "build" "a part of 'tests': the deterministic core, and the docs"
@@ -49,13 +46,13 @@ stage_tests() { timed_tests tests; }
 peripheral_tests=(
     'Veche.Lab.*' 'Veche.Cli.Tests.Lab*' 'Veche.Exploration.*' 'Veche.Embedding.Testing.*' 'Veche.Cli.Tests.Drills.*'
     'Veche.Cli.Tests.Network.*' 'Veche.Cli.Tests.Verdicts.*' 'Veche.Aspire.*' 'Veche.Orleans.*' 'Veche.Libraries.*' 'Veche.Samples.Jobs.*' 'Shop.*'
-    'Veche.Simulation.Tests.TraceTests.*' 'Veche.Simulation.Tests.SweepTests.A_single_seed_combines_*'
+    'Veche.Simulation.Tests.TraceTests.*' 'Veche.Simulation.Tests.SweepTests.*' 'Veche.Simulation.Tests.MutationSeedTests.*'
 )
 
-stage slow-tests any "build" "the tests of whole processes and of real timeouts, and the wide sweeps"
+stage slow-tests any "build" "the tests of whole processes and of real timeouts, and the simulator's regressions"
 stage_slow_tests() { timed_tests slow-tests -p:Slow=true --max-parallel-test-modules 1 --filter-not-method "${peripheral_tests[@]}"; }
 
-stage more-slow-tests any "build" "those of the test tools, integrations and samples, and the sweeps over networks, broken clusters and traces"
+stage more-slow-tests any "build" "those of the test tools, integrations and samples, and the sweeps over seeds, networks, broken clusters and traces"
 stage_more_slow_tests() { timed_tests more-slow-tests -p:Slow=true --max-parallel-test-modules 1 --filter-method "${peripheral_tests[@]}"; }
 
 # timed_tests NAME [OPTION...] runs tests that are built, and prints the slowest.
@@ -111,12 +108,12 @@ stage_native_build() {
 # replay LOG STATUS
 replay() { cat "$1" && return "$2"; }
 
-# The native build gets only the processor time that the stages before it leave. It shares no file and no compiler server with their builds.
+# The native build runs beside the tests. It takes the libraries as the solution's build left them, and writes nothing that the tests read.
 # 'timeout 0' sets no limit. It makes a process group, so that the kill at the end of the run reaches the compiler too.
 begin_native_build() {
-    [ -n "${wanted["native-build"]:-}" ] && [ -z "$native_build" ] || return 0
-    timeout 0 chrt --idle 0 "${short_lived[@]}" eng/publish-native "$(dirname "$native")" --artifacts-path "$results/native-build" \
-        -nodeReuse:false -p:SharedCompilationId="veche-native-$$" -p:RunAnalyzers=false >"$results/native-build.log" 2>&1 </dev/null &
+    [ -n "${wanted["native-build"]:-}" ] || return 0
+    timeout 0 "${short_lived[@]}" eng/publish-native "$(dirname "$native")" -p:BuildProjectReferences=false -p:RestoreRecursive=false \
+        -nodeReuse:false -p:RunAnalyzers=false >"$results/native-build.log" 2>&1 </dev/null &
     native_build=$!
 }
 
@@ -138,6 +135,9 @@ fixed_seeds() {
     check "an operator's mistakes show none" simulate 101 $((50 * $1)) --scenario mistakes
     check "those on servers show none" simulate 101 $((30 * $1)) --scenario server-mistakes
     check "both together, with full disks, torn logs and a deployment, show none" simulate 61 $((10 * $1)) --scenario combined
+    check "archives restore every revision" simulate 160 $((10 * $1)) --scenario archives
+    check "embedded members show no violation" simulate 41 $((10 * $1)) --scenario embedded
+    check "a replicated file keeps its commits" simulate 41 $((10 * $1)) --scenario pages
 }
 
 # simulate FIRST COUNT [OPTION...] repeats a tenth of the seeds in a second process, so that nothing that differs between processes can affect a simulation:
@@ -208,7 +208,7 @@ stage_etcd_tools() { check "etcd and etcdctl are installed" eng/setup-conformanc
 
 stage conformance root "build etcd-tools" "etcdctl and dotnet-etcd against real processes"
 stage_conformance() {
-    check "the conformance tests build" dotnet build -c Release tests/server/Veche.Conformance -v quiet -nologo
+    check "the conformance tests build" "${short_lived[@]}" dotnet build -c Release --no-dependencies tests/server/Veche.Conformance -v quiet -nologo
     check_dotnet "conformance tests" \
         "${short_lived[@]}" VECHE_CONFORMANCE_BINARY="$(fastest_program)" dotnet test -c Release --no-build --project tests/server/Veche.Conformance
 }

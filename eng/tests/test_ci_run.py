@@ -142,9 +142,9 @@ class StageTests(Checkout):
         running = os.open(self.root / "running", os.O_RDONLY | os.O_NONBLOCK)
         self.addCleanup(os.close, running)
         self.program("eng/publish-native", "(echo >started; exec tail -f /dev/null) 3>running & wait")
-        self.program("bin/dotnet", "cat started; exit 1")
-        self.run_ci("native-build")
-        self.assertEqual(self.table, {"build": "FAILED", "native-build": "not run"})
+        self.program("bin/dotnet", '[ "$1" = build ] || { cat started; kill $PPID; }')
+        self.run_ci("core-tests", "native-build")
+        self.assertNotIn("== native-build", self.output)
         # The pipe becomes readable when its only writer has exited.
         self.assertEqual(select.select([running], [], [], 60)[0], [running])
 

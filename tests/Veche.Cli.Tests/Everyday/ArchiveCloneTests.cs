@@ -87,6 +87,9 @@ public sealed class ArchiveCloneTests : IDisposable
         await VerifyAsync(code: 1);
         await SetOwnerAsync(production.Server.Archive!.Trouble!);
         await production.DoArchivedAsync("put k 5");
+
+        // The clone still runs, and claims the archive back. A restore refuses until the new owner has answered that claim.
+        await UntilAsync(() => production.Server.Archive!.Rivals > 0);
         Assert.Contains("revision 6,", (await RestoreAsync()).Output);
         Assert.Contains("may be of a clone", (await RestoreAsync("--to-revision", "4")).Error);
     }

@@ -48,7 +48,7 @@ internal static class Scope
         "Veche.Server.Tests", "Veche.Cli.Tests", "Veche.Simulation.Tests", "Veche.Store.Tests", "Veche.Embedding.Tests", "Veche.Hosting.Tests",
         "Veche.Embedding.Testing.Tests", "Veche.Exploration.Tests", "Veche.Replica.Tests", "Veche.Raft.Tests", "Veche.Log.Tests", "Veche.Archive.Tests",
         "Veche.Checking.Tests", "Veche.Client.Tests", "Veche.Proxy.Tests", "Veche.Embedding.EntityFrameworkCore.Tests", "Veche.Pages.Tests",
-        "Veche.Libraries.Tests", "Veche.Testing.Tests", "Veche.Extensions.Tests",
+        "Veche.Testing.Tests", "Veche.Extensions.Tests",
     ];
 
     public static bool Contains(string path) => path.EndsWith(".cs", StringComparison.Ordinal) && IsIn(Paths, path);

@@ -21,7 +21,7 @@ public sealed class ArchiveCloneTests : IDisposable
         await CloneAsync(isArchived: true);
         await using (Shop clone = await OpenAsync("clone", isForced: isForced))
         {
-            await UntilAsync(() => clone.Server.Archive!.Through > 0);
+            await UntilAsync(() => clone.Server.Archive!.Timelines == 2);
             await clone.DoArchivedAsync("put k clone", "put k clone");
             Assert.Contains("as a possible clone", (await clone.TryAsync("doctor")).Output);
             Assert.Contains("Choose --timeline", (await clone.TryAsync($"undo k --to-revision 3 --from {Archive} -y")).Error);
@@ -44,7 +44,7 @@ public sealed class ArchiveCloneTests : IDisposable
         await UntilAsync(() => production.Server.Archive!.Trouble is not null);
         Assert.Contains("the archive cannot be written", (await production.TryAsync("doctor")).Output);
         await SetOwnerAsync(production.Server.Archive!.Trouble!);
-        await UntilAsync(() => production.Server.Archive!.Through > 0);
+        await UntilAsync(() => production.Server.Archive!.Timelines == 3);
         await production.DoArchivedAsync("put k 6");
         Assert.Contains("revision 7,", (await RestoreAsync()).Output);
         Assert.Contains("Choose --timeline", (await RestoreAsync("--to-revision", "4")).Error);
@@ -62,7 +62,7 @@ public sealed class ArchiveCloneTests : IDisposable
     {
         await CloneAsync(isArchived: true);
         await using Shop moved = await OpenAsync("clone");
-        await UntilAsync(() => moved.Server.Archive!.Through > 0);
+        await UntilAsync(() => moved.Server.Archive!.Timelines == 2);
         await moved.DoArchivedAsync("put k 3", "put k 4");
         await SetOwnerAsync(await VerifyAsync(code: 1));
         await UntilAsync(() => moved.Server.Archive!.Timelines == 3);

@@ -47,6 +47,7 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     private Task _running = Task.CompletedTask;
     private Task _marking = Task.CompletedTask;
     private long _listedAt;
+    private ArchiveName? _listedEnd;
     private long _roundStartedAt;
     private ArchiveStretch? _timeline;
     private bool _led;
@@ -276,7 +277,8 @@ internal sealed class ArchiveWriter : IAsyncDisposable
     /// </summary>
     private async Task ListAsync(LogView log, bool hasRemoved, CancellationToken cancellationToken)
     {
-        ArchiveName? end = _plan.Catalog.Latest?.End;
+        // What this member has written since proves nothing: the archive may have been deleted just before that write.
+        ArchiveName? end = _listedEnd;
         bool all = end is null || hasRemoved || (log.Leads && !_led) || Stopwatch.GetElapsedTime(_listedAt) > BetweenListings;
 
         // A leader lists even when it has nothing to write, because it answers claims.
@@ -306,9 +308,10 @@ internal sealed class ArchiveWriter : IAsyncDisposable
             _plan.Add(ArchiveListing.Parse(names));
         }
 
+        _listedEnd = _plan.Catalog.Latest?.End;
         _provenMs = _clock.ProvenMs(_plan.Catalog);
         _isRemovalDue |= all && !hasRemoved;
-        await _admission!.CheckAsync(log, names, _plan.Catalog.Latest?.End, cancellationToken).ConfigureAwait(false);
+        await _admission!.CheckAsync(log, names, _listedEnd, cancellationToken).ConfigureAwait(false);
         _plan.IsUnconfirmed = _admission.IsUnconfirmed;
         if (_plan.Catalog.Latest?.End is { } last && ArchiveOwnership.EndsWithEarlierOwner(_claims.All, last.ToString()))
         {

@@ -63,6 +63,36 @@ public sealed class ArchiveFaultTests : SocketClusterTests
         Assert.Equal(revision, verified.Stretches[^1].ToRevision);
     }
 
+    [Fact]
+    public async Task An_archive_that_is_deleted_between_a_listing_and_a_write_begins_again_with_a_whole_state()
+    {
+        var deleted = new TaskCompletionSource();
+        Task BeforeWrite(string file)
+        {
+            if (ArchiveName.Parse(file) is { Kind: ArchiveKind.Segment } && !deleted.Task.IsCompleted)
+            {
+                Directory.Delete(Archive, recursive: true);
+                deleted.SetResult();
+            }
+
+            return Task.CompletedTask;
+        }
+
+        var storage = new InterceptedStorage(new DirectoryStorage(Archive), static (_, _) => Task.CompletedTask) { BeforeWrite = BeforeWrite };
+        VecheServer server = await StartAsync("m0", Places(1), options => Usual(options) with { OpenArchive = _ => storage });
+        await UntilAsync(() => server.Archive!.Through > 0);
+        string? first = server.Archive!.Timeline?.Id;
+        await PutAsync(1);
+        await deleted.Task;
+
+        await UntilAsync(() => server.Archive!.Timeline?.Id is { } timeline && timeline != first);
+        long revision = await PutAsync(1);
+        await StopAsync("m0");
+
+        using ArchiveReader archive = ArchiveReader.Open(Archive, null);
+        Assert.Equal(revision, ArchiveVerification.Of(archive, static () => new VerifiedStore()).Stretches[^1].ToRevision);
+    }
+
     /// <summary>As after a pause of its process: the listing has more than the log had when the round began.</summary>
     [Fact]
     public async Task A_leader_that_is_replaced_during_a_listing_begins_no_timeline()

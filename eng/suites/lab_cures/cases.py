@@ -13,6 +13,7 @@ from suites.lab import mongodb_driver as mongo, redis_driver as redis
 from suites.lab.bson import Document
 from suites.lab.driver import SERVERS, Process
 from suites.lab.patroni_driver import query
+from suites.lab.wire import Unknown
 from .trial import Trial, append, require
 
 
@@ -119,7 +120,11 @@ async def postgresql(trial: Trial) -> None:
 async def _await_standby(trial: Trial, state: str) -> None:
     async def waits_for_it() -> bool:
         async with trial.at(await trial.leader()) as link:
-            return [state, "on"] in await query(link, "SELECT sync_state, current_setting('synchronous_commit') FROM pg_stat_replication")
+            standbys = await query(link, "SELECT sync_state, current_setting('synchronous_commit') FROM pg_stat_replication")
+            if [state, "on"] not in standbys:
+                # The wait goes on, and reports its last error if it times out.
+                raise Unknown(f"standbys: {standbys}, synchronous_standby_names: {await query(link, 'SHOW synchronous_standby_names')}")
+            return True
 
     await trial.driver.until(f"commits wait for a standby in the state '{state}'", waits_for_it)
 

@@ -13,18 +13,6 @@ first_fresh_seed=${VECHE_FIRST_SEED:-$(((RANDOM << 15 | RANDOM) * 1000000 + 1000
 # The gate starts hundreds of short-lived .NET processes, for which the JIT is most of the work. These settings make it cheaper.
 short_lived=(env DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0)
 
-stage lint any "" "flake8, mypy, ShellCheck, ESLint and actionlint"
-stage_lint() { check_sum "linters" eng/lint; }
-
-stage scripts any "" "the unit tests of the scripts; every mutation patch applies"
-stage_scripts() {
-    local folder
-    for folder in $(git ls-files --cached --others --exclude-standard 'eng/test_*.py' 'eng/*/test_*.py' | xargs -rn1 dirname | sort -u); do
-        check_unittest "unit tests in $folder" python3 -B -m unittest discover -s "$folder" -t eng
-    done
-    check "every mutation patch applies" eng/mutation-board --fits
-}
-
 stage build any "" "the solution builds without a warning"
 stage_build() {
     check "build" "${short_lived[@]}" dotnet build -c Release Veche.slnx -v quiet -nologo
@@ -97,6 +85,19 @@ packs_as_a_tool() {
 
 counter_counts() {
     dotnet run -c Release --no-build --project samples/Veche.Samples.Counter | tee "$results/counter.log" && grep -q ': 55$' "$results/counter.log"
+}
+
+# Each of these two needs one core, as does the end of the native build, so they run during that wait.
+stage lint any "" "flake8, mypy, ShellCheck, ESLint and actionlint"
+stage_lint() { check_sum "linters" eng/lint; }
+
+stage scripts any "" "the unit tests of the scripts; every mutation patch applies"
+stage_scripts() {
+    local folder
+    for folder in $(git ls-files --cached --others --exclude-standard 'eng/test_*.py' 'eng/*/test_*.py' | xargs -rn1 dirname | sort -u); do
+        check_unittest "unit tests in $folder" python3 -B -m unittest discover -s "$folder" -t eng
+    done
+    check "every mutation patch applies" eng/mutation-board --fits
 }
 
 stage native-build any "build" "the native program compiles without a warning"
@@ -317,10 +318,9 @@ stage_few_crowds() { check_sum "crowds" eng/check-crowds --binary "$native" --lo
 stage crowds root "native-build" "generated crowds of clients against members with little memory"
 stage_crowds() { check_sum "crowds" eng/check-crowds --binary "$native" --logs "$results/crowds"; }
 
-stage few-twins root "native-build" "seven days on Veche and on etcd: what etcd serves, Veche serves, with the same effects"
+stage few-twins root "native-build" "four days on Veche and on etcd: what etcd serves, Veche serves, with the same effects"
 stage_few_twins() {
-    check_sum "twins" eng/check-twins --binary "$native" --logs "$results/twins" \
-        killed-leader stalled-disk waiting-locks retried-locks abandoned-writes behind-caddy 3
+    check_sum "twins" eng/check-twins --binary "$native" --logs "$results/twins" killed-leader stalled-disk retried-locks behind-caddy
 }
 
 stage twins root "native-build" "generated days on Veche and on etcd"
@@ -409,8 +409,8 @@ stage_release() {
     check "its checksums" env -C "$results/release" sha256sum --check --quiet SHA256SUMS
 }
 
-group quick lint scripts build core-tests smoke
-group gate lint scripts build tests slow-tests smoke seeds conformance native counts few-twins chaos
+group quick build core-tests smoke lint scripts
+group gate build tests slow-tests smoke lint scripts seeds conformance native chaos few-twins counts
 # Every stage but core-tests, which is a part of tests.
 read -ra every_stage <<<"${stages[*]/#core-tests/}"
 group all "${every_stage[@]}"

@@ -34,6 +34,9 @@ internal sealed record LogOptions
 
     /// <summary>Where a new log begins, and with which members. Not looked at when the log exists.</summary>
     public required SnapshotPoint InitialBase { get; init; }
+
+    /// <summary>A disk without a log is an error. Default false: a new log begins there.</summary>
+    public bool MustExist { get; init; }
 }
 
 /// <summary>A log that was opened, and what it holds.</summary>

@@ -162,6 +162,11 @@ internal sealed partial class WriteAheadLog
 
         private void Begin()
         {
+            if (options.MustExist)
+            {
+                throw new FileNotFoundException("it has no log.");
+            }
+
             var header = new SegmentHeader(options.Identity, 1, 0, default, options.InitialBase, options.InitialBase.Position, options.Salt);
             using var spare = new SpareSegment(disk, options.SegmentBytes);
             byte[] head = header.Encode();

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Veche.Api;
 using Veche.Store;
+using Veche.Store.Directories;
 
 namespace Veche.Cli.Tests.Client;
 
@@ -82,6 +83,49 @@ public sealed class SalvageReplayTests : IAsyncLifetime
         Assert.Equal(1, uncertain.Code);
         Assert.Contains("not those of a quorum", uncertain.Output, StringComparison.Ordinal);
         await ExpectEverythingAsync("--wal-dir", elsewhere);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_folder_without_a_log_stands_in_for_none(bool hasBlankSegment)
+    {
+        string[] flags = [.. Directories.SelectMany(static directory => new[] { "--wal-dir", directory + "-wal" })];
+        void Empty(string folder)
+        {
+            Directory.CreateDirectory(folder);
+            File.WriteAllBytes(Path.Combine(folder, hasBlankSegment ? "wal-0000000000000001.log" : "other"), []);
+        }
+
+        foreach (string directory in Directories)
+        {
+            Directory.Move(Path.Combine(directory, "member/log"), directory + "-wal");
+        }
+
+        string unmounted = Path.Combine(_cluster.Directory, "unmounted");
+        Empty(unmounted);
+        await ExpectEverythingAsync(["--wal-dir", unmounted, .. flags]);
+        Ended misdirected = await SalvageAsync("--wal-dir", unmounted);
+
+        Array.ForEach(Directories, directory => Empty(Path.Combine(directory, "member/log")));
+        foreach (Ended lacking in (Ended[])[misdirected, await SalvageAsync()])
+        {
+            Assert.Equal(1, lacking.Code);
+            Assert.Matches("not those of a quorum; [^;]*: it has no log", lacking.Output);
+        }
+    }
+
+    /// <summary>A recovery and <c>rollback extract</c> read a directory this way, and a recovery refuses any problem.</summary>
+    [Fact]
+    public void The_log_of_another_member_stands_in_for_none()
+    {
+        string log = Path.Combine(Directories[0], "member/log");
+        Directory.Delete(log, recursive: true);
+        Directory.Move(Path.Combine(Directories[1], "member/log"), log);
+
+        List<string> problems = [];
+        new StoppedStore(StoreVolume.Real).Open(Directories[0], null, Path.Combine(_cluster.Directory, "scratch"), problems).Dispose();
+        Assert.Contains("has no log", Assert.Single(problems), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -20,9 +20,11 @@ internal sealed class SalvagedLogs : IDisposable
             StoredIdentity identity = StoredIdentity.Read(data)!;
             string usual = data.UsualLog;
             IReadOnlyList<string> places = files.DirectoryExists(usual) ? [usual] : walDirectories;
-            if (!places.Any(place => TryOpen(files.ReadDisk(place), place, identity, directory)) && !files.DirectoryExists(usual))
+            bool isOpen = places.Any(place => TryOpen(files.ReadDisk(place), place, identity, directory));
+            bool isDamaged = files.DirectoryExists(usual) && Histories.ContainsKey(directory);
+            if (!isOpen && !isDamaged)
             {
-                Logs.Unreadable.Add($"{directory} has no log (--wal-dir names one that is elsewhere)");
+                Logs.Unreadable.Add($"{directory} has no log of its own (--wal-dir names one that is elsewhere)");
             }
         }
     }
@@ -52,6 +54,7 @@ internal sealed class SalvagedLogs : IDisposable
         {
             Identity = identity.OfLog,
             InitialBase = new SnapshotPoint(LogPosition.Zero, Configuration.Empty),
+            MustExist = true,
         };
         try
         {

@@ -45,17 +45,25 @@ builder.Services.AddAuthorizationBuilder().AddPolicy("operators", policy => poli
 await using WebApplication app = builder.Build();
 IReplica<ReplicatedSqlite> replica = app.Services.GetRequiredService<IReplica<ReplicatedSqlite>>();
 
-// Fills an empty data directory, and exits.
-if (app.Configuration["Restore"] is { } backup)
+try
 {
-    await using FileStream file = File.OpenRead(backup);
-    await replica.RestoreAsync(file);
-    return 0;
-}
+    // Fills an empty data directory, and exits.
+    if (app.Configuration["Restore"] is { } backup)
+    {
+        await using FileStream file = File.OpenRead(backup);
+        await replica.RestoreAsync(file);
+        return 0;
+    }
 
-if (app.Configuration["Import"] is { } database && !await replica.ImportDatabaseAsync(database))
+    if (app.Configuration["Import"] is { } database && !await replica.ImportDatabaseAsync(database))
+    {
+        app.Logger.LogWarning("this member did not import {File}: the database has tables already", database);
+    }
+}
+catch (Exception error) when (error is IOException or InvalidDataException or InvalidOperationException or UnauthorizedAccessException)
 {
-    app.Logger.LogWarning("this member did not import {File}: the database has tables already", database);
+    await Console.Error.WriteLineAsync(error.Message);
+    return 1;
 }
 
 // Waits for a majority. The first member to get here migrates the database of all.

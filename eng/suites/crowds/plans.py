@@ -41,6 +41,7 @@ NAMED = {
     "paused-watchers": Crowd([Group("watch-own", 40, 200_000, STOPPED)], only_at_leader=True, seconds=20),
     "resumed-watches": Crowd([Group("resume", 500, 100)], only_at_leader=True),
     "create-or-get": Crowd([Group("create-or-get", 200, 500_000)], only_at_leader=True),
+    "paused-transactions": Crowd([Group("create-or-get", 200, 1_400_000, STOPPED)], only_at_leader=True),
     "leases": Crowd([Group("put", 120, 1_400_000), Group("get", 60, 1_400_000, 300_000), Group("watch-own", 60, 200_000, STOPPED)], seconds=15,
                     has_all_leases=True),
     "kept-states": Crowd([Group("staggered-list", 40, 20_000, STOPPED), Group("put", 8, 400_000)], only_at_leader=True, seconds=20),

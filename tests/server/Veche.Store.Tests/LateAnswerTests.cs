@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Veche.Api;
 using Veche.Api.Commands;
+using Veche.Store.Engine;
 using Veche.Store.Mvcc;
 using static Veche.Store.Tests.PlainRequests;
 using static Veche.Store.Tests.StoreHarness;
@@ -89,6 +90,23 @@ public sealed class LateAnswerTests : IDisposable
         var expected = (IMessage)eager.DoAll(commands)[^1];
         using LateAnswer answer = Assert.IsType<LateAnswer>(late.DoAll(commands)[^1]);
         Assert.True(expected.Equals(answer.ReadWhole<TxnResponse>()));
+    }
+
+    [Fact]
+    public void Only_the_beginning_of_a_value_is_held_between_two_pages()
+    {
+        using var engine = new MemoryEngine();
+        using IEngineView view = engine.OpenView();
+        var request = new RangeRequest { SortTarget = RangeRequest.Types.SortTarget.Value };
+        var page = new SortedRange(request, new CommittedKeyValues(view, 0, 0, new KeyCounts(0)), new AnswerBudget(150_000)) { IsPage = true };
+        foreach (char letter in "ab")
+        {
+            byte[] record = new KeyValue { Key = B($"{letter}"), Value = B(new string(letter, 100_000)) }.ToByteArray();
+            page.Add(record, new KeyValueFields(record));
+        }
+
+        SortedRange.Candidate last = Assert.NotNull(page.LastBeforeMore);
+        Assert.Equal(("a", 64, false), (last.Key.ToStringUtf8(), last.Value.Length, last.IsWhole));
     }
 
     /// <summary>The first keys in the answer's order are the last that a walk meets.</summary>

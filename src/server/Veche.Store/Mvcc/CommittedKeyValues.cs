@@ -10,8 +10,6 @@ internal sealed class CommittedKeyValues(IEngineView view, long currentRevision,
     /// <summary>What a revision of the history is expected to cost: one change of up to 2 KiB.</summary>
     private const int StepsPerRevision = 8;
 
-    private byte[] _buffer = [];
-
     public long Revision => currentRevision;
 
     public long CompactRevision => compactRevision;
@@ -29,7 +27,7 @@ internal sealed class CommittedKeyValues(IEngineView view, long currentRevision,
     {
         CurrentRecord found = Recent?.Invoke(key) ?? (MvccReader.CurrentRecord(view, key.Span) is { } stored ? CurrentRecord.Read(stored) : default);
         return withValue && found.Reference is { } reference
-            ? State?.Caches.Values.Find(reference) ?? UsualMessages.ParseKeyValue(ValueReference.Resolve(view, reference, ref _buffer))
+            ? State?.Caches.Values.Find(reference) ?? UsualMessages.ParseKeyValue(ValueReference.Resolve(view, reference))
             : found.Kv;
     }
 
@@ -80,19 +78,20 @@ internal sealed class CommittedKeyValues(IEngineView view, long currentRevision,
 
     public KeyRange Tail(KeyRange range, long revision, long keys) => counts.Tail(range, revision, keys);
 
+    /// <summary>It keeps no buffer between calls: an answer holds this object while it waits for its client, and the memory budget would not count it.</summary>
     public ReadOnlySpan<byte> Resolve(ReadOnlySpan<byte> record)
     {
+        byte[] buffer = [];
         if (State is { } state && ValueReference.Is(record))
         {
-            int length = ValueReference.FullLength(record);
-            _buffer = _buffer.Length < length ? new byte[length] : _buffer;
-            if (state.Caches.Values.TryCopy(record, _buffer))
+            buffer = GC.AllocateUninitializedArray<byte>(ValueReference.FullLength(record));
+            if (state.Caches.Values.TryCopy(record, buffer))
             {
-                return _buffer.AsSpan(0, length);
+                return buffer;
             }
         }
 
-        return ValueReference.Resolve(view, record, ref _buffer);
+        return ValueReference.Resolve(view, record, ref buffer);
     }
 
     public bool HasLease(long id) => throw new NotSupportedException("A transaction that only reads attaches nothing to leases.");

@@ -24,7 +24,7 @@ internal interface IKeyValues
     /// <summary>A part at the end of a range that has so many keys or more, or all of it.</summary>
     KeyRange Tail(KeyRange range, long revision, long keys);
 
-    /// <summary>The key-value that a record stands for, with its value. Valid until the next call.</summary>
+    /// <summary>The key-value that a record stands for, with its value.</summary>
     ReadOnlySpan<byte> Resolve(ReadOnlySpan<byte> record);
 
     bool HasLease(long id);

@@ -48,8 +48,8 @@ internal sealed class SortedRange : IComparer<SortedRange.Candidate>
     /// <summary>The last record of the previous page.</summary>
     public Candidate? After { get; init; }
 
-    /// <summary>The last record that is kept; null when none follows it.</summary>
-    public Candidate? LastBeforeMore => _cutoff is not null && _kept.TryPeek(out _, out Candidate last) ? last : null;
+    /// <summary>The last record that is kept; null when none follows it. A long value is cut, because this is held while the client reads the page.</summary>
+    public Candidate? LastBeforeMore => _cutoff is not null && _kept.TryPeek(out _, out Candidate last) ? Cut(last) : null;
 
     public bool IsTooLarge => _kept.Count < Math.Min(Added, _limit);
 
@@ -101,6 +101,9 @@ internal sealed class SortedRange : IComparer<SortedRange.Candidate>
     }
 
     int IComparer<Candidate>.Compare(Candidate x, Candidate y) => Order(y, x);
+
+    private static Candidate Cut(Candidate candidate) =>
+        candidate.Value.Length > ValuePrefixBytes ? candidate with { Value = candidate.Value[..ValuePrefixBytes], IsWhole = false } : candidate;
 
     private long NumberOf(in KeyValueFields fields) => _request.SortTarget switch
     {

@@ -150,6 +150,10 @@ func (s *sweep) members() {
 		w.mustRefuse("Cluster/MemberPromote", &pb.MemberPromoteRequest{ID: id}, &pb.MemberPromoteResponse{})
 		call[pb.MemberRemoveResponse](w, "Cluster/MemberRemove", &pb.MemberRemoveRequest{ID: id})
 	})
+	// A member of etcd ignores a handover while it has a change of members to apply, and MoveLeader then never returns. A put makes it catch up.
+	for _, w := range s.roots {
+		w.put(putOf([]byte("/small"), 1))
+	}
 	s.measure("MoveLeader, and a put at the new leader", s.roots, func(wire) {
 		next := (leader + 1) % len(ids)
 		call[pb.MoveLeaderResponse](s.roots[leader], "Maintenance/MoveLeader", &pb.MoveLeaderRequest{TargetID: ids[next]})

@@ -98,7 +98,8 @@ class Patroni(Driver):
             for machine in SERVERS:
                 if await self.role(machine):
                     async with self.observe(machine) as link:
-                        states = await query(link, "SELECT sync_state FROM pg_stat_replication WHERE state = 'streaming'")
+                        # pg_basebackup streams too, while it copies a standby that does not run yet.
+                        states = await query(link, "SELECT sync_state FROM pg_stat_replication WHERE state = 'streaming' AND application_name LIKE 'server_'")
                         if len(states) == len(SERVERS) - 1 and (["sync"] in states) == (self.settings["synchronous_mode"] == "true"):
                             await query(link, "CREATE TABLE IF NOT EXISTS keys (key text PRIMARY KEY, value text)")
                             return True
